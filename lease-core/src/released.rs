@@ -56,3 +56,11 @@ impl crate::format::Geometry {
         0
     }
 }
+
+impl crate::Engine {
+    #[doc(hidden)]
+    #[deprecated(since = "0.2.0", note = "use `client_info`")]
+    pub fn told_client(&self, client: crate::api::ClientId) -> Option<crate::status::ClientInfo> {
+        self.client_info(client)
+    }
+}

@@ -17,7 +17,7 @@ pub struct Outages {
 
 impl Outages {
     /// Follows changes of paths, and hosts that pause, resume or go down. Ignores all other events.
-    pub fn see(&mut self, at: Instant, event: &Event) {
+    pub fn on_event(&mut self, at: Instant, event: &Event) {
         match *event {
             Event::PathChanged { host, disk, state: PathState::Open } => drop(self.cut.remove(&(host, disk))),
             Event::PathChanged { host, disk, .. } => drop(self.cut.entry((host, disk)).or_insert(at)),

@@ -91,3 +91,20 @@ impl crate::Limits {
     #[deprecated(since = "0.2.0", note = "use `FAULT_MODEL`")]
     pub const TOLERANCE: Self = Self::FAULT_MODEL;
 }
+
+#[cfg(feature = "checker")]
+impl crate::checker::Bound {
+    #[doc(hidden)]
+    #[deprecated(since = "0.2.0", note = "use `describe`")]
+    pub fn told(&self, complete: bool) -> String {
+        self.describe(complete)
+    }
+}
+
+impl crate::outage::Outages {
+    #[doc(hidden)]
+    #[deprecated(since = "0.2.0", note = "use `on_event`")]
+    pub fn see(&mut self, at: Instant, event: &Event) {
+        self.on_event(at, event)
+    }
+}

@@ -35,7 +35,7 @@ fn the_explorer_shows_words_and_no_ids() {
 
     let beginning = get(address, "/.states/");
     assert!(beginning.contains(r"host A: Nothing\nhost B: Nothing\nthe lock is free"), "{beginning}");
-    assert!(!beginning.contains("Room {"), "{beginning}");
+    assert!(!beginning.contains("LockState {"), "{beginning}");
 
     let steps = get(address, "/.states/0");
     assert!(steps.contains(r#""action":"host A looks at the lock""#), "{steps}");

@@ -69,3 +69,16 @@ pub(crate) mod modules {
     #[cfg(unix)]
     pub use images::{self as image, index};
 }
+
+pub(crate) mod story {
+    #[deprecated(since = "0.2.0", note = "use `StoryLine`")]
+    pub type Told = crate::story::StoryLine;
+
+    impl crate::story::Story {
+        #[doc(hidden)]
+        #[deprecated(since = "0.2.0", note = "use `timed_lines`")]
+        pub fn told(&self, verdict: &scenarios::Verdict) -> Vec<Told> {
+            self.timed_lines(verdict)
+        }
+    }
+}

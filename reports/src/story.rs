@@ -24,6 +24,9 @@ mod events;
 mod notes;
 mod words;
 
+#[doc(hidden)]
+pub use crate::released::story::*;
+
 use lease_core::api::DiskId;
 use model::setup::{Host, Process, ResourceIx, Setup};
 use model::{Event, Instant, Sink};
@@ -70,7 +73,7 @@ pub struct Story {
 
 /// A line of the summary.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Told {
+pub struct StoryLine {
     /// The moment that the line is about, and the number of actions until then. `None` if it is about the whole run.
     pub at: Option<(Instant, u64)>,
     /// The text of the line.
@@ -167,11 +170,11 @@ impl Story {
     /// Returns the summary, at most [`LINES_MAX`] lines. Numbered lines begin with their moment and its distance from
     /// the end of the summary, both in seconds.
     pub fn lines(&self, verdict: &Verdict) -> Vec<String> {
-        self.told(verdict).into_iter().map(|line| line.text).collect()
+        self.timed_lines(verdict).into_iter().map(|line| line.text).collect()
     }
 
     /// Returns the same lines, each with its moment.
-    pub fn told(&self, verdict: &Verdict) -> Vec<Told> {
+    pub fn timed_lines(&self, verdict: &Verdict) -> Vec<StoryLine> {
         let mut story = self.clone();
         for index in 0..story.hosts.len() {
             story.tell_routine(Host(index as u8));
@@ -180,7 +183,7 @@ impl Story {
         story.choose(verdict)
     }
 
-    fn choose(mut self, verdict: &Verdict) -> Vec<Told> {
+    fn choose(mut self, verdict: &Verdict) -> Vec<StoryLine> {
         let ((end, actions), what) = match verdict {
             Verdict::Holds => (self.latest(), "Every property held.".to_owned()),
             Verdict::Violated(violation) => {
@@ -207,7 +210,7 @@ impl Story {
         let left_out = self.forgotten.notes + self.notes.len() - chosen.len();
         chosen.sort_by_key(|index| (self.notes[*index].at, self.notes[*index].order));
 
-        let mut lines = vec![Told { at: None, text: self.cluster() }];
+        let mut lines = vec![StoryLine { at: None, text: self.cluster() }];
         for (number, index) in chosen.iter().enumerate() {
             let note = &self.notes[*index];
             let before = end.micros_since(note.at);
@@ -220,13 +223,13 @@ impl Story {
             let text = &note.text;
             let at = Seconds(note.at.0).to_string();
             let text = format!("{:>2}. {at:>9} {before:>9}  {text}{repeats}", number + 1);
-            lines.push(Told { at: Some((note.at, note.actions)), text });
+            lines.push(StoryLine { at: Some((note.at, note.actions)), text });
         }
         if left_out > 0 {
-            lines.push(Told { at: None, text: format!("    ({left_out} minor events omitted)") });
+            lines.push(StoryLine { at: None, text: format!("    ({left_out} minor events omitted)") });
         }
         let text = format!("=>  {:>9} {:>9}  {}", Seconds(end.0).to_string(), "", what.replace('\n', " "));
-        lines.push(Told { at: Some((end, actions)), text });
+        lines.push(StoryLine { at: Some((end, actions)), text });
         lines
     }
 

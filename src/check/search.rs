@@ -216,7 +216,7 @@ fn of_space<S: Whole>(space: Arc<S>, subject: &Subject<'_>, case: &Case<'_>, man
     let bytes = outcome.bytes() + space.bytes();
     let labels = case.setup.hosts.iter().map(|host| host.label.clone());
     let mut world = plan.words(&case.setup);
-    world.extend(space.bounds().iter().map(|bound| bound.told(outcome.is_complete())));
+    world.extend(space.bounds().iter().map(|bound| bound.describe(outcome.is_complete())));
     let searched = Searched {
         complete: outcome.is_complete(),
         unique_states: outcome.unique,

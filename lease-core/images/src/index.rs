@@ -6,6 +6,9 @@
 //!
 //! Refusals are returned as answers, with sanlock's numbers.
 
+#[doc(hidden)]
+pub use crate::released::*;
+
 use crate::{ImageError, wrong_sizes};
 use lease_core::api::{
     Answer, ClientId, DiskId, IndexOperation, Input, IoResult, Output, Place, PreviousRun, ReadData, Request, RequestId,
@@ -63,14 +66,19 @@ pub fn entry(text: &str) -> Result<(Name, u64), ImageError> {
 }
 
 /// The answer of the engine.
-pub type Told = Result<Answer, Refusal>;
+pub type IndexAnswer = Result<Answer, Refusal>;
 
 /// Carries out one operation on the index of an image.
 ///
 /// # Errors
 ///
 /// If the file is missing, is not a file, or cannot be written. A refusal of the engine is not an error.
-pub fn operate(path: &Path, index: Index, operation: IndexOperation, profile: Profile) -> Result<Told, ImageError> {
+pub fn operate(
+    path: &Path,
+    index: Index,
+    operation: IndexOperation,
+    profile: Profile,
+) -> Result<IndexAnswer, ImageError> {
     let changes = !matches!(operation, IndexOperation::Lookup { .. });
     let open = OpenOptions::new().read(true).write(changes).open(path);
     let mut file = open.map_err(|error| ImageError::io(path.display(), "a disk image", error))?;
@@ -84,7 +92,7 @@ pub fn operate(path: &Path, index: Index, operation: IndexOperation, profile: Pr
 }
 
 /// Runs an engine until it has answered.
-fn drive(file: &mut File, index: Index, operation: IndexOperation, profile: Profile) -> Told {
+fn drive(file: &mut File, index: Index, operation: IndexOperation, profile: Profile) -> IndexAnswer {
     let host_name = Name::from_text("leaselab").expect("is short");
     let parameters = Parameters { workers: 1, ..Parameters::default() };
     let mut outputs = Vec::new();
@@ -143,7 +151,7 @@ pub struct Printed<'a> {
     /// The name of the operation.
     pub action: &'a str,
     /// The answer.
-    pub told: &'a Told,
+    pub told: &'a IndexAnswer,
 }
 
 impl fmt::Display for Printed<'_> {

@@ -12,6 +12,7 @@
 pub mod disk;
 pub mod dump;
 pub mod index;
+mod released;
 
 use lease_core::format::{
     Bitmap, DeltaLease, Geometry, HostBlock, Leader, Name, RequestRecord, RindexEntry, RindexHeader, init, magic,

@@ -193,7 +193,7 @@ impl Engine {
     }
 
     /// Returns the status of a client. `None`: the engine knows nothing about it.
-    pub fn told_client(&self, client: ClientId) -> Option<ClientInfo> {
+    pub fn client_info(&self, client: ClientId) -> Option<ClientInfo> {
         let client = self.clients.get(&client)?;
         let super::recovery::Client { command, hung_up, signals, last_signal, restricted, .. } = *client;
         Some(ClientInfo { command, hung_up, restricted, kill_count: signals, kill_last: last_signal })

@@ -38,7 +38,9 @@ impl VmDowntime {
             return Ok(());
         }
         match *event {
-            Event::PathChanged { .. } | Event::Stalled { .. } | Event::Resumed { .. } => self.outages.see(at, event),
+            Event::PathChanged { .. } | Event::Stalled { .. } | Event::Resumed { .. } => {
+                self.outages.on_event(at, event)
+            }
             Event::CpusRun { host, process, .. } => {
                 self.machines[usize::from(process.0)].insert(host);
                 if let Some(index) = self.down.iter().position(|(vm, _)| *vm == process) {
@@ -49,7 +51,7 @@ impl VmDowntime {
             Event::CpusStop { host, process } | Event::Ended { host, process } => self.stops(at, host, process, facts),
             Event::Down { host, .. } => {
                 (0..self.machines.len()).for_each(|vm| self.stops(at, host, Process(vm as u16), facts));
-                self.outages.see(at, event);
+                self.outages.on_event(at, event);
             }
             _ => {}
         }

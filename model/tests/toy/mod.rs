@@ -134,22 +134,22 @@ pub(crate) enum Doing {
 
 /// The two hosts, and whether the lock is marked as taken.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct Room {
+pub(crate) struct LockState {
     hosts: [Doing; 2],
     taken: bool,
 }
 
 impl Puzzle for Locks {
-    type State = Room;
+    type State = LockState;
 
     /// Each of the two hosts can read, take or release the lock, or crash.
     const MOVES: u8 = 8;
 
-    fn initial(&self) -> Vec<Room> {
-        vec![Room { hosts: [Doing::Nothing; 2], taken: false }]
+    fn initial(&self) -> Vec<LockState> {
+        vec![LockState { hosts: [Doing::Nothing; 2], taken: false }]
     }
 
-    fn step(&self, room: &Room, number: u8) -> Option<Room> {
+    fn step(&self, room: &LockState, number: u8) -> Option<LockState> {
         let host = usize::from(number % 2);
         let mut next = *room;
         (next.hosts[host], next.taken) = match (number / 2, room.hosts[host]) {
@@ -163,16 +163,16 @@ impl Puzzle for Locks {
         Some(next)
     }
 
-    fn fingerprint(&self, room: &Room) -> u64 {
+    fn fingerprint(&self, room: &LockState) -> u64 {
         let [a, b] = room.hosts.map(|doing| doing as u64);
         mix(1 + a + 4 * b + 16 * u64::from(room.taken))
     }
 
-    fn finding(&self, room: &Room) -> Option<Finding> {
+    fn finding(&self, room: &LockState) -> Option<Finding> {
         (self.owners(room) == 0b11).then_some(Finding::Violated(Property::Exclusion))
     }
 
-    fn owners(&self, room: &Room) -> u8 {
+    fn owners(&self, room: &LockState) -> u8 {
         (0..2).map(|host| u8::from(room.hosts[host] == Doing::Holds) << host).sum()
     }
 
@@ -180,13 +180,13 @@ impl Puzzle for Locks {
         number / 2 == 3
     }
 
-    fn tell(&self, room: &Room) -> String {
+    fn tell(&self, room: &LockState) -> String {
         let [a, b] = room.hosts;
         let lock = if room.taken { "taken" } else { "free" };
         format!("host A: {a:?}\nhost B: {b:?}\nthe lock is {lock}")
     }
 
-    fn tell_move(&self, _: &Room, number: u8) -> String {
+    fn tell_move(&self, _: &LockState, number: u8) -> String {
         let host = ["host A", "host B"][usize::from(number % 2)];
         let what = ["looks at the lock", "takes the lock", "gives the lock back", "crashes"];
         format!("{host} {}", what[usize::from(number / 2)])

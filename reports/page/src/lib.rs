@@ -21,7 +21,7 @@ mod words;
 
 pub use checks::{ChecksPage, Purpose};
 pub use explorer::Explorer;
-pub use recording::{Recording, Told};
+pub use recording::{Recording, VerdictText};
 #[doc(hidden)]
 pub use released::*;
 pub use run::{Evidence, RunPage};

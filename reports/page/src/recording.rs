@@ -24,7 +24,7 @@ pub struct Recording {
     /// The digest of the run, in hexadecimal digits.
     pub digest: String,
     /// The verdict about the run.
-    pub verdict: Told,
+    pub verdict: VerdictText,
     /// When the run ended.
     pub end: u64,
     /// The number of actions in the run. `steps` does not contain all actions of a long run.
@@ -63,7 +63,7 @@ pub struct Recording {
 
 /// The verdict about a run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
-pub struct Told {
+pub struct VerdictText {
     /// `holds`, `violated` or `assertion`.
     pub word: &'static str,
     /// The name and the title of the violated property.
@@ -74,18 +74,20 @@ pub struct Told {
     pub at: Option<u64>,
 }
 
-impl Told {
-    fn new(verdict: &Verdict) -> Told {
+impl VerdictText {
+    fn new(verdict: &Verdict) -> VerdictText {
         match verdict {
-            Verdict::Holds => Told { word: "holds", property: None, what: "Every property held.".to_owned(), at: None },
-            Verdict::Violated(violation) => Told {
+            Verdict::Holds => {
+                VerdictText { word: "holds", property: None, what: "Every property held.".to_owned(), at: None }
+            }
+            Verdict::Violated(violation) => VerdictText {
                 word: "violated",
                 property: Some((violation.property.id(), violation.property.title())),
                 what: violation.what.clone(),
                 at: Some(violation.at.0),
             },
             Verdict::Asserted { at, what } => {
-                Told { word: "assertion", property: None, what: what.clone(), at: Some(at.0) }
+                VerdictText { word: "assertion", property: None, what: what.clone(), at: Some(at.0) }
             }
         }
     }
@@ -123,7 +125,7 @@ impl Recording {
         let mut recorder = Recorder::new(setup, parts);
         let replayed = listen(run, case, &mut recorder)?;
         let end = replayed.ended.0.max(recorder.steps.last().map_or(0, |(at, ..)| *at));
-        let story = recorder.story.told(&replayed.verdict).into_iter();
+        let story = recorder.story.timed_lines(&replayed.verdict).into_iter();
         // In whole milliseconds, as in the text of the line.
         let story = story.map(|line| (line.at.map(|(at, _)| at.0 / 1_000 * 1_000), line.text)).collect();
         recorder.lanes.finish(setup, end);
@@ -144,7 +146,7 @@ impl Recording {
             profile: trace.profile.id(),
             seed: trace.seed,
             digest: format!("{:016x}", replayed.digest),
-            verdict: Told::new(&replayed.verdict),
+            verdict: VerdictText::new(&replayed.verdict),
             end,
             actions: total,
             gaps,

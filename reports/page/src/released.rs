@@ -42,3 +42,6 @@ pub fn index(title: &str, listed: &[Listed]) -> String {
 fn framed(headline: &str, body: Html) -> String {
     Document { tone: Tone::Advice, about: [""; 2], status: "Report", headline, lead: &[], body }.text()
 }
+
+#[deprecated(since = "0.2.0", note = "use `VerdictText`")]
+pub type Told = crate::VerdictText;

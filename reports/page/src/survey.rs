@@ -122,7 +122,7 @@ impl<'a> Survey<'a> {
     }
 
     fn moments(&self, verdict: &Verdict) -> Vec<u64> {
-        let told = self.story.told(verdict).into_iter().filter_map(|line| line.at);
+        let told = self.story.timed_lines(verdict).into_iter().filter_map(|line| line.at);
         told.map(|(_, actions)| actions).chain(self.first.iter().chain(&self.last).copied()).collect()
     }
 

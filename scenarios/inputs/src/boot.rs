@@ -45,7 +45,7 @@ pub struct Start {
 
 /// The requests for a lease.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Asked {
+pub struct LeaseRequests {
     /// Whether the lease is where oVirt keeps the leases of virtual machines, and no others.
     pub of_machine: bool,
     /// The time of each request, in seconds since boot.
@@ -79,7 +79,7 @@ pub struct Boot {
     /// The starts of the daemon.
     pub starts: Vec<Start>,
     /// The leases that clients asked for.
-    pub asked: BTreeMap<LeaseName, Asked>,
+    pub asked: BTreeMap<LeaseName, LeaseRequests>,
     /// All other events, in order.
     pub events: Vec<(f64, Event)>,
     /// The failed renewals, by lockspace and last success.

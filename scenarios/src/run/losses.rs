@@ -82,10 +82,12 @@ impl Losses {
                 let request = if let Action::Ask { request, .. } = action { Some(request) } else { None };
                 self.gives_back = matches!(request, Some(Request::Release { .. } | Request::Rename { .. }));
             }
-            Event::PathChanged { .. } | Event::Stalled { .. } | Event::Resumed { .. } => self.outages.see(at, event),
+            Event::PathChanged { .. } | Event::Stalled { .. } | Event::Resumed { .. } => {
+                self.outages.on_event(at, event)
+            }
             Event::Down { host, .. } => {
                 (0..self.machines.len()).for_each(|vm| self.stops(at, host, vm));
-                self.outages.see(at, event);
+                self.outages.on_event(at, event);
                 self.signalled.retain(|(other, _)| *other != host);
             }
             Event::Signalled { host, process, .. } => {

@@ -2,7 +2,6 @@
 //! and the behaviour of clients and virtual machines.
 
 pub(crate) mod absence;
-pub(crate) mod calls;
 pub(crate) mod case;
 pub(crate) mod clients;
 pub(crate) mod commands;
@@ -16,6 +15,7 @@ pub(crate) mod losses;
 pub(crate) mod manager;
 pub(crate) mod marks;
 pub(crate) mod migration;
+pub(crate) mod notifications;
 pub(crate) mod outcome;
 pub(crate) mod panics;
 pub(crate) mod queue;

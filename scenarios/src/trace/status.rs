@@ -245,7 +245,7 @@ impl HostLog {
         let now = world.clocks()[usize::from(self.host.0)].at(at.max(world.now()));
         let clients =
             world.processes(self.host).filter(|(_, state)| state.registered).filter_map(|(process, state)| {
-                let told = engine.told_client(ClientId(process.0));
+                let told = engine.client_info(ClientId(process.0));
                 let ClientFacts { renamed, cmd_last } = self.clients.get(&process).copied().unwrap_or_default();
                 (state.connected || told.is_some()).then_some(ClientAt { process, renamed, cmd_last, told })
             });
