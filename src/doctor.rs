@@ -69,10 +69,11 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if let Some(address) = &arguments.tls {
         return certificates(address, arguments, screen);
     }
-    // clap does not demand --tls if there is a disk, because the two exclude each other.
-    let flags = [("--ca", arguments.ca.is_some()), ("--showcerts", arguments.showcerts)];
-    if let Some((flag, _)) = flags.into_iter().find(|(_, is_given)| *is_given) {
-        return Err(Misuse::new(format_args!("{flag}: expected --tls HOST:PORT with it, found none")));
+    // clap does not demand --tls if there is a disk. Such calls worked in 0.1.0, so they must not fail.
+    for (flag, is_given) in [("--ca", arguments.ca.is_some()), ("--showcerts", arguments.showcerts)] {
+        if is_given && !arguments.reads {
+            screen.warn(&format!("{flag} is not used: it needs --tls HOST:PORT. No certificate was checked"));
+        }
     }
     if arguments.disks.is_empty() && [&arguments.hosts, &arguments.status, &arguments.etc].iter().all(|it| it.is_none())
     {

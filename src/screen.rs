@@ -69,6 +69,11 @@ impl Screen {
         result.map_err(|error| Misuse::new(format_args!("cannot write to standard output: {}", plain(&error))))
     }
 
+    /// Prints one line on standard error. It does not change the exit status.
+    pub(crate) fn warn(&mut self, text: &str) {
+        let _ = writeln!(io::stderr(), "leaselab: {}", shown(text));
+    }
+
     /// Reports on standard error that a file could not be written. The run continues, because its verdict is more
     /// important than a file.
     pub(crate) fn report_write_error(&mut self, error: &Misuse) {

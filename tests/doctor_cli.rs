@@ -86,11 +86,13 @@ fn what_it_does_not_understand_is_misuse() {
 fn flags_for_certificates_need_an_address() {
     let image = made(&folder("doctor-without-address"));
     let image = image.to_str().expect("UTF-8");
-    for arguments in [&[image, "--ca", "ca.pem"][..], &[image, "--showcerts"], &["--showcerts"]] {
+    for (arguments, status) in
+        [(&[image, "--ca", "ca.pem"][..], 0), (&[image, "--showcerts"], 0), (&["--showcerts"], 2)]
+    {
         let output = Command::new(LEASELAB).arg("doctor").args(arguments).output().expect("it runs");
         let told = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(2), "{arguments:?}: {told}");
-        assert!(told.contains("--tls") && output.stdout.is_empty(), "{arguments:?}: {told}");
+        assert_eq!(output.status.code(), Some(status), "{arguments:?}: {told}");
+        assert!(told.contains("--tls") && told.lines().count() == 1, "{arguments:?}: {told}");
     }
 }
 
