@@ -1,12 +1,12 @@
-//! Runs of the correct engine that a property could take for violations.
+//! Seeds in which an invariant accused an engine that did the right thing.
 
-use scenarios::{ProfileName, catalogue, simulate};
+use scenarios::{ProfileName, Scenario, simulate};
 
 #[test]
-fn a_listener_is_replaced_while_the_daemon_is_stalled() {
-    for (name, seed) in [("swarm-requests", 5076), ("all-together", 5124)] {
-        let scenario = catalogue().into_iter().find(|it| it.name == name).expect("it is in the catalogue");
+fn a_correct_engine_is_not_accused() {
+    for (name, seed) in [("three-contenders-late-writes", 20_086), ("bit-rot", 20_026)] {
+        let scenario = Scenario::named(name).expect("it is in the catalogue");
         let verdict = simulate(&scenario, ProfileName::Hardened, seed, &mut ()).verdict;
-        assert!(verdict.holds(), "{name}: {verdict}");
+        assert!(verdict.holds(), "{name}, seed {seed}: {verdict}");
     }
 }

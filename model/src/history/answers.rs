@@ -66,7 +66,7 @@ impl Answers {
                     && let (Area::Resource(resource), SectorKind::Leader | SectorKind::HostBlock(_)) =
                         (spot.area, spot.kind)
                 {
-                    self.leader_landed(at, *host, resource, facts);
+                    self.leader_landed(at, *host, resource, spot.kind, facts);
                 }
             }
             Event::Told { .. } => return self.on_answer(heard, ledger),
@@ -75,9 +75,14 @@ impl Answers {
         Ok(())
     }
 
-    fn leader_landed(&mut self, at: Instant, host: Host, resource: ResourceIx, facts: &Facts<'_>) {
+    fn leader_landed(&mut self, at: Instant, host: Host, resource: ResourceIx, kind: SectorKind, facts: &Facts<'_>) {
         self.written[usize::from(resource.0)] = at;
-        let leader = facts.leader(host, resource).filter(|leader| !leader.timestamp.is_free());
+        let leader = facts.leader(host, resource);
+        // An owner counts until its release lands, also if a late write of an older leader has hidden it until then.
+        if let Some(freed) = leader.as_ref().filter(|leader| kind == SectorKind::Leader && leader.timestamp.is_free()) {
+            self.owners[usize::from(resource.0)].become_owned(Some((freed.owner_id, freed.owner_generation)), at);
+        }
+        let leader = leader.filter(|leader| !leader.timestamp.is_free());
         // If another host wrote the leader, the owner releases the resource by the flag in its block.
         let released = |leader: &Leader| {
             let block = || facts.block(host, resource, leader.owner_id);
