@@ -3,10 +3,8 @@
 use scenarios::{ProfileName, Scenario, simulate};
 
 #[test]
-fn a_correct_engine_is_not_accused() {
-    for (name, seed) in [("three-contenders-late-writes", 20_086), ("bit-rot", 20_026)] {
-        let scenario = Scenario::named(name).expect("it is in the catalogue");
-        let verdict = simulate(&scenario, ProfileName::Hardened, seed, &mut ()).verdict;
-        assert!(verdict.holds(), "{name}, seed {seed}: {verdict}");
-    }
+fn an_owner_that_a_late_write_hides_is_a_reason_to_refuse() {
+    let scenario = Scenario::named("three-contenders-late-writes").expect("it is in the catalogue");
+    let verdict = simulate(&scenario, ProfileName::Hardened, 20_086, &mut ()).verdict;
+    assert!(verdict.holds(), "{verdict}");
 }

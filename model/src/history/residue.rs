@@ -8,7 +8,6 @@ use super::violation::{Verdict, violated};
 use crate::event::Event;
 use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx};
-use lease_core::Refusal;
 use lease_core::api::{EngineEvent, Task};
 use lease_core::numbers::{Lver, Second};
 use lease_core::profile::{AbortedJoin, ReleaseRetry};
@@ -111,11 +110,7 @@ fn resources(
 
 /// If the profile requires it, a join that failed without I/O trouble must have freed its delta lease by now.
 pub(super) fn on_event(at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
-    let Event::Engine { host, event: EngineEvent::JoinFailed { lockspace: id, why } } = event else { return Ok(()) };
-    // A join that reads back other bytes than it wrote must take the record for that of another host, and leave it.
-    if ledger.damaged && *why == Refusal::HostIdBusy {
-        return Ok(());
-    }
+    let Event::Engine { host, event: EngineEvent::JoinFailed { lockspace: id, .. } } = event else { return Ok(()) };
     let state = ledger.host(*host);
     let config = &facts.setup.hosts[usize::from(host.0)].config;
     let sets_free = config.profile.aborted_join == AbortedJoin::SetFree;
