@@ -155,7 +155,7 @@ fn the_references_name_everything_there_is() {
         let (event, more) = event.split_once(" [[").unwrap_or((event, "index]]"));
         format!("[[event]]; at = '1s'; host = 'A'; {event}; [[{more}; [expect]; beyond = true")
     });
-    let scenario_pages = ["scenario-files", "scenario-faults", "scenario-machines", "small-worlds"];
+    let scenario_pages = ["scenario-files", "scenario-faults", "scenario-machines", "manager", "small-worlds"];
     let mut told = Vec::new();
     for part in WORDS.trim().lines().map(str::to_owned).chain(tables).chain(events) {
         let text = format!("# A story.\n{}\n", part.replace("; ", "\n"));

@@ -28,11 +28,27 @@ pub enum HostReport {
     NotFenced,
     /// The manager restarts. This concerns no host, so the action names the first one.
     Restarted,
+    /// The host has not answered for so long that the state of its machines is unknown.
+    Silent,
+    /// A person says that the host was rebooted, and the manager ignores it, because the host is not silent.
+    NotConfirmed,
+    /// No other host can switch this one off.
+    NoProxy,
+    /// The host writes a kernel dump, so its machines are down.
+    Dumping,
+    /// The agent reports no machines, whatever runs on its host.
+    FalselyEmpty,
+    /// Messages to and from the host begin to be late.
+    Delayed,
+    /// Orders reach the host, and its answers begin to be lost.
+    AnswersLost,
+    /// A message to or from the host arrives a second time.
+    Repeated,
 }
 
 impl HostReport {
     /// All values, with the words that traces use.
-    pub(crate) const ALL: [(&'static str, HostReport); 8] = [
+    pub(crate) const ALL: [(&'static str, HostReport); 16] = [
         ("unreachable", HostReport::Unreachable),
         ("reachable", HostReport::Reachable),
         ("off", HostReport::Off),
@@ -41,6 +57,14 @@ impl HostReport {
         ("restored", HostReport::Restored),
         ("not-fenced", HostReport::NotFenced),
         ("restarted", HostReport::Restarted),
+        ("silent", HostReport::Silent),
+        ("not-confirmed", HostReport::NotConfirmed),
+        ("no-proxy", HostReport::NoProxy),
+        ("dumping", HostReport::Dumping),
+        ("falsely-empty", HostReport::FalselyEmpty),
+        ("delayed", HostReport::Delayed),
+        ("answers-lost", HostReport::AnswersLost),
+        ("repeated", HostReport::Repeated),
     ];
 }
 
@@ -81,6 +105,8 @@ pub enum Action {
     Garble { host: Host, process: Process },
     /// The manager of the virtual machines learns something, true or not. Nothing changes on the host.
     Manager { host: Host, learns: HostReport },
+    /// The manager accepts a report of the host that a machine runs there, or no longer does. The report may be old.
+    Belief { host: Host, process: Process, runs: bool },
     /// The CPUs of a virtual machine start or resume in this process.
     RunCpus {
         host: Host,

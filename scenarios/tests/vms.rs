@@ -58,7 +58,7 @@ fn each_behaviour_of_libvirt_closes_what_it_is_for() {
 fn a_machine_that_is_back_too_early_or_too_late_is_told() {
     let story = Scenario::named("vm-power-loss").expect("it is in the catalogue");
     for (bounds, expected) in [("120s..165s", None), ("170s..200s", Some("I-UP")), ("1s..110s", Some("I-UP"))] {
-        let text = story.text.replace("120s..165s", bounds);
+        let text = story.text.replace("max(takeover, first_attempt(no_route) + start)", bounds);
         let story = Scenario::parse("bounds", "bounds.toml", &text).expect("it is well-formed");
         let outcome = simulate(&story, ProfileName::Hardened, 1, &mut ());
         assert_eq!(outcome.verdict.property(), expected, "{bounds}");

@@ -154,6 +154,7 @@ verbs! {
         "leave-child" LeaveChild {}
         "hang-up" HangUp {}
         "garbage" Garble {}
+        "believed-running" Belief { runs }
         "run-cpus" RunCpus {}
         "receive-memory" ReceiveMemory { from }
         "stop-cpus" StopCpus {}
@@ -246,6 +247,11 @@ fields! {
         let known = HostReport::ALL.map(|(word, _)| word).join(", ");
         let word = words.word(&known)?;
         HostReport::ALL.into_iter().find(|(known, _)| *known == word).map(|(_, learns)| learns).ok_or_else(|| expected(&known, word))
+    };
+    bool: |is| if *is { "yes" } else { "no" }, |words, _setup| match words.word("yes or no")? {
+        "yes" => Ok(true),
+        "no" => Ok(false),
+        other => Err(expected("yes or no", other)),
     };
     u64: |number| number, |words, _setup| words.number("a number");
     i32: |number| number, |words, _setup| words.number("a number");

@@ -203,6 +203,20 @@ impl<'a> Narrator<'a> {
                     }
                     HostReport::Restored => (Kind::Concluded, "was restored from an old database".to_owned()),
                     HostReport::NotFenced => (Kind::Manager, format!("was not allowed to switch {} off", who())),
+                    HostReport::Silent => (Kind::Manager, format!("declared {} non-responsive", who())),
+                    HostReport::NotConfirmed => (Kind::Manager, format!("did not accept that {} was rebooted", who())),
+                    HostReport::NoProxy => (Kind::Manager, format!("found no host that could switch {} off", who())),
+                    HostReport::Dumping => {
+                        (Kind::Concluded, format!("learned that {} was writing a kernel dump", who()))
+                    }
+                    HostReport::FalselyEmpty => {
+                        (Kind::Concluded, format!("got a false report that nothing ran on {}", who()))
+                    }
+                    HostReport::Delayed => (Kind::Manager, format!("began to get messages of {} late", who())),
+                    HostReport::AnswersLost => (Kind::Manager, format!("began to lose the answers of {}", who())),
+                    HostReport::Repeated => {
+                        (Kind::Concluded, format!("exchanged an old message with {} a second time", who()))
+                    }
                     HostReport::Restarted => (Kind::Manager, "was restarted".to_owned()),
                 };
                 Fact::new(kind, format!("the manager {did}"))

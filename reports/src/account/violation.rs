@@ -81,6 +81,9 @@ pub(super) fn finding(case: &Case<'_>, seen: &Seen, violation: &Violation) -> Fi
     };
     let Draft { mut finding, first, moment, end, lead, .. } = draft;
     finding.lead.push(format!("{lead} {}", rule.harm));
+    if let (Property::Up, Some(Subject::Machine(vm))) = (violation.property, finding.subject) {
+        finding.lead.extend(case.explain_window(usize::from(vm.0)));
+    }
     if case.scenario.incident.is_some() {
         finding
             .lead

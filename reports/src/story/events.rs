@@ -192,6 +192,14 @@ impl Story {
                     HostReport::NotFenced => {
                         format!("the manager does not switch {label} off: its fencing policy forbids it")
                     }
+                    HostReport::Silent => format!("the manager declares {label} non-responsive"),
+                    HostReport::NotConfirmed => format!("the manager does not accept that {label} was rebooted"),
+                    HostReport::NoProxy => format!("the manager finds no host that can switch {label} off"),
+                    HostReport::Dumping => format!("the manager learns that {label} writes a kernel dump"),
+                    HostReport::FalselyEmpty => format!("{label} falsely reports that no machine runs there"),
+                    HostReport::Delayed => format!("messages between the manager and {label} begin to be late"),
+                    HostReport::AnswersLost => format!("the answers of {label} to the manager begin to be lost"),
+                    HostReport::Repeated => format!("an old message between the manager and {label} arrives again"),
                     HostReport::Restarted => "the manager starts again".to_owned(),
                 };
                 return self.tell(at, *host, weight::CRUCIAL, None, text);

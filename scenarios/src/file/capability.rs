@@ -69,7 +69,7 @@ impl Capability {
             16 => &[SlowIo, LateAnswer, LateWrite, NearTimeout],
             17 => &[TaskStall],
             18 => &[Edit, Decay, Init, Rollback, SplitDisk],
-            20 => &[CutLink, Confirm, CrashVm, MigrateVm, SuspendVm],
+            20 => Fault::ALL.split_at(CutLink.index()).1,
             _ => &[],
         }
     }

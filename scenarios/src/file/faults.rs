@@ -161,6 +161,12 @@ faults! {
     MigrateVm = "migrate-vm", Timed, false;
     /// A person suspends a virtual machine, and resumes it after `lasts`.
     SuspendVm = "suspend-vm", Timed, false;
+    /// The messages between the manager and a host wait for `lasts`, and then arrive in order.
+    DelayMessages = "delay-messages", Timed, false;
+    /// For `lasts`, the manager's orders reach a host, and nothing comes back.
+    LoseAnswers = "lose-answers", Timed, false;
+    /// For `lasts`, each order of the manager reaches a host a second time, up to a minute later.
+    RepeatOrders = "repeat-orders", Timed, false;
 }
 
 /// Earlier names of faults and commands, with the current ones.
@@ -201,9 +207,9 @@ impl Fault {
         Fault::ALL.iter().copied().find(|fault| fault.id() == id)
     }
 
-    /// Whether the fault needs virtual machines.
+    /// Whether the fault needs virtual machines. These are the last ones of the list.
     pub const fn is_about_vms(self) -> bool {
-        matches!(self, Fault::CutLink | Fault::Confirm | Fault::CrashVm | Fault::MigrateVm | Fault::SuspendVm)
+        self.index() >= Fault::CutLink.index()
     }
 
     /// The default of `lasts`.
@@ -227,7 +233,7 @@ impl Fault {
             Fault::CutLink => Range::secs(5, 400),
             Fault::SlowDeath => Range::secs(1, 120),
             Fault::MigrateVm => Range::secs(5, 30),
-            Fault::SuspendVm => Range::secs(5, 200),
+            Fault::SuspendVm | Fault::DelayMessages | Fault::LoseAnswers | Fault::RepeatOrders => Range::secs(5, 200),
             Fault::Rollback => Range::secs(1, 120),
             _ => Range::exactly(0),
         }

@@ -173,6 +173,11 @@ impl<'a> Reader<'a> {
         self.rest.get(key).is_some_and(|(_, value)| matches!(value.get_ref(), DeValue::Table(_)))
     }
 
+    /// The value of this key, if it is a text and was not read yet.
+    pub(crate) fn peek_text(&self, key: &str) -> Option<&str> {
+        self.rest.get(key)?.1.get_ref().as_str()
+    }
+
     /// The byte offset of the table.
     pub(crate) fn at(&self) -> usize {
         self.at

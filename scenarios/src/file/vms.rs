@@ -18,7 +18,9 @@
 //! ```
 
 use crate::file::dice::Range;
+use crate::file::durations::{NoDuration, duration};
 use crate::file::faults::Fault;
+use crate::file::formula::Formula;
 use crate::file::reader::{BadScenario, Found, Names, Reader};
 use crate::file::scenario::{Command, HostPlan};
 use model::manager::{PowerManagement, Unanswered};
@@ -121,6 +123,8 @@ pub struct ManagerPlan {
     pub settings: Settings,
     /// Whether the manager starts machines. If not, only the script does.
     pub starts: bool,
+    /// Whether the manager listens for a kernel dump before it switches a host off.
+    pub detects_dumps: bool,
 }
 
 /// A virtual machine. All of them are highly available.
@@ -138,6 +142,8 @@ pub struct VmPlan {
     /// How long after a loss the machine must run again, in microseconds: neither earlier nor later. For a machine with
     /// a lease, this only applies under profiles with leases.
     pub back: Option<Range>,
+    /// In place of `back`: how that time follows from the timers.
+    pub formula: Option<Formula>,
     pub resume: Resume,
 }
 
@@ -158,7 +164,7 @@ pub enum Resume {
 pub enum VmCommand {
     /// The manager and the host cannot reach each other. `lasts`: until they can.
     CutLink,
-    /// The manager receives a report that nothing runs on the host any more.
+    /// A person confirms that the host was rebooted.
     BelieveDown,
     /// A person starts a machine on the host, without the manager.
     Start(u16),
@@ -188,6 +194,22 @@ pub enum VmCommand {
     KillAgent,
     /// The manager reboots the host. `lasts`: how long that takes.
     Reboot,
+    /// The agent falsely reports that no machine runs on its host.
+    ReportDown,
+    /// Like [`VmCommand::RestoreDatabase`], with `engine-backup`: machines without a lease then count as shut down.
+    RestoreBackup,
+    /// The kernel of the host crashes and writes a dump. `lasts`: until the host boots.
+    CrashKernel,
+    /// A person has power management switch the host off and on.
+    Fence,
+    /// A person has power management switch the host on.
+    SwitchOn,
+    /// The host gets an external status other than OK, for `lasts`.
+    MarkUnhealthy,
+    /// A person asks the manager to start a machine that is down.
+    Run(u16),
+    /// The guest suspends itself to memory. `lasts`: until it wakes.
+    Sleep(u16),
 }
 
 impl VmCommand {
@@ -195,9 +217,9 @@ impl VmCommand {
     pub(crate) const fn fault(self) -> Option<Fault> {
         match self {
             VmCommand::CutLink => Some(Fault::CutLink),
-            VmCommand::BelieveDown => Some(Fault::Confirm),
+            VmCommand::BelieveDown | VmCommand::ReportDown => Some(Fault::Confirm),
             VmCommand::Crash(_) => Some(Fault::CrashVm),
-            VmCommand::Reboot => Some(Fault::PowerLoss),
+            VmCommand::Reboot | VmCommand::CrashKernel => Some(Fault::PowerLoss),
             VmCommand::Suspend(_) => Some(Fault::SuspendVm),
             VmCommand::Migrate { .. } => Some(Fault::MigrateVm),
             VmCommand::Start(_)
@@ -205,13 +227,19 @@ impl VmCommand {
             | VmCommand::Resume(_)
             | VmCommand::RestoreDatabase
             | VmCommand::RestartManager
-            | VmCommand::KillAgent => None,
+            | VmCommand::KillAgent
+            | VmCommand::RestoreBackup
+            | VmCommand::Fence
+            | VmCommand::SwitchOn
+            | VmCommand::MarkUnhealthy
+            | VmCommand::Run(_)
+            | VmCommand::Sleep(_) => None,
         }
     }
 }
 
 /// The names of these commands in scenario files.
-pub(crate) const VERBS: [&str; 13] = [
+pub(crate) const VERBS: [&str; 20] = [
     "cut-link",
     "confirm-rebooted",
     "report-down",
@@ -225,6 +253,13 @@ pub(crate) const VERBS: [&str; 13] = [
     "restart-manager",
     "reboot-host",
     "kill-agent",
+    "restore-backup",
+    "crash-kernel",
+    "fence-host",
+    "switch-on",
+    "mark-unhealthy",
+    "run-vm",
+    "sleep-vm",
 ];
 
 /// Reads all storage. The default is one disk.
@@ -269,6 +304,7 @@ pub(crate) fn manager(table: &mut Reader<'_>) -> Read<ManagerPlan> {
             .map(|found| found.value),
         unanswered_start: table.word("unanswered_start", &taken_for)?.map_or(Unanswered::Unknown, |found| found.value),
         settings: settings(table)?,
+        detects_dumps: table.yes("kdump", false)?,
         starts: table.yes("starts", true)?,
     })
 }
@@ -291,16 +327,29 @@ pub(crate) fn vms(
         }
         let lease = table.named("lease", leases)?.map(|found| found.value as u16);
         let resume = table.word("resume", &behaviours)?;
+        let (back, formula) = downtime(table)?;
         Ok(VmPlan {
             name: name.value,
             on: table.named("on", &labels)?.map_or(0, |found| found.value as u8),
             storage: storage_named(table, &storages)?.unwrap_or(0),
             lease,
             priority: table.number("priority", Range::new(1, 100))?.map_or(1, |found| found.value as u8),
-            back: table.durations("restart_within")?.map(|found| found.value),
+            back,
+            formula,
             resume: resume.map_or(Resume::Auto, |found| found.value),
         })
     })
+}
+
+/// Reads the allowed downtime, as a duration or else as a formula.
+fn downtime(table: &mut Reader<'_>) -> Read<(Option<Range>, Option<Formula>)> {
+    const KEY: &str = "restart_within";
+    let Some(text) = table.peek_text(KEY).filter(|text| duration(text) == Err(NoDuration::Unreadable)) else {
+        return Ok((table.durations(KEY)?.map(|found| found.value), None));
+    };
+    let formula = Formula::parse(text);
+    let at = table.text(KEY)?.map_or(table.at(), |found| found.at);
+    Ok((None, Some(formula.map_err(|(expected, found)| table.bad(at, KEY, expected, found))?)))
 }
 
 /// Reads the rest of an event.
@@ -311,7 +360,15 @@ pub(crate) fn read(word: &str, table: &mut Reader<'_>, vms: &Names<'_>, to: Opti
     let mut vm = || -> Read<u16> { Ok(table.named("vm", vms)?.map_or(0, |found| found.value as u16)) };
     Ok(Command::Vm(match word {
         "cut-link" => VmCommand::CutLink,
-        "confirm-rebooted" | "report-down" => VmCommand::BelieveDown,
+        "confirm-rebooted" => VmCommand::BelieveDown,
+        "report-down" => VmCommand::ReportDown,
+        "restore-backup" => VmCommand::RestoreBackup,
+        "crash-kernel" => VmCommand::CrashKernel,
+        "fence-host" => VmCommand::Fence,
+        "switch-on" => VmCommand::SwitchOn,
+        "mark-unhealthy" => VmCommand::MarkUnhealthy,
+        "run-vm" => VmCommand::Run(vm()?),
+        "sleep-vm" => VmCommand::Sleep(vm()?),
         "start-vm" => VmCommand::Start(vm()?),
         "crash-vm" => VmCommand::Crash(vm()?),
         "shut-down-vm" => VmCommand::ShutDown(vm()?),

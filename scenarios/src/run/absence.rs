@@ -4,7 +4,8 @@
 //! lease on disk stays away. The others must get every lease without it.
 
 use crate::file::dice::RandomStream;
-use crate::run::simulate::Simulation;
+use crate::run::actors::Simulation;
+use crate::run::{hosts, injection};
 use lease_core::format::{HostBlock, Leader};
 use lease_core::numbers::HostId;
 use model::Action;
@@ -23,53 +24,52 @@ enum Absence {
     Stopped,
 }
 
-impl Simulation<'_> {
-    /// In half of the seeds, takes one host away that has a lease on disk.
-    pub(crate) fn keep_one_host_down(&mut self) {
-        let mut dice = RandomStream::new(self.case.seed, "absence");
-        let absence = match dice.below(6) {
-            0 => Absence::Off,
-            1 => Absence::Cut,
-            2 => Absence::Stopped,
-            _ => return,
-        };
-        let all = (0..self.hosts.len()).map(|index| Host(index as u8)).collect::<Vec<_>>();
-        let works = |host: &Host| self.hosts[usize::from(host.0)].clients.iter().any(|client| client.by_itself);
-        let replaceable = |host: &Host| all.iter().any(|other| other != host && works(other));
-        let blockers = all.iter().copied().filter(|host| replaceable(host) && self.blocks_a_lease(*host));
-        let blockers = blockers.collect::<Vec<_>>();
-        if blockers.is_empty() {
-            return;
-        }
-        let host = blockers[dice.below(blockers.len() as u64) as usize];
-        self.absent = Some(host);
-        // This fails if the host is already off. Then it simply stays off.
-        let _ = match absence {
-            Absence::Off => self.act(Action::PowerLoss { host }),
-            Absence::Cut => self.set_paths(host, None, PathState::Hung),
-            Absence::Stopped => self.stall(host, Part::Daemon, None),
-        };
-        let state = &self.hosts[usize::from(host.0)];
-        let (power_on, start_daemon) = (state.power_on, state.start_daemon);
-        self.queue.cancel(power_on);
-        self.queue.cancel(start_daemon);
+/// In half of the seeds, takes one host away that has a lease on disk.
+pub(crate) fn keep_one_host_down(cx: &mut Simulation<'_>) {
+    let mut dice = RandomStream::new(cx.case.seed, "absence");
+    let absence = match dice.below(6) {
+        0 => Absence::Off,
+        1 => Absence::Cut,
+        2 => Absence::Stopped,
+        _ => return,
+    };
+    let all = (0..cx.hosts.len()).map(|index| Host(index as u8)).collect::<Vec<_>>();
+    let works =
+        |host: &Host| cx.actors.clients.hosts[usize::from(host.0)].clients.iter().any(|client| client.by_itself);
+    let replaceable = |host: &Host| all.iter().any(|other| other != host && works(other));
+    let blockers = all.iter().copied().filter(|host| replaceable(host) && blocks_a_lease(cx, *host));
+    let blockers = blockers.collect::<Vec<_>>();
+    if blockers.is_empty() {
+        return;
     }
+    let host = blockers[dice.below(blockers.len() as u64) as usize];
+    cx.absent = Some(host);
+    // This fails if the host is already off. Then it simply stays off.
+    let _ = match absence {
+        Absence::Off => cx.act(Action::PowerLoss { host }),
+        Absence::Cut => injection::set_paths(cx, host, None, PathState::Hung),
+        Absence::Stopped => hosts::stall(cx, host, Part::Daemon, None),
+    };
+    let state = &cx.hosts[usize::from(host.0)];
+    let (power_on, start_daemon) = (state.power_on, state.start_daemon);
+    cx.queue.cancel(power_on);
+    cx.queue.cancel(start_daemon);
+}
 
-    /// Whether a leader on disk names this host as the owner, or the host's block says that it shares a resource.
-    fn blocks_a_lease(&self, host: Host) -> bool {
-        let setup = &self.case.setup;
-        let record = |resource: &ResourceSetup, offset: u64| {
-            let disk = self.world.disk(resource.place.disk);
-            disk.platter().sector((resource.place.offset + offset) / u64::from(disk.sector_size()))
-        };
-        let blocks = |resource: &ResourceSetup, id: HostId| {
-            let (_, leader) = Leader::peek(record(resource, 0));
-            let (_, block) = HostBlock::peek(record(resource, resource.geometry.block_offset(id)));
-            !leader.timestamp.is_free() && leader.owner_id == id || block.mode.shared()
-        };
-        setup.hosts[usize::from(host.0)].memberships.iter().any(|member| {
-            let mut resources = setup.resources[..setup.leases()].iter();
-            resources.any(|resource| resource.lockspace == member.lockspace && blocks(resource, member.host_id))
-        })
-    }
+/// Whether a leader on disk names this host as the owner, or the host's block says that it shares a resource.
+fn blocks_a_lease(cx: &Simulation<'_>, host: Host) -> bool {
+    let setup = &cx.case.setup;
+    let record = |resource: &ResourceSetup, offset: u64| {
+        let disk = cx.world.disk(resource.place.disk);
+        disk.platter().sector((resource.place.offset + offset) / u64::from(disk.sector_size()))
+    };
+    let blocks = |resource: &ResourceSetup, id: HostId| {
+        let (_, leader) = Leader::peek(record(resource, 0));
+        let (_, block) = HostBlock::peek(record(resource, resource.geometry.block_offset(id)));
+        !leader.timestamp.is_free() && leader.owner_id == id || block.mode.shared()
+    };
+    setup.hosts[usize::from(host.0)].memberships.iter().any(|member| {
+        let mut resources = setup.resources[..setup.leases()].iter();
+        resources.any(|resource| resource.lockspace == member.lockspace && blocks(resource, member.host_id))
+    })
 }

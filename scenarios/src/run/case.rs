@@ -3,6 +3,7 @@
 use crate::file::dice::{RandomStream, Range};
 use crate::file::faults::{Fault, FaultPlan, Trigger};
 use crate::file::scenario::{HostPlan, ProfileName, Scenario, Signed};
+use crate::run::windows::Timers;
 use lease_core::api::{DiskId, Place};
 use lease_core::format::{Bitmap, DeltaLease, Geometry, Leader, Name};
 use lease_core::mutants::Mutant;
@@ -42,6 +43,12 @@ pub struct Case<'a> {
 }
 
 impl<'a> Case<'a> {
+    /// Says how the allowed downtime of a machine follows from the timers, if a formula limits it in this case.
+    pub fn explain_window(&self, vm: usize) -> Option<String> {
+        self.setup.vms.get(vm)?.back?;
+        Timers { scenario: self.scenario, hosts: &self.setup.hosts, vm: self.scenario.vms.get(vm)? }.explanation()
+    }
+
     /// Draws all random values from which the world is built.
     pub fn new(scenario: &'a Scenario, profile: ProfileName, seed: u64) -> Case<'a> {
         let mut dice = RandomStream::new(seed, "setup");
@@ -131,7 +138,7 @@ impl<'a> Case<'a> {
             name: name(&vm.name),
             place: Place { disk: DiskId(vm.storage), offset: end + index as u64 * u64::from(geometry.sector()) },
             lease: vm.lease.filter(|_| leased).map(ResourceIx),
-            back: vm.back.filter(|_| leased || vm.lease.is_none()).map(|back| (back.low, back.high)),
+            back: Timers { scenario, hosts: &hosts, vm }.window().filter(|_| leased || vm.lease.is_none()),
         });
         let vms: Vec<VmSetup> = vms.collect();
         let sectors = end / u64::from(geometry.sector()) + vms.len() as u64;

@@ -1,25 +1,31 @@
-//! A run: one path through the world, chosen by a seed. The modules contain the event queue, the faults, the script,
-//! and the behaviour of clients and virtual machines.
+//! A run: one path through the world, chosen by a seed.
+//!
+//! The actors are the disks (`io_outcomes`), the `clients`, the `machines` and the `manager`. Each has its own state.
+//! The first three act through a `context`. The manager only gets and sends `messages`, which the `network` carries.
 
 pub(crate) mod absence;
+pub(crate) mod actors;
 pub(crate) mod case;
 pub(crate) mod clients;
-pub(crate) mod commands;
+pub(crate) mod context;
 pub(crate) mod digest;
-pub(crate) mod fencing;
+pub(crate) mod hosts;
 pub(crate) mod injection;
 pub(crate) mod io_outcomes;
-pub(crate) mod killpath;
 pub(crate) mod liveness;
 pub(crate) mod losses;
+pub(crate) mod machines;
 pub(crate) mod manager;
 pub(crate) mod marks;
-pub(crate) mod migration;
-pub(crate) mod notifications;
+pub(crate) mod messages;
+pub(crate) mod network;
 pub(crate) mod outcome;
 pub(crate) mod panics;
+pub(crate) mod people;
 pub(crate) mod queue;
 pub(crate) mod quiet;
+pub(crate) mod script;
 pub(crate) mod simulate;
+pub(crate) mod steps;
 pub(crate) mod tape;
-pub(crate) mod vms;
+pub(crate) mod windows;

@@ -1,8 +1,9 @@
 //! Fixed amounts of work for benchmarks. The benchmark measures the time, because this crate has no clock.
 
 use crate::file::scenario::{ProfileName, Scenario};
+use crate::run::actors::Simulation;
 use crate::run::case::Case;
-use crate::run::simulate::{Outcome, Simulation};
+use crate::run::simulate::Outcome;
 
 /// Three hosts have joined and hold one lease each. There are no faults.
 const QUIET: &str = include_str!("quiet.toml");

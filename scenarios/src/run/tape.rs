@@ -107,6 +107,7 @@ impl Sink for RunSink<'_> {
             | Event::GuestWrites { .. }
             | Event::Signalled { .. }
             | Event::KillpathRun { .. }
+            | Event::Up { .. }
             | Event::DaemonUp { .. }
             | Event::DaemonDown { .. }
             | Event::Down { .. } => true,

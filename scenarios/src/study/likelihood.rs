@@ -1,8 +1,9 @@
 //! Estimates from which moment a violation was certain. Repeats a run up to some action, and continues many times with
 //! new random choices. The result is a hint, not a proof: earlier choices may matter only together with later ones.
 
+use crate::run::actors::Simulation;
 use crate::run::case::Case;
-use crate::run::simulate::{RandomStreams, Simulation};
+use crate::run::context::RandomStreams;
 
 /// Repeats a run `tries` times. After `part` of `parts` equal parts of its actions, each repetition makes new random
 /// choices. Returns how many repetitions end with the same violation as the original.

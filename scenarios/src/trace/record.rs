@@ -1,9 +1,10 @@
 //! Records runs as lines. A run passes its lines on while it is running and keeps none of them, so it may be of any
 //! length.
 
+use crate::run::actors::Simulation;
 use crate::run::case::Case;
 use crate::run::marks::Marked;
-use crate::run::simulate::{Outcome, Simulation, Verdict};
+use crate::run::simulate::{Outcome, Verdict};
 use crate::trace::{Claim, Line, Mark, Trace};
 use model::setup::Setup;
 use model::{Event, Instant, Sink};

@@ -12,10 +12,11 @@
 //! engine is a verdict.
 
 use crate::run::case::Case;
+use crate::run::context::wanted;
 use crate::run::digest::Digest;
 use crate::run::marks::{Mark, Marked, what_is_late};
 use crate::run::panics;
-use crate::run::simulate::{Verdict, wanted};
+use crate::run::simulate::Verdict;
 use crate::trace::read::{TraceFile, lines_of};
 use crate::trace::record::{Recorder, Wanted, Weaver};
 use crate::trace::run::Run;

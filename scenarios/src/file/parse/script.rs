@@ -214,12 +214,17 @@ impl<'a> Cast<'a> {
                 | "edit"
                 | "init"
                 | "restore-database"
+                | "restore-backup"
+                | "run-vm"
                 | "restart-manager"
         );
         if needs_host && host.is_none() {
             return Err(table.bad(table.at(), "host", "the host that it happens to", "nothing"));
         }
         let command = self.command(table, word)?;
+        if self.vms.len() == 0 && command.fault().is_some_and(Fault::is_about_vms) {
+            return Err(table.bad(verb_at, "do", "a [[vm]] in the file for this", "none"));
+        }
         if command.client().is_some_and(|process| process < self.vms.len()) {
             let expected = format!("process = {} or more, for each [[vm]] has a number", self.vms.len());
             return Err(table.bad(verb_at, "do", expected, format!("{word:?} for a machine")));

@@ -1,0 +1,17 @@
+//! The times of manager, agent and network that no scenario sets. Durations are in microseconds.
+
+use crate::file::dice::Range;
+
+pub(crate) const SECOND: u64 = 1_000_000;
+/// How often a guest writes, and how often the agent checks a storage domain.
+pub(crate) const PERIOD: u64 = 10 * SECOND;
+/// How long the network takes to report that a host is off.
+pub(crate) const NO_ROUTE: u64 = 3 * SECOND;
+/// From the manager's order until the process of a machine asks for its lease.
+pub(crate) const VM_START: Range = Range::secs(1, 3);
+/// From the command over SSH until the agent answers.
+pub(crate) const AGENT_START: Range = Range::secs(1, 30);
+/// DelayResetPerVmInSeconds: how much longer a host may be silent for each machine on it.
+pub(crate) const GRACE_PER_VM: u64 = SECOND / 2;
+/// After this many more failed polls, the manager tries again to start the machines of a silent host elsewhere.
+pub(crate) const NEXT_TRY: u64 = 101;

@@ -1,0 +1,226 @@
+//! All actors of a run, and which of them reacts to an event or a notice of the world.
+
+use crate::file::dice::Range;
+use crate::file::scenario::Moment;
+use crate::run::case::Case;
+use crate::run::clients::state::{Clients, HasClients};
+use crate::run::clients::{agents, killpath, processes};
+use crate::run::context::{Actors, Context, Phase, RandomStreams};
+use crate::run::io_outcomes;
+use crate::run::io_outcomes::{HasIos, Ios};
+use crate::run::machines::copies::{HasMachines, Machines};
+use crate::run::machines::{agent, copies, guest, libvirt, schedule};
+use crate::run::network::{HasNetwork, Network};
+use crate::run::queue::{Entry, EventQueue};
+use crate::run::steps::QueuedStep;
+use crate::run::tape::{StepOutput, moment_of};
+use lease_core::api::EngineEvent;
+use model::setup::Host;
+use model::{Event, Instant, Notice};
+
+/// A run as its loop, its faults and its script see it.
+pub(crate) type Simulation<'a> = Context<'a, AllActors>;
+
+pub(crate) struct AllActors {
+    pub(crate) ios: Ios,
+    pub(crate) clients: Clients,
+    pub(crate) machines: Machines,
+    pub(crate) network: Network,
+    /// The next occurrence of each timed fault.
+    pub(crate) injection: Vec<Entry>,
+    pub(crate) healed_at: Instant,
+    /// Whether the liveness phase is past its bound with all leases granted. Hosts that came back late then get the
+    /// same time again to join.
+    pub(crate) bound_passed: bool,
+    /// The current time, and how many entries were processed at it.
+    pub(crate) last_progress: (Instant, u32),
+    /// Whether the run continues after any violation, and after its duration if it has no liveness phase.
+    pub(crate) past_violations: bool,
+}
+
+impl AllActors {
+    pub(crate) fn new(case: &Case<'_>, queue: &mut EventQueue<QueuedStep>, dice: &mut RandomStreams) -> AllActors {
+        AllActors {
+            ios: Ios::new(case),
+            clients: Clients::new(case, queue, &mut dice.clients),
+            machines: Machines::new(case, queue, &mut dice.vms),
+            network: Network::new(case, queue),
+            injection: Vec::new(),
+            healed_at: Instant::NEVER,
+            bound_passed: false,
+            last_progress: (Instant::START, 0),
+            past_violations: false,
+        }
+    }
+}
+
+impl Actors for AllActors {
+    fn react(cx: &mut Simulation<'_>) {
+        learn(cx);
+    }
+}
+
+impl HasIos for AllActors {
+    fn ios(&self) -> &Ios {
+        &self.ios
+    }
+
+    fn ios_mut(&mut self) -> &mut Ios {
+        &mut self.ios
+    }
+}
+
+impl HasClients for AllActors {
+    fn clients(&self) -> &Clients {
+        &self.clients
+    }
+
+    fn clients_mut(&mut self) -> &mut Clients {
+        &mut self.clients
+    }
+}
+
+impl HasMachines for AllActors {
+    fn machines(&self) -> &Machines {
+        &self.machines
+    }
+
+    fn machines_mut(&mut self) -> &mut Machines {
+        &mut self.machines
+    }
+}
+
+impl HasNetwork for AllActors {
+    fn network_mut(&mut self) -> &mut Network {
+        &mut self.network
+    }
+}
+
+/// Reacts to everything that the last step has caused.
+fn learn(cx: &mut Simulation<'_>) {
+    while let Some((disk, io)) = cx.tape.vanished.pop() {
+        io_outcomes::forget_io(cx, disk, io);
+    }
+    if let Some(host) = cx.tape.tested.take() {
+        cx.moment(Moment::Test, host);
+    }
+    let mut news = std::mem::take(&mut cx.tape.news);
+    for news in news.drain(..) {
+        match news {
+            StepOutput::Issued { host, disk, io, write, length } => {
+                io_outcomes::issued(cx, host, disk, io, write, length)
+            }
+            StepOutput::Event(event) => on_event(cx, event),
+            StepOutput::Notice(notice) => on_notice(cx, notice),
+        }
+    }
+    cx.tape.news = news;
+}
+
+fn on_notice(cx: &mut Simulation<'_>, notice: Notice) {
+    match notice {
+        Notice::Wake { host, task, earliest, latest } => {
+            let entry = cx.wake(host, task);
+            due_within(cx, entry, earliest, latest);
+        }
+        Notice::NoWake { host, task } => {
+            let entry = cx.wake(host, task);
+            cx.queue.cancel(entry);
+        }
+        Notice::TestDue { host, earliest, latest } => {
+            let entry = cx.hosts[usize::from(host.0)].test;
+            due_within(cx, entry, earliest, latest);
+        }
+        Notice::FireDue { host, at } => {
+            let entry = cx.hosts[usize::from(host.0)].fire;
+            due_within(cx, entry, at, at);
+        }
+        Notice::Ghost { disk, io, write, latest } => io_outcomes::ghost(cx, disk, io, write, latest),
+        // QEMU ignores the state of its connection.
+        Notice::Disconnected { process, .. } if copies::is_vm(cx, process) => {}
+        Notice::Disconnected { host, process } => processes::disconnected(cx, host, process),
+        Notice::GuestGhost { host, write } => guest::ghost(cx, host, write),
+    }
+}
+
+fn on_event(cx: &mut Simulation<'_>, event: Event) {
+    match event {
+        Event::Told { host, process, request, result } => match process {
+            Some(process) if copies::is_vm(cx, process) => libvirt::answered(cx, host, process, &request, &result),
+            Some(process) => processes::answered(cx, host, process, &request, &result),
+            None => agents::answered(cx, host, &request, &result),
+        },
+        Event::Signalled { host, process, signal } if copies::is_vm(cx, process) => {
+            libvirt::signalled(cx, host, process, signal);
+        }
+        Event::Signalled { host, process, signal } => processes::signalled(cx, host, process, signal),
+        Event::GuestWrites { host, process, write } => guest::write_issued(cx, host, process, write),
+        Event::KillpathRun { host, process, .. } => killpath::killpath_run(cx, host, process),
+        Event::Engine { host, event } => {
+            if let EngineEvent::Left { .. } = event {
+                agents::left(cx, host);
+            }
+            if let Some(moment) = moment_of(&event) {
+                cx.moment(moment, host);
+            }
+        }
+        Event::DaemonUp { host, .. } => {
+            agents::daemon_started(cx, host);
+            cx.moment(Moment::Up, host);
+        }
+        Event::Up { host, .. } => agent::begin(cx, host),
+        Event::DaemonDown { host } => daemon_gone(cx, host),
+        Event::Down { host, .. } => host_gone(cx, host),
+        _ => {}
+    }
+}
+
+/// Schedules an entry at a random time within the range. Cancels it if the range begins at [`Instant::NEVER`].
+fn due_within(cx: &mut Simulation<'_>, entry: Entry, earliest: Instant, latest: Instant) {
+    if earliest == Instant::NEVER {
+        cx.queue.cancel(entry);
+        return;
+    }
+    let low = earliest.max(cx.now);
+    // A stopped clock gives no latest time. When it continues, the world sends a new range.
+    let high = if latest == Instant::NEVER { low } else { latest.max(low) };
+    let at = cx.dice.wakes.within_or_at_an_end(Range { low: low.0, high: high.0 });
+    cx.put(entry, Instant(at));
+}
+
+/// Cleans up after a daemon has ended. Schedules its next start if it was shut down for a limited time.
+fn daemon_gone(cx: &mut Simulation<'_>, host: Host) {
+    let state = &mut cx.hosts[usize::from(host.0)];
+    for wake in &state.wakes {
+        cx.queue.cancel(*wake);
+    }
+    agents::daemon_ended(cx, host);
+    io_outcomes::forget_ios_of(cx, host);
+    let state = &mut cx.hosts[usize::from(host.0)];
+    if let Some(after) = state.returns_after.take() {
+        let start_daemon = state.start_daemon;
+        cx.put(start_daemon, cx.now.after_micros(after));
+    }
+}
+
+/// Cleans up after a host has gone down. Schedules its next boot unless it stays away.
+fn host_gone(cx: &mut Simulation<'_>, host: Host) {
+    daemon_gone(cx, host);
+    schedule::host_gone(cx, host);
+    processes::end_all(cx, host);
+    let state = &mut cx.hosts[usize::from(host.0)];
+    state.parked.clear();
+    cx.queue.cancel(state.test);
+    cx.queue.cancel(state.fire);
+    cx.queue.cancel(state.start_daemon);
+    let power_on = state.power_on;
+    let reboot = match cx.phase {
+        Phase::Safety => cx.case.scenario.workload.reboot,
+        Phase::Liveness => Range::secs(5, 30),
+    };
+    let reboot = cx.dice.healing.within(reboot);
+    if cx.absent != Some(host) {
+        cx.put(power_on, cx.now.after_micros(reboot));
+    }
+    cx.moment(Moment::Down, host);
+}

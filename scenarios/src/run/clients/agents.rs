@@ -1,0 +1,248 @@
+//! The administrators' agents: they join and leave lockspaces, ask about hosts, and change indices.
+
+use crate::file::dice::Range;
+use crate::run::clients::state::{ClientState, HasClients, Member, Membership};
+use crate::run::clients::{notifications, processes, state};
+use crate::run::context::{Context, Phase};
+use crate::run::queue::Entry;
+use lease_core::Refusal;
+use lease_core::api::{Answer, IndexOperation, Request};
+use lease_core::format::Name;
+use model::setup::{Host, LockspaceIx, Process};
+use model::{Action, Illegal};
+
+/// The io_timeout that a daemon uses by default, in seconds.
+const USUAL_IO_TIMEOUT: u32 = 10;
+
+/// Schedules the first joins, inquiries and index operations.
+pub(crate) fn daemon_started(cx: &mut Context<'_, impl HasClients>, host: Host) {
+    let state = &cx.actors.clients().hosts[usize::from(host.0)];
+    let (inquire, index) = (state.inquire, state.index);
+    begin(cx, host);
+    let pause = cx.case.scenario.workload.inquire;
+    if pause.high > 0 && cx.phase == Phase::Safety {
+        let pause = cx.dice.agents.within(pause);
+        cx.put(inquire, cx.now.after_micros(pause));
+    }
+    if has_index_work(cx) {
+        index_after(cx, index);
+    }
+}
+
+pub(crate) fn daemon_ended(cx: &mut Context<'_, impl HasClients>, host: Host) {
+    let state = &mut cx.actors.clients_mut().hosts[usize::from(host.0)];
+    cx.queue.cancel(state.inquire);
+    cx.queue.cancel(state.index);
+    for member in &mut state.members {
+        member.state = Membership::Out;
+        cx.queue.cancel(member.entry);
+    }
+}
+
+/// The daemon has started. Its agent joins all lockspaces of the host.
+fn begin(cx: &mut Context<'_, impl HasClients>, host: Host) {
+    for index in 0..cx.actors.clients().hosts[usize::from(host.0)].members.len() {
+        let entry = cx.actors.clients().hosts[usize::from(host.0)].members[index].entry;
+        join_after(cx, entry, 0);
+    }
+}
+
+/// Asks the daemon to join a lockspace.
+pub(crate) fn join(cx: &mut Context<'_, impl HasClients>, entry: Entry, host: Host, lockspace: LockspaceIx) {
+    if let Err(illegal) = ask_join(cx, host, lockspace) {
+        cx.settle(entry, host, Err(illegal));
+    }
+}
+
+fn member_of<'c>(
+    cx: &'c mut Context<'_, impl HasClients>,
+    host: Host,
+    lockspace: LockspaceIx,
+) -> Option<&'c mut Member> {
+    let memberships = &cx.case.setup.hosts[usize::from(host.0)].memberships;
+    let index = memberships.iter().position(|member| member.lockspace == lockspace)?;
+    cx.actors.clients_mut().hosts[usize::from(host.0)].members.get_mut(index)
+}
+
+pub(crate) fn ask_join(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    lockspace: LockspaceIx,
+) -> Result<(), Illegal> {
+    let setup = &cx.case.setup;
+    let memberships = &setup.hosts[usize::from(host.0)].memberships;
+    let Some(part) = memberships.iter().find(|member| member.lockspace == lockspace) else { return Ok(()) };
+    let area = setup.lockspace(lockspace);
+    let (name, place) = (area.name, area.place);
+    // Like most callers, the agent leaves the default to the daemon.
+    let io_timeout = if part.io_timeout == USUAL_IO_TIMEOUT { 0 } else { part.io_timeout };
+    let request = Request::AddLockspace { name, host_id: part.host_id, place, io_timeout };
+    ask_about(cx, host, lockspace, Membership::Joining, request)
+}
+
+pub(crate) fn ask_leave(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    lockspace: LockspaceIx,
+    unused: bool,
+) -> Result<(), Illegal> {
+    let name = cx.case.setup.lockspace(lockspace).name;
+    ask_about(cx, host, lockspace, Membership::Leaving, Request::RemLockspace { name, unused })
+}
+
+/// Sends a request of the agent, and assumes that it is in progress unless it could not be sent.
+fn ask_about(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    lockspace: LockspaceIx,
+    under_way: Membership,
+    request: Request,
+) -> Result<(), Illegal> {
+    let before = member_of(cx, host, lockspace).map(|member| std::mem::replace(&mut member.state, under_way));
+    let result = cx.act(Action::Ask { host, process: None, request });
+    if result.is_err()
+        && let (Some(before), Some(member)) = (before, member_of(cx, host, lockspace))
+    {
+        member.state = before;
+    }
+    result
+}
+
+/// The daemon has left a lockspace. The event does not say which, so the agent rejoins all of them.
+pub(crate) fn left(cx: &mut Context<'_, impl HasClients>, host: Host) {
+    for index in 0..cx.actors.clients().hosts[usize::from(host.0)].members.len() {
+        let member = &mut cx.actors.clients_mut().hosts[usize::from(host.0)].members[index];
+        if member.state == Membership::Joining {
+            continue;
+        }
+        member.state = Membership::Out;
+        let entry = member.entry;
+        join_after(cx, entry, 0);
+    }
+    state::end_when_idle(cx);
+}
+
+/// Schedules a join after the usual pause, but not before `least` microseconds.
+fn join_after(cx: &mut Context<'_, impl HasClients>, entry: Entry, least: u64) {
+    let pause = cx.dice.agents.within(cx.case.scenario.workload.rejoin);
+    cx.put(entry, cx.now.after_micros(pause.max(least)));
+}
+
+/// Handles the daemon's answer to an agent.
+pub(crate) fn answered(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    request: &Request,
+    result: &Result<Answer, Refusal>,
+) {
+    let named = |name| cx.case.setup.lockspaces.iter().position(|area| area.name == name);
+    match request {
+        Request::AddLockspace { name, .. } => {
+            let Some(lockspace) = named(*name) else { return };
+            let Some(member) = member_of(cx, host, LockspaceIx(lockspace as u8)) else { return };
+            if matches!(result, Ok(_) | Err(Refusal::Exists)) {
+                member.state = Membership::In;
+                processes::begin_clients(cx, host);
+            } else {
+                member.state = Membership::Out;
+                let entry = member.entry;
+                // Another host may own the host id for ever, so the agent only tries again while clients have work
+                // to do.
+                if *result != Err(Refusal::HostIdBusy) || state::is_work_left(cx) {
+                    // Without a pause, an agent whose disk is gone would ask for ever without time advancing.
+                    join_after(cx, entry, 100_000);
+                }
+            }
+        }
+        Request::RemLockspace { name, .. } => {
+            let Some(lockspace) = named(*name) else { return };
+            let Some(member) = member_of(cx, host, LockspaceIx(lockspace as u8)) else { return };
+            let entry = member.entry;
+            if result.is_ok() {
+                member.state = Membership::Out;
+                join_after(cx, entry, 0);
+            } else if member.state == Membership::Leaving {
+                member.state = Membership::In;
+            }
+        }
+        Request::Index { .. } if cx.actors.clients().hosts[usize::from(host.0)].rebuilds => {
+            let state = &mut cx.actors.clients_mut().hosts[usize::from(host.0)];
+            let entry = state.index;
+            state.rebuilds =
+                result.is_err() || !matches!(request, Request::Index { operation: IndexOperation::Rebuild, .. });
+            if state.rebuilds {
+                index_after(cx, entry);
+            }
+        }
+        _ => return,
+    }
+    state::end_when_idle(cx);
+}
+
+/// Asks the daemon about hosts, or about the leases of a client. Then schedules the next inquiry.
+pub(crate) fn inquire(cx: &mut Context<'_, impl HasClients>, entry: Entry, host: Host) {
+    let lockspace = cx.dice.agents.below(cx.case.setup.lockspaces.len() as u64) as usize;
+    notifications::may_tell(cx, host, LockspaceIx(lockspace as u8));
+    let request = Request::GetHosts { lockspace: cx.case.setup.lockspaces[lockspace].name };
+    let (process, request) =
+        match cx.dice.agents.one_in(2) {
+            true => (None, request),
+            false => match cx.actors.clients().hosts[usize::from(host.0)].clients.iter().position(|client| {
+                matches!(client.state, ClientState::Idle | ClientState::Holding(_)) && client.by_itself
+            }) {
+                Some(index) => (Some(Process(index as u16)), Request::Inquire),
+                None => (None, request),
+            },
+        };
+    // The result does not matter. The next inquiry follows anyway.
+    let _ = cx.act(Action::Ask { host, process, request });
+    let pause = cx.dice.agents.within(cx.case.scenario.workload.inquire);
+    cx.put(entry, cx.now.after_micros(pause.max(1_000)));
+}
+
+pub(crate) fn has_index_work(cx: &Context<'_, impl HasClients>) -> bool {
+    cx.case.scenario.workload.index.high > 0 && !cx.case.setup.indices.is_empty()
+}
+
+/// Schedules the next operation after the usual pause.
+fn index_after(cx: &mut Context<'_, impl HasClients>, entry: Entry) {
+    let pause = match cx.phase {
+        Phase::Safety => cx.case.scenario.workload.index,
+        Phase::Liveness => Range::secs(1, 5),
+    };
+    let pause = cx.dice.indices.within(pause);
+    cx.put(entry, cx.now.after_micros(pause.max(1_000)));
+}
+
+/// An administrator changes the first index or looks something up. In the liveness phase, each administrator
+/// rebuilds the index once, which shows that its private lease is free again.
+pub(crate) fn index(cx: &mut Context<'_, impl HasClients>, entry: Entry, host: Host) {
+    let dice = &mut cx.dice.indices;
+    let text = format!("V{}", 1 + dice.below(4));
+    let name = Name::from_text(&text).expect("is short");
+    let operation = match dice.below(8) {
+        _ if cx.phase == Phase::Liveness => IndexOperation::Rebuild,
+        0..3 => IndexOperation::Create { name, num_hosts: 0 },
+        3..5 => IndexOperation::Delete { name, offset: 0 },
+        5..7 => IndexOperation::Lookup { name, offset: 0 },
+        _ => IndexOperation::Rebuild,
+    };
+    let asked = ask_index(cx, host, 0, operation);
+    // In the liveness phase, the next operation waits for this answer.
+    if cx.phase == Phase::Safety || asked.is_err() {
+        index_after(cx, entry);
+    }
+}
+
+pub(crate) fn ask_index(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    index: u8,
+    operation: IndexOperation,
+) -> Result<(), Illegal> {
+    let setup = &cx.case.setup;
+    let Some(index) = setup.indices.get(usize::from(index)) else { return Ok(()) };
+    let lockspace = setup.lockspaces[usize::from(index.lockspace.0)].name;
+    let request = Request::Index { lockspace, place: index.place, direct: false, operation };
+    cx.act(Action::Ask { host, process: None, request })
+}

@@ -1,0 +1,146 @@
+//! Carries out the less common commands of clients and administrators in a script. [`crate::run::script`] carries out the
+//! others, such as a plain acquire or release.
+
+use crate::file::commands::{AdminCommand, ClientCommand};
+use crate::run::clients::state::{ClientState, HasClients};
+use crate::run::clients::{agents, killpath, processes};
+use crate::run::context::Context;
+use crate::run::hosts;
+use lease_core::api::{Request, Setting, Terms};
+use lease_core::format::Leader;
+use model::action::Part;
+use model::setup::{Host, LockspaceIx, Process, ResourceIx};
+use model::{Action, Illegal};
+use std::sync::Arc;
+
+/// Carries out a command of a scripted client. `lasts`: how long a stopped process stays stopped, in microseconds.
+/// `None`: until the script resumes it.
+pub(crate) fn client_command(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    number: u16,
+    command: &ClientCommand,
+    lasts: Option<u64>,
+) -> Result<(), Illegal> {
+    let process = Process(number);
+    let entry = cx.actors.clients().hosts[usize::from(host.0)].clients[usize::from(number)].entry;
+    let named = |resource: u16| cx.case.setup.names(ResourceIx(resource));
+    let (resource, request) = match command {
+        ClientCommand::Acquire { resource, terms, as_known } => {
+            let known = processes::known_version(cx, host, process);
+            let lver = if *as_known { known } else { terms.lver };
+            processes::ask_on_terms(cx, entry, host, process, ResourceIx(*resource), Terms { lver, ..*terms });
+            return Ok(());
+        }
+        ClientCommand::Killpath(program) => return killpath::name_killpath(cx, host, process, *program),
+        ClientCommand::Restrict(signals) => {
+            return cx.act(Action::Ask { host, process: Some(process), request: Request::Restrict(*signals) });
+        }
+        ClientCommand::Inquire => {
+            return cx.act(Action::Ask { host, process: Some(process), request: Request::Inquire });
+        }
+        ClientCommand::Stop => return hosts::stall(cx, host, Part::Process(process), lasts),
+        ClientCommand::GoOn => return hosts::resume(cx, host, Part::Process(process)),
+        ClientCommand::LeaveChild => {
+            cx.act(Action::LeaveChild { host, process })?;
+            processes::ended(cx, host, process, true);
+            return Ok(());
+        }
+        ClientCommand::Rename { resource, name } => {
+            processes::ask_to_give_back(cx, entry, host, process, ResourceIx(*resource), Some(*name));
+            return Ok(());
+        }
+        ClientCommand::Convert { resource, mode, nowait } => {
+            let (lockspace, name) = named(*resource);
+            (resource, Request::Convert { lockspace, resource: name, mode: *mode, nowait: *nowait })
+        }
+        ClientCommand::SetLvb { resource, value } => {
+            let (lockspace, name) = named(*resource);
+            let value = Arc::from(value.to_le_bytes());
+            (resource, Request::SetLvb { lockspace, resource: name, value })
+        }
+        ClientCommand::GetLvb { resource } => {
+            let (lockspace, name) = named(*resource);
+            (resource, Request::GetLvb { lockspace, resource: name })
+        }
+    };
+    processes::ask_about_hold(cx, entry, host, process, ClientState::Busy(ResourceIx(*resource)), request);
+    Ok(())
+}
+
+/// Carries out a command of an administrator. `lasts`: the pause between the end of a daemon that shuts down and
+/// its next start. See [`ask_shutdown`].
+pub(crate) fn admin_command(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    command: &AdminCommand,
+    lasts: Option<u64>,
+) -> Result<(), Illegal> {
+    match command {
+        AdminCommand::Config(lockspace, setting) => declare(cx, host, LockspaceIx(*lockspace), *setting),
+        AdminCommand::Shutdown { force, wait } => ask_shutdown(cx, host, *force, *wait, lasts),
+        AdminCommand::InquireLockspace { lockspace, wait } => {
+            let name = cx.case.setup.lockspaces[usize::from(*lockspace)].name;
+            let request = Request::InquireLockspace { name, wait: *wait };
+            cx.act(Action::Ask { host, process: None, request })
+        }
+        AdminCommand::JoinAs { lockspace, host_id, offset } => join_as(cx, host, *lockspace, *host_id, *offset),
+        AdminCommand::LeaveUnused(lockspace) => agents::ask_leave(cx, host, LockspaceIx(*lockspace), true),
+        AdminCommand::Reinstall(name) => cx.act(Action::Rename { host, name: *name }),
+        AdminCommand::InitAs { resource, major, minor } => {
+            let area = cx.case.setup.resource(ResourceIx(*resource));
+            let (space, name) = cx.case.setup.names(ResourceIx(*resource));
+            let version = u32::from(*major) << 16 | u32::from(*minor);
+            let leader = Leader { version, ..Leader::fresh(area.geometry, space, name, area.num_hosts) };
+            let (disk, offset) = (area.place.disk, area.place.offset);
+            cx.act(Action::Edit { disk, offset, bytes: leader.sector() })
+        }
+    }
+}
+
+/// Asks to add a lockspace under another host id or at another place.
+fn join_as(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    lockspace: u8,
+    host_id: Option<u64>,
+    offset: Option<u64>,
+) -> Result<(), Illegal> {
+    let setup = &cx.case.setup;
+    let (area, own) = (
+        setup.lockspace(LockspaceIx(lockspace)),
+        &setup.hosts[usize::from(host.0)].memberships[usize::from(lockspace)],
+    );
+    let place = lease_core::api::Place { offset: offset.unwrap_or(area.place.offset), ..area.place };
+    let host_id = host_id.map_or(own.host_id, lease_core::numbers::HostId);
+    let request = Request::AddLockspace { name: area.name, host_id, place, io_timeout: own.io_timeout };
+    cx.act(Action::Ask { host, process: None, request })
+}
+
+pub(crate) fn declare(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    lockspace: LockspaceIx,
+    setting: Setting,
+) -> Result<(), Illegal> {
+    let lockspace = cx.case.setup.lockspace(lockspace).name;
+    cx.act(Action::Ask { host, process: None, request: Request::SetConfig { lockspace, setting } })
+}
+
+/// Asks the daemon to shut down. If it does, it starts again after `lasts` microseconds. `None`: it does not start
+/// again on its own.
+pub(crate) fn ask_shutdown(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    force: bool,
+    wait: bool,
+    lasts: Option<u64>,
+) -> Result<(), Illegal> {
+    // Set this before asking, because the daemon may end within the same step.
+    let before = std::mem::replace(&mut cx.hosts[usize::from(host.0)].returns_after, lasts);
+    let asked = cx.act(Action::Ask { host, process: None, request: Request::Shutdown { force, wait } });
+    if asked.is_err() {
+        cx.hosts[usize::from(host.0)].returns_after = before;
+    }
+    asked
+}

@@ -1,0 +1,54 @@
+//! What processes ask of the daemon about their end: a program to run instead of SIGTERM (the killpath), and signals
+//! never to send.
+
+use crate::file::commands::Program;
+use crate::run::clients::state::HasClients;
+use crate::run::context::{Context, Phase};
+use crate::run::steps::QueuedStep;
+use lease_core::api::{Killpath, Request, Restricted};
+use model::setup::{Host, Process};
+use model::{Action, Illegal};
+use std::sync::Arc;
+
+/// A new process may name a killpath program and restrict the signals that the daemon sends to it.
+pub(crate) fn introduce(cx: &mut Context<'_, impl HasClients>, host: Host, process: Process) {
+    let by_itself = cx.actors.clients().hosts[usize::from(host.0)].clients[usize::from(process.0)].by_itself;
+    let workload = &cx.case.scenario.workload;
+    if !by_itself || cx.phase == Phase::Liveness {
+        return;
+    }
+    if cx.dice.kinds.one_in(workload.killpath_one_in) {
+        let (_, program) = Program::WORDS[cx.dice.kinds.below(Program::WORDS.len() as u64) as usize];
+        // If the daemon cannot receive the request, the process has no program.
+        let _ = name_killpath(cx, host, process, program);
+    }
+    if cx.dice.kinds.one_in(workload.restrict_one_in) {
+        let kind = 1 + cx.dice.kinds.below(3);
+        let request = Request::Restrict(Restricted { kill: kind & 1 != 0, term: kind & 2 != 0 });
+        let _ = cx.act(Action::Ask { host, process: Some(process), request });
+    }
+}
+
+pub(crate) fn name_killpath(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    process: Process,
+    does: Program,
+) -> Result<(), Illegal> {
+    let word = Program::WORDS.iter().find(|(_, program)| *program == does).map_or("", |(word, _)| word);
+    let killpath = Killpath {
+        program: Arc::from(&b"/usr/libexec/killpath"[..]),
+        arguments: Arc::from(word.as_bytes()),
+        with_pid: true,
+    };
+    let request = Request::SetKillpath(killpath);
+    cx.act(Action::Ask { host, process: Some(process), request })?;
+    cx.actors.clients_mut().hosts[usize::from(host.0)].clients[usize::from(process.0)].program = does;
+    Ok(())
+}
+
+/// The daemon has started the killpath program of a process. The program takes effect a little later.
+pub(crate) fn killpath_run(cx: &mut Context<'_, impl HasClients>, host: Host, process: Process) {
+    let takes = cx.dice.kinds.within(cx.case.scenario.workload.term_exit);
+    cx.once(QueuedStep::Program(host, process), cx.now.after_micros(takes));
+}

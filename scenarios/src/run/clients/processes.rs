@@ -1,0 +1,528 @@
+//! What a client process does next, and how it reacts to answers and signals.
+
+use crate::file::commands::Program;
+use crate::file::dice::Range;
+use crate::file::faults::{Fault, PlannedFault};
+use crate::file::scenario::{Moment, Style};
+use crate::run::clients::state::{ClientState, ClientStep, HasClients};
+use crate::run::clients::{killpath, notifications, state};
+use crate::run::context::{Context, Phase};
+use crate::run::hosts;
+use crate::run::queue::Entry;
+use lease_core::Refusal;
+use lease_core::api::{Answer, Mode, Orphan, Request, Signal, Terms};
+use lease_core::format::Name;
+use lease_core::numbers::Lver;
+use model::action::Part;
+use model::setup::{Host, Process, ResourceIx};
+use model::{Action, Illegal};
+use std::sync::Arc;
+
+/// After so many refusals because the owner is alive, a client tries another resource.
+const PATIENCE: u64 = 4;
+
+/// Schedules the client's next action after a random pause.
+fn client_after(cx: &mut Context<'_, impl HasClients>, host: Host, process: Process, range: Range) {
+    let pause = cx.dice.clients.within(range);
+    let Some(client) = cx.actors.clients_mut().get(host, process) else { return };
+    if client.by_itself {
+        let entry = client.entry;
+        cx.put(entry, cx.now.after_micros(pause));
+    }
+}
+
+/// Draws whether a client fault happens now, and counts it.
+fn client_fault(cx: &mut Context<'_, impl HasClients>, fault: Fault, host: Host) -> Option<PlannedFault> {
+    let planned = cx.faults.get(fault)?;
+    let struck = planned.hosts.contains(host) && cx.dice.faults.one_in(planned.rate);
+    if struck {
+        cx.fired.count(fault);
+    }
+    struck.then_some(planned)
+}
+
+/// Takes the next action of a client. Its state decides which.
+pub(crate) fn step(cx: &mut Context<'_, impl HasClients>, entry: Entry, host: Host, process: Process) {
+    if cx.world.stalled_since(host, Part::Process(process)).is_some() {
+        cx.hosts[usize::from(host.0)].parked.push(entry);
+        return;
+    }
+    let Some(client) = cx.actors.clients_mut().get(host, process) else { return };
+    match client.state {
+        ClientState::Absent => spawn(cx, entry, host, process),
+        ClientState::Idle => {
+            notifications::may_listen(cx, host, process);
+            if let Some(resource) = choose(cx, host, process) {
+                ask_acquire(cx, entry, host, process, resource);
+            }
+        }
+        ClientState::Holding(resource) => {
+            if client_fault(cx, Fault::Garbage, host).is_some() {
+                // The daemon may answer this in any way. The process continues unharmed.
+                let _ = cx.act(Action::Garble { host, process });
+            }
+            if client_fault(cx, Fault::ExitHolding, host).is_some() {
+                death(cx, entry, host, process);
+            } else if let Some(planned) = client_fault(cx, Fault::HangUp, host) {
+                let lasts = cx.dice.clients.within(planned.lasts);
+                let result = hang_up(cx, host, process);
+                if result.is_ok() {
+                    cx.put(entry, cx.now.after_micros(lasts));
+                }
+                cx.settle(entry, host, result);
+            } else {
+                use_or_leave(cx, entry, host, process, resource);
+            }
+        }
+        ClientState::Disconnected => death(cx, entry, host, process),
+        // The daemon has refused the release. It tries again when the process exits.
+        ClientState::Releasing(_) | ClientState::Acquiring(_) | ClientState::Busy(_) => {
+            death(cx, entry, host, process);
+        }
+    }
+}
+
+/// Takes the client's next step with a resource that it holds.
+fn use_or_leave(
+    cx: &mut Context<'_, impl HasClients>,
+    entry: Entry,
+    host: Host,
+    process: Process,
+    resource: ResourceIx,
+) {
+    let Some(client) = cx.actors.clients_mut().get(host, process).copied() else { return };
+    let (lockspace, name) = cx.case.setup.names(resource);
+    let converts = cx.phase == Phase::Safety && cx.dice.modes.one_in(cx.case.scenario.workload.convert_one_in);
+    let request = match client.errand {
+        ClientStep::Read => Request::GetLvb { lockspace, resource: name },
+        ClientStep::Write => {
+            let value = cx.dice.modes.bits32().to_le_bytes();
+            Request::SetLvb { lockspace, resource: name, value: Arc::from(value) }
+        }
+        ClientStep::Leave if converts => {
+            let mode = match client.mode {
+                Mode::Exclusive => Mode::Shared,
+                Mode::Shared => Mode::Exclusive,
+            };
+            Request::Convert { lockspace, resource: name, mode, nowait: cx.dice.modes.one_in(2) }
+        }
+        ClientStep::Leave => return ask_release(cx, entry, host, process, resource),
+    };
+    ask_about_hold(cx, entry, host, process, ClientState::Busy(resource), request);
+}
+
+/// Sends a request about a resource that the client holds.
+pub(crate) fn ask_about_hold(
+    cx: &mut Context<'_, impl HasClients>,
+    entry: Entry,
+    host: Host,
+    process: Process,
+    state: ClientState,
+    request: Request,
+) {
+    let Some(client) = cx.actors.clients_mut().get(host, process) else { return };
+    let before = std::mem::replace(&mut client.state, state);
+    if let Err(illegal) = cx.act(Action::Ask { host, process: Some(process), request }) {
+        not_asked(cx, entry, host, process, before, illegal);
+    }
+}
+
+pub(crate) fn spawn(cx: &mut Context<'_, impl HasClients>, entry: Entry, host: Host, process: Process) {
+    let result = cx.act(Action::Spawn { host, process });
+    match result {
+        Ok(()) => {
+            if let Some(client) = cx.actors.clients_mut().get(host, process) {
+                (client.state, client.deaf, client.killed) = (ClientState::Idle, None, false);
+                client.program = Program::Nothing;
+            }
+            killpath::introduce(cx, host, process);
+            client_after(cx, host, process, Range::millis(0, 500));
+        }
+        Err(Illegal::Stalled) => cx.settle(entry, host, result),
+        // The process cannot register without a daemon. Once the daemon runs, its agent starts the clients again.
+        Err(_) => {}
+    }
+}
+
+/// Chooses the resource that a client acquires next. `None`: the client stops working.
+fn choose(cx: &mut Context<'_, impl HasClients>, host: Host, process: Process) -> Option<ResourceIx> {
+    let count = cx.case.setup.leases() as u64;
+    let hosts = cx.hosts.len() as u64;
+    let own = (u64::from(process.0) * hosts + u64::from(host.0)) % count;
+    if cx.phase == Phase::Liveness {
+        // Each client starts at a different resource, and takes the first that was not granted yet. Only a client
+        // on the same host can adopt an orphan, so a client that finds an owner alive again and again goes on to
+        // the next resource. Otherwise orphans could wait for ever.
+        let leaves = cx.case.scenario.workload.persistent_one_in != 0;
+        let in_vain =
+            cx.actors.clients_mut().get(host, process).filter(|_| leaves).map_or(0, |client| client.owner_alive);
+        let own = own + in_vain / PATIENCE;
+        let wanted =
+            (0..count).map(|step| (own + step) % count).find(|index| !cx.actors.clients().claims[*index as usize]);
+        return wanted.map(|index| ResourceIx(index as u16));
+    }
+    let index = match cx.case.scenario.workload.style {
+        Style::Own => own,
+        Style::Contend => cx.dice.clients.below(count),
+        Style::Failover if cx.dice.clients.one_in(2) => own,
+        Style::Failover => cx.dice.clients.below(count),
+    };
+    Some(ResourceIx(index as u16))
+}
+
+pub(crate) fn ask_acquire(
+    cx: &mut Context<'_, impl HasClients>,
+    entry: Entry,
+    host: Host,
+    process: Process,
+    resource: ResourceIx,
+) {
+    let terms = terms(cx, host, process);
+    ask_on_terms(cx, entry, host, process, resource, terms);
+}
+
+pub(crate) fn ask_on_terms(
+    cx: &mut Context<'_, impl HasClients>,
+    entry: Entry,
+    host: Host,
+    process: Process,
+    resource: ResourceIx,
+    terms: Terms,
+) {
+    let place = cx.case.setup.resource(resource).place;
+    let (lockspace, name) = cx.case.setup.names(resource);
+    let request = Request::Acquire { lockspace, resource: name, place, terms };
+    // Set this before asking, because the answer may come within the same step.
+    if let Some(client) = cx.actors.clients_mut().get(host, process) {
+        client.state = ClientState::Acquiring(resource);
+        client.mode = terms.mode;
+        client.persistent = terms.persistent;
+        client.errand = if terms.lvb { ClientStep::Read } else { ClientStep::Leave };
+    }
+    match cx.act(Action::Ask { host, process: Some(process), request }) {
+        Ok(()) => may_exit(cx, host, process),
+        Err(illegal) => not_asked(cx, entry, host, process, ClientState::Idle, illegal),
+    }
+}
+
+/// The terms on which a client acquires. Scripted clients, and all clients in the liveness phase, ask for exclusive
+/// access.
+fn terms(cx: &mut Context<'_, impl HasClients>, host: Host, process: Process) -> Terms {
+    let by_itself = cx.actors.clients_mut().get(host, process).is_some_and(|client| client.by_itself);
+    let workload = cx.case.scenario.workload;
+    if cx.phase == Phase::Liveness || !by_itself {
+        let leaves = workload.persistent_one_in != 0;
+        let refused = cx.actors.clients_mut().get(host, process).is_some_and(|client| client.met_orphan);
+        // Orphans must not block the liveness phase, so the client adopts them. After a refusal, it tries the other
+        // mode.
+        return Terms {
+            mode: if refused { Mode::Shared } else { Mode::Exclusive },
+            orphan: if leaves { Orphan::Adopted } else { Orphan::Refused },
+            ..Terms::default()
+        };
+    }
+    let known = cx.actors.clients_mut().get(host, process).map_or(Lver(0), |client| client.known);
+    let dice = &mut cx.dice.modes;
+    let mode = if dice.one_in(workload.shared_one_in) { Mode::Shared } else { Mode::Exclusive };
+    let persistent = dice.one_in(workload.persistent_one_in);
+    let adopts = workload.persistent_one_in != 0 && dice.one_in(2);
+    Terms {
+        mode,
+        nowait: dice.one_in(workload.nowait_one_in),
+        lvb: dice.one_in(workload.value_one_in),
+        lver: if dice.one_in(workload.version_one_in) { known } else { Lver(0) },
+        persistent,
+        orphan: if adopts { Orphan::Adopted } else { Orphan::Refused },
+        ..Terms::default()
+    }
+}
+
+pub(crate) fn ask_release(
+    cx: &mut Context<'_, impl HasClients>,
+    entry: Entry,
+    host: Host,
+    process: Process,
+    resource: ResourceIx,
+) {
+    ask_to_give_back(cx, entry, host, process, resource, None);
+}
+
+/// Releases the client's resource, and renames it if asked to.
+pub(crate) fn ask_to_give_back(
+    cx: &mut Context<'_, impl HasClients>,
+    entry: Entry,
+    host: Host,
+    process: Process,
+    resource: ResourceIx,
+    renamed: Option<Name>,
+) {
+    let (lockspace, name) = cx.case.setup.names(resource);
+    let request = match renamed {
+        None => Request::Release { lockspace, resource: name },
+        Some(renamed) => Request::Rename { lockspace, resource: name, renamed },
+    };
+    if let Some(client) = cx.actors.clients_mut().get(host, process) {
+        client.state = ClientState::Releasing(resource);
+    }
+    match cx.act(Action::Ask { host, process: Some(process), request }) {
+        Ok(()) => may_exit(cx, host, process),
+        Err(illegal) => not_asked(cx, entry, host, process, ClientState::Holding(resource), illegal),
+    }
+}
+
+/// A client may exit before it receives the answer to its request.
+fn may_exit(cx: &mut Context<'_, impl HasClients>, host: Host, process: Process) {
+    if client_fault(cx, Fault::ExitMidRequest, host).is_some() {
+        let soon = cx.dice.clients.within(Range::millis(0, 500));
+        let Some(client) = cx.actors.clients_mut().get(host, process) else { return };
+        let death = client.death;
+        cx.put(death, cx.now.after_micros(soon));
+    }
+}
+
+/// The world has refused a client's request. Restores the client's state, and tries again later if that makes
+/// sense.
+fn not_asked(
+    cx: &mut Context<'_, impl HasClients>,
+    entry: Entry,
+    host: Host,
+    process: Process,
+    before: ClientState,
+    illegal: Illegal,
+) {
+    if let Some(client) = cx.actors.clients_mut().get(host, process) {
+        client.state = before;
+    }
+    match illegal {
+        Illegal::Stalled => cx.settle(entry, host, Err(illegal)),
+        // The process will end anyway: its death is in the queue.
+        Illegal::Killed => {}
+        Illegal::NoSuchProcess => {
+            if let Some(client) = cx.actors.clients_mut().get(host, process) {
+                client.state = ClientState::Absent;
+            }
+        }
+        _ => client_after(cx, host, process, Range::secs(1, 5)),
+    }
+}
+
+pub(crate) fn hang_up(cx: &mut Context<'_, impl HasClients>, host: Host, process: Process) -> Result<(), Illegal> {
+    let result = cx.act(Action::HangUp { host, process });
+    if let (Ok(()), Some(client)) = (&result, cx.actors.clients_mut().get(host, process)) {
+        client.state = ClientState::Disconnected;
+    }
+    result
+}
+
+/// Ends the process. Another one will start in its place.
+pub(crate) fn death(cx: &mut Context<'_, impl HasClients>, entry: Entry, host: Host, process: Process) {
+    let result = cx.act(Action::Exit { host, process });
+    // The process cannot exit yet, so it lives on until it can.
+    if let Err(Illegal::Stalled | Illegal::Overdue { .. } | Illegal::TooEarly { .. }) = result {
+        cx.settle(entry, host, result);
+        return;
+    }
+    ended(cx, host, process, false);
+}
+
+/// Cleans up after a process has ended. Schedules a new one unless a child of the process has taken its place.
+pub(crate) fn ended(cx: &mut Context<'_, impl HasClients>, host: Host, process: Process, leaves_child: bool) {
+    let Some(client) = cx.actors.clients_mut().get(host, process) else { return };
+    client.state = ClientState::Absent;
+    let (entry, death) = (client.entry, client.death);
+    cx.queue.cancel(entry);
+    cx.queue.cancel(death);
+    if cx.world.daemon_up(host) && state::is_work_left(cx) && !leaves_child {
+        let respawn = cx.case.scenario.workload.respawn;
+        client_after(cx, host, process, respawn);
+    }
+    state::end_when_idle(cx);
+}
+
+/// Handles the daemon's answer to a client, and schedules the client's next action.
+pub(crate) fn answered(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    process: Process,
+    request: &Request,
+    result: &Result<Answer, Refusal>,
+) {
+    let workload = cx.case.scenario.workload;
+    let Some(client) = cx.actors.clients_mut().get(host, process) else { return };
+    match (request, result, client.state) {
+        (Request::Inquire, Ok(Answer::Held(held)), _) => {
+            client.known = held.first().map_or(client.known, |holding| holding.lver);
+        }
+        (Request::Acquire { .. }, Ok(answer), ClientState::Acquiring(resource)) => {
+            client.state = ClientState::Holding(resource);
+            if let Answer::Acquired { lver } = answer {
+                client.known = *lver;
+            }
+            let reads = client.errand == ClientStep::Read;
+            let pause = match cx.phase {
+                _ if reads => Range::exactly(0),
+                Phase::Liveness => Range::secs(0, 2),
+                Phase::Safety if cx.dice.clients.one_in(workload.zero_hold_one_in) => Range::exactly(0),
+                Phase::Safety => workload.hold,
+            };
+            client_after(cx, host, process, pause);
+            state::claimed(cx, resource);
+            cx.moment(Moment::Grant, host);
+        }
+        (
+            Request::Convert { .. } | Request::SetLvb { .. } | Request::GetLvb { .. },
+            result,
+            ClientState::Busy(resource),
+        ) => {
+            client.state = ClientState::Holding(resource);
+            let writes = client.errand == ClientStep::Read && client.mode == Mode::Exclusive;
+            client.errand = if writes { ClientStep::Write } else { ClientStep::Leave };
+            if let (Request::Convert { mode, .. }, Ok(_)) = (request, result) {
+                client.mode = *mode;
+            }
+            let pause = match (writes, cx.phase) {
+                (true, _) => Range::exactly(0),
+                (false, Phase::Liveness) => Range::secs(0, 2),
+                (false, Phase::Safety) => workload.hold,
+            };
+            client_after(cx, host, process, pause);
+        }
+        (Request::Acquire { .. }, Err(why), ClientState::Acquiring(_)) => {
+            client.state = ClientState::Idle;
+            client.met_orphan = *why == Refusal::OrphanExists && !client.met_orphan;
+            client.owner_alive += u64::from(*why == Refusal::AcquireIdLive);
+            let by_itself = client.by_itself;
+            client_after(cx, host, process, workload.retry);
+            if *why == Refusal::AcquireIdLive && by_itself {
+                notifications::may_call(cx, host, process, request);
+            }
+        }
+        (Request::Release { .. } | Request::Rename { .. }, Ok(_), ClientState::Releasing(_)) => {
+            client.state = ClientState::Idle;
+            client_after(cx, host, process, workload.idle);
+            cx.moment(Moment::Release, host);
+        }
+        // The client does not use the resource again. The daemon tries to release it again when the process exits.
+        (Request::Release { .. } | Request::Rename { .. }, Err(_), ClientState::Releasing(_)) => {
+            client_after(cx, host, process, workload.retry);
+        }
+        _ => return,
+    }
+    state::end_when_idle(cx);
+}
+
+/// The daemon has sent a signal to a client. Schedules the end of the process, unless the client ignores SIGTERM.
+pub(crate) fn signalled(cx: &mut Context<'_, impl HasClients>, host: Host, process: Process, signal: Signal) {
+    let mut delay = cx.exit_delay(signal);
+    let Some(client) = cx.actors.clients_mut().get(host, process).copied() else { return };
+    match signal {
+        Signal::Term => {
+            let deaf = match client.deaf {
+                Some(deaf) => deaf,
+                None => client_fault(cx, Fault::IgnoreTerm, host).is_some(),
+            };
+            if let Some(client) = cx.actors.clients_mut().get(host, process) {
+                client.deaf = Some(deaf);
+            }
+            if deaf || cx.queue.due(client.death).is_some() {
+                return;
+            }
+        }
+        Signal::Kill => {
+            if client.killed {
+                return;
+            }
+            if let Some(planned) = client_fault(cx, Fault::SlowDeath, host) {
+                delay = cx.dice.clients.within(planned.lasts);
+            }
+            if let Some(client) = cx.actors.clients_mut().get(host, process) {
+                client.killed = true;
+            }
+        }
+    }
+    cx.put(client.death, cx.now.after_micros(delay));
+}
+
+/// A client has lost its connection. The process continues for a while and then ends.
+pub(crate) fn disconnected(cx: &mut Context<'_, impl HasClients>, host: Host, process: Process) {
+    let orphan_exit = match cx.phase {
+        Phase::Safety => cx.case.scenario.workload.orphan_exit,
+        Phase::Liveness => Range::secs(0, 5),
+    };
+    let Some(client) = cx.actors.clients_mut().get(host, process) else { return };
+    client.state = ClientState::Disconnected;
+    client_after(cx, host, process, orphan_exit);
+}
+
+/// Prepares a host's clients for the liveness phase. Scripted clients end, because they would release nothing on
+/// their own.
+pub(crate) fn heal_clients(cx: &mut Context<'_, impl HasClients>, host: Host) {
+    for number in 0..cx.actors.clients().hosts[usize::from(host.0)].clients.len() {
+        let client = cx.actors.clients().hosts[usize::from(host.0)].clients[number];
+        let soon = cx.dice.healing.within(Range::secs(1, 5));
+        let soon = cx.now.after_micros(soon);
+        // This process was killed because of a request record, so no watchdog reset will end it. It must die now.
+        if client.killed && client.state != ClientState::Absent {
+            cx.put(client.death, soon);
+            continue;
+        }
+        let at = match client.state {
+            ClientState::Absent if client.by_itself && cx.world.daemon_up(host) => soon,
+            ClientState::Absent => continue,
+            _ if !client.by_itself => soon,
+            ClientState::Idle | ClientState::Disconnected | ClientState::Holding(_) => soon,
+            ClientState::Acquiring(_) | ClientState::Releasing(_) | ClientState::Busy(_) => continue,
+        };
+        let entry = if client.by_itself { client.entry } else { client.death };
+        cx.put(entry, at);
+    }
+}
+
+/// Starts the missing clients of a host once its daemon has joined a lockspace.
+pub(crate) fn begin_clients(cx: &mut Context<'_, impl HasClients>, host: Host) {
+    if !state::is_work_left(cx) {
+        return;
+    }
+    for number in 0..cx.actors.clients().hosts[usize::from(host.0)].clients.len() {
+        let client = cx.actors.clients().hosts[usize::from(host.0)].clients[number];
+        if client.state == ClientState::Absent && cx.queue.due(client.entry).is_none() {
+            client_after(cx, host, Process(number as u16), Range::millis(0, 2_000));
+        }
+    }
+}
+
+/// The killpath program of a process takes effect: it releases the client's resource, and may stop the process
+/// first.
+pub(crate) fn program(cx: &mut Context<'_, impl HasClients>, entry: Entry, host: Host, process: Process) {
+    cx.queue.remove(entry);
+    let Some(client) = cx.actors.clients().hosts[usize::from(host.0)].clients.get(usize::from(process.0)).copied()
+    else {
+        return;
+    };
+    if client.program == Program::Nothing {
+        return;
+    }
+    if client.program == Program::Pauses {
+        let lasts = cx.dice.kinds.within(Range::secs(1, 200));
+        // This fails if the host is stalled or the process has ended. Then there is nothing to pause.
+        let _ = hosts::stall(cx, host, Part::Process(process), Some(lasts));
+    }
+    if let ClientState::Holding(resource) = client.state {
+        ask_release(cx, client.entry, host, process, resource);
+    }
+}
+
+/// The version that the daemon last reported to the process. Zero: none.
+pub(crate) fn known_version(cx: &Context<'_, impl HasClients>, host: Host, process: Process) -> Lver {
+    cx.actors.clients().hosts[usize::from(host.0)].clients[usize::from(process.0)].known
+}
+
+/// Forgets the processes of a host that has gone down.
+pub(crate) fn end_all(cx: &mut Context<'_, impl HasClients>, host: Host) {
+    let state = &mut cx.actors.clients_mut().hosts[usize::from(host.0)];
+    for client in &mut state.clients {
+        client.state = ClientState::Absent;
+        cx.queue.cancel(client.entry);
+        cx.queue.cancel(client.death);
+    }
+}

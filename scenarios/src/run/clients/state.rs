@@ -1,0 +1,217 @@
+//! The state of all client processes and agents, and whether they have work left.
+
+use crate::file::commands::Program;
+use crate::file::dice::RandomStream;
+use crate::run::case::Case;
+use crate::run::context::{Actors, Context, Phase};
+use crate::run::queue::{Entry, EventQueue};
+use crate::run::steps::QueuedStep;
+use lease_core::api::Mode;
+use lease_core::numbers::Lver;
+use model::setup::{Host, Process, ResourceIx};
+
+/// Gives access to the [`Clients`] of a run.
+pub(crate) trait HasClients: Actors {
+    fn clients(&self) -> &Clients;
+    fn clients_mut(&mut self) -> &mut Clients;
+}
+
+pub(crate) struct Clients {
+    pub(crate) hosts: Vec<HostClients>,
+    /// Whether each resource was granted in the liveness phase.
+    pub(crate) claims: Vec<bool>,
+    /// The end of the run, once all are idle.
+    settled: Entry,
+}
+
+pub(crate) struct HostClients {
+    pub(crate) inquire: Entry,
+    pub(crate) index: Entry,
+    /// Whether the administrator still has to rebuild the first index in the liveness phase.
+    pub(crate) rebuilds: bool,
+    pub(crate) members: Vec<Member>,
+    pub(crate) clients: Vec<Client>,
+}
+
+impl Clients {
+    pub(crate) fn new(case: &Case<'_>, queue: &mut EventQueue<QueuedStep>, dice: &mut RandomStream) -> Clients {
+        let scenario = case.scenario;
+        let scripted =
+            scenario.script.iter().filter_map(|event| event.command.client()).max().map_or(0, |most| most + 1);
+        let hosts = case.setup.hosts.iter().enumerate().map(|(index, plan)| {
+            let host = Host(index as u8);
+            let processes = dice.within(scenario.workload.processes) as usize;
+            let members = plan
+                .memberships
+                .iter()
+                .map(|it| Member::new(queue.entry(QueuedStep::Agent(host, it.lockspace))))
+                .collect();
+            let clients = (0..processes.max(scripted)).map(|number| {
+                let process = Process(number as u16);
+                let entry = queue.entry(QueuedStep::Client(host, process));
+                Client::new(entry, queue.entry(QueuedStep::Death(host, process)), number < processes)
+            });
+            HostClients {
+                members,
+                clients: clients.collect(),
+                inquire: queue.entry(QueuedStep::Inquire(host)),
+                index: queue.entry(QueuedStep::Index(host)),
+                rebuilds: false,
+            }
+        });
+        Clients {
+            hosts: hosts.collect(),
+            claims: vec![false; case.setup.leases()],
+            settled: queue.entry(QueuedStep::Settled),
+        }
+    }
+
+    pub(super) fn get(&mut self, host: Host, process: Process) -> Option<&mut Client> {
+        self.hosts[usize::from(host.0)].clients.get_mut(usize::from(process.0))
+    }
+}
+
+/// A client process, or the slot for one.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Client {
+    /// The client's next action.
+    pub(crate) entry: Entry,
+    /// The time at which a signal ends the process.
+    pub(crate) death: Entry,
+    pub(crate) state: ClientState,
+    /// The mode in which the client has asked for its resource.
+    pub(super) mode: Mode,
+    /// What the client does next with its resource.
+    pub(super) errand: ClientStep,
+    /// Whether the last acquire was refused because of an orphan.
+    pub(super) met_orphan: bool,
+    /// How many acquires were refused because the owner was alive.
+    pub(super) owner_alive: u64,
+    /// Whether the client acts on its own. Otherwise the script controls it.
+    pub(crate) by_itself: bool,
+    /// Whether the client ignores SIGTERM. Drawn at the first SIGTERM.
+    pub(super) deaf: Option<bool>,
+    /// Whether the client was sent SIGKILL. Only the first one sets the time of death.
+    pub(super) killed: bool,
+    /// The version that the daemon last reported to the client. Zero: none.
+    pub(crate) known: Lver,
+    /// How the client's killpath program behaves.
+    pub(crate) program: Program,
+    /// Whether the daemon keeps the resource when the client exits.
+    pub(super) persistent: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum ClientState {
+    Absent,
+    /// Connected, without a resource or an open request.
+    Idle,
+    Acquiring(ResourceIx),
+    Holding(ResourceIx),
+    /// Holds the resource, and waits for the answer to another request about it.
+    Busy(ResourceIx),
+    Releasing(ResourceIx),
+    /// Alive without a connection. The process may continue to use its resource.
+    Disconnected,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum ClientStep {
+    /// Reads the lock value block.
+    Read,
+    /// Changes the lock value block.
+    Write,
+    /// Converts or releases the resource.
+    Leave,
+}
+
+impl Client {
+    pub(crate) fn new(entry: Entry, death: Entry, by_itself: bool) -> Client {
+        let (state, mode, errand) = (ClientState::Absent, Mode::Exclusive, ClientStep::Leave);
+        Client {
+            entry,
+            death,
+            state,
+            mode,
+            errand,
+            met_orphan: false,
+            owner_alive: 0,
+            by_itself,
+            deaf: None,
+            killed: false,
+            known: Lver(0),
+            program: Program::Nothing,
+            persistent: false,
+        }
+    }
+
+    /// Whether the client neither holds anything nor waits for an answer.
+    pub(crate) fn rests(&self) -> bool {
+        matches!(self.state, ClientState::Absent | ClientState::Idle)
+    }
+}
+
+/// A host's membership in a lockspace, as its agent knows it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Member {
+    pub(crate) entry: Entry,
+    pub(crate) state: Membership,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Membership {
+    Out,
+    Joining,
+    In,
+    Leaving,
+}
+
+impl Member {
+    pub(crate) fn new(entry: Entry) -> Member {
+        Member { entry, state: Membership::Out }
+    }
+
+    /// Whether the agent waits for no answer. (An agent that is about to ask again has an entry in the queue.)
+    pub(crate) fn rests(&self) -> bool {
+        matches!(self.state, Membership::Out | Membership::In)
+    }
+}
+
+/// Whether clients should still work. In the liveness phase, they stop once every lease was granted.
+pub(crate) fn is_work_left(cx: &Context<'_, impl HasClients>) -> bool {
+    cx.phase == Phase::Safety || cx.actors.clients().claims.iter().any(|granted| !granted)
+}
+
+/// Notes that a resource was granted, if this is the liveness phase.
+pub(crate) fn claimed(cx: &mut Context<'_, impl HasClients>, resource: ResourceIx) {
+    if cx.phase == Phase::Liveness {
+        cx.actors.clients_mut().claims[usize::from(resource.0)] = true;
+    }
+}
+
+/// In the liveness phase, schedules the end of the run as soon as every lease was granted and all clients and
+/// agents are idle. Before the end comes a pause without activity.
+pub(crate) fn end_when_idle(cx: &mut Context<'_, impl HasClients>) {
+    if cx.phase == Phase::Safety || cx.queue.due(cx.actors.clients().settled).is_some() {
+        return;
+    }
+    if rests(cx) && cx.actors.clients().claims.iter().all(|granted| *granted) {
+        let longest = cx.case.setup.hosts.iter().flat_map(|host| &host.memberships);
+        let longest = longest.map(|member| u64::from(member.io_timeout)).max().unwrap_or(10);
+        cx.put(cx.actors.clients().settled, cx.now.after_micros((30 + 2 * longest) * 1_000_000));
+    }
+}
+
+/// Whether no client holds anything, and no client or agent waits for an answer.
+pub(crate) fn rests(cx: &Context<'_, impl HasClients>) -> bool {
+    let clients = |host: &HostClients| host.clients.iter().all(|client| client.rests());
+    let asks = |member: &Member| cx.queue.due(member.entry).is_some();
+    let agents = |host: &HostClients| host.members.iter().all(|member| member.rests() && !asks(member));
+    present(cx).all(|host| clients(host) && agents(host) && !host.rebuilds)
+}
+
+/// The hosts that do not stay away.
+pub(crate) fn present<'c>(cx: &'c Context<'_, impl HasClients>) -> impl Iterator<Item = &'c HostClients> {
+    let absent = cx.absent.map(|host| usize::from(host.0));
+    cx.actors.clients().hosts.iter().enumerate().filter(move |(index, _)| Some(*index) != absent).map(|(_, host)| host)
+}

@@ -1,0 +1,289 @@
+//! What all actors of a run share: the world, the queue, the time and the random choices.
+
+use crate::file::dice::RandomStream;
+use crate::file::faults::{Fired, PerFault, PlannedFault};
+use crate::file::scenario::{Anchor, Moment};
+use crate::run::case::Case;
+use crate::run::marks::{Mark, Marked};
+use crate::run::outcome::Verdict;
+use crate::run::queue::{Entry, EventQueue};
+use crate::run::steps::{QueuedStep, Undo};
+use crate::run::tape::RunSink;
+use lease_core::api::{LsId, Signal, Task};
+use model::history::{Property, Violation};
+use model::setup::Host;
+use model::{Action, Due, Illegal, Instant, Sink, World};
+use std::sync::Arc;
+
+macro_rules! all_dice {
+    ($($part:ident)*) => {
+        /// One random generator for each part of a run. So a change in one part does not change what the others draw.
+        pub(crate) struct RandomStreams {
+            $(pub(crate) $part: RandomStream,)*
+        }
+
+        impl RandomStreams {
+            pub(crate) fn new(seed: u64) -> RandomStreams {
+                RandomStreams { $($part: RandomStream::new(seed, stringify!($part)),)* }
+            }
+        }
+    };
+}
+
+all_dice! {
+    wakes ties latency fates
+    clients modes agents indices calls
+    faults ghosts script healing kinds
+    vms
+}
+
+/// The phase of a run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Phase {
+    Safety,
+    Liveness,
+}
+
+pub(crate) struct HostState {
+    /// The wake-ups of each task, indexed as in [`Context::wake`]. Grows on demand.
+    pub(crate) wakes: Vec<Entry>,
+    pub(crate) test: Entry,
+    pub(crate) fire: Entry,
+    pub(crate) power_on: Entry,
+    pub(crate) start_daemon: Entry,
+    /// Entries that the world refused because of a stall. They are retried when something on the host resumes.
+    pub(crate) parked: Vec<Entry>,
+    /// Entries that the world refused because a path hangs. They are retried when the path changes.
+    pub(crate) held: Vec<Entry>,
+    /// Until when reads fail, and until when writes fail.
+    pub(crate) refused_until: [Instant; 2],
+    /// The pause before the daemon starts again, in microseconds, if it was told to shut down.
+    pub(crate) returns_after: Option<u64>,
+}
+
+impl HostState {
+    fn new(host: Host, queue: &mut EventQueue<QueuedStep>) -> HostState {
+        HostState {
+            wakes: Vec::new(),
+            test: queue.entry(QueuedStep::Test(host)),
+            fire: queue.entry(QueuedStep::Fire(host)),
+            power_on: queue.entry(QueuedStep::PowerOn(host)),
+            start_daemon: queue.entry(QueuedStep::StartDaemon(host)),
+            parked: Vec::new(),
+            held: Vec::new(),
+            refused_until: [Instant::START; 2],
+            returns_after: None,
+        }
+    }
+}
+
+/// The states of all actors. An actor's functions name the one that they need by a bound, such as `HasClients`, and
+/// cannot reach the others. They cannot borrow it for longer, because any action may call them again with its events.
+pub(crate) trait Actors: Sized {
+    /// Passes the events and notices of the last step to the actors.
+    fn react(cx: &mut Context<'_, Self>);
+}
+
+pub(crate) struct Context<'a, A> {
+    pub(crate) case: &'a Case<'a>,
+    pub(crate) world: World,
+    pub(crate) tape: RunSink<'a>,
+    pub(crate) queue: EventQueue<QueuedStep>,
+    pub(crate) dice: RandomStreams,
+    pub(crate) now: Instant,
+    pub(crate) phase: Phase,
+    pub(crate) hosts: Vec<HostState>,
+    /// Scripted events that wait for a moment of the script: the event, and how many such moments must still pass.
+    pub(crate) waiting: Vec<(u16, u32)>,
+    /// Whether each event of the script happened.
+    pub(crate) happened: Vec<bool>,
+    pub(crate) faults: PerFault<Option<PlannedFault>>,
+    pub(crate) fired: Fired,
+    pub(crate) undos: Vec<(Entry, Undo)>,
+    /// The host that stays away in the liveness phase.
+    pub(crate) absent: Option<Host>,
+    /// What a trace has to contain apart from the actions.
+    pub(crate) marks: Vec<Marked>,
+    pub(crate) actions: u64,
+    pub(crate) in_step: bool,
+    pub(crate) verdict: Option<Verdict>,
+    pub(crate) actors: A,
+}
+
+impl<'a, A: Actors> Context<'a, A> {
+    /// Creates a world with all hosts off.
+    pub(crate) fn with_actors(
+        case: &'a Case<'a>,
+        sink: &'a mut dyn Sink,
+        actors: impl FnOnce(&Case<'_>, &mut EventQueue<QueuedStep>, &mut RandomStreams) -> A,
+    ) -> Self {
+        let (mut queue, mut dice) = (EventQueue::new(), RandomStreams::new(case.seed));
+        Context {
+            case,
+            world: World::new(Arc::new(case.setup.clone()), case.limits),
+            tape: RunSink::new(&case.setup, sink),
+            hosts: (0..case.setup.hosts.len()).map(|host| HostState::new(Host(host as u8), &mut queue)).collect(),
+            actors: actors(case, &mut queue, &mut dice),
+            queue,
+            dice,
+            now: Instant::START,
+            phase: Phase::Safety,
+            waiting: Vec::new(),
+            happened: vec![false; case.scenario.script.len()],
+            faults: case.faults.on,
+            fired: Fired::NONE,
+            undos: Vec::new(),
+            absent: None,
+            marks: Vec::new(),
+            actions: 0,
+            in_step: false,
+            verdict: None,
+        }
+    }
+
+    /// Schedules `entry` at `at`, or now if `at` has passed. Entries for the same time come in random order.
+    pub(crate) fn put(&mut self, entry: Entry, at: Instant) {
+        let tie = self.dice.ties.bits32();
+        self.queue.put(entry, at.max(self.now), tie);
+    }
+
+    /// Schedules a new entry for a single use.
+    pub(crate) fn once(&mut self, what: QueuedStep, at: Instant) -> Entry {
+        let entry = self.queue.entry(what);
+        self.put(entry, at);
+        entry
+    }
+
+    /// Carries out an action in the world now, and reacts to all its events before returning.
+    pub(crate) fn act(&mut self, action: Action) -> Result<(), Illegal> {
+        self.in_step = true;
+        let result = self.world.step(self.now, &action, &mut self.tape);
+        self.in_step = false;
+        if result.is_ok() {
+            self.actions += 1;
+            A::react(self);
+        }
+        result
+    }
+
+    /// Carries out the action of an entry. If the world refuses it, reschedules the entry.
+    pub(crate) fn act_or_settle(&mut self, entry: Entry, host: Host, action: Action) {
+        let result = self.act(action);
+        self.settle(entry, host, result);
+    }
+
+    /// Reschedules an entry if the world has refused its action for now.
+    pub(crate) fn settle(&mut self, entry: Entry, host: Host, result: Result<(), Illegal>) {
+        match result {
+            Ok(()) => {}
+            Err(Illegal::Stalled) => self.hosts[usize::from(host.0)].parked.push(entry),
+            Err(Illegal::Disk(sim_disk::Illegal::PathHung)) => self.hosts[usize::from(host.0)].held.push(entry),
+            Err(Illegal::TooEarly { earliest }) => self.put(entry, earliest),
+            Err(Illegal::Overdue { at, by }) => {
+                // The world has recomputed a deadline. What is due comes first, then this entry.
+                let (Due::Wake { host: whose, .. } | Due::Test { host: whose } | Due::Fire { host: whose }) = by;
+                let due = match by {
+                    Due::Wake { task, .. } => self.wake(whose, task),
+                    Due::Test { .. } => self.hosts[usize::from(whose.0)].test,
+                    Due::Fire { .. } => self.hosts[usize::from(whose.0)].fire,
+                };
+                let later = self.now;
+                self.now = at.max(self.world.now());
+                self.put(due, self.now);
+                self.put(entry, later);
+            }
+            Err(_) => {}
+        }
+    }
+
+    /// The deadline that the world has already passed, if any. The world may have recomputed it since the queue was
+    /// filled.
+    pub(crate) fn overdue(&self) -> Option<Illegal> {
+        let (at, by) = self.world.horizon();
+        by.filter(|_| self.now > at).map(|by| Illegal::Overdue { at, by })
+    }
+
+    /// The entry for the wake-ups of a task.
+    pub(crate) fn wake(&mut self, host: Host, task: Task) -> Entry {
+        let place = match task {
+            Task::Main => 0,
+            Task::Resource => 1,
+            Task::Lockspace(id) => 2 + 2 * usize::from(id.0),
+            Task::Worker(number) => 3 + 2 * usize::from(number),
+        };
+        let wakes = &mut self.hosts[usize::from(host.0)].wakes;
+        while wakes.len() <= place {
+            let task = match wakes.len() {
+                0 => Task::Main,
+                1 => Task::Resource,
+                next if next % 2 == 0 => Task::Lockspace(LsId((next / 2 - 1) as u8)),
+                next => Task::Worker((next / 2 - 1) as u8),
+            };
+            wakes.push(self.queue.entry(QueuedStep::Wake(host, task)));
+        }
+        wakes[place]
+    }
+
+    /// Removes an entry from the lists of refused ones, because it is about to be deleted.
+    pub(crate) fn unpark_entry(&mut self, entry: Entry) {
+        for host in &mut self.hosts {
+            host.parked.retain(|parked| *parked != entry);
+            host.held.retain(|held| *held != entry);
+        }
+    }
+
+    /// Something on the host has resumed: retries all entries that were refused because of a stall.
+    pub(crate) fn unpark(&mut self, host: Host) {
+        let mut parked = std::mem::take(&mut self.hosts[usize::from(host.0)].parked);
+        for entry in parked.drain(..) {
+            if self.queue.due(entry).is_none() {
+                self.put(entry, self.now);
+            }
+        }
+        self.hosts[usize::from(host.0)].parked = parked;
+    }
+
+    /// Schedules the scripted events that were waiting for this moment on this host.
+    pub(crate) fn moment(&mut self, moment: Moment, host: Host) {
+        if self.waiting.is_empty() {
+            return;
+        }
+        let scenario = self.case.scenario;
+        let mut waiting = std::mem::take(&mut self.waiting);
+        waiting.retain_mut(|(index, left)| {
+            let event = &scenario.script[usize::from(*index)];
+            let Anchor::After { what, of, .. } = event.anchor else { return false };
+            if what != moment || of.is_some_and(|of| of != host.0) {
+                return true;
+            }
+            *left -= 1;
+            if *left == 0 {
+                let pause = self.dice.script.within(event.at);
+                self.once(QueuedStep::Script(*index), self.now.after_micros(pause));
+            }
+            *left > 0
+        });
+        self.waiting = waiting;
+    }
+
+    /// Adds a mark to the trace, between the last action and the next.
+    pub(crate) fn mark(&mut self, mark: Mark) {
+        self.marks.push(Marked { after: self.actions, at: self.now, mark });
+    }
+
+    /// The delay between a signal and the end of the process.
+    pub(crate) fn exit_delay(&mut self, signal: Signal) -> u64 {
+        let workload = &self.case.scenario.workload;
+        let range = match signal {
+            Signal::Term => workload.term_exit,
+            Signal::Kill => workload.kill_exit,
+        };
+        self.dice.clients.within(range)
+    }
+}
+
+/// The violation that ends a run: the first one of this invariant, or of any if `None`.
+pub(crate) fn wanted(property: Option<Property>, world: &World) -> Option<&Violation> {
+    let mut violations = world.history().violations().iter();
+    violations.find(|violation| property.is_none_or(|property| property == violation.property))
+}

@@ -1,0 +1,52 @@
+//! Stops a host or a part of it, and schedules its return.
+
+use crate::run::context::{Actors, Context};
+use crate::run::steps::{QueuedStep, Undo};
+use model::action::Part;
+use model::setup::Host;
+use model::{Action, Illegal};
+
+pub(crate) fn undo_after(cx: &mut Context<'_, impl Actors>, undo: Undo, micros: u64) {
+    let entry = cx.once(QueuedStep::Undo(undo), cx.now.after_micros(micros));
+    cx.undos.push((entry, undo));
+}
+
+pub(crate) fn power_loss(cx: &mut Context<'_, impl Actors>, host: Host, lasts: Option<u64>) -> Result<(), Illegal> {
+    cx.act(Action::PowerLoss { host })?;
+    let entry = cx.hosts[usize::from(host.0)].power_on;
+    match lasts {
+        Some(lasts) => cx.put(entry, cx.now.after_micros(lasts)),
+        None => cx.queue.cancel(entry),
+    }
+    Ok(())
+}
+
+pub(crate) fn kill_daemon(cx: &mut Context<'_, impl Actors>, host: Host, lasts: Option<u64>) -> Result<(), Illegal> {
+    cx.act(Action::KillDaemon { host })?;
+    if let Some(lasts) = lasts {
+        let entry = cx.hosts[usize::from(host.0)].start_daemon;
+        cx.put(entry, cx.now.after_micros(lasts));
+    }
+    Ok(())
+}
+
+pub(crate) fn stall(
+    cx: &mut Context<'_, impl Actors>,
+    host: Host,
+    part: Part,
+    lasts: Option<u64>,
+) -> Result<(), Illegal> {
+    cx.act(Action::Stall { host, part })?;
+    if let Some(lasts) = lasts {
+        undo_after(cx, Undo::Resume(host, part), lasts);
+    }
+    Ok(())
+}
+
+pub(crate) fn resume(cx: &mut Context<'_, impl Actors>, host: Host, part: Part) -> Result<(), Illegal> {
+    let result = cx.act(Action::Resume { host, part });
+    if result.is_ok() {
+        cx.unpark(host);
+    }
+    result
+}

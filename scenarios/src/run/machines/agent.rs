@@ -1,0 +1,186 @@
+//! The manager's agent on a host, modelled on vdsm. It checks the storage domains, resumes or destroys machines that an
+//! I/O error has stopped, and reports to the manager.
+
+use crate::file::timers::{AGENT_START, PERIOD, SECOND};
+use crate::file::vms::{Resume, StorageKind};
+use crate::run::clients::state::{HasClients, Membership};
+use crate::run::context::Context;
+use crate::run::machines::copies::{CopyState, HasMachines, StopReason, VmCopy};
+use crate::run::machines::{copies, libvirt, migration};
+use crate::run::messages::{Order, Reply, Status, VmReport};
+use crate::run::queue::Entry;
+use crate::run::steps::{Migration, QueuedStep, VmStep};
+use lease_core::api::DiskId;
+use model::action::{HostReport, Part};
+use model::manager::{PowerManagement, Report};
+use model::setup::{Host, LockspaceIx, Process};
+use model::{Action, Illegal, Instant};
+use sim_disk::{PathId, PathState};
+
+/// After this time a check that has not ended counts as failed.
+const READ_TIMEOUT: u64 = 10 * SECOND;
+
+/// Starts the agent, which knows no domain yet. So its first check finds that each working domain has become valid.
+pub(crate) fn begin(cx: &mut Context<'_, impl HasMachines>, host: Host) {
+    let Some(agent) = cx.actors.machines_mut().agents.get_mut(usize::from(host.0)) else { return };
+    agent.has_crashed = false;
+    agent.invalid = (0..cx.case.setup.disks.len() as u8).map(DiskId).collect();
+    let check = agent.check;
+    cx.put(check, cx.now);
+}
+
+/// Ends the agent. The machines of its host continue to run.
+pub(crate) fn crash(cx: &mut Context<'_, impl HasMachines>, host: Host) -> Result<(), Illegal> {
+    if std::mem::replace(&mut cx.actors.machines_mut().agent(host).has_crashed, true) {
+        return Err(Illegal::SoAlready);
+    }
+    cx.act(Action::Manager { host, learns: HostReport::Unreachable })
+}
+
+/// Starts an agent that has crashed.
+pub(crate) fn restart(cx: &mut Context<'_, impl HasMachines>, host: Host) -> Result<(), Illegal> {
+    if !cx.actors.machines_mut().agent(host).has_crashed {
+        return Err(Illegal::SoAlready);
+    }
+    begin(cx, host);
+    cx.act(Action::Manager { host, learns: HostReport::Reachable })
+}
+
+pub(crate) fn host_gone(cx: &mut Context<'_, impl HasMachines>, host: Host) {
+    cx.actors.machines_mut().copies[usize::from(host.0)].iter_mut().for_each(|copy| copy.is_shut_down = false);
+}
+
+/// Whether programs run on the host.
+pub(crate) fn host_runs(cx: &Context<'_, impl HasMachines>, host: Host) -> bool {
+    cx.world.is_up(host) && cx.world.stalled_since(host, Part::Host).is_none()
+}
+
+pub(crate) fn runs(cx: &Context<'_, impl HasMachines>, host: Host) -> bool {
+    host_runs(cx, host) && !cx.actors.machines().agents[usize::from(host.0)].has_crashed
+}
+
+// --- Storage domains ---
+
+/// Reads from each storage domain, and schedules the next check. An outage between two checks is not noticed.
+pub(crate) fn check_domains(cx: &mut Context<'_, impl HasMachines>, entry: Entry, host: Host) {
+    cx.put(entry, cx.now.after_micros(PERIOD));
+    if !runs(cx, host) {
+        return;
+    }
+    for disk in (0..cx.case.setup.disks.len() as u8).map(DiskId) {
+        match cx.tape.cut_since(host, disk) {
+            None if cx.actors.machines_mut().agent(host).invalid.remove(&disk) => became_valid(cx, host, disk),
+            None => {}
+            Some(since) => {
+                let fails = read_fails_at(cx, host, disk, since).min(cx.now.after_micros(READ_TIMEOUT));
+                cx.once(QueuedStep::Vm(VmStep::CheckFails(host, disk)), fails);
+            }
+        }
+    }
+}
+
+/// When the storage fails a read that is issued now, on a path that was lost at `since`.
+fn read_fails_at(cx: &Context<'_, impl HasMachines>, host: Host, disk: DiskId, since: Instant) -> Instant {
+    let gives_up = cx.actors.machines().gives_up[usize::from(disk.0)];
+    match (cx.world.disk(disk).path(PathId(host.0)), cx.case.scenario.storages[usize::from(disk.0)].kind) {
+        (Ok(PathState::Hung), StorageKind::Hard) => Instant::NEVER,
+        (Ok(PathState::Hung), StorageKind::Nfs) => cx.now.after_micros(gives_up),
+        (Ok(PathState::Hung), StorageKind::Multipath) => since.after_micros(gives_up),
+        _ => cx.now,
+    }
+}
+
+pub(crate) fn check_fails(cx: &mut Context<'_, impl HasMachines>, host: Host, disk: DiskId) {
+    if cx.tape.cut_since(host, disk).is_some() {
+        cx.actors.machines_mut().agent(host).invalid.insert(disk);
+    }
+}
+
+/// Only this change lets machines go on that an I/O error has stopped.
+fn became_valid(cx: &mut Context<'_, impl HasMachines>, host: Host, disk: DiskId) {
+    for (vm, _) in (0..).zip(&cx.case.setup.vms).filter(|(_, setup)| setup.place.disk == disk) {
+        let copy = cx.actors.machines_mut().copy(host, Process(vm));
+        if let CopyState::Stopped { reason: reason @ StopReason::IoError, .. } = &mut copy.state {
+            *reason = StopReason::RepairedIoError;
+            let next = copy.next;
+            cx.put(next, cx.now);
+        }
+    }
+}
+
+/// Resumes or destroys a stopped machine, as its resume behaviour says.
+pub(crate) fn look_after(cx: &mut Context<'_, impl HasMachines>, entry: Entry, host: Host, vm: Process) {
+    let copy = *cx.actors.machines_mut().copy(host, vm);
+    let CopyState::Stopped { since, until, reason } = copy.state else { return };
+    let is_repaired = reason == StopReason::RepairedIoError;
+    // On storage that works, the last writes are about to end.
+    if !runs(cx, host) || is_repaired && copy.writes > 0 {
+        return cx.put(entry, cx.now.after_micros(SECOND));
+    }
+    let index = usize::from(vm.0);
+    let resume =
+        if cx.case.setup.vms[index].lease.is_some() { Resume::Kill } else { cx.case.scenario.vms[index].resume };
+    let is_short = cx.now.micros_since(since) <= copies::longest_stop(cx, host);
+    match (resume, is_repaired, is_short) {
+        (Resume::Auto, true, _) | (Resume::Kill, true, true) => {
+            libvirt::ask_for_lease(cx, host, vm, libvirt::version_of_memory(cx, host, vm))
+        }
+        (Resume::Kill, false, _) if cx.now < until => cx.put(entry, until),
+        (Resume::Kill, ..) => drop(libvirt::end(cx, host, vm)),
+        (Resume::Auto | Resume::Leave, ..) => {}
+    }
+}
+
+// --- The manager's orders ---
+
+/// The answer to a poll.
+pub(crate) fn status(cx: &Context<'_, impl HasMachines + HasClients>, host: Host) -> Status {
+    let (machines, index) = (cx.actors.machines(), usize::from(host.0));
+    let vms = (0..).map(Process).zip(machines.copies[index].iter().map(VmCopy::report));
+    let members = (0..).map(LockspaceIx).zip(&cx.actors.clients().hosts[index].members);
+    Status {
+        vms: vms.filter(|(_, report)| *report != VmReport::Is(Report::Absent)).collect(),
+        invalid: machines.agents[index].invalid.iter().copied().collect(),
+        not_joined: members
+            .filter(|(_, member)| member.state != Membership::In)
+            .map(|(lockspace, _)| lockspace)
+            .collect(),
+    }
+}
+
+/// Carries out an order, and returns the answer if the manager waits for one.
+pub(crate) fn execute(cx: &mut Context<'_, impl HasMachines + HasClients>, host: Host, order: Order) -> Option<Reply> {
+    let lies = cx.case.scenario.manager.power_management == PowerManagement::Lies;
+    Some(match order {
+        Order::Poll => Reply::Status(status(cx, host)),
+        Order::Start(vm) => libvirt::create(cx, host, vm).map_or(Reply::NotCreated(vm), |()| Reply::Created(vm)),
+        Order::Destroy(vm) => return libvirt::end(cx, host, vm).ok().and(None),
+        Order::Migrate(vm, to) => {
+            let migration = Migration { vm, from: host, to, answer_lost: false, post_copy: false };
+            return migration::begin(cx, migration, None).ok().and(None);
+        }
+        Order::RestartAgent => {
+            let takes = cx.dice.vms.within(AGENT_START);
+            cx.once(QueuedStep::Vm(VmStep::AgentStarts(host)), cx.now.after_micros(takes));
+            Reply::AgentRestarts
+        }
+        Order::AskPower(of) => Reply::Power { of, is_on: !lies && cx.world.is_up(of) },
+        Order::SwitchOff { target, unless_renewing: true } if renews(cx, target) => Reply::Spared(target),
+        Order::SwitchOff { target, .. } => {
+            if !lies {
+                // A host that ran boots again after a while. One that was off stays as it is.
+                let _ = cx.act(Action::PowerLoss { host: target });
+            }
+            Reply::SwitchedOff(target)
+        }
+    })
+}
+
+/// Whether sanlock on another host would consider this one alive in any lockspace.
+fn renews(cx: &Context<'_, impl HasClients>, host: Host) -> bool {
+    let is_recent = |since| cx.now.micros_since(since) < cx.case.scenario.manager.settings.renewed;
+    let mut members = cx.actors.clients().hosts[usize::from(host.0)].members.iter().zip(&cx.case.setup.lockspaces);
+    members.any(|(member, area)| {
+        member.state == Membership::In && cx.tape.cut_since(host, area.place.disk).is_none_or(is_recent)
+    })
+}

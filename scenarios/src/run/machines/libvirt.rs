@@ -1,0 +1,198 @@
+//! libvirt: starts, stops and ends the process of a machine, and acquires and releases its lease.
+
+use crate::file::behaviours::{DRAINED_RELEASE, RESUMED_VERSION};
+use crate::file::timers::{PERIOD, SECOND};
+use crate::run::context::Context;
+use crate::run::machines::copies::{CopyState, HasMachines, StopReason};
+use crate::run::queue::Entry;
+use lease_core::Refusal;
+use lease_core::api::{Answer, Request, Signal, Terms};
+use lease_core::numbers::Lver;
+use model::setup::{Host, Process};
+use model::{Action, Illegal};
+
+/// Starts a process for the machine, which acquires its lease if it has one.
+pub(crate) fn create(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) -> Result<(), Illegal> {
+    cx.act(Action::Spawn { host, process })?;
+    let copy = cx.actors.machines_mut().copy(host, process);
+    (copy.ran, copy.is_shut_down) = (false, false);
+    ask_for_lease(cx, host, process, Lver(0));
+    Ok(())
+}
+
+/// Acquires the lease of a machine, so that its CPUs may run. If `lver` is not zero, the lease must still have this
+/// version.
+pub(crate) fn ask_for_lease(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process, lver: Lver) {
+    let setup = &cx.case.setup;
+    let Some(lease) = setup.vms[usize::from(process.0)].lease else { return granted(cx, host, process) };
+    let area = &setup.resources[usize::from(lease.0)];
+    let lockspace = setup.lockspaces[usize::from(area.lockspace.0)].name;
+    let terms = Terms { lver, ..Terms::default() };
+    let request = Request::Acquire { lockspace, resource: area.name, place: area.place, terms };
+    // Set this before asking, because the answer may come within the same step.
+    cx.actors.machines_mut().copy(host, process).state = CopyState::Asking;
+    if cx.act(Action::Ask { host, process: Some(process), request }).is_err() {
+        refused(cx, host, process);
+    }
+}
+
+/// The machine has its lease, or needs none. Its CPUs start next.
+fn granted(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) {
+    let copy = cx.actors.machines_mut().copy(host, process);
+    copy.state = CopyState::Granted;
+    let next = copy.next;
+    cx.put(next, cx.now);
+}
+
+/// The machine did not get its lease. If its CPUs have never run, the process ends.
+fn refused(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) {
+    let copy = *cx.actors.machines_mut().copy(host, process);
+    if copy.ran {
+        // The machine stays stopped until the agent destroys it.
+        let until = cx.now.after_micros(PERIOD);
+        cx.actors.machines_mut().copy(host, process).state =
+            CopyState::Stopped { since: cx.now, until, reason: StopReason::LeaseRefused };
+        cx.put(copy.next, until);
+    } else {
+        let _ = end(cx, host, process);
+    }
+}
+
+/// Handles the daemon's answer to a machine that asks for its lease.
+pub(crate) fn answered(
+    cx: &mut Context<'_, impl HasMachines>,
+    host: Host,
+    process: Process,
+    request: &Request,
+    result: &Result<Answer, Refusal>,
+) {
+    if !matches!(request, Request::Acquire { .. })
+        || cx.actors.machines_mut().copy(host, process).state != CopyState::Asking
+    {
+        return;
+    }
+    match result {
+        Ok(answer) => {
+            if let Answer::Acquired { lver } = answer {
+                cx.actors.machines_mut().copy(host, process).lver = *lver;
+            }
+            granted(cx, host, process);
+        }
+        Err(_) => refused(cx, host, process),
+    }
+}
+
+/// Ends the process as soon as its I/O allows.
+pub(crate) fn end(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) -> Result<(), Illegal> {
+    let copy = *cx.actors.machines_mut().copy(host, process);
+    if copy.state == CopyState::Absent {
+        return Err(Illegal::NoSuchProcess);
+    }
+    cx.put(copy.death, cx.now);
+    Ok(())
+}
+
+/// A person shuts a machine down. The agent reports that as a normal end.
+pub(crate) fn shut_down(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) -> Result<(), Illegal> {
+    end(cx, host, process)?;
+    cx.tape.stopped_on_purpose(process.0);
+    let copy = cx.actors.machines_mut().copy(host, process);
+    copy.is_shut_down = true;
+    if copy.state == CopyState::Running {
+        copy.state = CopyState::Ending;
+    }
+    Ok(())
+}
+
+/// Ends the process of a machine. While its I/O is in flight, tries again later.
+pub(crate) fn exit(cx: &mut Context<'_, impl HasMachines>, entry: Entry, host: Host, process: Process) {
+    match cx.act(Action::Exit { host, process }) {
+        Err(Illegal::IoOfProcess) => cx.put(entry, cx.now.after_micros(SECOND)),
+        Err(illegal @ (Illegal::Stalled | Illegal::Overdue { .. } | Illegal::TooEarly { .. })) => {
+            cx.settle(entry, host, Err(illegal));
+        }
+        Ok(()) | Err(_) => {
+            forget_copy(cx, host, process);
+            cx.actors.machines_mut().report(host, process);
+        }
+    }
+}
+
+pub(crate) fn forget_copy(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) {
+    let copy = cx.actors.machines_mut().copy(host, process);
+    (copy.state, copy.writes) = (CopyState::Absent, 0);
+    let (next, death) = (copy.next, copy.death);
+    cx.queue.cancel(next);
+    cx.queue.cancel(death);
+}
+
+pub(crate) fn signalled(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process, signal: Signal) {
+    let delay = cx.exit_delay(signal);
+    let death = cx.actors.machines_mut().copy(host, process).death;
+    let at = cx.now.after_micros(delay);
+    if cx.queue.due(death).is_none_or(|due| at < due) {
+        cx.put(death, at);
+    }
+}
+
+/// Stops the CPUs of a machine. libvirt then releases its lease, unless the guest has suspended itself.
+pub(crate) fn suspend(
+    cx: &mut Context<'_, impl HasMachines>,
+    host: Host,
+    process: Process,
+    by_guest: bool,
+) -> Result<(), Illegal> {
+    if cx.actors.machines_mut().copy(host, process).state != CopyState::Running {
+        return Err(Illegal::NoSuchProcess);
+    }
+    cx.act(Action::StopCpus { host, process })?;
+    cx.actors.machines_mut().copy(host, process).state =
+        if by_guest { CopyState::Asleep } else { CopyState::Suspended };
+    cx.tape.stopped_on_purpose(process.0);
+    if !by_guest {
+        cpus_stopped(cx, host, process);
+    }
+    Ok(())
+}
+
+pub(crate) fn resume(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) -> Result<(), Illegal> {
+    match cx.actors.machines().state(host, process.0) {
+        CopyState::Suspended => ask_for_lease(cx, host, process, version_of_memory(cx, host, process)),
+        CopyState::Asleep => granted(cx, host, process),
+        _ => return Err(Illegal::NoSuchProcess),
+    }
+    Ok(())
+}
+
+/// Which version the lease must have if a machine continues with the memory of this copy: the version that the copy
+/// had. Zero: libvirt does not check the version.
+pub(crate) fn version_of_memory(cx: &Context<'_, impl HasMachines>, host: Host, process: Process) -> Lver {
+    match is_safe(cx, RESUMED_VERSION) {
+        true => cx.actors.machines().copies[usize::from(host.0)][usize::from(process.0)].lver,
+        false => Lver(0),
+    }
+}
+
+/// Whether libvirt has the safe variant of this behaviour.
+pub(crate) fn is_safe(cx: &Context<'_, impl HasMachines>, behaviour: &str) -> bool {
+    cx.case.scenario.behaviours.is_safe(behaviour, cx.case.profile)
+}
+
+/// The CPUs of a machine have stopped, and libvirt releases the lease. The safe variant first waits for the last
+/// write.
+pub(crate) fn cpus_stopped(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) {
+    if cx.actors.machines_mut().copy(host, process).writes == 0 || !is_safe(cx, DRAINED_RELEASE) {
+        release(cx, host, process);
+    }
+}
+
+/// Releases the lease of a machine, if it has one.
+pub(crate) fn release(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) {
+    let setup = &cx.case.setup;
+    let Some(lease) = setup.vms[usize::from(process.0)].lease else { return };
+    let area = &setup.resources[usize::from(lease.0)];
+    let lockspace = setup.lockspaces[usize::from(area.lockspace.0)].name;
+    let request = Request::Release { lockspace, resource: area.name };
+    // If this fails, libvirt only logs a warning.
+    let _ = cx.act(Action::Ask { host, process: Some(process), request });
+}

@@ -1,0 +1,95 @@
+//! Carries out the entries of the queue that belong to machines and to their hosts' agents.
+
+use crate::file::scenario::Moment;
+use crate::file::timers::PERIOD;
+use crate::run::context::Context;
+use crate::run::machines::copies::{CopyState, HasMachines};
+use crate::run::machines::{agent, guest, libvirt, migration};
+use crate::run::queue::Entry;
+use crate::run::steps::VmStep;
+use model::Action;
+use model::setup::{Host, Process};
+
+/// How many writes a guest has in flight at most.
+const WRITES_MAX: u8 = 2;
+
+pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, step: VmStep) {
+    match step {
+        VmStep::Next(host, process) => next_action(cx, entry, host, process),
+        VmStep::Death(host, process) => libvirt::exit(cx, entry, host, process),
+        VmStep::Io(write) => guest::step(cx, entry, write),
+        VmStep::Migrate(migration) => migration::step(cx, entry, migration),
+        VmStep::Resume(vm) => {
+            cx.queue.remove(entry);
+            let hosts = (0..cx.hosts.len()).map(|host| Host(host as u8));
+            let suspended = hosts.filter(|host| {
+                matches!(cx.actors.machines().state(*host, vm.0), CopyState::Suspended | CopyState::Asleep)
+            });
+            let suspended = suspended.collect::<Vec<_>>();
+            if let Some(host) = cx.dice.vms.one_of(&suspended) {
+                let _ = libvirt::resume(cx, host, vm);
+            }
+        }
+        VmStep::AgentStarts(host) => {
+            cx.queue.remove(entry);
+            // This fails if the agent has already started together with its host.
+            let _ = agent::restart(cx, host);
+        }
+        VmStep::Check(host) => agent::check_domains(cx, entry, host),
+        VmStep::CheckFails(host, disk) => {
+            cx.queue.remove(entry);
+            agent::check_fails(cx, host, disk);
+        }
+    }
+}
+
+/// Takes the next action of a machine's process. Its state decides which.
+fn next_action(cx: &mut Context<'_, impl HasMachines>, entry: Entry, host: Host, process: Process) {
+    match cx.actors.machines_mut().copy(host, process).state {
+        CopyState::Absent
+        | CopyState::Asking
+        | CopyState::Leaving
+        | CopyState::Ending
+        | CopyState::HandedOver
+        | CopyState::Incoming
+        | CopyState::Suspended
+        | CopyState::Asleep => {}
+        CopyState::Granted => {
+            let result = cx.act(Action::RunCpus { host, process });
+            if result.is_ok() {
+                let copy = cx.actors.machines_mut().copy(host, process);
+                (copy.state, copy.ran) = (CopyState::Running, true);
+                cx.actors.machines_mut().report(host, process);
+                cx.moment(Moment::VmUp, host);
+                cx.put(entry, cx.now);
+            }
+            cx.settle(entry, host, result);
+        }
+        CopyState::Running => {
+            if cx.actors.machines_mut().copy(host, process).writes < WRITES_MAX {
+                let result = cx.act(Action::GuestWrite { host, process });
+                if result.is_err() {
+                    return cx.settle(entry, host, result);
+                }
+            }
+            cx.put(entry, cx.now.after_micros(PERIOD));
+        }
+        CopyState::Stopped { .. } => agent::look_after(cx, entry, host, process),
+    }
+}
+
+/// Cleans up the virtual machines of a host that has gone down.
+pub(crate) fn host_gone(cx: &mut Context<'_, impl HasMachines>, host: Host) {
+    if cx.case.setup.vms.is_empty() {
+        return;
+    }
+    agent::host_gone(cx, host);
+    for vm in 0..cx.case.setup.vms.len() {
+        libvirt::forget_copy(cx, host, Process(vm as u16));
+    }
+    let gone = cx.actors.machines().writes.iter().filter(|(_, write)| write.host == host);
+    for (number, entry) in gone.map(|(number, write)| (*number, write.entry)).collect::<Vec<_>>() {
+        cx.queue.remove(entry);
+        cx.actors.machines_mut().writes.remove(&number);
+    }
+}

@@ -1,0 +1,188 @@
+//! What the manager believes about hosts and machines.
+
+use crate::file::dice::RandomStream;
+use crate::file::vms::ManagerPlan;
+use crate::run::case::Case;
+use crate::run::messages::{Order, Output, Timer};
+use lease_core::api::DiskId;
+use model::Instant;
+use model::action::HostReport;
+use model::manager::VmLocation;
+use model::setup::{Host, HostSet, LockspaceIx, Process};
+use std::collections::{BTreeSet, VecDeque};
+
+pub(crate) struct Manager {
+    pub(super) plan: ManagerPlan,
+    pub(super) hosts: Vec<KnownHost>,
+    pub(super) vms: Vec<KnownVm>,
+    /// The time of the current input.
+    pub(super) now: Instant,
+    pub(super) is_stopped: bool,
+    /// Until when the manager fences no host, because it has just started.
+    pub(super) quiet_until: Instant,
+    /// Chooses between hosts that are equally good.
+    pub(super) dice: RandomStream,
+    pub(crate) outputs: VecDeque<Output>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Contact {
+    /// The host has answered the last poll.
+    Up,
+    /// It has not, and its grace period runs.
+    Connecting,
+    /// The manager has rebooted it, and expects no answer until then.
+    Rebooting(Instant),
+    /// oVirt's "non responsive". Counts the failed polls, from the one that decided it.
+    Silent(u64),
+}
+
+/// What the fencing of a host waits for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Awaited {
+    EndOfQuietTime,
+    PowerStatus,
+    Agent,
+    /// The first message of a kernel dump, until then.
+    Dump(Instant),
+    /// The time from which a host without storage no longer seems to renew its host id.
+    Expiry,
+    PowerOff,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct KnownHost {
+    pub(super) contact: Contact,
+    /// How many polls in a row have failed, and when the last one was answered.
+    pub(super) failed: u64,
+    pub(super) answered: Instant,
+    pub(super) not_joined: Vec<LockspaceIx>,
+    /// Since when the host has reported each storage domain that it cannot read.
+    pub(super) invalid: Vec<(DiskId, Instant)>,
+    pub(super) is_operational: bool,
+    /// The machines that the host has last reported as running.
+    pub(super) running: BTreeSet<Process>,
+    pub(super) fencing: Option<Awaited>,
+    pub(super) is_dumping: bool,
+    /// Until when an external system has reported the host as unhealthy.
+    pub(super) unhealthy_until: Instant,
+    /// From when a person may fence the host again.
+    pub(super) next_manual_fence: Instant,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct KnownVm {
+    pub(super) first_host: Host,
+    pub(super) priority: u8,
+    pub(super) disk: DiskId,
+    /// The lockspace of its lease, if it has one.
+    pub(super) lockspace: Option<LockspaceIx>,
+    pub(super) place: VmLocation,
+    /// Whether the machine has never run. It then starts on its first host.
+    pub(super) is_new: bool,
+    pub(super) tries: Tries,
+    /// Before then the manager orders no further migration.
+    pub(super) migrates_until: Instant,
+}
+
+/// The attempts to start a machine since it was lost.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Tries {
+    /// How many times the start was postponed.
+    pub(super) pauses: u64,
+    /// The hosts that have failed to start the machine since the last pause, and their number.
+    pub(super) failed: HostSet,
+    pub(super) in_a_row: u64,
+    /// How long the machine has waited for machines of higher priority, in microseconds.
+    pub(super) blocked: u64,
+}
+
+impl KnownHost {
+    /// A host that the manager has not heard of since its own start.
+    pub(super) const fn new(now: Instant) -> KnownHost {
+        KnownHost {
+            contact: Contact::Connecting,
+            failed: 0,
+            answered: now,
+            not_joined: Vec::new(),
+            invalid: Vec::new(),
+            is_operational: true,
+            running: BTreeSet::new(),
+            fencing: None,
+            is_dumping: false,
+            unhealthy_until: Instant::START,
+            next_manual_fence: Instant::START,
+        }
+    }
+
+    pub(super) fn reads(&self, disk: DiskId) -> bool {
+        self.contact == Contact::Up && self.invalid.iter().all(|(invalid, _)| *invalid != disk)
+    }
+
+    /// Whether the host has reported all that the machine needs. One without a lease waits for the first lockspace,
+    /// which a host joins when it is activated.
+    pub(super) fn can_take(&self, vm: &KnownVm) -> bool {
+        self.is_operational && self.reads(vm.disk) && !self.not_joined.contains(&vm.lockspace.unwrap_or(LockspaceIx(0)))
+    }
+}
+
+impl Manager {
+    /// Takes the configuration of the cluster from the case, and nothing else.
+    pub(crate) fn new(case: &Case<'_>) -> Manager {
+        let vms = case.scenario.vms.iter().zip(&case.setup.vms).map(|(plan, setup)| KnownVm {
+            first_host: Host(plan.on),
+            priority: plan.priority,
+            disk: setup.place.disk,
+            lockspace: setup.lease.map(|lease| case.setup.resource(lease).lockspace),
+            place: VmLocation::Down,
+            is_new: true,
+            tries: Tries::default(),
+            migrates_until: Instant::START,
+        });
+        let hosts = if case.setup.vms.is_empty() { 0 } else { case.setup.hosts.len() };
+        Manager {
+            plan: case.scenario.manager.clone(),
+            hosts: vec![KnownHost::new(Instant::START); hosts],
+            vms: vms.collect(),
+            now: Instant::START,
+            is_stopped: false,
+            quiet_until: Instant::START,
+            dice: RandomStream::new(case.seed, "manager"),
+            outputs: VecDeque::new(),
+        }
+    }
+
+    pub(super) fn host(&mut self, host: Host) -> &mut KnownHost {
+        &mut self.hosts[usize::from(host.0)]
+    }
+
+    pub(super) fn vm(&mut self, vm: Process) -> &mut KnownVm {
+        &mut self.vms[usize::from(vm.0)]
+    }
+
+    pub(crate) fn all_hosts(&self) -> impl Iterator<Item = Host> + use<> {
+        (0..self.hosts.len() as u8).map(Host)
+    }
+
+    pub(crate) fn all_vms(&self) -> impl Iterator<Item = Process> + use<> {
+        (0..self.vms.len() as u16).map(Process)
+    }
+
+    /// Draws one of the hosts that fit.
+    pub(super) fn choose(&mut self, fits: impl Fn(Host, &KnownHost) -> bool) -> Option<Host> {
+        let fitting = self.all_hosts().filter(|host| fits(*host, &self.hosts[usize::from(host.0)])).collect::<Vec<_>>();
+        self.dice.one_of(&fitting)
+    }
+
+    pub(super) fn send(&mut self, host: Host, order: Order) {
+        self.outputs.push_back(Output::Send(host, order));
+    }
+
+    pub(super) fn set(&mut self, timer: Timer, micros: u64) {
+        self.outputs.push_back(Output::Set(timer, self.now.after_micros(micros)));
+    }
+
+    pub(super) fn note(&mut self, host: Host, note: HostReport) {
+        self.outputs.push_back(Output::Note(host, note));
+    }
+}

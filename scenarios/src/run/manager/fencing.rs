@@ -1,0 +1,157 @@
+//! Fencing: the steps from a silent host to one that is known to be off. Each step may end it, and so does an answer of
+//! the host to a poll.
+//!
+//! 1. The policy of the cluster, and the quiet time after the manager's start.
+//! 2. The agent is started again over SSH, unless power management says that the host is off.
+//! 3. With power management: the manager listens for a kernel dump.
+//! 4. Another host, the *proxy*, switches the host off, unless the policy spares hosts that renew their host id.
+
+use crate::file::timers::SECOND;
+use crate::run::manager::beliefs::{Awaited, Contact, Manager};
+use crate::run::manager::starts;
+use crate::run::messages::{Order, Output, Timer};
+use model::Instant;
+use model::action::HostReport;
+use model::manager::PowerManagement;
+use model::setup::Host;
+
+/// How long an agent has for its answer after it was started over SSH.
+const AGENT_WAIT: u64 = 60 * SECOND;
+/// How long the manager listens for a kernel dump, and how often it looks.
+const DUMP_WINDOW: u64 = 30 * SECOND;
+const DUMP_POLL: u64 = 5 * SECOND;
+/// The time between two operations that people ask for. Automatic fencing ignores it.
+const MANUAL_PAUSE: u64 = 180 * SECOND;
+
+pub(super) fn begin(manager: &mut Manager, host: Host) {
+    let (now, has_power_management) = (manager.now, has_power_management(manager));
+    if now < manager.quiet_until {
+        if has_power_management {
+            wait(manager, host, Awaited::EndOfQuietTime, manager.quiet_until);
+        }
+        return;
+    }
+    let failing = manager.hosts.iter().filter(|host| host.contact != Contact::Up).count();
+    let percent = (100 * failing / manager.hosts.len()) as u64;
+    if now < manager.host(host).unhealthy_until || manager.plan.skips_if_broken.is_some_and(|most| percent >= most) {
+        return end(manager, host, HostReport::NotFenced);
+    }
+    match proxy(manager, host) {
+        Some(proxy) => {
+            manager.host(host).fencing = Some(Awaited::PowerStatus);
+            manager.send(proxy, Order::AskPower(host));
+        }
+        None => restart_agent(manager, host),
+    }
+}
+
+/// A person asks to switch a host off and on.
+pub(super) fn by_person(manager: &mut Manager, host: Host) {
+    let now = manager.now;
+    if now < manager.host(host).next_manual_fence {
+        return manager.note(host, HostReport::NotFenced);
+    }
+    manager.host(host).next_manual_fence = now.after_micros(MANUAL_PAUSE);
+    switch_off(manager, host, false);
+}
+
+pub(super) fn timer(manager: &mut Manager, host: Host) {
+    match manager.host(host).fencing {
+        Some(Awaited::EndOfQuietTime) => begin(manager, host),
+        Some(Awaited::Agent) => use_power_management(manager, host),
+        Some(Awaited::Dump(until)) => listen_for_dump(manager, host, until),
+        Some(Awaited::Expiry) => switch_off(manager, host, true),
+        Some(Awaited::PowerStatus | Awaited::PowerOff) | None => {}
+    }
+}
+
+/// Handles the answer of power management. Without an answer the host counts as on.
+pub(super) fn power_status(manager: &mut Manager, host: Host, is_on: bool) {
+    match (manager.host(host).fencing, is_on) {
+        (Some(Awaited::PowerStatus), true) => restart_agent(manager, host),
+        (Some(Awaited::PowerStatus), false) => use_power_management(manager, host),
+        _ => {}
+    }
+}
+
+fn restart_agent(manager: &mut Manager, host: Host) {
+    manager.host(host).fencing = Some(Awaited::Agent);
+    manager.send(host, Order::RestartAgent);
+}
+
+/// Handles the end of the command over SSH.
+pub(super) fn login_ended(manager: &mut Manager, host: Host, has_succeeded: bool) {
+    if let Some(Awaited::Agent) = manager.host(host).fencing {
+        manager.set(Timer::Fencing(host), if has_succeeded { AGENT_WAIT } else { 0 });
+    }
+}
+
+fn use_power_management(manager: &mut Manager, host: Host) {
+    match (has_power_management(manager), manager.plan.detects_dumps) {
+        (false, _) => manager.host(host).fencing = None,
+        (true, true) => listen_for_dump(manager, host, manager.now.after_micros(DUMP_WINDOW)),
+        (true, false) => apply_policy(manager, host),
+    }
+}
+
+/// A host that writes a dump runs no machines, and must stay on to finish it.
+fn listen_for_dump(manager: &mut Manager, host: Host, until: Instant) {
+    if manager.host(host).is_dumping {
+        end(manager, host, HostReport::Dumping);
+        starts::host_is_off(manager, host);
+    } else if manager.now < until {
+        wait(manager, host, Awaited::Dump(until), manager.now.after_micros(DUMP_POLL));
+    } else {
+        apply_policy(manager, host);
+    }
+}
+
+fn apply_policy(manager: &mut Manager, host: Host) {
+    let answered = manager.host(host).answered;
+    match manager.plan.skips_renewing {
+        true => wait(manager, host, Awaited::Expiry, answered.after_micros(manager.plan.settings.renewed)),
+        false => switch_off(manager, host, false),
+    }
+}
+
+fn switch_off(manager: &mut Manager, target: Host, unless_renewing: bool) {
+    let Some(proxy) = proxy(manager, target) else { return end(manager, target, HostReport::NoProxy) };
+    manager.host(target).fencing = Some(Awaited::PowerOff);
+    manager.send(proxy, Order::SwitchOff { target, unless_renewing });
+}
+
+/// The proxy has not answered, so the manager chooses again.
+pub(super) fn proxy_failed(manager: &mut Manager, target: Host, unless_renewing: bool) {
+    if let Some(Awaited::PowerOff) = manager.host(target).fencing {
+        switch_off(manager, target, unless_renewing);
+    }
+}
+
+pub(super) fn switched_off(manager: &mut Manager, host: Host) {
+    end(manager, host, HostReport::Off);
+    expect_reboot(manager, host);
+    starts::host_is_off(manager, host);
+}
+
+pub(super) fn expect_reboot(manager: &mut Manager, host: Host) {
+    manager.host(host).contact = Contact::Rebooting(manager.now.after_micros(manager.plan.settings.reboot));
+}
+
+pub(super) fn end(manager: &mut Manager, host: Host, why: HostReport) {
+    manager.host(host).fencing = None;
+    manager.note(host, why);
+}
+
+fn wait(manager: &mut Manager, host: Host, awaited: Awaited, until: Instant) {
+    manager.host(host).fencing = Some(awaited);
+    manager.outputs.push_back(Output::Set(Timer::Fencing(host), until));
+}
+
+fn has_power_management(manager: &Manager) -> bool {
+    manager.plan.power_management != PowerManagement::None
+}
+
+/// Another host that answers. It may be non-operational.
+fn proxy(manager: &mut Manager, target: Host) -> Option<Host> {
+    manager.choose(|id, host| id != target && host.contact == Contact::Up).filter(|_| has_power_management(manager))
+}

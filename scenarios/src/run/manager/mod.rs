@@ -1,0 +1,132 @@
+//! The manager of the virtual machines, modelled on oVirt's engine. It polls the hosts, and starts lost machines on
+//! other hosts.
+//!
+//! It never sees the world: [`Manager::handle`] takes a message or a timer, and leaves orders in its outputs.
+//! [`model::manager`] has the rules about the place of a machine, which the model checker shares.
+
+pub(crate) mod beliefs;
+mod fencing;
+mod polls;
+mod starts;
+
+use crate::file::dice::Range;
+use crate::run::manager::beliefs::{Contact, Manager};
+use crate::run::messages::{Input, Operation, Order, Output, Reply, Timer};
+use model::Instant;
+use model::action::HostReport;
+use model::manager::{Next, VmLocation};
+use model::setup::Host;
+
+impl Manager {
+    /// Sets the first timers.
+    pub(crate) fn begin(&mut self) {
+        for host in self.all_hosts() {
+            let phase = self.dice.within(Range::new(0, self.plan.settings.poll));
+            self.set(Timer::Poll(host), phase);
+        }
+        self.all_vms().for_each(|vm| starts::restart(self, vm));
+    }
+
+    pub(crate) fn handle(&mut self, now: Instant, input: Input) {
+        self.now = now;
+        match input {
+            Input::Timer(Timer::Restarted) => self.restarted(),
+            Input::Person(operation @ (Operation::Restore { .. } | Operation::Restart(_))) => self.operate(operation),
+            _ if self.is_stopped => {}
+            Input::Timer(Timer::Poll(host)) => self.send(host, Order::Poll),
+            Input::Timer(Timer::Fencing(host)) => fencing::timer(self, host),
+            Input::Timer(Timer::Start(vm)) => starts::attempt(self, vm),
+            Input::Reply(host, reply) => self.replied(host, reply),
+            Input::NoAnswer(host, order) => self.unanswered(host, order),
+            Input::Person(operation) => self.operate(operation),
+        }
+    }
+
+    fn replied(&mut self, host: Host, reply: Reply) {
+        match reply {
+            Reply::Status(status) => polls::answered(self, host, status),
+            Reply::Changed(vm, report) => starts::reported(self, host, vm, report),
+            Reply::Arrived(vm) => self.vm(vm).place = VmLocation::On(host),
+            Reply::Created(vm) => self.vm(vm).place.confirmed(host),
+            Reply::NotCreated(vm) => {
+                let next = self.vm(vm).place.refused(host);
+                starts::follow(self, host, vm, next);
+            }
+            Reply::AgentRestarts => fencing::login_ended(self, host, true),
+            Reply::Power { of, is_on } => fencing::power_status(self, of, is_on),
+            Reply::SwitchedOff(target) => fencing::switched_off(self, target),
+            Reply::Spared(target) => fencing::end(self, target, HostReport::NotFenced),
+            Reply::Dumping => self.host(host).is_dumping = true,
+        }
+    }
+
+    fn unanswered(&mut self, host: Host, order: Order) {
+        if self.host(host).contact == Contact::Up {
+            self.host(host).contact = Contact::Connecting;
+        }
+        match order {
+            Order::Poll => polls::unanswered(self, host),
+            Order::Start(vm) => {
+                let taken_for = self.plan.unanswered_start;
+                let next = self.vm(vm).place.unanswered(host, taken_for);
+                if next == Next::Retry {
+                    self.note(host, HostReport::Failed);
+                }
+                starts::follow(self, host, vm, next);
+            }
+            Order::RestartAgent => fencing::login_ended(self, host, false),
+            Order::AskPower(of) => fencing::power_status(self, of, true),
+            Order::SwitchOff { target, unless_renewing } => fencing::proxy_failed(self, target, unless_renewing),
+            // Later polls show whether these are still needed.
+            Order::Destroy(_) | Order::Migrate(..) => {}
+        }
+    }
+
+    fn operate(&mut self, operation: Operation) {
+        match operation {
+            Operation::ConfirmRebooted(host) => match self.host(host).contact {
+                Contact::Up | Contact::Connecting => self.note(host, HostReport::NotConfirmed),
+                Contact::Silent(_) | Contact::Rebooting(_) => {
+                    self.note(host, HostReport::Off);
+                    starts::host_is_off(self, host);
+                }
+            },
+            Operation::Reboot(host) => fencing::expect_reboot(self, host),
+            Operation::Fence(host) => fencing::by_person(self, host),
+            Operation::MarkUnhealthy(host, until) => self.host(host).unhealthy_until = until,
+            // If no host is ready, the usual attempts follow.
+            Operation::Run(vm) => {
+                if let place @ (VmLocation::Off | VmLocation::Down) = &mut self.vm(vm).place {
+                    *place = VmLocation::Down;
+                    starts::restart(self, vm);
+                }
+            }
+            Operation::Restore { by_backup_tool } => {
+                self.note(self.vms[0].first_host, HostReport::Restored);
+                for vm in &mut self.vms {
+                    // engine-backup keeps machines without a lease from starting by themselves.
+                    let is_cleared = by_backup_tool && vm.lockspace.is_none();
+                    vm.place = if is_cleared { VmLocation::Off } else { VmLocation::restored(vm.first_host) };
+                }
+            }
+            Operation::Restart(at) => {
+                self.is_stopped = true;
+                self.outputs.push_back(Output::Set(Timer::Restarted, at));
+            }
+        }
+    }
+
+    /// Only the database has survived. No order from before will be answered.
+    fn restarted(&mut self) {
+        (self.is_stopped, self.quiet_until) = (false, self.now.after_micros(self.plan.settings.quiet));
+        self.note(Host(0), HostReport::Restarted);
+        for host in &mut self.hosts {
+            (host.contact, host.failed, host.answered, host.fencing) = (Contact::Connecting, 0, self.now, None);
+        }
+        for vm in &mut self.vms {
+            vm.place.host().inspect(|host| vm.place.confirmed(*host));
+        }
+        self.all_hosts().for_each(|host| self.send(host, Order::Poll));
+        self.all_vms().for_each(|vm| starts::restart(self, vm));
+    }
+}

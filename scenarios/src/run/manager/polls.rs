@@ -1,0 +1,85 @@
+//! What the manager concludes from the answer to a poll, and from its absence.
+
+use crate::file::timers::{GRACE_PER_VM, NEXT_TRY, SECOND};
+use crate::run::manager::beliefs::{Contact, Manager};
+use crate::run::manager::{fencing, starts};
+use crate::run::messages::{Order, Status, Timer, VmReport};
+use lease_core::api::DiskId;
+use model::Instant;
+use model::action::HostReport;
+use model::manager::Report;
+use model::setup::Host;
+
+/// The manager's request timeout. After it, a migration that has not ended may be ordered again.
+const MIGRATION_WAIT: u64 = 180 * SECOND;
+
+pub(super) fn answered(manager: &mut Manager, host: Host, status: Status) {
+    manager.set(Timer::Poll(host), manager.plan.settings.poll);
+    let now = manager.now;
+    let known = manager.host(host);
+    (known.contact, known.failed, known.answered) = (Contact::Up, 0, now);
+    (known.fencing, known.is_dumping, known.not_joined) = (None, false, status.not_joined);
+    let since = |disk| known.invalid.iter().copied().find(|(other, _)| *other == disk).unwrap_or((disk, now));
+    known.invalid = status.invalid.into_iter().map(since).collect();
+
+    let expected = manager.all_vms().filter(|vm| manager.vms[usize::from(vm.0)].place.host() == Some(host));
+    let expected = expected.chain(manager.hosts[usize::from(host.0)].running.iter().copied());
+    let missing = expected.filter(|vm| status.vms.binary_search_by_key(vm, |(vm, _)| *vm).is_err());
+    let missing = missing.map(|vm| (vm, VmReport::Is(Report::Absent))).collect::<Vec<_>>();
+    for (vm, report) in missing.into_iter().chain(status.vms) {
+        starts::reported(manager, host, vm, report);
+    }
+    judge_storage(manager, host);
+}
+
+/// After too many failed polls the host is silent. Later its machines with a lease are started elsewhere.
+pub(super) fn unanswered(manager: &mut Manager, host: Host) {
+    let (now, settings) = (manager.now, manager.plan.settings);
+    manager.set(Timer::Poll(host), settings.poll);
+    let vms = manager.vms.iter().filter(|vm| vm.place.host() == Some(host)).count() as u64;
+    let known = manager.host(host);
+    known.failed += 1;
+    let is_late = now.micros_since(known.answered) >= settings.grace + GRACE_PER_VM * vms;
+    known.contact = match known.contact {
+        Contact::Silent(polls) => Contact::Silent(polls + 1),
+        Contact::Rebooting(until) if now < until => return,
+        _ if is_late && known.failed > settings.attempts => Contact::Silent(1),
+        _ => Contact::Connecting,
+    };
+    let Contact::Silent(polls) = known.contact else { return };
+    if polls == 1 {
+        manager.note(host, HostReport::Silent);
+        manager.vms.iter_mut().for_each(|vm| vm.place.silent(host));
+        fencing::begin(manager, host);
+    }
+    if polls.checked_sub(settings.first_try).is_some_and(|more| more.is_multiple_of(NEXT_TRY)) {
+        starts::start_unknown(manager, host);
+    }
+}
+
+/// A host is non-operational if it has long reported a storage domain as invalid that another host reads. The manager
+/// then starts nothing there, and moves the machines that still run.
+fn judge_storage(manager: &mut Manager, host: Host) {
+    let now = manager.now;
+    let is_own_fault = |&(disk, since): &(DiskId, Instant)| {
+        now.micros_since(since) >= manager.plan.settings.domain_failure && manager.hosts.iter().any(|it| it.reads(disk))
+    };
+    let is_operational = !manager.hosts[usize::from(host.0)].invalid.iter().any(is_own_fault);
+    let was_operational = std::mem::replace(&mut manager.host(host).is_operational, is_operational);
+    if is_operational {
+        return;
+    }
+    if was_operational {
+        manager.note(host, HostReport::NonOperational);
+    }
+    for vm in manager.host(host).running.clone() {
+        let known = *manager.vm(vm);
+        if manager.plan.starts
+            && now >= known.migrates_until
+            && let Some(to) = manager.choose(|_, to| to.can_take(&known))
+        {
+            manager.vm(vm).migrates_until = now.after_micros(MIGRATION_WAIT);
+            manager.send(host, Order::Migrate(vm, to));
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! When and where the manager starts machines.
+
+use crate::run::manager::beliefs::{KnownVm, Manager, Tries};
+use crate::run::messages::{Order, Output, Timer, VmReport};
+use model::manager::{Next, Report, VmLocation};
+use model::setup::{Host, Process};
+use std::cmp::Reverse;
+
+/// Handles what a host reports about a machine.
+pub(super) fn reported(manager: &mut Manager, host: Host, vm: Process, report: VmReport) {
+    let (runs, before) = (report == VmReport::Is(Report::Running), manager.vm(vm).place);
+    let running = &mut manager.host(host).running;
+    let is_news = if runs { running.insert(vm) || before != VmLocation::On(host) } else { running.remove(&vm) };
+    if is_news {
+        manager.outputs.push_back(Output::Belief(host, vm, runs));
+    }
+    let place = &mut manager.vm(vm).place;
+    let next = match report {
+        VmReport::Is(report) => place.reported(host, report),
+        VmReport::ShutDown => place.shut_down(host),
+    };
+    follow(manager, host, vm, next);
+}
+
+/// Does what follows from a message of a host about a machine.
+pub(super) fn follow(manager: &mut Manager, host: Host, vm: Process, next: Next) {
+    match next {
+        Next::Wait => {}
+        Next::Rest => manager.vm(vm).is_new = false,
+        Next::Restart => restart(manager, vm),
+        Next::Retry => start_failed(manager, host, vm),
+        Next::Destroy => manager.send(host, Order::Destroy(vm)),
+    }
+}
+
+/// The manager takes the host for off, which may be false, and starts its machines elsewhere.
+pub(super) fn host_is_off(manager: &mut Manager, host: Host) {
+    for vm in manager.all_vms() {
+        let next = manager.vm(vm).place.host_off(host);
+        follow(manager, host, vm, next);
+    }
+}
+
+/// Begins the attempts to start a machine.
+pub(super) fn restart(manager: &mut Manager, vm: Process) {
+    manager.vm(vm).tries = Tries::default();
+    manager.set(Timer::Start(vm), 0);
+}
+
+/// Starts a machine if it is down, but those of higher priority first.
+pub(super) fn attempt(manager: &mut Manager, vm: Process) {
+    let (known, settings) = (*manager.vm(vm), manager.plan.settings);
+    if known.place != VmLocation::Down || !manager.plan.starts {
+        return;
+    }
+    let is_first = |other: &KnownVm| {
+        other.priority > known.priority && matches!(other.place, VmLocation::Down | VmLocation::Starting { .. })
+    };
+    if known.is_new {
+        match manager.host(known.first_host).can_take(&known) {
+            true => order(manager, known.first_host, vm),
+            false => manager.set(Timer::Start(vm), settings.round),
+        }
+    } else if known.tries.blocked < settings.blocked && manager.vms.iter().any(is_first) {
+        manager.vm(vm).tries.blocked += settings.round;
+        manager.set(Timer::Start(vm), settings.round);
+    } else {
+        start_on_next_host(manager, vm);
+    }
+}
+
+/// Starts the machines of a silent host elsewhere, if they have a lease. None waits for another.
+pub(super) fn start_unknown(manager: &mut Manager, silent: Host) {
+    let mut vms = manager.all_vms().filter(|_| manager.plan.starts).collect::<Vec<_>>();
+    vms.sort_by_key(|vm| Reverse(manager.vm(*vm).priority));
+    for vm in vms {
+        let known = *manager.vm(vm);
+        if known.place == VmLocation::Unknown(silent)
+            && known.lockspace.is_some()
+            && let Some(host) = manager.choose(|_, host| host.can_take(&known))
+        {
+            order(manager, host, vm);
+        }
+    }
+}
+
+fn order(manager: &mut Manager, host: Host, vm: Process) {
+    manager.vm(vm).place.order(host);
+    manager.send(host, Order::Start(vm));
+}
+
+/// Tries a host that has not failed yet. If there is none, or too many have failed, the next attempt comes after a
+/// pause, and after some pauses after a long one.
+fn start_on_next_host(manager: &mut Manager, vm: Process) {
+    let (known, settings) = (*manager.vm(vm), manager.plan.settings);
+    let tries = known.tries;
+    if tries.in_a_row < settings.hosts_in_a_row
+        && let Some(host) = manager.choose(|id, host| !tries.failed.contains(id) && host.can_take(&known))
+    {
+        return order(manager, host, vm);
+    }
+    let pauses = tries.pauses + 1;
+    manager.vm(vm).tries = Tries { pauses, blocked: tries.blocked, ..Tries::default() };
+    manager
+        .set(Timer::Start(vm), if pauses < settings.short_tries { settings.short_pause } else { settings.long_pause });
+}
+
+/// A host could not start a machine, or was refused its lease. A machine that may still run on a silent host is not
+/// tried on another one.
+fn start_failed(manager: &mut Manager, host: Host, vm: Process) {
+    let known = manager.vm(vm);
+    if known.is_new {
+        manager.set(Timer::Start(vm), manager.plan.settings.round);
+    } else if known.place == VmLocation::Down {
+        known.tries.failed.insert(host);
+        known.tries.in_a_row += 1;
+        start_on_next_host(manager, vm);
+    }
+}

@@ -1,0 +1,288 @@
+//! The network between the manager and the hosts. It can delay, lose and repeat their messages. Without a fault they
+//! arrive at once and in order.
+
+use crate::file::dice::Range;
+use crate::file::timers::{NO_ROUTE, VM_START};
+use crate::run::case::Case;
+use crate::run::clients::state::HasClients;
+use crate::run::context::Context;
+use crate::run::machines::agent;
+use crate::run::machines::copies::HasMachines;
+use crate::run::manager::beliefs::Manager;
+use crate::run::messages::{Input, Operation, Order, Output, Reply, Timer};
+use crate::run::queue::{Entry, EventQueue};
+use crate::run::steps::{NetworkStep, QueuedStep};
+use model::action::HostReport;
+use model::setup::Host;
+use model::{Action, Illegal, Instant};
+use std::collections::{BTreeMap, VecDeque};
+
+/// How much later a repeated order arrives.
+const REPEATED_AFTER: Range = Range::secs(1, 60);
+
+/// Gives access to the [`Network`] of a run, and to the agents at its other end.
+pub(crate) trait HasNetwork: HasMachines + HasClients {
+    fn network_mut(&mut self) -> &mut Network;
+}
+
+pub(crate) struct Network {
+    manager: Manager,
+    /// By host.
+    links: Vec<Link>,
+    /// The manager's timers that belong to no host.
+    starts: Vec<Entry>,
+    restarted: Entry,
+    /// The packets that arrive in this step, in order.
+    ready: VecDeque<(Host, Packet)>,
+    /// The packets that arrive later, by number.
+    later: BTreeMap<u64, (Host, Packet)>,
+    sent: u64,
+}
+
+struct Link {
+    is_cut: bool,
+    /// The last trouble, and its end.
+    trouble: Option<(Trouble, Instant)>,
+    delayed: Vec<Packet>,
+    /// The manager's timers for this host.
+    poll: Entry,
+    fencing: Entry,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Trouble {
+    /// All messages wait for its end.
+    Delays,
+    /// Orders arrive, and nothing comes back.
+    LosesAnswers,
+    RepeatsOrders,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Packet {
+    Order(Order),
+    Reply(Reply),
+    /// The manager stops waiting for the answer.
+    Timeout(Order),
+    /// The second copy of a message.
+    Repeated(Box<Packet>),
+}
+
+impl Network {
+    pub(crate) fn new(case: &Case<'_>, queue: &mut EventQueue<QueuedStep>) -> Network {
+        let manager = Manager::new(case);
+        let mut entry = |timer| queue.entry(QueuedStep::Network(NetworkStep::Timer(timer)));
+        let link = |host| Link {
+            is_cut: false,
+            trouble: None,
+            delayed: Vec::new(),
+            poll: entry(Timer::Poll(host)),
+            fencing: entry(Timer::Fencing(host)),
+        };
+        Network {
+            links: manager.all_hosts().map(link).collect(),
+            starts: manager.all_vms().map(|vm| entry(Timer::Start(vm))).collect(),
+            restarted: entry(Timer::Restarted),
+            manager,
+            ready: VecDeque::new(),
+            later: BTreeMap::new(),
+            sent: 0,
+        }
+    }
+
+    fn link(&mut self, host: Host) -> &mut Link {
+        &mut self.links[usize::from(host.0)]
+    }
+
+    fn entry(&mut self, timer: Timer) -> Entry {
+        match timer {
+            Timer::Poll(host) => self.link(host).poll,
+            Timer::Fencing(host) => self.link(host).fencing,
+            Timer::Start(vm) => self.starts[usize::from(vm.0)],
+            Timer::Restarted => self.restarted,
+        }
+    }
+}
+
+pub(crate) fn begin(cx: &mut Context<'_, impl HasNetwork>) {
+    cx.actors.network_mut().manager.begin();
+    deliver_all(cx);
+}
+
+pub(crate) fn step(cx: &mut Context<'_, impl HasNetwork>, entry: Entry, step: NetworkStep) {
+    if !matches!(step, NetworkStep::Timer(_)) {
+        cx.queue.remove(entry);
+    }
+    let network = cx.actors.network_mut();
+    match step {
+        NetworkStep::Timer(timer) => network.manager.handle(cx.now, Input::Timer(timer)),
+        NetworkStep::Arrives(number) => network.ready.extend(network.later.remove(&number)),
+        NetworkStep::Restore(host) => set_cut(cx, host, false),
+        NetworkStep::Flush(host) => {
+            let delayed = std::mem::take(&mut network.link(host).delayed);
+            network.ready.extend(delayed.into_iter().map(|packet| (host, packet)));
+        }
+    }
+    deliver_all(cx);
+}
+
+/// A person does something at the manager.
+pub(crate) fn operate(cx: &mut Context<'_, impl HasNetwork>, operation: Operation) {
+    cx.actors.network_mut().manager.handle(cx.now, Input::Person(operation));
+    deliver_all(cx);
+}
+
+// --- Faults ---
+
+pub(crate) fn set_cut(cx: &mut Context<'_, impl HasNetwork>, host: Host, is_cut: bool) {
+    if std::mem::replace(&mut cx.actors.network_mut().link(host).is_cut, is_cut) != is_cut {
+        note(cx, host, if is_cut { HostReport::Unreachable } else { HostReport::Reachable });
+    }
+}
+
+/// Gives the link of a host a trouble for `lasts` microseconds, unless it has one.
+pub(crate) fn disturb(
+    cx: &mut Context<'_, impl HasNetwork>,
+    host: Host,
+    new: Trouble,
+    lasts: u64,
+) -> Result<(), Illegal> {
+    if trouble(cx, host).is_some() {
+        return Err(Illegal::SoAlready);
+    }
+    let until = cx.now.after_micros(lasts);
+    cx.actors.network_mut().link(host).trouble = Some((new, until));
+    match new {
+        Trouble::Delays => {
+            cx.once(QueuedStep::Network(NetworkStep::Flush(host)), until);
+            note(cx, host, HostReport::Delayed);
+        }
+        Trouble::LosesAnswers => note(cx, host, HostReport::AnswersLost),
+        Trouble::RepeatsOrders => {}
+    }
+    Ok(())
+}
+
+fn trouble(cx: &mut Context<'_, impl HasNetwork>, host: Host) -> Option<(Trouble, Instant)> {
+    cx.actors.network_mut().link(host).trouble.filter(|(_, until)| cx.now < *until)
+}
+
+/// Writes into the trace what happens at the manager. The world does not react to it.
+pub(crate) fn note(cx: &mut Context<'_, impl HasNetwork>, host: Host, learns: HostReport) {
+    let _ = cx.act(Action::Manager { host, learns });
+}
+
+// --- Delivery ---
+
+/// Lets a packet arrive after so many microseconds.
+pub(crate) fn send_after(cx: &mut Context<'_, impl HasNetwork>, host: Host, packet: Packet, micros: u64) {
+    let network = cx.actors.network_mut();
+    let number = network.sent;
+    network.sent += 1;
+    network.later.insert(number, (host, packet));
+    cx.once(QueuedStep::Network(NetworkStep::Arrives(number)), cx.now.after_micros(micros));
+}
+
+/// Carries messages in both directions until none is left for this moment.
+pub(crate) fn deliver_all(cx: &mut Context<'_, impl HasNetwork>) {
+    loop {
+        for (host, reply) in std::mem::take(&mut cx.actors.machines_mut().outbox) {
+            if agent::runs(cx, host) {
+                cx.actors.network_mut().ready.push_back((host, Packet::Reply(reply)));
+            }
+        }
+        let network = cx.actors.network_mut();
+        if let Some(output) = network.manager.outputs.pop_front() {
+            execute(cx, output);
+        } else if let Some((host, packet)) = network.ready.pop_front() {
+            deliver(cx, host, packet);
+        } else {
+            return;
+        }
+    }
+}
+
+fn execute(cx: &mut Context<'_, impl HasNetwork>, output: Output) {
+    match output {
+        Output::Send(host, order) => send(cx, host, order),
+        Output::Set(timer, at) => {
+            let entry = cx.actors.network_mut().entry(timer);
+            cx.put(entry, at);
+        }
+        Output::Note(host, learns) => note(cx, host, learns),
+        Output::Belief(host, process, runs) => drop(cx.act(Action::Belief { host, process, runs })),
+    }
+}
+
+/// The time that a host needs for an order passes before the order takes effect.
+fn send(cx: &mut Context<'_, impl HasNetwork>, host: Host, order: Order) {
+    let takes = match order {
+        Order::Start(_) => cx.dice.vms.within(VM_START),
+        Order::SwitchOff { .. } => cx.dice.vms.within(cx.case.scenario.manager.takes),
+        _ => 0,
+    };
+    // A repeated poll would change nothing.
+    if order != Order::Poll
+        && let Some((Trouble::RepeatsOrders, _)) = trouble(cx, host)
+    {
+        let after = takes + cx.dice.vms.within(REPEATED_AFTER);
+        send_after(cx, host, Packet::Repeated(Box::new(Packet::Order(order))), after);
+    }
+    match takes {
+        0 => cx.actors.network_mut().ready.push_back((host, Packet::Order(order))),
+        _ => send_after(cx, host, Packet::Order(order), takes),
+    }
+}
+
+fn deliver(cx: &mut Context<'_, impl HasNetwork>, host: Host, packet: Packet) {
+    let trouble = trouble(cx, host);
+    let network = cx.actors.network_mut();
+    match packet {
+        Packet::Order(order) => order_arrives(cx, host, order),
+        Packet::Reply(reply) => match (network.link(host).is_cut, trouble) {
+            (true, _) | (_, Some((Trouble::LosesAnswers, _))) => {}
+            (_, Some((Trouble::Delays, _))) => network.link(host).delayed.push(Packet::Reply(reply)),
+            _ => network.manager.handle(cx.now, Input::Reply(host, reply)),
+        },
+        Packet::Timeout(order) => network.manager.handle(cx.now, Input::NoAnswer(host, order)),
+        Packet::Repeated(packet) => {
+            note(cx, host, HostReport::Repeated);
+            deliver(cx, host, *packet);
+        }
+    }
+}
+
+fn order_arrives(cx: &mut Context<'_, impl HasNetwork>, host: Host, order: Order) {
+    if let Some(after) = connection_fails(cx, host, order) {
+        let after = cx.dice.vms.within(after);
+        return send_after(cx, host, Packet::Timeout(order), after);
+    }
+    let timeout = cx.case.scenario.manager.settings.unheard;
+    match trouble(cx, host) {
+        Some((Trouble::Delays, until)) => {
+            if until.micros_since(cx.now) > timeout {
+                send_after(cx, host, Packet::Timeout(order), timeout);
+            }
+            return cx.actors.network_mut().link(host).delayed.push(Packet::Order(order));
+        }
+        Some((Trouble::LosesAnswers, _)) => send_after(cx, host, Packet::Timeout(order), timeout),
+        Some((Trouble::RepeatsOrders, _)) | None => {}
+    }
+    let reply = agent::execute(cx, host, order);
+    cx.actors.network_mut().ready.extend(reply.map(|reply| (host, Packet::Reply(reply))));
+}
+
+/// After how long the manager learns that it cannot connect, if it cannot.
+fn connection_fails(cx: &mut Context<'_, impl HasNetwork>, host: Host, order: Order) -> Option<Range> {
+    let plan = &cx.case.scenario.manager;
+    let is_reached = !cx.actors.network_mut().link(host).is_cut && agent::host_runs(cx, host);
+    let usual = match (order, is_reached) {
+        (Order::RestartAgent, _) => return (!is_reached).then_some(Range::exactly(0)),
+        (_, true) if agent::runs(cx, host) => return None,
+        // The host answers at once that no agent listens.
+        (_, true) => 0,
+        (_, false) if cx.world.is_up(host) => plan.settings.unheard,
+        (_, false) => NO_ROUTE,
+    };
+    Some(plan.poll_fails.unwrap_or(Range::exactly(usual)))
+}

@@ -1,0 +1,187 @@
+//! Schedules the events of the script, and carries them out.
+
+use crate::file::faults::Fault;
+use crate::file::scenario::{Anchor, Command, ScriptedEvent};
+use crate::file::vms::VmCommand;
+use crate::run::actors::Simulation;
+use crate::run::case::signed;
+use crate::run::clients::{agents, commands, notifications, processes};
+use crate::run::io_outcomes::Rule;
+use crate::run::queue::Entry;
+use crate::run::steps::QueuedStep;
+use crate::run::{hosts, injection, people};
+use lease_core::api::{DiskId, Request};
+use lease_core::format::Name;
+use model::action::Part;
+use model::setup::{Host, LockspaceIx, Process, ResourceIx};
+use model::{Action, Illegal, Instant};
+use sim_disk::PathState;
+use std::sync::Arc;
+
+/// Schedules the scripted events that have a fixed time. All others wait for their moment.
+pub(crate) fn begin(cx: &mut Simulation<'_>) {
+    let scenario = cx.case.scenario;
+    for (index, event) in scenario.script.iter().enumerate() {
+        match event.anchor {
+            Anchor::Start => {
+                let at = Instant(cx.dice.script.within(event.at));
+                cx.once(QueuedStep::Script(index as u16), at);
+            }
+            Anchor::After { nth, .. } => cx.waiting.push((index as u16, nth)),
+        }
+    }
+}
+
+/// Carries out a scripted event, on its host or on all hosts.
+pub(crate) fn step(cx: &mut Simulation<'_>, entry: Entry, index: u16) {
+    let scenario = cx.case.scenario;
+    let event = &scenario.script[usize::from(index)];
+    let mut result = Ok(());
+    match event.host {
+        Some(host) => result = command(cx, index, Host(host)),
+        None => {
+            let once = matches!(
+                event.command,
+                Command::Snapshot
+                    | Command::Rollback
+                    | Command::Edit(..)
+                    | Command::Init(_)
+                    | Command::Vm(
+                        VmCommand::RestoreDatabase
+                            | VmCommand::RestoreBackup
+                            | VmCommand::Run(_)
+                            | VmCommand::RestartManager
+                    )
+            );
+            let hosts = if once { 1 } else { cx.hosts.len() };
+            for host in 0..hosts {
+                // If the command is impossible on one host, it still applies to the others.
+                let _ = command(cx, index, Host(host as u8));
+            }
+        }
+    }
+    match result {
+        Err(Illegal::Overdue { .. } | Illegal::TooEarly { .. }) => cx.settle(entry, Host(0), result),
+        _ => cx.queue.remove(entry),
+    }
+}
+
+/// Carries out a scripted event on a host. Notes that the event happened, and counts the fault if it is one.
+fn command(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), Illegal> {
+    let event = &cx.case.scenario.script[usize::from(index)];
+    let actions = cx.actions;
+    let result = carried_out(cx, index, event, host);
+    // The outcome of an I/O waits for its I/O, and is counted then.
+    if matches!(event.command, Command::Io { .. }) {
+        return result;
+    }
+    if let (Ok(()), Some(fault)) = (&result, event.command.fault()) {
+        cx.fired.count(fault);
+    }
+    // The world may have refused all actions, so the event counts only if there was one. The commands listed here
+    // need no action, because they affect later ones.
+    let later = matches!(event.command, Command::StartDaemon | Command::Refuse { .. } | Command::Vm(_))
+        || event.command.fault().is_some_and(Fault::is_about_vms);
+    if cx.actions > actions || (later && result.is_ok()) {
+        cx.happened[usize::from(index)] = true;
+    }
+    result
+}
+
+/// Carries out the command of a scripted event.
+fn carried_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: Host) -> Result<(), Illegal> {
+    let lasts = event.lasts.map(|range| cx.dice.script.within(range));
+    let client = |number: u16| (usize::from(number), Process(number));
+    match &event.command {
+        Command::PowerLoss => hosts::power_loss(cx, host, lasts),
+        Command::PowerOn => cx.act(Action::PowerOn { host }),
+        Command::KillDaemon => hosts::kill_daemon(cx, host, lasts),
+        Command::StartDaemon => {
+            let entry = cx.hosts[usize::from(host.0)].start_daemon;
+            cx.put(entry, cx.now);
+            Ok(())
+        }
+        Command::KillWdmd => cx.act(Action::KillWdmd { host }),
+        Command::Stall(part) => hosts::stall(cx, host, *part, lasts),
+        Command::Resume(part) => hosts::resume(cx, host, *part),
+        Command::StopClock => {
+            hosts::stall(cx, host, Part::Host, lasts)?;
+            cx.act(Action::StopClock { host })
+        }
+        Command::Cut(state, only) => injection::cut(cx, host, *state, *only, lasts),
+        Command::Mend => injection::set_paths(cx, host, None, PathState::Open),
+        Command::JumpClock(by) => {
+            let micros = cx.dice.script.within(*by);
+            cx.act(Action::JumpClock { host, micros })
+        }
+        Command::Drift(ppm) => {
+            let ppm = signed(&mut cx.dice.script, *ppm);
+            cx.act(Action::SetDrift { host, ppm })
+        }
+        Command::StepWallClock => cx.act(Action::StepWallClock { host }),
+        Command::Snapshot => cx.act(Action::Snapshot { disk: DiskId(0) }),
+        Command::Rollback => cx.act(Action::Rollback { disk: DiskId(0) }),
+        Command::SplitOff => cx.act(Action::SplitOff { host, disk: DiskId(0) }),
+        Command::Edit(offset, bytes) => {
+            let bytes: Arc<[u8]> = Arc::from(bytes.as_slice());
+            cx.act(Action::Edit { disk: DiskId(0), offset: *offset, bytes })
+        }
+        Command::Join(lockspace) => agents::ask_join(cx, host, LockspaceIx(*lockspace)),
+        Command::Leave(lockspace) => agents::ask_leave(cx, host, LockspaceIx(*lockspace), false),
+        Command::Spawn(number) => {
+            let (index, process) = client(*number);
+            let entry = cx.actors.clients.hosts[usize::from(host.0)].clients[index].entry;
+            processes::spawn(cx, entry, host, process);
+            Ok(())
+        }
+        Command::Acquire(number, resource) => {
+            let (index, process) = client(*number);
+            let entry = cx.actors.clients.hosts[usize::from(host.0)].clients[index].entry;
+            processes::ask_acquire(cx, entry, host, process, ResourceIx(*resource));
+            Ok(())
+        }
+        Command::Release(number, resource) => {
+            let (index, process) = client(*number);
+            let entry = cx.actors.clients.hosts[usize::from(host.0)].clients[index].entry;
+            processes::ask_release(cx, entry, host, process, ResourceIx(*resource));
+            Ok(())
+        }
+        Command::Exit(number) => {
+            let (index, process) = client(*number);
+            let entry = cx.actors.clients.hosts[usize::from(host.0)].clients[index].entry;
+            processes::death(cx, entry, host, process);
+            Ok(())
+        }
+        Command::Client(number, command) => commands::client_command(cx, host, *number, command, lasts),
+        Command::Admin(command) => commands::admin_command(cx, host, command, lasts),
+        Command::Vm(command) => people::command(cx, host, *command, lasts),
+        Command::Index(index, operation) => agents::ask_index(cx, host, *index, *operation),
+        Command::Call { resource, lver, force_mode } => {
+            notifications::ask_call(cx, host, None, ResourceIx(*resource), *lver, *force_mode)
+        }
+        Command::Examine(lockspace) => {
+            let lockspace = cx.case.setup.lockspaces[usize::from(*lockspace)].name;
+            let request = Request::Examine { lockspace, resource: Name::EMPTY };
+            cx.act(Action::Ask { host, process: None, request })
+        }
+        Command::SetEvent { lockspace, to, event, terms } => {
+            notifications::ask_event(cx, host, LockspaceIx(*lockspace), Host(*to), *event, *terms)
+        }
+        Command::Listen(number, lockspace) => {
+            notifications::ask_listen(cx, host, client(*number).1, LockspaceIx(*lockspace), true)
+        }
+        Command::HangUp(number) => processes::hang_up(cx, host, client(*number).1),
+        Command::Garbage(number) => cx.act(Action::Garble { host, process: client(*number).1 }),
+        Command::Refuse { write } => injection::refuse(cx, host, *write, lasts),
+        Command::Init(resource) => injection::initialise(cx, ResourceIx(*resource)),
+        Command::Fault(fault) => {
+            let usual = cx.dice.script.within(fault.usual_length());
+            injection::inject_into(cx, *fault, host, lasts.unwrap_or(usual))
+        }
+        Command::Io { write, area, fate, skip } => {
+            let (host, event) = (host.0, index);
+            cx.actors.ios.rules.push(Rule { host, write: *write, area: *area, fate: *fate, skip: *skip, event });
+            Ok(())
+        }
+    }
+}

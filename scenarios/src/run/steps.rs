@@ -1,0 +1,85 @@
+//! The entries of the queue: what each actor may have scheduled.
+
+use crate::file::faults::Fault;
+use crate::run::messages::Timer;
+use lease_core::api::{DiskId, Task};
+use model::action::Part;
+use model::setup::{Host, LockspaceIx, Process};
+
+/// What to do when an entry of the queue is due.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum QueuedStep {
+    Wake(Host, Task),
+    Test(Host),
+    Fire(Host),
+    PowerOn(Host),
+    StartDaemon(Host),
+    Agent(Host, LockspaceIx),
+    Inquire(Host),
+    Index(Host),
+    Client(Host, Process),
+    Death(Host, Process),
+    Io(u32),
+    Inject(Fault),
+    Undo(Undo),
+    Script(u16),
+    Program(Host, Process),
+    Remember,
+    Heal,
+    Bound,
+    Settled,
+    Vm(VmStep),
+    Network(NetworkStep),
+}
+
+/// What ends a lasting fault.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Undo {
+    Resume(Host, Part),
+    Mend(Host, Option<u8>),
+    Register(Host),
+    Rollback(DiskId),
+    Unused(Host, LockspaceIx),
+}
+
+/// The next step of a machine or of its host's agent.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum VmStep {
+    /// The next action of a machine's process on a host.
+    Next(Host, Process),
+    /// The end of that process.
+    Death(Host, Process),
+    /// The next step of a guest's write.
+    Io(u64),
+    /// A person resumes a suspended machine, on whichever host it is.
+    Resume(Process),
+    AgentStarts(Host),
+    /// The agent reads from each storage domain.
+    Check(Host),
+    /// Such a read fails, unless the path works again.
+    CheckFails(Host, DiskId),
+    Migrate(Migration),
+}
+
+/// A migration in progress.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Migration {
+    pub(crate) vm: Process,
+    pub(crate) from: Host,
+    pub(crate) to: Host,
+    /// Whether the old host never learns how the migration ended.
+    pub(crate) answer_lost: bool,
+    /// Whether the machine runs on the new host before all its memory is there.
+    pub(crate) post_copy: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum NetworkStep {
+    Timer(Timer),
+    /// The packet with this number arrives.
+    Arrives(u64),
+    /// The link between the manager and a host works again.
+    Restore(Host),
+    /// The link passes on the messages that it has delayed.
+    Flush(Host),
+}

@@ -1,0 +1,186 @@
+//! Computes the allowed downtime of a machine from its formula and the settings of a run.
+//!
+//! The times are those that sanlock and oVirt document. They are not taken from the engine or the manager, so a mistake
+//! there leaves the window.
+
+use crate::file::dice::Range;
+use crate::file::formula::{Formula, Operator, Polls, Term, Timer};
+use crate::file::scenario::Scenario;
+use crate::file::timers::{AGENT_START, GRACE_PER_VM, NEXT_TRY, NO_ROUTE, PERIOD, SECOND, VM_START};
+use crate::file::vms::VmPlan;
+use model::setup::HostSetup;
+use std::ops::{Add, Mul, Sub};
+
+/// The shortest and the longest time, in microseconds. Both may be negative within a formula.
+#[derive(Clone, Copy)]
+struct Span(i64, i64);
+
+impl Span {
+    const fn of(range: Range) -> Span {
+        Span(range.low as i64, range.high as i64)
+    }
+
+    const fn exactly(micros: u64) -> Span {
+        Span::of(Range::exactly(micros))
+    }
+
+    /// Any moment within this time.
+    const fn or_less(self) -> Span {
+        Span(0, self.1)
+    }
+
+    fn or(self, other: Span) -> Span {
+        Span(self.0.min(other.0), self.1.max(other.1))
+    }
+
+    fn words(self) -> String {
+        let [low, high] = [self.0, self.1].map(|micros| (micros.max(0) as u64 + SECOND / 2) / SECOND);
+        if low == high { format!("{low} s") } else { format!("{low} s to {high} s") }
+    }
+}
+
+impl Add for Span {
+    type Output = Span;
+    fn add(self, other: Span) -> Span {
+        Span(self.0.saturating_add(other.0), self.1.saturating_add(other.1))
+    }
+}
+
+impl Sub for Span {
+    type Output = Span;
+    fn sub(self, other: Span) -> Span {
+        Span(self.0.saturating_sub(other.1), self.1.saturating_sub(other.0))
+    }
+}
+
+impl Mul<u64> for Span {
+    type Output = Span;
+    fn mul(self, times: u64) -> Span {
+        Span(self.0.saturating_mul(times as i64), self.1.saturating_mul(times as i64))
+    }
+}
+
+/// sanlock counts whole seconds, and looks once a second.
+const TICK: Span = Span(0, SECOND as i64);
+
+/// The settings that decide how long a machine is down.
+pub(crate) struct Timers<'a> {
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) hosts: &'a [HostSetup],
+    pub(crate) vm: &'a VmPlan,
+}
+
+impl Timers<'_> {
+    /// The least and the most downtime, in microseconds, if the scenario limits it.
+    pub(crate) fn window(&self) -> Option<(u64, u64)> {
+        let computed = self.vm.formula.as_ref().map(|formula| self.value(formula));
+        computed.or(self.vm.back.map(Span::of)).map(|Span(low, high)| (low.max(0) as u64, high.max(0) as u64))
+    }
+
+    /// One sentence with the window, its formula, and the value of each timer in it.
+    pub(crate) fn explanation(&self) -> Option<String> {
+        let formula = self.vm.formula.as_ref()?;
+        let (mut open, mut parts) = (vec![formula], Vec::new());
+        while let Some(part) = open.pop() {
+            match &part.term {
+                Term::Duration(_) => {}
+                Term::Times(_, inner) => open.push(inner),
+                Term::Pair(_, pair) => open.extend(pair.iter().rev()),
+                Term::Timer(_) | Term::Polls(..) => {
+                    let text = format!("; {} is {}", part.text, self.value(part).words());
+                    if part != formula && !parts.contains(&text) {
+                        parts.push(text);
+                    }
+                }
+            }
+        }
+        Some(format!(
+            "{} may be down for {}, which is {}{}.",
+            self.vm.name,
+            self.value(formula).words(),
+            formula.text,
+            parts.concat()
+        ))
+    }
+
+    fn value(&self, formula: &Formula) -> Span {
+        match &formula.term {
+            Term::Duration(range) => Span::of(*range),
+            Term::Timer(timer) => self.timer(*timer),
+            Term::Polls(polls, fails) => self.polls(*polls, self.value(fails)),
+            Term::Times(times, inner) => self.value(inner) * u64::from(*times),
+            Term::Pair(operator, pair) => {
+                let [left, right] = pair.each_ref().map(|part| self.value(part));
+                match operator {
+                    Operator::Plus => left + right,
+                    Operator::Minus => left - right,
+                    Operator::Or => left.or(right),
+                    Operator::Min => Span(left.0.min(right.0), left.1.min(right.1)),
+                    Operator::Max => Span(left.0.max(right.0), left.1.max(right.1)),
+                }
+            }
+        }
+    }
+
+    /// The range of a setting over all hosts.
+    fn of_hosts(&self, seconds: impl Fn(&HostSetup) -> u64) -> Span {
+        self.hosts.iter().map(|host| Span::exactly(seconds(host) * SECOND)).reduce(Span::or).unwrap_or(Span(0, 0))
+    }
+
+    fn timer(&self, timer: Timer) -> Span {
+        let (workload, manager) = (&self.scenario.workload, &self.scenario.manager);
+        let (settings, t) = (manager.settings, |timer| self.timer(timer));
+        match timer {
+            Timer::IoTimeout => self.of_hosts(|host| host.memberships.first().map_or(0, |it| it.io_timeout.into())),
+            Timer::Watchdog => self.of_hosts(|host| host.config.parameters.watchdog_fire_timeout),
+            Timer::KillGrace => self.of_hosts(|host| host.config.parameters.kill_grace),
+            Timer::Latency => Span::of(self.scenario.latency),
+            Timer::Renewal => (t(Timer::IoTimeout) * 2 + t(Timer::Latency) * 2 + TICK).or_less(),
+            Timer::Expiry => t(Timer::IoTimeout) * 8 - t(Timer::Renewal) - TICK + TICK,
+            Timer::Reset => t(Timer::Expiry) + t(Timer::Watchdog) - self.of_hosts(|host| host.test_interval).or_less(),
+            // The other host sees the last renewal only with its own next one.
+            Timer::Takeover => t(Timer::Expiry) + t(Timer::Watchdog) + t(Timer::Renewal) + TICK * 2 + t(Timer::Acquire),
+            // A read, two phases with a write and a read each, and the commit. A former owner costs two more reads.
+            Timer::Acquire if self.vm.lease.is_some() => t(Timer::Latency) * 6 + t(Timer::Latency).or_less() * 2,
+            Timer::Acquire => Span(0, 0),
+            Timer::Join => Span::of(workload.rejoin) + t(Timer::Latency) * 2,
+            Timer::Boot => Span::of(workload.reboot),
+            Timer::TermExit => Span::of(workload.term_exit),
+            Timer::KillExit => Span::of(workload.kill_exit),
+            Timer::FailsAfter => Span::of(self.scenario.storages[usize::from(self.vm.storage)].gives_up),
+            Timer::Check => Span::exactly(PERIOD).or_less(),
+            Timer::Destroy => (t(Timer::IoTimeout) * 8).or(t(Timer::IoTimeout) * 12),
+            Timer::AgentStart => Span::of(AGENT_START),
+            Timer::Poll => Span::exactly(settings.poll).or_less(),
+            Timer::NoRoute => manager.poll_fails.map_or(Span::exactly(NO_ROUTE), Span::of),
+            Timer::NoAnswer => manager.poll_fails.map_or(Span::exactly(settings.unheard), Span::of),
+            Timer::Start => Span::of(VM_START) + t(Timer::Acquire),
+            Timer::Fence => Span::of(manager.takes),
+            Timer::ShortPause => Span::exactly(settings.short_pause),
+            Timer::AllPauses => t(Timer::ShortPause) * (settings.short_tries - 1) + Span::exactly(settings.long_pause),
+            Timer::Blocked => Span::exactly(settings.blocked),
+            Timer::Quiet => Span::exactly(settings.quiet),
+            Timer::Reboot => Span::exactly(settings.reboot),
+            Timer::Spared => Span::exactly(settings.renewed) - t(Timer::Poll),
+        }
+    }
+
+    /// Counts from the loss of the host, which is up to one pause after its last answer.
+    fn polls(&self, polls: Polls, fails: Span) -> Span {
+        let settings = self.scenario.manager.settings;
+        let vms = self.scenario.vms.iter().filter(|other| other.on == self.vm.on).count() as u64;
+        let grace = settings.grace + GRACE_PER_VM * vms;
+        let round = Span::exactly(settings.poll) + Span(fails.0.max(0), fails.1.max(0));
+        let by_time = match round.0 == round.1 {
+            true => round * grace.div_ceil(round.0 as u64),
+            false => Span::exactly(grace) + round.or_less(),
+        };
+        let by_count = round * (settings.attempts + 1);
+        let more = match polls {
+            Polls::Silent => 0,
+            Polls::FirstAttempt => settings.first_try - 1,
+            Polls::SecondAttempt => settings.first_try - 1 + NEXT_TRY,
+        };
+        Span(by_time.0.max(by_count.0), by_time.1.max(by_count.1)) + round * more - self.timer(Timer::Poll)
+    }
+}
