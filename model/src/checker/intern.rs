@@ -8,25 +8,59 @@ pub use crate::released::intern::*;
 
 use super::table::Table;
 use foldhash::quality::FixedState;
-use std::hash::{BuildHasher, Hash};
+use std::hash::{BuildHasher, Hash, Hasher};
 use std::marker::PhantomData;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-/// The number of values in the first segment of an [`Interner`]. Each further segment is twice as large as the one
+/// The number of values in the first segment of a [`ById`]. Each further segment is twice as large as the one
 /// before.
 const FIRST: u32 = 64;
 /// More segments than 32-bit ids can fill.
 const SEGMENTS: usize = 26;
 
-type Segment<T> = OnceLock<Box<[OnceLock<(u64, T)>]>>;
+type Segment<T> = OnceLock<Box<[OnceLock<T>]>>;
+
+/// One value for each id, shared by the threads of a search. A value is set once, and reading it takes no lock.
+pub(super) struct ById<T> {
+    segments: [Segment<T>; SEGMENTS],
+}
+
+impl<T> ById<T> {
+    pub(super) fn new() -> ById<T> {
+        ById { segments: std::array::from_fn(|_| OnceLock::new()) }
+    }
+
+    /// Returns the value of an id, and computes it if there is none yet.
+    #[inline(always)]
+    pub(super) fn get_or(&self, id: u32, compute: impl FnOnce() -> T) -> &T {
+        match self.get(id) {
+            Some(value) => value,
+            None => self.set(id, compute),
+        }
+    }
+
+    #[inline(always)]
+    fn get(&self, id: u32) -> Option<&T> {
+        let (segment, index) = place(id);
+        self.segments[segment].get()?[index].get()
+    }
+
+    #[cold]
+    fn set(&self, id: u32, compute: impl FnOnce() -> T) -> &T {
+        let (segment, index) = place(id);
+        let cells = self.segments[segment].get_or_init(|| (0..FIRST << segment).map(|_| OnceLock::new()).collect());
+        cells[index].get_or_init(compute)
+    }
+}
 
 /// Gives equal values equal ids. Looking up the value of an id takes no lock.
 pub struct Interner<T> {
     /// The ids by content hash. If two values have the same hash, the second one is stored under the hash of the hash,
     /// and so on.
     ids: Table<u32>,
-    segments: [Segment<T>; SEGMENTS],
+    /// Each value with its content hash.
+    values: ById<(u64, T)>,
     next: AtomicU32,
 }
 
@@ -38,11 +72,29 @@ impl<T: Eq + Hash> Default for Interner<T> {
 
 impl<T: Eq + Hash> Interner<T> {
     pub fn new() -> Interner<T> {
-        Interner { ids: Table::new(), segments: std::array::from_fn(|_| OnceLock::new()), next: AtomicU32::new(0) }
+        Interner { ids: Table::sparse(), values: ById::new(), next: AtomicU32::new(0) }
     }
 
     pub fn id(&self, value: T) -> u32 {
-        let hash = content_hash(&value);
+        self.insert(content_hash(&value), value)
+    }
+
+    /// Returns the id of `derive(core)`, and calls `derive` only if that value is new. `core` must have the same hash
+    /// as the value. `has_core` checks whether a value was derived from it.
+    pub(super) fn id_of_derived<C: Hash>(
+        &self,
+        core: C,
+        has_core: impl FnOnce(&T, &C) -> bool,
+        derive: impl FnOnce(C) -> T,
+    ) -> u32 {
+        let hash = content_hash(&core);
+        match self.ids.get(hash) {
+            Some(id) if has_core(self.get(id), &core) => id,
+            _ => self.insert(hash, derive(core)),
+        }
+    }
+
+    fn insert(&self, hash: u64, value: T) -> u32 {
         let mut key = hash;
         let mut value = Some(value);
         loop {
@@ -52,11 +104,7 @@ impl<T: Eq + Hash> Interner<T> {
                 key,
                 || {
                     let id = self.next.fetch_add(1, Ordering::Relaxed);
-                    let (segment, index) = place(id);
-                    let cells =
-                        self.segments[segment].get_or_init(|| (0..FIRST << segment).map(|_| OnceLock::new()).collect());
-                    let value = value.take().expect("it goes into one cell");
-                    assert!(cells[index].set((hash, value)).is_ok(), "an id is given once");
+                    self.values.set(id, || (hash, value.take().expect("it goes into one cell")));
                     *fresh.insert(id)
                 },
                 |id| *id,
@@ -70,11 +118,13 @@ impl<T: Eq + Hash> Interner<T> {
     }
 
     /// The value of an id, which must come from this interner.
+    #[inline(always)]
     pub fn get(&self, id: u32) -> &T {
         &self.cell(id).1
     }
 
     /// The content hash of the value of an id. It is the same in every run.
+    #[inline(always)]
     pub fn hash(&self, id: u32) -> u64 {
         self.cell(id).0
     }
@@ -87,16 +137,30 @@ impl<T: Eq + Hash> Interner<T> {
         self.len() == 0
     }
 
+    #[inline(always)]
     fn cell(&self, id: u32) -> &(u64, T) {
-        let (segment, index) = place(id);
-        let cells = self.segments[segment].get().expect("the id came from here");
-        cells[index].get().expect("the id came from here")
+        self.values.get(id).expect("the id came from here")
     }
 }
 
+#[inline(always)]
 fn place(id: u32) -> (usize, usize) {
-    let segment = (id / FIRST + 1).ilog2();
-    (segment as usize, (id - FIRST * ((1 << segment) - 1)) as usize)
+    let shifted = u64::from(id) + u64::from(FIRST);
+    let top = shifted.ilog2();
+    ((top - FIRST.ilog2()) as usize, (shifted ^ 1 << top) as usize)
+}
+
+/// Ids within a key. They are hashed as numbers, without the length that the hash of an array begins with.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Ids<const N: usize>(pub(super) [u32; N]);
+
+impl<const N: usize> Hash for Ids<N> {
+    #[inline(always)]
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        for id in &self.0 {
+            hasher.write_u32(*id);
+        }
+    }
 }
 
 /// Results that have been computed before, shared by the threads of a search. A result must depend only on its key.
@@ -116,40 +180,30 @@ impl<K: Hash, V: Copy + Default> Default for Memo<K, V> {
 
 impl<K: Hash, V: Copy + Default> Memo<K, V> {
     pub fn new() -> Memo<K, V> {
-        Memo { known: Table::new(), keys: PhantomData }
+        Memo { known: Table::sparse(), keys: PhantomData }
     }
 
     /// Returns the value of a key, and computes it if it is not known. Takes no lock while it computes, so two threads
     /// may compute the same value.
     #[inline]
     pub fn get_or(&self, key: K, work_out: impl FnOnce(&K) -> V) -> V {
-        let fingerprint = content_hash(&key);
-        if let Some(known) = self.known.get(fingerprint) {
-            return known;
-        }
-        let value = work_out(&key);
-        self.known.insert_or(fingerprint, || value, |_| ());
-        value
+        self.by_fingerprint(content_hash(&key), || work_out(&key))
     }
 
     /// Does the same as [`Memo::get_or`], and first looks in the thread's own cache.
     #[inline]
     pub fn get_or_lately(&self, lately: &mut LocalCache<V>, key: K, work_out: impl FnOnce(&K) -> V) -> V {
         let fingerprint = content_hash(&key);
-        // There are many more fingerprints than slots, so the low bits suffice. The shared table uses the high bits.
-        let at = fingerprint as usize & lately.slots.len().wrapping_sub(1);
-        let slot = lately.slots.get_mut(at);
-        if let Some((_, value)) = slot.as_ref().filter(|(known, _)| *known == fingerprint) {
-            return *value;
+        lately.by_fingerprint(fingerprint, || self.by_fingerprint(fingerprint, || work_out(&key)))
+    }
+
+    #[inline(never)]
+    fn by_fingerprint(&self, fingerprint: u64, work_out: impl FnOnce() -> V) -> V {
+        if let Some(known) = self.known.get(fingerprint) {
+            return known;
         }
-        let value = self.known.get(fingerprint).unwrap_or_else(|| {
-            let value = work_out(&key);
-            self.known.insert_or(fingerprint, || value, |_| ());
-            value
-        });
-        if let Some(slot) = slot {
-            *slot = (fingerprint, value);
-        }
+        let value = work_out();
+        self.known.insert_or(fingerprint, || value, |_| ());
         value
     }
 
@@ -166,7 +220,7 @@ impl<K: Hash, V: Copy + Default> Memo<K, V> {
     }
 }
 
-/// One thread's cache of recent lookups in a [`Memo`]. It saves the access to the shared table.
+/// One thread's cache of recent results. In front of a [`Memo`], it saves the access to the shared table.
 pub struct LocalCache<V> {
     /// The number of slots is a power of two, or zero for a cache that keeps nothing.
     slots: Box<[(u64, V)]>,
@@ -182,6 +236,28 @@ impl<V: Copy + Default> LocalCache<V> {
     pub fn nothing() -> LocalCache<V> {
         LocalCache { slots: Box::default() }
     }
+
+    /// Returns the value of a key, and computes it if the cache does not contain it.
+    #[inline]
+    pub(super) fn get_or(&mut self, key: &impl Hash, work_out: impl FnOnce() -> V) -> V {
+        self.by_fingerprint(content_hash(key), work_out)
+    }
+
+    #[inline(always)]
+    pub(super) fn by_fingerprint(&mut self, fingerprint: u64, work_out: impl FnOnce() -> V) -> V {
+        // There are many more fingerprints than slots, so the low bits suffice. The shared table uses the high bits.
+        let at = fingerprint as usize & self.slots.len().wrapping_sub(1);
+        match self.slots.get_mut(at) {
+            Some((known, value)) if *known == fingerprint => *value,
+            slot => {
+                let value = work_out();
+                if let Some(slot) = slot {
+                    *slot = (fingerprint, value);
+                }
+                value
+            }
+        }
+    }
 }
 
 /// Returns 64 bits that depend only on the content of a value. They are the same in every run, well mixed, and never
@@ -189,12 +265,53 @@ impl<V: Copy + Default> LocalCache<V> {
 ///
 /// These bits alone distinguish values, so the hash function must not have a structure of its own. With a polynomial
 /// hash, a tick of the second host collided with an I/O of the first.
+#[inline]
 pub fn content_hash<T: Hash + ?Sized>(value: &T) -> u64 {
-    FixedState::default().hash_one(value).max(1)
+    let mut hasher = InWords(FixedState::default().build_hasher());
+    value.hash(&mut hasher);
+    hasher.finish().max(1)
+}
+
+/// Passes bytes to a hasher as large numbers. For names and other short arrays, this is several times as
+/// fast as the hasher's own routine for bytes.
+struct InWords<H>(H);
+
+macro_rules! pass_on {
+    ($($method:ident: $number:ty),*) => {$(
+        #[inline(always)]
+        fn $method(&mut self, number: $number) {
+            self.0.$method(number);
+        }
+    )*};
+}
+
+impl<H: Hasher> Hasher for InWords<H> {
+    #[inline(always)]
+    fn write(&mut self, bytes: &[u8]) {
+        let (words, rest) = bytes.as_chunks();
+        for word in words {
+            self.0.write_u128(u128::from_le_bytes(*word));
+        }
+        let (words, rest) = rest.as_chunks();
+        for word in words {
+            self.0.write_u32(u32::from_le_bytes(*word));
+        }
+        for byte in rest {
+            self.0.write_u8(*byte);
+        }
+    }
+
+    pass_on!(write_u8: u8, write_u16: u16, write_u32: u32, write_u64: u64, write_u128: u128, write_usize: usize);
+
+    #[inline(always)]
+    fn finish(&self) -> u64 {
+        self.0.finish()
+    }
 }
 
 /// Mixes 64 bits, one to one (the finalizer of SplitMix64: Steele, Lea, Flood, *Fast splittable pseudorandom number
 /// generators*, 2014).
+#[inline]
 pub const fn mix(bits: u64) -> u64 {
     let bits = bits.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

@@ -17,8 +17,6 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 const SHARD_BITS: u32 = 6;
 /// How many homes the smallest shard has when it receives its first fingerprint.
 const FIRST: usize = 32;
-/// A full shard grows by 1/`GROWTH` of its size.
-const GROWTH: usize = 8;
 /// Up to this many bytes, a shard allocates no more than it needs.
 const SMALL: usize = 4 << 10;
 /// From then on, a shard allocates at least this many bytes, even if it never needs them. Pages that are never touched
@@ -31,7 +29,20 @@ const LENT: usize = 160 << 10;
 pub(super) struct Table<V> {
     shards: Box<[Shard<V>]>,
     bytes: AtomicU64,
+    density: Density,
 }
+
+/// How a table trades memory for speed.
+#[derive(Clone, Copy)]
+struct Density {
+    /// A shard is full when this many of 16 homes are taken.
+    sixteenths: usize,
+    /// A full shard grows by 1/`growth` of its size.
+    growth: usize,
+}
+
+const DENSE: Density = Density { sixteenths: 15, growth: 8 };
+const SPARSE: Density = Density { sixteenths: 12, growth: 2 };
 
 /// Each shard has a cache line of its own, so that two locks never share one.
 #[derive(Default)]
@@ -55,10 +66,20 @@ struct Slots<V> {
 }
 
 impl<V: Copy + Default> Table<V> {
+    /// Creates a table that takes little memory.
     pub(super) fn new() -> Table<V> {
+        Table::with(DENSE)
+    }
+
+    /// Creates a table that takes half as much memory again. Most of its lookups read only one cache line.
+    pub(super) fn sparse() -> Table<V> {
+        Table::with(SPARSE)
+    }
+
+    fn with(density: Density) -> Table<V> {
         let shards = (0..1 << SHARD_BITS).map(|_| Shard::default()).collect::<Box<[Shard<V>]>>();
         let bytes = AtomicU64::new(size_of_val(&*shards) as u64);
-        Table { shards, bytes }
+        Table { shards, bytes, density }
     }
 
     /// Inserts a fingerprint with this value. Other threads never see the fingerprint without its value. If the
@@ -76,8 +97,8 @@ impl<V: Copy + Default> Table<V> {
         if let Some(slot) = shard.slots.get_mut(at).filter(|slot| slot.fingerprint() == fingerprint) {
             return Some(meet(&mut slot.value));
         }
-        if shard.is_crowded() {
-            let bytes = shard.grow(number);
+        if shard.taken * 16 >= shard.homes * self.density.sixteenths {
+            let bytes = shard.grow(number, self.density.growth);
             self.bytes.fetch_add(bytes, Ordering::Relaxed);
             at = shard.find(fingerprint);
         }
@@ -138,11 +159,6 @@ impl<V> Slot<V> {
 }
 
 impl<V: Copy + Default> Slots<V> {
-    /// Whether 15 of 16 homes are taken.
-    const fn is_crowded(&self) -> bool {
-        self.taken * 16 >= self.homes * 15
-    }
-
     #[inline]
     fn home(&self, fingerprint: u64) -> usize {
         ((u128::from(fingerprint << SHARD_BITS) * self.homes as u128) >> 64) as usize
@@ -186,10 +202,10 @@ impl<V: Copy + Default> Slots<V> {
     /// Enlarges the shard, and returns by how many bytes. The shards begin with different sizes, so that they do not
     /// all grow at the same time.
     #[cold]
-    fn grow(&mut self, number: usize) -> u64 {
+    fn grow(&mut self, number: usize, growth: usize) -> u64 {
         self.homes = match self.homes {
-            0 => FIRST + ((FIRST / GROWTH * number) >> SHARD_BITS),
-            homes => homes + homes / GROWTH,
+            0 => FIRST + ((FIRST / growth * number) >> SHARD_BITS),
+            homes => homes + homes / growth,
         };
         let before = self.slots.len();
         // The slots that are now after the last home will be before it.

@@ -3,6 +3,7 @@
 use super::frontier::{Block, Gauge, Pool, Stack};
 use super::outcome::{Found, Outcome, OwnerCounts, Path, Stop, panic_message};
 use super::{OnProgress, Options, Order, Progress};
+use crate::checker::intern::LocalCache;
 use crate::checker::table::Table;
 use crate::checker::{Finding, Space};
 use std::collections::{BTreeMap, VecDeque};
@@ -299,7 +300,10 @@ struct Worker<'s, 'a, S: Space> {
     /// The fingerprint of the state that is being expanded. It identifies the state if the space panics.
     at: u64,
     /// `None` only while a state is being expanded.
-    room: Option<S::Room>,
+    room: Option<Box<S::Room>>,
+    /// The states that this thread has reached recently. Many steps lead to one of them, and then need no access to the
+    /// table, which is too large for the processor's caches.
+    recent: LocalCache<()>,
 }
 
 impl<'s, 'a, S: Space> Worker<'s, 'a, S> {
@@ -311,7 +315,8 @@ impl<'s, 'a, S: Space> Worker<'s, 'a, S> {
             told: (0, 0),
             expanded: 0,
             at: 0,
-            room: Some(search.space.room()),
+            room: Some(Box::new(search.space.room())),
+            recent: LocalCache::with_bits(13),
         }
     }
 
@@ -384,7 +389,11 @@ impl<'s, 'a, S: Space> Worker<'s, 'a, S> {
         let space = self.search.space;
         self.tally.generated += 1;
         let fingerprint = space.fingerprint(&state);
-        if self.search.table.insert_or(fingerprint, || origin, |_| ()).is_some() {
+        let mut is_new = false;
+        self.recent.by_fingerprint(fingerprint, || {
+            is_new = self.search.table.insert_or(fingerprint, || origin, |_| ()).is_none();
+        });
+        if !is_new {
             return;
         }
         self.tally.unique += 1;

@@ -15,9 +15,10 @@
 
 use super::disk::Resource;
 use super::host::{HostState, IoKind};
-use super::memory::{Forgettable, Memory};
+use super::memory::Forgettable;
 use super::setting::Setting;
 use super::symmetry::{self, EXCHANGES};
+use crate::checker::intern::Interner;
 use lease_core::format::{Leader, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal, Numbers, Second, Stamp, Time};
 use std::sync::OnceLock;
@@ -58,7 +59,6 @@ pub(super) struct Part<T> {
     pub(super) numbers: Box<[Number]>,
     /// See [`symmetry::hashes`].
     hashes: OnceLock<Option<[u64; EXCHANGES]>>,
-    memory: OnceLock<Memory>,
 }
 
 impl<T: PartialEq> PartialEq for Part<T> {
@@ -124,7 +124,7 @@ impl Renamed for Resource {
 }
 
 impl<T: Renamed> Part<T> {
-    pub(super) fn new(mut value: T, at: usize, setting: &Setting) -> Part<T> {
+    fn new(mut value: T, at: usize, setting: &Setting) -> Part<T> {
         let mut list = Lister { setting, numbers: Vec::new(), writable: false };
         value.visit(at, setting, &mut list);
         list.writable = true;
@@ -132,7 +132,7 @@ impl<T: Renamed> Part<T> {
         if let Some(joined) = value.joined() {
             list.add_value(setting.layout.slots[setting.slot_of[at]], Kind::Joined, joined.0);
         }
-        Part { value, numbers: list.numbers.into(), hashes: OnceLock::new(), memory: OnceLock::new() }
+        Part { value, numbers: list.numbers.into(), hashes: OnceLock::new() }
     }
 
     /// The hashes of this part after each exchange of hosts.
@@ -143,8 +143,8 @@ impl<T: Renamed> Part<T> {
         self.hashes.get_or_init(|| symmetry::hashes(setting, &self.value))
     }
 
-    /// Returns the same part with its numbers renamed.
-    pub(super) fn renamed(&self, at: usize, setting: &Setting, targets: &[u64], present: Lver) -> Part<T> {
+    /// Returns the value with its numbers renamed.
+    fn renamed(&self, at: usize, setting: &Setting, targets: &[u64], present: Lver) -> T {
         let mut value = self.value.clone();
         let mut renamer = Renamer { setting, numbers: &self.numbers, targets, present };
         value.visit(at, setting, &mut renamer);
@@ -152,14 +152,19 @@ impl<T: Renamed> Part<T> {
             let host = setting.layout.slots[setting.slot_of[at]];
             joined.0 = renamer.target(host, Kind::Joined, joined.0).unwrap_or(joined.0);
         }
-        Part::new(value, at, setting)
+        value
     }
 }
 
-impl Part<HostState> {
-    /// What the host remembers of others, and what others may still read from it.
-    pub(super) fn memory(&self, setting: &Setting) -> &Memory {
-        self.memory.get_or_init(|| Memory::of(&self.value, setting))
+impl<T: Renamed + Eq + std::hash::Hash> Interner<Part<T>> {
+    /// Returns the id of the part with this value. `at`: the index of its host or slot.
+    pub(super) fn part_id(&self, value: T, at: usize, setting: &Setting) -> u32 {
+        self.id_of_derived(value, |part, value| part.value == *value, |value| Part::new(value, at, setting))
+    }
+
+    /// Returns the id of a part after its numbers were renamed.
+    pub(super) fn renamed(&self, id: u32, at: usize, setting: &Setting, targets: &[u64], present: Lver) -> u32 {
+        self.part_id(self.get(id).renamed(at, setting, targets, present), at, setting)
     }
 }
 

@@ -10,11 +10,12 @@
 //! * *Another leader*: an acquire waits for the owner that a leader names, but that leader has been replaced. The
 //!   acquire starts again as soon as it reads the new one.
 
-use super::canon::{self, Part};
+use super::canon;
 use super::disk::SLOTS;
 use super::host::HostState;
 use super::machine::marks;
 use super::setting::{HOSTS, Setting};
+use super::summary::{Outline, Scratch, Summaries};
 use super::{State, Timed};
 use lease_core::format::Sector;
 use lease_core::numbers::{Generation, HostId, Lver, Numbers, Stamp};
@@ -22,7 +23,7 @@ use lease_core::{Engine, Outdated};
 use std::sync::atomic::Ordering;
 
 /// What a host remembers of others, and what others may still read from it.
-#[derive(Debug, Default)]
+#[derive(PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Memory {
     /// The last record that the host saw in each slot.
     seen: [Option<(Generation, Stamp)>; SLOTS],
@@ -42,7 +43,7 @@ pub(super) struct Memory {
 /// The memories of all hosts of a state.
 type Memories<'a> = [Option<&'a Memory>; HOSTS];
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 struct Wait {
     slot: usize,
     lver: Lver,
@@ -76,10 +77,6 @@ impl Memory {
             generation => Some(generation),
         };
         memory
-    }
-
-    fn is_empty(&self) -> bool {
-        self.waits.is_none() && self.seen.iter().all(Option::is_none)
     }
 }
 
@@ -125,38 +122,69 @@ enum WaitFades {
     AnotherLeader,
 }
 
+/// What to remove from all rows with one [`Outline`] of memories.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Fading {
+    /// The id of the freed resource. `None`: it has no owner that is gone.
+    freed: Option<u32>,
+    hosts: [Forgettable; HOSTS],
+}
+
 impl Timed {
-    /// Removes from the memory of every host what can no longer affect a decision. Must run before numbers are renamed.
-    pub(super) fn fade(&self, state: &mut State, shown: &[u64]) {
-        if !self.setting.leases || !self.setting.plan.reductions.memory {
-            return;
-        }
-        let mut memories: Memories<'_> =
-            std::array::from_fn(|host| (host < self.hosts()).then(|| self.memory(state, host)));
-        if self.owner_is_gone(state, &memories) {
-            self.reached.fetch_or(marks::OWNER_LEFT, Ordering::Relaxed);
-            let mut resource = self.resource(state).clone();
-            canon::freed(&mut resource);
-            state.resource = self.resources.id(Part::new(resource, 0, &self.setting));
+    /// Whether hosts forget anything about each other in this space.
+    #[inline]
+    pub(super) fn fades(&self) -> bool {
+        self.setting.leases && self.setting.plan.reductions.memory
+    }
+
+    /// Removes from the memory of every host what can no longer affect a decision, and updates `hosts`. Must run before
+    /// numbers are renamed.
+    pub(super) fn fade<'a>(
+        &'a self,
+        state: &mut State,
+        hosts: &mut Summaries<'a>,
+        shown: &[u64; HOSTS],
+        room: &mut Scratch,
+    ) {
+        let mut look_up = |state: &State, hosts: &Summaries<'_>| {
+            let outline = Outline::new(state, shown, |index| hosts[index].memory);
+            room.fadings.get_or(&outline, || self.fading(state, hosts, shown))
+        };
+        let mut fading = look_up(state, hosts);
+        if let Some(freed) = fading.freed {
+            if self.reached.load(Ordering::Relaxed) & marks::OWNER_LEFT == 0 {
+                self.reached.fetch_or(marks::OWNER_LEFT, Ordering::Relaxed);
+            }
+            state.resource = freed;
+            fading = look_up(state, hosts);
         }
         for index in 0..self.hosts() {
-            if memories[index].is_none_or(Memory::is_empty) {
+            let (id, forgettable) = (state.hosts[index], fading.hosts[index]);
+            if forgettable == Forgettable::default() {
                 continue;
             }
-            let fading = self.fading(state, index, shown, &memories);
-            if fading != Forgettable::default() {
-                state.hosts[index] = self.faded.get_or((index as u8, state.hosts[index], fading), |_| {
-                    let mut host = self.host(state, index).clone();
-                    canon::faded(&self.setting, &mut host, fading);
-                    self.hosts[index].id(Part::new(host, index, &self.setting))
-                });
-                memories[index] = Some(self.memory(state, index));
+            state.hosts[index] = self.faded.get_or_lately(&mut room.faded, (index as u8, id, forgettable), |_| {
+                let mut host = self.host(state, index).clone();
+                canon::faded(&self.setting, &mut host, forgettable);
+                self.hosts[index].part_id(host, index, &self.setting)
+            });
+            if state.hosts[index] != id {
+                hosts[index] = self.summary(state, index);
+                fading = look_up(state, hosts);
             }
         }
     }
 
-    fn memory(&self, state: &State, index: usize) -> &Memory {
-        self.hosts[index].get(state.hosts[index]).memory(&self.setting)
+    /// Determines what to remove from a row. Must read nothing of the hosts except their memories.
+    fn fading(&self, state: &State, hosts: &Summaries<'_>, shown: &[u64]) -> Fading {
+        let memories: Memories<'_> =
+            std::array::from_fn(|index| (index < self.hosts()).then(|| self.memories.get(hosts[index].memory)));
+        let freed = self.owner_is_gone(state, &memories).then(|| {
+            let mut resource = self.resource(state).clone();
+            canon::freed(&mut resource);
+            self.resources.part_id(resource, 0, &self.setting)
+        });
+        Fading { freed, hosts: std::array::from_fn(|index| self.forgettable(state, index, shown, &memories)) }
     }
 
     /// Whether every host that reads the resource will find that its owner has left or joined again, now and for ever.
@@ -179,7 +207,7 @@ impl Timed {
     }
 
     /// Determines what to remove from the memory of one host.
-    fn fading(&self, state: &State, index: usize, shown: &[u64], memories: &Memories<'_>) -> Forgettable {
+    fn forgettable(&self, state: &State, index: usize, shown: &[u64], memories: &Memories<'_>) -> Forgettable {
         let Some(memory) = memories[index] else { return Forgettable::default() };
         let leader = self.resource(state).leader().expect("there is a resource");
         let mut fading = Forgettable::default();

@@ -41,6 +41,7 @@ mod machine;
 mod memory;
 mod row;
 mod setting;
+mod summary;
 mod symmetry;
 mod tell;
 
@@ -52,10 +53,11 @@ use self::disk::{Disk, Resource, SLOTS};
 use self::host::{Client, Guest, HostState, IoKind, RunningHost};
 use self::machine::{Machine, marks};
 use self::setting::{HOSTS, Setting};
-use super::intern::{Interner, Memo};
+use self::summary::{Offer, Offers, Scratch, Summary};
+use super::intern::{ById, Ids, Interner, Memo};
 use super::plan::{Libvirt, TimedPlan};
 use super::search;
-use super::{Bound, Finding, FollowError, Space, one_by_one};
+use super::{Bound, Finding, FollowError, Space};
 use crate::event::Sink;
 use crate::history::Property;
 use crate::setup::Setup;
@@ -144,11 +146,11 @@ enum HostStep {
 /// Everything on which a step of one host depends. Irrelevant ids are 0.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 struct Key {
-    index: u8,
-    host: u32,
-    what: HostStep,
-    leases: [u32; SLOTS],
+    leases: Ids<SLOTS>,
     resource: u32,
+    host: u32,
+    index: u8,
+    what: HostStep,
 }
 
 /// The result of a step, before numbers are renamed.
@@ -181,9 +183,15 @@ pub struct Timed {
     leases: [Interner<Part<Sector>>; SLOTS],
     resources: Interner<Part<Resource>>,
     messages: Interner<String>,
+    summaries: [ById<Summary>; HOSTS],
+    offers: [ById<Offers>; HOSTS],
+    numbers: Interner<Box<[canon::Number]>>,
+    memories: Interner<memory::Memory>,
+    targets: Interner<row::Targets>,
+    /// The effects that are not kept in an [`Offer`].
     steps: Memo<Key, Effect>,
-    /// The ids of parts after their numbers were renamed.
-    renamed: Memo<row::Renaming, u32>,
+    /// The ids of parts after their numbers were renamed, by the ids of the part and of its targets.
+    renamed: Memo<(u32, u32, row::Column), u32>,
     /// The ids of hosts after irrelevant data was removed from their memory.
     faded: Memo<(u8, u32, memory::Forgettable), u32>,
     start: Vec<State>,
@@ -229,6 +237,11 @@ impl Timed {
             leases: std::array::from_fn(|_| Interner::new()),
             resources: Interner::new(),
             messages: Interner::new(),
+            summaries: std::array::from_fn(|_| ById::new()),
+            offers: std::array::from_fn(|_| ById::new()),
+            numbers: Interner::new(),
+            memories: Interner::new(),
+            targets: Interner::new(),
             steps: Memo::new(),
             renamed: Memo::new(),
             faded: Memo::new(),
@@ -308,21 +321,22 @@ impl Timed {
         let mut state = State {
             hosts: [0; HOSTS],
             leases: [0; SLOTS],
-            resource: self.resources.id(Part::new(disk.resource, 0, &self.setting)),
+            resource: self.resources.part_id(disk.resource, 0, &self.setting),
             ticked: 0,
             owners: 0,
             finding: ViolationKind::Nothing,
             print: 0,
         };
         for (index, host) in hosts.into_iter().enumerate() {
-            state.hosts[index] = self.hosts[index].id(Part::new(host, index, &self.setting));
+            state.hosts[index] = self.hosts[index].part_id(host, index, &self.setting);
         }
         for (slot, lease) in disk.leases.into_iter().enumerate() {
-            state.leases[slot] = self.leases[slot].id(Part::new(lease, slot, &self.setting));
+            state.leases[slot] = self.leases[slot].part_id(lease, slot, &self.setting);
         }
-        self.canonical(state, shown)
+        self.canonical(state, shown, &mut Scratch::nothing())
     }
 
+    #[inline]
     fn host(&self, state: &State, index: usize) -> &HostState {
         &self.hosts[index].get(state.hosts[index]).value
     }
@@ -339,16 +353,30 @@ impl Timed {
 
     /// Lists the possible actions of one host, except ticks.
     fn actions_of(&self, state: &State, index: usize, push: &mut impl FnMut(HostStep)) {
+        for offer in &self.offers(state, index).others {
+            match offer.what {
+                HostStep::Boot if !self.may_boot(state, index) => {}
+                HostStep::Ask if !self.may_ask(state, index) => {}
+                HostStep::ReceiveMemory { from, .. } => {
+                    let source = self.host(state, from.into()).on.as_ref();
+                    if let Some(source) = source.filter(|on| on.client.is_stopped_copy() && !on.paused) {
+                        push(HostStep::ReceiveMemory { from, memory: source.client.guest });
+                    }
+                }
+                what => push(what),
+            }
+        }
+    }
+
+    /// Lists the steps that a host itself allows, except ticks. [`Timed::actions_of`] adds what depends on the rest of
+    /// the state.
+    fn steps_of(&self, host: &HostState, index: usize, push: &mut impl FnMut(HostStep)) {
         let plan = &self.setting.plan;
-        let host = self.host(state, index);
         for ghost in 0..host.ghosts.len() {
             push(HostStep::LandGhost(ghost as u8));
         }
         let Some(on) = &host.on else {
-            if self.may_boot(state, index) {
-                push(HostStep::Boot);
-            }
-            return;
+            return push(HostStep::Boot);
         };
         if on.paused {
             return push(HostStep::Unpause);
@@ -358,7 +386,7 @@ impl Timed {
         if runs && self.setting.leases {
             let joined = engine.is_some_and(Engine::is_joined);
             let idle = !on.client.uses && !on.client.asks && !on.client.orphan;
-            if joined && idle && self.may_ask(state, index) {
+            if joined && idle {
                 push(HostStep::Ask);
             }
             if on.client.uses && !on.client.orphan && self.may_release(on.client) {
@@ -366,11 +394,8 @@ impl Timed {
             }
         }
         if self.setting.libvirt.is_some() && engine.is_some() && on.client == Client::default() {
-            let stopped = |from: &usize| self.host(state, *from).on.as_ref().filter(|on| on.client.is_stopped_copy());
             for from in (0..self.hosts()).filter(|from| *from != index) {
-                if let Some(source) = stopped(&from).filter(|source| !source.paused) {
-                    push(HostStep::ReceiveMemory { from: from as u8, memory: source.client.guest });
-                }
+                push(HostStep::ReceiveMemory { from: from as u8, memory: Guest::default() });
             }
         }
         if self.setting.is_observer(index) {
@@ -449,7 +474,7 @@ impl Timed {
 
     /// Whether time passes on a host, or for its ghost writes.
     fn ticks(&self, state: &State, index: usize) -> bool {
-        self.lives_on(self.host(state, index))
+        self.summary(state, index).ticks
     }
 
     fn lives_on(&self, host: &HostState) -> bool {
@@ -469,8 +494,11 @@ impl Timed {
         for index in (0..self.hosts()).filter(|index| self.ticks(state, *index)) {
             if state.ticked & 1 << index == 0 {
                 actions.push(Action { host: index as u8, what: HostStep::Tick });
-                let lost = self.host(state, index).on.as_ref().map_or(u8::MAX, |on| on.lost);
-                if lost < self.setting.plan.lost_ticks && !self.setting.is_observer(index) {
+                let lost = || self.host(state, index).on.as_ref().map_or(u8::MAX, |on| on.lost);
+                if self.setting.plan.lost_ticks > 0
+                    && lost() < self.setting.plan.lost_ticks
+                    && !self.setting.is_observer(index)
+                {
                     actions.push(Action { host: index as u8, what: HostStep::Miss });
                 }
             }
@@ -480,8 +508,7 @@ impl Timed {
     // --- Effects of actions ---
 
     /// Which parts of the disk a step reads.
-    fn looks(&self, state: &State, index: usize, what: HostStep) -> Looks {
-        let host = self.host(state, index);
+    fn looks(&self, host: &HostState, index: usize, what: HostStep) -> Looks {
         let instant = self.setting.is_observer(index) || !self.setting.plan.slow_io;
         let leases = Looks { leases: true, resource: false };
         match what {
@@ -516,20 +543,27 @@ impl Timed {
     }
 
     /// Returns the effect of a step. Computes it only if it is not known.
-    fn effect(&self, state: &State, index: usize, what: HostStep) -> Effect {
-        let looks = self.looks(state, index, what);
+    fn effect(&self, state: &State, index: usize, what: HostStep, room: &mut Scratch) -> Effect {
+        let offer = self.offers(state, index).find(what);
+        let looks = offer.map_or_else(|| self.looks(self.host(state, index), index, what), |offer| offer.looks);
+        let work_out = || {
+            let effect = self.work_out(state, index, what, looks);
+            self.reached.fetch_or(effect.marks, Ordering::Relaxed);
+            effect
+        };
+        if let Some(offer) = offer
+            && looks == Looks::NOWHERE
+        {
+            return *offer.effect.get_or_init(work_out);
+        }
         let key = Key {
             index: index as u8,
             host: state.hosts[index],
             what,
-            leases: if looks.leases { state.leases } else { [0; SLOTS] },
+            leases: Ids(if looks.leases { state.leases } else { [0; SLOTS] }),
             resource: if looks.resource { state.resource } else { 0 },
         };
-        let effect = self.steps.get_or(key, |_| self.work_out(state, index, what, looks));
-        if effect.marks & !self.reached.load(Ordering::Relaxed) != 0 {
-            self.reached.fetch_or(effect.marks, Ordering::Relaxed);
-        }
-        effect
+        self.steps.get_or_lately(&mut room.steps, key, |_| work_out())
     }
 
     /// Computes the effect of a step.
@@ -558,10 +592,10 @@ impl Timed {
                 canon::resource(setting, &mut machine.disk.resource);
                 let Machine { host, disk, marks, .. } = machine;
                 let lease = (disk.leases[slot] != before.leases[slot])
-                    .then(|| self.leases[slot].id(Part::new(disk.leases[slot].clone(), slot, setting)));
+                    .then(|| self.leases[slot].part_id(disk.leases[slot].clone(), slot, setting));
                 let resource =
-                    (disk.resource != before.resource).then(|| self.resources.id(Part::new(disk.resource, 0, setting)));
-                let host = self.hosts[index].id(Part::new(host, index, setting));
+                    (disk.resource != before.resource).then(|| self.resources.part_id(disk.resource, 0, setting));
+                let host = self.hosts[index].part_id(host, index, setting);
                 Effect { host, lease, resource, marks, panicked: None }
             }
             Err(panic) => {
@@ -572,8 +606,8 @@ impl Timed {
     }
 
     /// Executes a step of one host.
-    fn step(&self, state: &State, index: usize, what: HostStep) -> State {
-        let effect = self.effect(state, index, what);
+    fn step(&self, state: &State, index: usize, what: HostStep, room: &mut Scratch) -> State {
+        let effect = self.effect(state, index, what, room);
         let mut next = *state;
         next.hosts[index] = effect.host;
         if let Some(lease) = effect.lease {
@@ -590,7 +624,7 @@ impl Timed {
         if effect.marks & marks::GRANTED != 0 && self.setting.libvirt.is_some() {
             for other in (0..self.hosts()).filter(|other| *other != index) {
                 if self.host(&next, other).on.as_ref().is_some_and(|on| on.client.guest.ran) {
-                    next.hosts[other] = self.effect(&next, other, HostStep::Outdate).host;
+                    next.hosts[other] = self.effect(&next, other, HostStep::Outdate, room).host;
                 }
             }
         }
@@ -602,14 +636,31 @@ impl Timed {
         if matches!(what, HostStep::Tick | HostStep::Crash) {
             shown[index] += 1;
         }
-        self.canonical(next, &shown)
+        self.canonical(next, &shown, room)
+    }
+
+    /// Returns the state after an action.
+    fn next_in(&self, state: &State, action: Action, room: &mut Scratch) -> State {
+        if action.host != EVERYBODY {
+            return self.step(state, usize::from(action.host), action.what, room);
+        }
+        let mut next = *state;
+        for index in 0..self.hosts() {
+            if self.ticks(state, index) {
+                next = self.step(&next, index, HostStep::Tick, room);
+                if next.finding != ViolationKind::Nothing {
+                    break;
+                }
+            }
+        }
+        next
     }
 }
 
 impl Space for Timed {
     type State = State;
     type Action = Action;
-    type Room = Vec<Action>;
+    type Room = Scratch;
 
     fn initial(&self) -> Vec<State> {
         self.start.clone()
@@ -626,27 +677,21 @@ impl Space for Timed {
     }
 
     fn next(&self, state: &State, action: Action) -> Option<State> {
-        if action.host != EVERYBODY {
-            return Some(self.step(state, usize::from(action.host), action.what));
-        }
-        let mut next = *state;
-        for index in 0..self.hosts() {
-            if self.ticks(state, index) {
-                next = self.step(&next, index, HostStep::Tick);
-                if next.finding != ViolationKind::Nothing {
-                    break;
-                }
-            }
-        }
-        Some(next)
+        Some(self.next_in(state, action, &mut Scratch::nothing()))
     }
 
-    fn room(&self) -> Vec<Action> {
-        Vec::new()
+    fn room(&self) -> Scratch {
+        Scratch::new()
     }
 
-    fn each_next(&self, state: &State, room: &mut Vec<Action>, each: &mut impl FnMut(Action, Option<State>)) {
-        one_by_one(self, state, room, each);
+    fn each_next(&self, state: &State, room: &mut Scratch, each: &mut impl FnMut(Action, Option<State>)) {
+        let mut actions = std::mem::take(&mut room.actions);
+        actions.clear();
+        self.actions(state, &mut actions);
+        for action in &actions {
+            each(*action, Some(self.next_in(state, *action, room)));
+        }
+        room.actions = actions;
     }
 
     fn fingerprint(&self, state: &State) -> u64 {
@@ -719,7 +764,13 @@ impl Space for Timed {
     fn bytes(&self) -> u64 {
         // The approximate heap memory of an engine and of the numbers of a part, in bytes.
         const HEAP: usize = 1_000;
-        let host = size_of::<Part<HostState>>() + size_of::<RunningHost>() + HEAP;
+        // The usual number of steps that a host allows.
+        const OFFERS: usize = 6;
+        let host = size_of::<Part<HostState>>()
+            + size_of::<Summary>()
+            + OFFERS * size_of::<Offer>()
+            + size_of::<RunningHost>()
+            + HEAP;
         let lease = size_of::<Part<Sector>>() + HEAP / 4;
         let resource = size_of::<Part<Resource>>() + HEAP / 4;
         let values = [

@@ -2,39 +2,70 @@
 
 use super::canon::{self, Number};
 use super::disk::SLOTS;
-use super::host::HostState;
 use super::setting::HOSTS;
+use super::summary::{Outline, Scratch, Summaries};
 use super::symmetry;
 use super::{State, Timed, ViolationKind};
-use crate::checker::intern::mix;
+use crate::checker::intern::{LocalCache, content_hash};
 use crate::history::Property;
-use lease_core::numbers::{Lver, Second};
+use lease_core::numbers::Lver;
 
-/// The maximum number of numbers in one part.
-const NUMBERS: usize = 24;
-
-/// A part, and the new values of its numbers.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+/// How to rename all rows with one [`Outline`] of numbers.
+#[derive(Clone, Copy, Default)]
 pub(super) struct Renaming {
-    /// Hosts begin at 0, slots at 8. The resource is 16.
-    part: u8,
-    id: u32,
-    present: u64,
-    /// The new values in 16 bits each. The fixed seconds of the hosts are mapped to numbers from 1000 on.
-    targets: [u16; NUMBERS],
+    /// The ids of the renamed sectors.
+    leases: [u32; SLOTS],
+    resource: u32,
+    /// For each host, the id of its [`Targets`]. `None`: the host keeps its numbers.
+    hosts: [Option<u32>; HOSTS],
 }
 
-const RESOURCE: usize = 16;
+/// The new values of the numbers of a part, and the present version of the resource.
+pub(super) type Targets = (Box<[u64]>, Lver);
+
+/// A part of a row.
+#[derive(Clone, Copy, Hash)]
+pub(super) enum Column {
+    Host(u8),
+    Lease(u8),
+    Resource,
+}
 
 impl Timed {
     /// The seconds that the clocks show in a canonical state.
+    #[inline]
     pub(super) fn shown(&self) -> [u64; HOSTS] {
         std::array::from_fn(|host| if host < self.hosts() { self.setting.now(host).0 } else { 0 })
     }
 
     /// Returns the canonical state of a row. `shown`: the seconds that the clocks show, to which stamps are compared.
-    pub(super) fn canonical(&self, mut state: State, shown: &[u64; HOSTS]) -> State {
-        self.fade(&mut state, shown);
+    pub(super) fn canonical(&self, mut state: State, shown: &[u64; HOSTS], room: &mut Scratch) -> State {
+        let mut hosts = self.summaries(&state);
+        if self.fades() {
+            self.fade(&mut state, &mut hosts, shown, room);
+        }
+        let outline = Outline::new(&state, shown, |index| hosts[index].numbers);
+        let renaming = room.renamings.get_or(&outline, || self.renaming(&state, &hosts, shown, &mut room.renamed));
+        (state.leases, state.resource) = (renaming.leases, renaming.resource);
+        for (index, targets) in renaming.hosts.iter().enumerate() {
+            if let Some(targets) = *targets {
+                state.hosts[index] =
+                    self.rename(Column::Host(index as u8), state.hosts[index], targets, &mut room.renamed);
+                hosts[index] = self.summary(&state, index);
+            }
+        }
+        self.judge(state, &hosts)
+    }
+
+    /// Determines how to rename a row. Must read nothing of the hosts except their numbers.
+    #[inline(never)]
+    fn renaming(
+        &self,
+        state: &State,
+        summaries: &Summaries<'_>,
+        shown: &[u64; HOSTS],
+        cache: &mut LocalCache<u32>,
+    ) -> Renaming {
         let setting = &self.setting;
         let (hosts, slots) = (self.hosts(), setting.layout.slots.len());
         let mut parts: [&[Number]; HOSTS + SLOTS + 1] = [&[]; HOSTS + SLOTS + 1];
@@ -42,84 +73,62 @@ impl Timed {
             *part = &self.leases[slot].get(state.leases[slot]).numbers;
         }
         for (host, part) in parts[SLOTS..].iter_mut().take(hosts).enumerate() {
-            *part = &self.hosts[host].get(state.hosts[host]).numbers;
+            *part = self.numbers.get(summaries[host].numbers);
         }
         parts[SLOTS + HOSTS] = &self.resources.get(state.resource).numbers;
         let present = canon::present(&self.resources.get(state.resource).value);
         let targets = canon::targets(setting, &parts, &shown[..hosts]);
         let mut rest = targets.all();
-        let mut own = |part: usize| {
+        // Call this for the parts in their order. Slots and hosts that do not exist have no numbers, and can be skipped.
+        let mut targets_of = |part: usize| {
             let (own, others) = rest.split_at(parts[part].len());
             rest = others;
-            own
+            let same_version = present.0 == 0 || present.0 == 2 || part < SLOTS;
+            let same = same_version && parts[part].iter().zip(own).all(|(number, target)| number.value == *target);
+            (!same).then(|| self.targets.id((own.into(), present)))
         };
-        for (slot, id) in state.leases.iter_mut().take(slots).enumerate() {
-            *id = self.rename(8 + slot, *id, parts[slot], own(slot), present);
+        let mut renaming = Renaming { leases: state.leases, resource: state.resource, hosts: [None; HOSTS] };
+        for (slot, id) in renaming.leases.iter_mut().take(slots).enumerate() {
+            if let Some(targets) = targets_of(slot) {
+                *id = self.rename(Column::Lease(slot as u8), *id, targets, cache);
+            }
         }
-        // Parts of slots that do not exist have no numbers, so they can be skipped.
-        for (host, id) in state.hosts.iter_mut().take(hosts).enumerate() {
-            let part = SLOTS + host;
-            *id = self.rename(host, *id, parts[part], own(part), present);
+        for (host, targets) in renaming.hosts.iter_mut().take(hosts).enumerate() {
+            *targets = targets_of(SLOTS + host);
         }
-        let targets = own(SLOTS + HOSTS);
-        state.resource = self.rename(RESOURCE, state.resource, parts[SLOTS + HOSTS], targets, present);
-        self.judge(state)
+        if let Some(targets) = targets_of(SLOTS + HOSTS) {
+            renaming.resource = self.rename(Column::Resource, state.resource, targets, cache);
+        }
+        renaming
     }
 
-    /// Renames the numbers in one part, and returns the new id.
-    fn rename(&self, part: usize, id: u32, numbers: &[Number], targets: &[u64], present: Lver) -> u32 {
-        let same_version = present.0 == 0 || present.0 == 2 || (8..RESOURCE).contains(&part);
-        if same_version && numbers.iter().zip(targets).all(|(number, target)| number.value == *target) {
-            return id;
-        }
-        assert!(numbers.len() <= NUMBERS, "a part of a state has few numbers");
-        let mut packed = [0; NUMBERS];
-        for (place, target) in packed.iter_mut().zip(targets) {
-            *place = match *target {
-                small if small < 1_000 => small as u16,
-                fixed => 1_000 + (fixed / 1_000_000) as u16,
-            };
-        }
-        let key = Renaming { part: part as u8, id, present: present.0, targets: packed };
-        self.renamed.get_or(key, |_| {
-            let setting = &self.setting;
-            match part {
-                RESOURCE => self.resources.id(self.resources.get(id).renamed(0, setting, targets, present)),
-                8.. => {
-                    self.leases[part - 8].id(self.leases[part - 8].get(id).renamed(part - 8, setting, targets, present))
-                }
-                host => self.hosts[host].id(self.hosts[host].get(id).renamed(host, setting, targets, present)),
+    /// Renames the numbers in one part, and returns the new id. `targets` is the id of [`Targets`].
+    fn rename(&self, column: Column, id: u32, targets: u32, cache: &mut LocalCache<u32>) -> u32 {
+        self.renamed.get_or_lately(cache, (id, targets, column), |_| {
+            let (setting, (targets, present)) = (&self.setting, self.targets.get(targets));
+            match column {
+                Column::Host(at) => self.hosts[usize::from(at)].renamed(id, at.into(), setting, targets, *present),
+                Column::Lease(at) => self.leases[usize::from(at)].renamed(id, at.into(), setting, targets, *present),
+                Column::Resource => self.resources.renamed(id, 0, setting, targets, *present),
             }
         })
     }
 
     /// Completes a row: sets the round, the owners, the violation if there is one, and the fingerprint.
-    pub(super) fn judge(&self, mut state: State) -> State {
-        let mut all: [Option<&HostState>; HOSTS] = [None; HOSTS];
-        for (index, host) in all.iter_mut().take(self.hosts()).enumerate() {
-            *host = Some(self.host(&state, index));
+    pub(super) fn judge(&self, mut state: State, hosts: &Summaries<'_>) -> State {
+        let (mut ticking, mut owned_slots, mut late, mut twice) = (0, 0, false, false);
+        state.owners = 0;
+        for (index, (host, slot)) in hosts.iter().zip(&self.setting.slot_of).enumerate() {
+            ticking |= u8::from(host.ticks) << index;
+            state.owners |= u8::from(if self.setting.leases { host.uses } else { host.believes }) << index;
+            late |= host.late;
+            let owned = u8::from(host.believes) << slot;
+            twice |= owned_slots & owned != 0;
+            owned_slots |= owned;
         }
-        let hosts = || all.iter().flatten().enumerate();
-        let ticking = hosts().fold(0, |mask, (index, host)| mask | u8::from(self.lives_on(host)) << index);
         state.ticked &= ticking;
         if state.ticked == ticking {
             state.ticked = 0;
-        }
-        state.owners = 0;
-        let (mut late, mut twice) = (false, false);
-        for (index, host) in hosts() {
-            let owns = if self.setting.leases { host.uses() } else { host.believes() };
-            state.owners |= u8::from(owns) << index;
-            if host.uses()
-                && let Some(on) = &host.on
-                && on.landed != Second::NEVER
-            {
-                late |= self.setting.now(index).since(on.landed) >= self.setting.deadline[index];
-            }
-            twice |= host.believes()
-                && hosts()
-                    .take(index)
-                    .any(|(other, host)| self.setting.slot_of[other] == self.setting.slot_of[index] && host.believes());
         }
         if state.finding == ViolationKind::Nothing {
             state.finding = if self.setting.leases && state.owners.count_ones() > 1 {
@@ -132,26 +141,33 @@ impl Timed {
                 ViolationKind::Nothing
             };
         }
-        state.print = self.print(&state);
+        state.print = self.print(&state, hosts);
         state
     }
 
     /// The fingerprint. It is the same for all states that differ only by an exchange of equal hosts.
-    fn print(&self, state: &State) -> u64 {
+    fn print(&self, state: &State, summaries: &Summaries<'_>) -> u64 {
         let setting = &self.setting;
         let wrong = match state.finding {
             ViolationKind::Nothing => 0,
             ViolationKind::Violated(property) => 1 + property as u64,
             ViolationKind::Panicked(message) => self.messages.hash(message) << 16 | 0xff,
         };
-        let fold = |ticked: u8, parts: &mut dyn Iterator<Item = u64>| {
-            parts.fold(u64::from(ticked) << 8 | wrong, |print, hash| mix(print ^ hash)).max(1)
+        let fold = |ticked: u8, parts: &[u64; 2 * HOSTS + 1]| {
+            let [a, b, c, d, e, f, g] = *parts;
+            content_hash(&(u64::from(ticked) << 8 | wrong, a, b, c, d, e, f, g))
         };
         let (hosts, slots) = (self.hosts(), setting.layout.slots.len());
         let plain = || {
-            let of_hosts = (0..hosts).map(|host| self.hosts[host].hash(state.hosts[host]));
-            let of_slots = (0..slots).map(|slot| self.leases[slot].hash(state.leases[slot]));
-            fold(state.ticked, &mut of_hosts.chain(of_slots).chain([self.resources.hash(state.resource)]))
+            let mut parts = [0; 2 * HOSTS + 1];
+            for (part, host) in parts.iter_mut().zip(summaries) {
+                *part = host.hash;
+            }
+            for slot in 0..slots {
+                parts[HOSTS + slot] = self.leases[slot].hash(state.leases[slot]);
+            }
+            parts[2 * HOSTS] = self.resources.hash(state.resource);
+            fold(state.ticked, &parts)
         };
         if setting.exchanges.len() == 1 {
             return plain();
@@ -177,7 +193,7 @@ impl Timed {
                 placed[HOSTS + exchange[host]] = tables[HOSTS + host].map_or(0, |hashes| hashes[at]);
             }
             placed[2 * HOSTS] = tables[2 * HOSTS].map_or(0, |hashes| hashes[at]);
-            fold(symmetry::moved(state.ticked, exchange), &mut placed.into_iter())
+            fold(symmetry::moved(state.ticked, exchange), &placed)
         });
         prints.min().expect("nobody is exchanged in one of them")
     }

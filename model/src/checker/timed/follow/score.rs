@@ -8,6 +8,7 @@ use super::super::host::{HostState, IoKind};
 use super::super::machine::{Footprint, Machine, Turn};
 use super::super::setting::HOSTS;
 use super::super::{Action, EVERYBODY, HostStep, Looks, State, Timed, ViolationKind};
+use crate::checker::timed::summary::Scratch;
 use lease_core::api::{Slot, Task};
 use lease_core::numbers::Second;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -201,7 +202,7 @@ impl Timed {
                     let why = "a clock that misses two ticks together runs slower than any clock of the world can";
                     return Err((step, why.to_owned()));
                 }
-                row = self.step(&row, index, what);
+                row = self.step(&row, index, what, &mut Scratch::nothing());
                 if row.finding != ViolationKind::Nothing {
                     break;
                 }

@@ -100,11 +100,9 @@ impl Raw {
         }
         canon::resource(&space.setting, &mut disk.resource);
         let state = space.row_of(hosts, disk, &now);
-        space.judge(State {
-            ticked,
-            finding: if wrong == ViolationKind::Nothing { state.finding } else { wrong },
-            ..state
-        })
+        let state =
+            State { ticked, finding: if wrong == ViolationKind::Nothing { state.finding } else { wrong }, ..state };
+        space.judge(state, &space.summaries(&state))
     }
 }
 

@@ -1,0 +1,172 @@
+//! The few facts about a host that every step needs, and one thread's caches.
+//!
+//! Most states of a host differ only in their timers. Neither the renaming of numbers nor the reduction `memory` reads
+//! timers. So both are computed once for all rows with the same [`Outline`].
+
+use super::disk::SLOTS;
+use super::memory::{Fading, Memory};
+use super::row::Renaming;
+use super::setting::HOSTS;
+use super::{Action, Effect, HostStep, Looks, State, Timed};
+use crate::checker::intern::{Ids, LocalCache};
+use lease_core::numbers::Second;
+use std::sync::OnceLock;
+
+/// The facts about one state of a host. They are small, so that a step need not read the engine.
+#[derive(Debug)]
+pub(super) struct Summary {
+    /// The content hash of the host.
+    pub(super) hash: u64,
+    /// The id of the list of its numbers.
+    pub(super) numbers: u32,
+    /// The id of its [`Memory`].
+    pub(super) memory: u32,
+    /// Whether time passes on the host, or for its ghost writes.
+    pub(super) ticks: bool,
+    /// Whether its client uses the resource.
+    pub(super) uses: bool,
+    /// Whether its daemon considers itself the owner of its host id.
+    pub(super) believes: bool,
+    /// Whether its client uses the resource after the deadline.
+    pub(super) late: bool,
+}
+
+impl Summary {
+    /// Stands for a host that the setup does not have.
+    const ABSENT: Summary =
+        Summary { hash: 0, numbers: 0, memory: 0, ticks: false, uses: false, believes: false, late: false };
+}
+
+/// The summaries of all hosts of a row.
+pub(super) type Summaries<'a> = [&'a Summary; HOSTS];
+
+/// The steps that one state of a host allows.
+pub(super) struct Offers {
+    tick: Offer,
+    pub(super) others: Box<[Offer]>,
+}
+
+pub(super) struct Offer {
+    pub(super) what: HostStep,
+    pub(super) looks: Looks,
+    /// Only set if the step does not read the disk. Its effect then depends on the host alone.
+    pub(super) effect: OnceLock<Effect>,
+}
+
+impl Offers {
+    #[inline]
+    pub(super) fn find(&self, what: HostStep) -> Option<&Offer> {
+        match what {
+            HostStep::Tick => Some(&self.tick),
+            _ => self.others.iter().find(|offer| offer.what == what),
+        }
+    }
+}
+
+/// A row with only one aspect of each host, and the seconds that the clocks show.
+#[derive(Hash)]
+pub(super) struct Outline {
+    leases: Ids<SLOTS>,
+    resource: u32,
+    hosts: Ids<HOSTS>,
+    shown: Ids<HOSTS>,
+}
+
+impl Outline {
+    /// `aspect` returns an id for each host.
+    #[inline(always)]
+    pub(super) fn new(state: &State, shown: &[u64; HOSTS], aspect: impl Fn(usize) -> u32) -> Outline {
+        let mut outline = Outline {
+            leases: Ids(state.leases),
+            resource: state.resource,
+            hosts: Ids([0; HOSTS]),
+            shown: Ids([0; HOSTS]),
+        };
+        for (index, second) in shown.iter().enumerate() {
+            outline.hosts.0[index] = aspect(index);
+            // The clocks stay near their fixed seconds, which are a few million.
+            outline.shown.0[index] = *second as u32;
+        }
+        outline
+    }
+}
+
+/// One thread's caches of recent results.
+pub struct Scratch {
+    pub(super) actions: Vec<Action>,
+    pub(super) steps: LocalCache<Effect>,
+    pub(super) fadings: LocalCache<Fading>,
+    pub(super) faded: LocalCache<u32>,
+    pub(super) renamings: LocalCache<Renaming>,
+    pub(super) renamed: LocalCache<u32>,
+}
+
+impl Scratch {
+    pub(super) fn new() -> Scratch {
+        Scratch {
+            actions: Vec::new(),
+            steps: LocalCache::with_bits(13),
+            fadings: LocalCache::with_bits(12),
+            faded: LocalCache::with_bits(12),
+            renamings: LocalCache::with_bits(12),
+            renamed: LocalCache::with_bits(12),
+        }
+    }
+
+    /// Without caches, for a single step.
+    pub(super) fn nothing() -> Scratch {
+        Scratch {
+            actions: Vec::new(),
+            steps: LocalCache::nothing(),
+            fadings: LocalCache::nothing(),
+            faded: LocalCache::nothing(),
+            renamings: LocalCache::nothing(),
+            renamed: LocalCache::nothing(),
+        }
+    }
+}
+
+impl Timed {
+    #[inline(always)]
+    pub(super) fn summary(&self, state: &State, index: usize) -> &Summary {
+        let id = state.hosts[index];
+        self.summaries[index].get_or(id, || self.summarise(index, id))
+    }
+
+    #[inline]
+    pub(super) fn summaries(&self, state: &State) -> Summaries<'_> {
+        let mut all = [&Summary::ABSENT; HOSTS];
+        for (index, summary) in all[..self.hosts()].iter_mut().enumerate() {
+            *summary = self.summary(state, index);
+        }
+        all
+    }
+
+    #[inline(always)]
+    pub(super) fn offers(&self, state: &State, index: usize) -> &Offers {
+        self.offers[index].get_or(state.hosts[index], || {
+            let host = self.host(state, index);
+            let offer = |what| Offer { what, looks: self.looks(host, index, what), effect: OnceLock::new() };
+            let mut others = Vec::new();
+            self.steps_of(host, index, &mut |what| others.push(offer(what)));
+            Offers { tick: offer(HostStep::Tick), others: others.into() }
+        })
+    }
+
+    fn summarise(&self, index: usize, id: u32) -> Summary {
+        let (setting, part) = (&self.setting, self.hosts[index].get(id));
+        let host = &part.value;
+        let on = host.on.as_deref();
+        let is_overdue =
+            |landed| landed != Second::NEVER && setting.now(index).since(landed) >= setting.deadline[index];
+        Summary {
+            hash: self.hosts[index].hash(id),
+            numbers: self.numbers.id(part.numbers.clone()),
+            memory: self.memories.id(if self.fades() { Memory::of(host, setting) } else { Memory::default() }),
+            ticks: self.lives_on(host),
+            uses: host.uses(),
+            believes: host.believes(),
+            late: host.uses() && on.is_some_and(|on| is_overdue(on.landed)),
+        }
+    }
+}
