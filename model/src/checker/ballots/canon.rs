@@ -211,40 +211,11 @@ impl Sets {
         if says_nothing(block) {
             seen.empty = seen.mbals;
         }
-        sets.add(&seen);
-    }
-
-    /// Adds the numbers of another part.
-    #[inline]
-    pub(super) fn add(&mut self, other: &Sets) {
-        self.live |= other.live;
-        self.decided |= other.decided;
-        self.blocks |= other.blocks;
-        self.votes |= other.votes;
-        self.standing |= other.standing;
-        self.ballots |= other.ballots;
-        self.knows |= other.knows;
-        join(&mut self.found, &other.found);
-        join(&mut self.written, &other.written);
-        self.doomed |= other.doomed;
-        self.awaited |= other.awaited;
-        self.chosen |= other.chosen;
-        self.granted |= other.granted;
-        self.settled |= other.settled;
-        join(&mut self.lives, &other.lives);
-        join(&mut self.up, &other.up);
-        self.from_zero |= other.from_zero;
-        self.mbals |= other.mbals;
-        self.bals |= other.bals;
-        self.under_way |= other.under_way;
-        self.climbing |= other.climbing;
-        self.on_disk |= other.on_disk;
-        self.empty |= other.empty;
-        self.sampled |= other.sampled;
+        *sets = PackedSets::union([&sets.packed(), &seen.packed()]).unpacked();
     }
 
     /// Returns the smallest version that is known from a leader, or 0 if versions are absolute.
-    fn floor(self, ground: &ResourceContext) -> u32 {
+    fn floor(&self, ground: &ResourceContext) -> u32 {
         if ground.absolute {
             return 0;
         }
@@ -260,7 +231,7 @@ impl Sets {
     /// disk, and versions of blocks never decrease. So a host that reads the blocks from now on is overruled or aborts.
     ///
     /// A host never ballots below its own block. So for all lower ballots, the block belongs to another host.
-    fn superseded(self, ground: &ResourceContext) -> u32 {
+    fn superseded(&self, ground: &ResourceContext) -> u32 {
         match ground.blocks_grow {
             true => 31 - (self.standing | 1).leading_zeros(),
             false => 0,
@@ -276,18 +247,21 @@ impl Sets {
     /// Returns the versions of leaders whose owner is up and has read them or may read them. The owner's ballot for the
     /// next version may fail because of a write or a damaged block. The owner then releases the leader, even if another
     /// host wrote it. At least it writes RELEASED into its block.
-    fn claimed(self, ground: &ResourceContext) -> u32 {
+    fn claimed(&self, ground: &ResourceContext) -> u32 {
+        if !ground.writes_fail {
+            return 0;
+        }
         let claimed_by = |host: usize| {
             let leaders = self.written.into_iter().chain([self.found[host]]);
             leaders.filter(move |slot| self.up[host] & leaders::life_of_owner(*slot, host) != 0)
         };
-        let claimed = (0..HOSTS).filter(|_| ground.writes_fail).flat_map(claimed_by);
+        let claimed = (0..HOSTS).flat_map(claimed_by);
         claimed.fold(0, |all, slot| all | 1 << (slot & LVER))
     }
 
     /// Whether it matters which leader a host found, because that leader may still be read. No host writes a version
     /// below the lowest known one. A leader with a superseded version can appear only if a write of it is known.
-    fn is_comparable(self, slot: u32, ground: &ResourceContext) -> bool {
+    fn is_comparable(&self, slot: u32, ground: &ResourceContext) -> bool {
         ground.absolute
             || slot == 0
             || slot & SAMPLED != 0
@@ -297,7 +271,7 @@ impl Sets {
 
     /// Whether a leader has a superseded version that no host knows, ballots for or may have to release. Hosts can only
     /// read such a leader and compare it with others.
-    fn is_loose(self, slot: u32, ground: &ResourceContext) -> bool {
+    fn is_loose(&self, slot: u32, ground: &ResourceContext) -> bool {
         let lver = slot & LVER;
         slot != 0
             && lver < self.superseded(ground)
@@ -305,13 +279,13 @@ impl Sets {
     }
 
     /// Returns the versions of the leaders that a host uses for a comparison, and that may still be read.
-    fn compared(self, ground: &ResourceContext) -> u32 {
+    fn compared(&self, ground: &ResourceContext) -> u32 {
         let comparable = self.found.iter().filter(|slot| self.is_comparable(**slot, ground));
         comparable.fold(0, |all, slot| all | 1 << (slot & LVER)) & !1
     }
 
     /// Returns how much to keep of a leader that a host has found, that is about to be written, or that is on disk.
-    fn leader_detail(self, slot: u32, ground: &ResourceContext) -> LeaderDetail {
+    fn leader_detail(&self, slot: u32, ground: &ResourceContext) -> LeaderDetail {
         if !self.is_comparable(slot, ground) {
             return LeaderDetail::Nothing;
         }
@@ -325,7 +299,7 @@ impl Sets {
     }
 
     /// Whether each leader contains only data that can make a difference.
-    fn has_minimal_leaders(self, ground: &ResourceContext) -> bool {
+    fn has_minimal_leaders(&self, ground: &ResourceContext) -> bool {
         self.found.into_iter().chain(self.written).all(|slot| match self.leader_detail(slot, ground) {
             LeaderDetail::Everything => true,
             LeaderDetail::OneOf(which) => slot & CONTENT == leaders::one_of(which),
@@ -334,24 +308,24 @@ impl Sets {
     }
 
     /// Returns the versions of leaders for whose owners a host waits, and that may still be read.
-    fn awaited(self, ground: &ResourceContext) -> u32 {
+    fn awaited(&self, ground: &ResourceContext) -> u32 {
         self.awaited & (self.live | self.compared(ground))
     }
 
     /// Returns the versions for which no ballot can be decided, and which no leader will have.
-    fn over(self, ground: &ResourceContext) -> u32 {
+    fn over(&self, ground: &ResourceContext) -> u32 {
         let written = self.written.iter().fold(0, |all, slot| all | 1_u32 << (slot & LVER));
         !(!0 << self.superseded(ground)) & !(self.knows | written) & !1
     }
 
     /// Whether ballot numbers may be forgotten, because each new ballot begins above all numbers on disk.
-    pub(super) fn forgetful(self, ground: &ResourceContext) -> bool {
+    pub(super) fn forgetful(&self, ground: &ResourceContext) -> bool {
         !(self.on_disk == 0 || self.from_zero == 1 || ground.may_zero)
     }
 
     /// The ballot numbers that still make a difference: everything from the lowest ballot under way on, and what is or may
     /// become the highest on disk, above which the next ballot begins.
-    fn telling(self, ground: &ResourceContext) -> Set {
+    fn telling(&self, ground: &ResourceContext) -> Set {
         match self.forgetful(ground) {
             true => self.voting(ground) | !0 << (self.top_stride() * HOSTS) | whole_strides(self.sampled),
             false => !0,
@@ -359,7 +333,7 @@ impl Sets {
     }
 
     /// The ballots whose votes are not settled: those that some ballot under way is not above.
-    fn voting(self, ground: &ResourceContext) -> Set {
+    fn voting(&self, ground: &ResourceContext) -> Set {
         match self.forgetful(ground) {
             true if self.under_way == 0 => 0,
             true => !0 << self.under_way.trailing_zeros(),
@@ -368,11 +342,11 @@ impl Sets {
     }
 
     /// The highest stride on disk.
-    fn top_stride(self) -> usize {
+    fn top_stride(&self) -> usize {
         top(self.on_disk) / HOSTS
     }
 
-    fn versions(self, ground: &ResourceContext) -> Spaced {
+    fn versions(&self, ground: &ResourceContext) -> Spaced {
         // Only the order of superseded versions matters.
         let decided = if self.superseded(ground) > 0 { 1 << self.floor(ground) } else { self.decided };
         let known = self.live | decided | self.compared(ground);
@@ -381,7 +355,7 @@ impl Sets {
         Spaced { set, climbing: if ground.absolute { 0 } else { set & !0 << self.superseded(ground) } }
     }
 
-    fn strides(self, ground: &ResourceContext) -> Spaced {
+    fn strides(&self, ground: &ResourceContext) -> Spaced {
         let telling = self.telling(ground);
         let votes = self.bals & self.voting(ground);
         // The next ballot of all is the lowest possible while no block has a number.
@@ -400,16 +374,14 @@ impl Sets {
     }
 
     /// Returns the first stride for ballot numbers that matter. Forgotten numbers are below it.
-    fn first_stride(self, ground: &ResourceContext) -> u32 {
+    fn first_stride(&self, ground: &ResourceContext) -> u32 {
         u32::from(self.forgetful(ground))
     }
 
-    /// Whether a state with these numbers is canonical.
-    pub(super) fn canonical(self, ground: &ResourceContext) -> bool {
+    /// Whether the versions, leaders and generations are canonical.
+    fn has_canonical_versions(&self, ground: &ResourceContext) -> bool {
         let floor = self.floor(ground);
         let below = !(!0 << floor);
-        let telling = self.telling(ground);
-        let settled = self.settled >> 1;
         let versions_fit = floor == 1
             && self.has_minimal_leaders(ground)
             && (self.blocks | self.granted) & below & !1 == 0
@@ -417,17 +389,21 @@ impl Sets {
             && self.chosen & (below | 1 << floor) == 0
             && self.has_no_outrun_versions(ground)
             && self.versions(ground).is_squeezed(1);
-        (ground.absolute || versions_fit)
-            && self.mbals & !telling & !STRIDE == 0
+        (ground.absolute || versions_fit) && self.lives.iter().all(|lives| (lives >> 1) & ((lives >> 1) + 1) == 0)
+    }
+
+    /// Whether the ballot numbers and the ranks of votes contain only data that can make a difference.
+    fn has_minimal_ballots(&self, ground: &ResourceContext) -> bool {
+        let telling = self.telling(ground);
+        let settled = self.settled >> 1;
+        self.mbals & !telling & !STRIDE == 0
             && self.empty & !telling == 0
             && self.bals & !self.voting(ground) == 0
             && settled & (settled + 1) == 0
-            && self.strides(ground).is_squeezed(self.first_stride(ground))
-            && self.lives.iter().all(|lives| (lives >> 1) & ((lives >> 1) + 1) == 0)
     }
 
     /// Whether all irrelevant data of superseded versions has been removed.
-    fn has_no_outrun_versions(self, ground: &ResourceContext) -> bool {
+    fn has_no_outrun_versions(&self, ground: &ResourceContext) -> bool {
         let below = !(!0 << self.superseded(ground)) & !1;
         self.votes & below == 0
             && self.chosen & below == 0
@@ -436,12 +412,22 @@ impl Sets {
             && self.granted & below & !self.ballots == 0
     }
 
-    /// Returns the renaming that makes a state with these numbers canonical.
-    pub(super) fn renaming(self, ground: &ResourceContext) -> Renaming {
-        let floor = self.floor(ground);
-        let telling = self.telling(ground);
+    /// Returns in how many ways a step must stretch the gaps between versions, or `None` if the versions are not canonical.
+    /// A step makes at most one new version, so at most one gap matters.
+    pub(super) fn version_stretches(&self, ground: &ResourceContext) -> Option<u8> {
+        self.has_canonical_versions(ground).then(|| self.versions(ground).wide_gaps() + 1)
+    }
+
+    /// The same for ballot numbers.
+    pub(super) fn ballot_stretches(&self, ground: &ResourceContext) -> Option<u8> {
+        let strides = self.has_minimal_ballots(ground).then(|| self.strides(ground))?;
+        strides.is_squeezed(self.first_stride(ground)).then(|| strides.wide_gaps() + 1)
+    }
+
+    /// Returns the half of the canonical renaming that applies to versions, leaders and generations.
+    pub(super) fn renaming_of_versions(&self, ground: &ResourceContext) -> Renaming {
         let mut renaming = Renaming {
-            floor,
+            floor: self.floor(ground),
             superseded: self.superseded(ground),
             awaited: self.awaited(ground),
             over: self.over(ground),
@@ -453,8 +439,20 @@ impl Sets {
         if !ground.absolute {
             self.versions(ground).squeeze(1, 0, &mut renaming.lver);
         }
+        for (host, lives) in self.lives.iter().enumerate() {
+            let mut rank = 0;
+            for life in members(lives & !1) {
+                rank += 1;
+                renaming.lives[host][life] = rank;
+            }
+        }
+        renaming
+    }
+
+    /// Returns the half of the canonical renaming that applies to ballot numbers.
+    pub(super) fn renaming_of_ballots(&self, ground: &ResourceContext) -> Renaming {
+        let mut renaming = Renaming { telling: self.telling(ground), ..Renaming::IDENTITY };
         self.strides(ground).squeeze(self.first_stride(ground), 0, &mut renaming.stride);
-        renaming.telling = telling;
         // For votes of ballots below all future ballots, only the order matters.
         let mut rank = 0;
         for settled in members(self.settled) {
@@ -468,31 +466,29 @@ impl Sets {
             renaming.settle[top(bals & bals.wrapping_neg())] = rank;
             bals &= bals - 1;
         }
-        for (host, lives) in self.lives.iter().enumerate() {
-            let mut rank = 0;
-            for life in members(lives & !1) {
-                rank += 1;
-                renaming.lives[host][life] = rank;
-            }
-        }
         renaming
     }
 
-    /// Whether there are versions or strides that were not there before.
-    pub(super) fn has_new_numbers(self, before: Sets) -> bool {
-        let versions = |sets: Sets| sets.live | sets.decided | sets.blocks | sets.chosen | sets.granted;
-        let strides = |sets: Sets| strides_of(sets.mbals | sets.bals | sets.sampled);
-        versions(self) & !versions(before) != 0 || strides(self) & !strides(before) != 0
-    }
-
-    /// In how many ways the gaps of a canonical state may have to be stretched. A step makes one new version and one new
-    /// ballot number at the most, so what matters is at most one gap of each.
-    pub(super) fn stretches(self, ground: &ResourceContext) -> u8 {
-        (self.versions(ground).wide_gaps() + 1) * (self.strides(ground).wide_gaps() + 1)
+    #[rustfmt::skip]
+    pub(super) fn packed(&self) -> PackedSets {
+        let Sets {
+            live, decided, blocks, votes, standing, ballots, knows, doomed, awaited, chosen, granted, settled, from_zero,
+            found: [f0, f1, f2], written: [w0, w1, w2, w3], lives: [l0, l1, l2], up: [u0, u1, u2],
+            mbals, bals, under_way, climbing, on_disk, empty, sampled,
+        } = *self;
+        let pair = |high: u32, low: u32| u64::from(high) << 32 | u64::from(low);
+        PackedSets {
+            versions: [
+                live, decided, blocks, votes, standing, ballots, knows, doomed, awaited, chosen, granted,
+                f0, f1, f2, w0, w1, w2, w3, l0, l1, l2, u0, u1, u2,
+            ],
+            ballots: [mbals, bals, under_way, climbing, on_disk, empty, sampled, pair(settled, from_zero)],
+            numbers: pair(live | decided | blocks | chosen | granted, strides_of(mbals | bals | sampled)),
+        }
     }
 
     /// A canonical state with one of its widest gaps of each kind, or none, made wider by one.
-    pub(super) fn stretching(self, ground: &ResourceContext, stretch: u8) -> Renaming {
+    pub(super) fn stretching(&self, ground: &ResourceContext, stretch: u8) -> Renaming {
         let mut renaming = Renaming { floor: self.floor(ground), ..Renaming::IDENTITY };
         let ways = self.versions(ground).wide_gaps() + 1;
         if !ground.absolute {
@@ -500,6 +496,69 @@ impl Sets {
         }
         self.strides(ground).squeeze(self.first_stride(ground), stretch / ways, &mut renaming.stride);
         renaming
+    }
+}
+
+/// The fields of [`Sets`] in arrays, which are faster to unite and to hash.
+///
+/// Versions and ballot numbers are renamed independently. Each half has far fewer values than both together, so a space
+/// remembers a renaming for each half.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct PackedSets {
+    /// Versions, leaders and generations.
+    pub(super) versions: [u32; 24],
+    /// Ballot numbers and ranks of votes.
+    pub(super) ballots: [u64; 8],
+    /// All versions and all strides.
+    numbers: u64,
+}
+
+impl PackedSets {
+    pub(super) const EMPTY: PackedSets = PackedSets { versions: [0; 24], ballots: [0; 8], numbers: 0 };
+
+    /// Returns the sets without the ballot numbers.
+    pub(super) fn only_versions(&self) -> Sets {
+        PackedSets { versions: self.versions, ..PackedSets::EMPTY }.unpacked()
+    }
+
+    /// Returns the sets without versions, leaders and generations.
+    #[inline]
+    pub(super) fn only_ballots(&self) -> Sets {
+        PackedSets { ballots: self.ballots, ..PackedSets::EMPTY }.unpacked()
+    }
+
+    #[inline(always)]
+    #[rustfmt::skip]
+    pub(super) fn unpacked(&self) -> Sets {
+        let [
+            live, decided, blocks, votes, standing, ballots, knows, doomed, awaited, chosen, granted,
+            f0, f1, f2, w0, w1, w2, w3, l0, l1, l2, u0, u1, u2,
+        ] = self.versions;
+        let [mbals, bals, under_way, climbing, on_disk, empty, sampled, pair] = self.ballots;
+        let (settled, from_zero) = ((pair >> 32) as u32, pair as u32);
+        Sets {
+            live, decided, blocks, votes, standing, ballots, knows, doomed, awaited, chosen, granted, settled, from_zero,
+            found: [f0, f1, f2], written: [w0, w1, w2, w3], lives: [l0, l1, l2], up: [u0, u1, u2],
+            mbals, bals, under_way, climbing, on_disk, empty, sampled,
+        }
+    }
+
+    #[inline]
+    pub(super) fn union<const N: usize>(parts: [&PackedSets; N]) -> PackedSets {
+        let mut union = PackedSets::EMPTY;
+        for (at, set) in union.versions.iter_mut().enumerate() {
+            *set = parts.iter().fold(0, |set, part| set | part.versions[at]);
+        }
+        for (at, set) in union.ballots.iter_mut().enumerate() {
+            *set = parts.iter().fold(0, |set, part| set | part.ballots[at]);
+        }
+        union.numbers = parts.iter().fold(0, |set, part| set | part.numbers);
+        union
+    }
+
+    /// Whether there are versions or strides that were not there before.
+    pub(super) fn has_new_numbers(&self, before: &PackedSets) -> bool {
+        self.numbers & !before.numbers != 0
     }
 }
 
@@ -529,19 +588,18 @@ fn strides_of(mut set: Set) -> u32 {
     strides
 }
 
-/// Adds each of `others` to the set with the same index.
-fn join<const N: usize>(sets: &mut [u32; N], others: &[u32; N]) {
-    sets.iter_mut().zip(others).for_each(|(set, other)| *set |= other);
-}
-
 /// A set of one number.
 pub(super) fn bit(number: u64) -> u32 {
     assert!(number < ROOM as u64, "a canonical state has small numbers, and a step makes them little larger");
     1 << number
 }
 
-fn members(set: u32) -> impl Iterator<Item = usize> {
-    (0..ROOM).filter(move |number| set >> number & 1 == 1)
+fn members(mut set: u32) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let lowest = (set != 0).then(|| set.trailing_zeros() as usize)?;
+        set &= set - 1;
+        Some(lowest)
+    })
 }
 
 /// Numbers of one kind. New numbers may appear only after those in `climbing`, so only there the width of a gap
@@ -637,6 +695,38 @@ impl Renaming {
         rank: Renaming::SAME,
         lives: [Renaming::SAME; HOSTS],
     };
+
+    pub(super) fn of_halves(versions: &Renaming, ballots: &Renaming) -> Renaming {
+        let Renaming { stride, telling, voting, settle, rank, .. } = *ballots;
+        Renaming { stride, telling, voting, settle, rank, ..*versions }
+    }
+
+    /// Returns only the fields that [`Renaming::host`] reads for this host. Many renamings have the same ones, so the
+    /// host is renamed once for all of them.
+    pub(super) fn for_host(&self, me: usize) -> Renaming {
+        let mut renaming = Renaming { over: self.over, ..self.for_blocks() };
+        (renaming.found[me], renaming.written[me]) = (self.found[me], self.written[me]);
+        renaming
+    }
+
+    /// The same for a block on disk.
+    pub(super) fn for_blocks(&self) -> Renaming {
+        let Renaming { found, written, over, ballots, .. } = Renaming::IDENTITY;
+        Renaming { found, written, over, ballots, ..*self }
+    }
+
+    /// The same for the leader on disk.
+    pub(super) fn for_leader(&self) -> Renaming {
+        let mut renaming = Renaming { lver: self.lver, lives: self.lives, ..Renaming::IDENTITY };
+        renaming.written[HOSTS] = self.written[HOSTS];
+        renaming
+    }
+
+    /// The same for the monitor.
+    pub(super) fn for_monitor(&self) -> Renaming {
+        let Renaming { floor, superseded, ballots, lver, lives, .. } = *self;
+        Renaming { floor, superseded, ballots, lver, lives, ..Renaming::IDENTITY }
+    }
 
     pub(super) fn host(&self, host: &mut BallotHost, ground: &ResourceContext, me: u8) {
         if let Some(engine) = &mut host.engine {

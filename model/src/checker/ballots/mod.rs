@@ -25,10 +25,10 @@ mod tell;
 #[cfg(test)]
 mod tests;
 
-use self::canon::{Broken, HOSTS, Monitor, Renaming, Sets};
+use self::canon::{Broken, HOSTS, Monitor, PackedSets, Renaming, Sets};
 use self::host::{BallotHost, Client, Effects, FlightOp, NOON, Position, ResourceContext, Target};
-use self::parts::{HostPart, Looks, Offer, RefereePart, Scratch, SectorPart, StepKey, Stepped};
-use super::intern::{Interner, LocalCache, Memo, mix};
+use self::parts::{HostPart, Looks, Offer, RefereePart, Scratch, SectorPart, StepKey, Stepped, Versions};
+use super::intern::{ById, Interner, LocalCache, Memo, mix};
 use super::plan::{BallotPlan, BrokenDisk};
 use super::search::panic_message;
 use super::{Finding, FollowError, Space};
@@ -42,8 +42,8 @@ use lease_core::numbers::{Generation, Lver};
 use lease_core::profile::{OutstandingWrite, RegressedLeader, Retract};
 use std::hash::{Hash, Hasher};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, OnceLock};
 
 /// The error of a late write that has not landed: EIO.
 const EIO: u16 = 5;
@@ -60,8 +60,6 @@ const HEAP: usize = 768;
 const NOBODY: u32 = u32::MAX;
 /// The id of effects that need no checks.
 const NO_EFFECTS: u16 = 0;
-/// No id of a renaming is this large. See [`Ballots::canon`].
-const CANONICAL: u32 = u32::MAX - u8::MAX as u32;
 /// Means that a step has written no sector.
 const NOWHERE: u8 = u8::MAX;
 
@@ -85,6 +83,7 @@ impl Row {
 }
 
 impl Hash for Row {
+    #[inline]
     fn hash<H: Hasher>(&self, state: &mut H) {
         state.write_u64(self.fingerprint());
     }
@@ -144,8 +143,14 @@ pub struct Ballots {
     referees: Interner<RefereePart>,
     effects: Interner<Effects>,
     renamings: Interner<Renaming>,
+    /// For each renaming and each place, the id of a renaming with only the fields that matter there.
+    narrowed: ById<[u32; PARTS]>,
     steps: Memo<StepKey, Stepped>,
-    canons: Memo<Sets, u32>,
+    versions: Memo<[u32; 24], Versions>,
+    /// The ids of the renamings of ballot numbers.
+    ballots: Memo<[u64; 8], u32>,
+    /// The narrowed renamings for the renamings of two halves.
+    combined: Memo<(u32, u32), [u32; PARTS]>,
     verdicts: Memo<(u32, u32, Kind, u32), u32>,
     renamed: Memo<(u8, u32, u32), u32>,
     panics: Interner<String>,
@@ -200,8 +205,11 @@ impl Ballots {
             referees: Interner::new(),
             effects,
             renamings: Interner::new(),
+            narrowed: ById::new(),
             steps: Memo::new(),
-            canons: Memo::new(),
+            versions: Memo::new(),
+            ballots: Memo::new(),
+            combined: Memo::new(),
             verdicts: Memo::new(),
             renamed: Memo::new(),
             panics: Interner::new(),
@@ -212,19 +220,43 @@ impl Ballots {
     /// The numbers of interned values and of computed transitions. For measurements.
     pub fn sizes(&self) -> String {
         format!(
-            "{} host states, {} sectors, {} referees, {} host steps, {} renamings of parts",
+            "{} host states, {} sectors, {} referees, {} host steps, {} renamings of parts, {} sets of versions, {} of ballots, {} renamings",
             self.hosts.len(),
             self.sectors.len(),
             self.referees.len(),
             self.steps.len(),
             self.renamed.len(),
+            self.versions.len(),
+            self.ballots.len(),
+            self.renamings.len(),
         )
     }
 
-    fn host_part(&self, me: u8, mut host: BallotHost) -> u32 {
+    fn host_part(&self, me: u8, host: BallotHost) -> u32 {
+        self.host_part_after(me, host, None)
+    }
+
+    /// Returns the id of a host. If the host is new, it shares memory with the host `before`, from which it was made.
+    fn host_part_after(&self, me: u8, host: BallotHost, before: Option<&BallotHost>) -> u32 {
+        self.hosts.id_of_derived(
+            (me, host),
+            |part, (me, host)| part.me == *me && *part.host == *host,
+            |(me, host)| self.derive_host(me, host, before),
+        )
+    }
+
+    fn derive_host(&self, me: u8, mut host: BallotHost, before: Option<&BallotHost>) -> HostPart {
+        if let Some(before) = before {
+            host.share_with(before);
+        }
         host.flights.shrink_to_fit();
         host.wakes.shrink_to_fit();
-        let offer = |kind| Offer { kind, looks: self.looks(&host, kind), lands_leader: host.lands_leader(kind) };
+        let offer = |kind| Offer {
+            kind,
+            looks: self.looks(&host, kind),
+            lands_leader: host.lands_leader(kind),
+            stepped: OnceLock::new(),
+        };
         let offers = self.kinds(&host).into_iter().map(offer).collect();
         let late = host.late_write().is_some();
         let holds = matches!(host.client, Client::Holding(_));
@@ -232,8 +264,8 @@ impl Ballots {
         let life = (host.generation.0 as u32) << 1 | u32::from(host.engine.is_some());
         let unsampled = |op: &FlightOp| matches!(op, FlightOp::Read(Target::Area, sampled) if sampled.is_empty());
         let looks = host.flights.iter().position(|flight| unsampled(&flight.op)).map(|index| index as u8);
-        let sets = Sets::of_host(&host, &self.ground, me);
-        self.hosts.id(HostPart { me, host: Box::new(host), sets, offers, looks, late, holds, life })
+        let sets = Sets::of_host(&host, &self.ground, me).packed();
+        HostPart { me, host: Box::new(host), sets, offers, looks, late, holds, life }
     }
 
     fn sector_part(&self, position: Position, sector: Sector) -> u32 {
@@ -241,13 +273,25 @@ impl Ballots {
     }
 
     fn sector_part_since(&self, position: Position, sector: Sector, was: HostBlock) -> u32 {
-        let sets = Sets::of_sector(&sector, was, position, &self.ground);
-        self.sectors.id(SectorPart { position, sector, was, sets })
+        self.sectors.id_of_derived(
+            (position, sector, was),
+            |part, (position, sector, was)| (&part.position, &part.sector, &part.was) == (position, sector, was),
+            |(position, sector, was)| {
+                let sets = Sets::of_sector(&sector, was, position, &self.ground).packed();
+                SectorPart { position, sector, was, sets }
+            },
+        )
     }
 
     fn referee_part(&self, monitor: Monitor) -> u32 {
-        let sets = Sets::of_referee(&monitor, &self.ground);
-        self.referees.id(RefereePart { monitor, sets })
+        self.referees.id_of_derived(
+            monitor,
+            |part, monitor| part.monitor == *monitor,
+            |monitor| {
+                let sets = Sets::of_referee(&monitor, &self.ground).packed();
+                RefereePart { monitor, sets }
+            },
+        )
     }
 
     /// What may happen to a host, as far as that depends only on the host.
@@ -327,77 +371,125 @@ impl Ballots {
     }
 
     fn sets(&self, parts: &[u32; PARTS]) -> Sets {
-        let mut sets = self.referees.get(parts[REFEREE]).sets;
-        self.hosts_of(parts).for_each(|host| sets.add(&host.sets));
-        parts[LEADER..=LEADER + self.here()].iter().for_each(|part| sets.add(&self.sectors.get(*part).sets));
-        sets
+        self.packed(parts).unpacked()
+    }
+
+    /// Returns the numbers in all parts.
+    fn packed(&self, parts: &[u32; PARTS]) -> PackedSets {
+        let mut all = [&PackedSets::EMPTY; PARTS];
+        for host in 0..self.here() {
+            all[host] = &self.hosts.get(parts[host]).sets;
+            all[BLOCKS + host] = &self.sectors.get(parts[BLOCKS + host]).sets;
+        }
+        all[LEADER] = &self.sectors.get(parts[LEADER]).sets;
+        all[REFEREE] = &self.referees.get(parts[REFEREE]).sets;
+        PackedSets::union(all)
     }
 
     /// Applies a renaming to all parts of a state.
     fn rename(&self, parts: &mut [u32; PARTS], id: u32, room: &mut Scratch) {
-        let renaming = self.renamings.get(id);
+        let narrowed = self.narrowed.get_or(id, || self.narrow(self.renamings.get(id)));
+        self.rename_each(parts, narrowed, room);
+    }
+
+    /// Applies to each part the renaming for its place.
+    fn rename_each(&self, parts: &mut [u32; PARTS], narrowed: &[u32; PARTS], room: &mut Scratch) {
+        for (place, (part, id)) in parts.iter_mut().zip(narrowed).enumerate() {
+            if *part != NOBODY {
+                *part = self.renamed.get_or_lately(&mut room.renamed, (place as u8, *part, *id), |_| {
+                    self.rename_part(place, *part, self.renamings.get(*id))
+                });
+            }
+        }
+    }
+
+    fn narrow(&self, renaming: &Renaming) -> [u32; PARTS] {
+        std::array::from_fn(|place| {
+            self.renamings.id(match place {
+                0..HOSTS => renaming.for_host(place),
+                LEADER => renaming.for_leader(),
+                REFEREE => renaming.for_monitor(),
+                _ => renaming.for_blocks(),
+            })
+        })
+    }
+
+    /// Returns the id of a part after a renaming.
+    fn rename_part(&self, place: usize, part: u32, renaming: &Renaming) -> u32 {
         let ground = &self.ground;
-        for place in (0..self.here()).chain(LEADER..=LEADER + self.here()).chain([REFEREE]) {
-            let key = (place as u8, parts[place], id);
-            parts[place] = self.renamed.get_or_lately(&mut room.renamed, key, |(_, part, _)| match place {
-                REFEREE => {
-                    let mut monitor = self.referees.get(*part).monitor.clone();
-                    renaming.monitor(&mut monitor, ground);
-                    self.referee_part(monitor)
+        match place {
+            REFEREE => {
+                let mut monitor = self.referees.get(part).monitor.clone();
+                renaming.monitor(&mut monitor, ground);
+                self.referee_part(monitor)
+            }
+            0..HOSTS => {
+                let before = self.hosts.get(part).host.as_ref();
+                let mut host = before.clone();
+                renaming.host(&mut host, ground, place as u8);
+                if host == *before {
+                    return part;
                 }
-                0..HOSTS => {
-                    let mut host = self.hosts.get(*part).host.as_ref().clone();
-                    renaming.host(&mut host, ground, place as u8);
-                    host.share_with(&self.hosts.get(*part).host);
-                    self.host_part(place as u8, host)
-                }
-                _ => {
-                    let SectorPart { mut sector, was, .. } = self.sectors.get(*part).clone();
-                    renaming.sector(&mut sector, Ballots::position(place), ground);
-                    self.sector_part_since(Ballots::position(place), sector, renaming.block(was, ground))
-                }
-            });
+                self.host_part_after(place as u8, host, Some(before))
+            }
+            _ => {
+                let before = self.sectors.get(part);
+                let mut sector = before.sector.clone();
+                renaming.sector(&mut sector, Ballots::position(place), ground);
+                self.sector_part_since(Ballots::position(place), sector, renaming.block(before.was, ground))
+            }
         }
     }
 
     /// Returns the canonical state with these parts.
     fn row(&self, parts: [u32; PARTS]) -> Row {
-        self.row_of(parts, self.sets(&parts), &Row::NOTHING, &mut Scratch::nothing())
+        self.row_of(parts, &self.packed(&parts), &Row::NOTHING, &mut Scratch::nothing())
     }
 
     /// The same, if the numbers in the parts are known. `before` is a similar state, from which the hash is computed.
-    fn row_of(&self, mut parts: [u32; PARTS], mut sets: Sets, before: &Row, room: &mut Scratch) -> Row {
+    fn row_of(&self, mut parts: [u32; PARTS], sets: &PackedSets, before: &Row, room: &mut Scratch) -> Row {
+        let mut renamed = None;
         // One round may remove data. The next one can then make the remaining numbers smaller.
         for _ in 0..ROUNDS {
-            let canon = self.canon(sets, room);
-            if canon >= CANONICAL {
-                return Row { stretches: (canon - CANONICAL) as u8, ..self.as_it_is(parts, before) };
+            let sets = renamed.as_ref().unwrap_or(sets);
+            let versions = self.versions.get_or_lately(&mut room.versions, sets.versions, |_| {
+                let sets = sets.only_versions();
+                Versions {
+                    stretches: sets.version_stretches(&self.ground),
+                    renaming: self.renamings.id(sets.renaming_of_versions(&self.ground)),
+                }
+            });
+            // There are so many sets of ballot numbers that checking one is faster than looking it up.
+            if let Some(of_versions) = versions.stretches
+                && let Some(of_ballots) = sets.only_ballots().ballot_stretches(&self.ground)
+            {
+                return Row { stretches: of_versions * of_ballots, ..self.as_it_is(parts, before) };
             }
-            self.rename(&mut parts, canon, room);
-            sets = self.sets(&parts);
+            let ballots = self.ballots.get_or_lately(&mut room.ballots, sets.ballots, |_| {
+                self.renamings.id(sets.only_ballots().renaming_of_ballots(&self.ground))
+            });
+            let narrowed = self.combined.get_or_lately(&mut room.combined, (versions.renaming, ballots), |_| {
+                self.narrow(&Renaming::of_halves(self.renamings.get(versions.renaming), self.renamings.get(ballots)))
+            });
+            self.rename_each(&mut parts, &narrowed, room);
+            renamed = Some(self.packed(&parts));
         }
         unreachable!("each round forgets something, and there is little to forget")
     }
 
-    /// Returns the id of the renaming that makes a state with these numbers canonical. If it is canonical already,
-    /// returns [`CANONICAL`] plus the number of its variants: see [`Row::stretches`].
-    fn canon(&self, sets: Sets, room: &mut Scratch) -> u32 {
-        self.canons.get_or_lately(&mut room.canons, sets, |sets| match sets.canonical(&self.ground) {
-            true => CANONICAL + u32::from(sets.stretches(&self.ground)),
-            false => self.renamings.id(sets.renaming(&self.ground)),
-        })
-    }
-
     /// Returns the state with these parts, without renaming. Computes its hash from that of a similar state.
     fn as_it_is(&self, parts: [u32; PARTS], before: &Row) -> Row {
-        let changed = (0..PARTS).filter(|place| parts[*place] != before.parts[*place]);
-        let sum = changed.fold(before.sum, |sum, place| {
-            sum.wrapping_add(self.hash(place, parts[place])).wrapping_sub(self.hash(place, before.parts[place]))
-        });
+        let mut sum = before.sum;
+        for (place, (new, old)) in parts.iter().zip(&before.parts).enumerate() {
+            if new != old {
+                sum = sum.wrapping_add(self.hash(place, *new)).wrapping_sub(self.hash(place, *old));
+            }
+        }
         Row { sum, parts, stretches: 1 }
     }
 
     /// The hash of a part. The place of a host or sector is a part of its content.
+    #[inline]
     fn hash(&self, place: usize, part: u32) -> u64 {
         match place {
             _ if part == NOBODY => 0,
@@ -471,9 +563,8 @@ impl Ballots {
         });
         // Only `note` needs the events. The checks do not use them.
         effects.events.clear();
-        host.share_with(&part.host);
         let effects = u16::try_from(self.effects.id(effects)).expect("few things can be chosen and granted");
-        Stepped { host: self.host_part(part.me, host), sector, place, panicked: false, effects }
+        Stepped { host: self.host_part_after(part.me, host, Some(&part.host)), sector, place, panicked: false, effects }
     }
 
     /// Executes a step. Returns the sector that it has written, if there is one.
@@ -607,7 +698,7 @@ impl Ballots {
         &self,
         state: &Row,
         room: &mut Scratch,
-        each: &mut impl FnMut(Move, Option<([u32; PARTS], Sets)>, &mut Scratch),
+        each: &mut impl FnMut(Move, Option<([u32; PARTS], &PackedSets)>, &mut Scratch),
     ) {
         let parts = &state.parts;
         let monitor = &self.referees.get(parts[REFEREE]).monitor;
@@ -624,18 +715,19 @@ impl Ballots {
         };
         let looks = |part: &HostPart| self.ground.eager && part.looks.is_some();
         let lookers: u8 = self.hosts_of(parts).enumerate().map(|(host, part)| u8::from(looks(part)) << host).sum();
-        let known = (state.stretches > 1).then(|| self.sets(parts));
+        let known = (state.stretches > 1).then(|| self.packed(parts));
         for (me, part) in self.hosts_of(parts).enumerate() {
             for offer in part.offers.iter().filter(|offer| !spent(offer.kind)) {
-                let stepped = self.stepped(parts, part.me, offer.kind, offer.looks, room);
+                let mut step = || self.stepped(parts, part.me, offer.kind, offer.looks, room);
+                let stepped = if offer.looks == Looks::default() { *offer.stepped.get_or_init(step) } else { step() };
                 let overtaken = if offer.lands_leader { lookers & !(1 << me) } else { 0 };
                 for sampled_before in subsets(overtaken) {
                     let step = |stretch| Move { host: me as u8, kind: offer.kind, stretch, sampled_before };
                     let after = self.after(*parts, step(0), &stepped, room);
-                    let sets = self.sets(&after);
-                    each(step(0), Some((after, sets)), room);
+                    let sets = self.packed(&after);
+                    each(step(0), Some((after, &sets)), room);
                     // The width of a gap only matters if the step adds a number.
-                    if known.is_some_and(|known| sets.has_new_numbers(known)) {
+                    if known.as_ref().is_some_and(|known| sets.has_new_numbers(known)) {
                         (1..state.stretches).for_each(|stretch| each(step(stretch), None, room));
                     }
                 }
@@ -660,7 +752,7 @@ impl Ballots {
         if stepped.place != NOWHERE {
             let place = usize::from(stepped.place);
             let [before, after] = [parts[place], stepped.sector].map(|part| self.sectors.get(part));
-            fell_back = self.ground.blocks_grow && before.sets.falls_back_to(&after.sets);
+            fell_back = self.ground.blocks_grow && before.sets.unpacked().falls_back_to(&after.sets.unpacked());
             parts[place] = match (&before.sector, &after.sector) {
                 (Sector::HostBlock(HostBlock { mbal, lver, .. }), Sector::Other(damaged)) => {
                     let was = HostBlock { mbal: *mbal, lver: *lver, ..HostBlock::default() };
@@ -694,7 +786,7 @@ impl Ballots {
         let looks = self.looks(&self.hosts.get(parts[usize::from(action.host)]).host, action.kind);
         let stepped = self.stepped(&parts, action.host, action.kind, looks, room);
         let parts = self.after(parts, action, &stepped, room);
-        self.row_of(parts, self.sets(&parts), state, room)
+        self.row_of(parts, &self.packed(&parts), state, room)
     }
 
     fn broken(&self, row: &Row) -> Option<&Broken> {
@@ -761,8 +853,10 @@ impl Space for Ballots {
     fn room(&self) -> Scratch {
         Scratch {
             steps: LocalCache::with_bits(11),
-            canons: LocalCache::with_bits(12),
-            renamed: LocalCache::with_bits(11),
+            versions: LocalCache::with_bits(10),
+            ballots: LocalCache::with_bits(10),
+            combined: LocalCache::with_bits(10),
+            renamed: LocalCache::with_bits(13),
         }
     }
 
@@ -803,7 +897,9 @@ impl Space for Ballots {
             + (self.sectors.len() * size_of::<SectorPart>()) as u64
             + (self.renamings.len() * size_of::<Renaming>()) as u64
             + self.steps.bytes()
-            + self.canons.bytes()
+            + self.versions.bytes()
+            + self.ballots.bytes()
+            + self.combined.bytes()
             + self.verdicts.bytes()
             + self.renamed.bytes()
     }

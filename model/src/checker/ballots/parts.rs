@@ -1,18 +1,19 @@
 //! The parts of a state, and data that are derived from each part only once.
 
-use super::canon::{Monitor, Sets};
+use super::canon::{Monitor, PackedSets};
 use super::host::{BallotHost, Position};
-use super::{BLOCKS, Kind};
-use crate::checker::intern::LocalCache;
+use super::{BLOCKS, Kind, PARTS};
+use crate::checker::intern::{Ids, LocalCache};
 use lease_core::format::{HostBlock, Sector};
 use std::hash::{Hash, Hasher};
+use std::sync::OnceLock;
 
 /// A host, and the data derived from it.
 #[derive(Clone, Debug)]
 pub(super) struct HostPart {
     pub(super) me: u8,
     pub(super) host: Box<BallotHost>,
-    pub(super) sets: Sets,
+    pub(super) sets: PackedSets,
     pub(super) offers: Box<[Offer]>,
     /// The index of a read of the area that has not sampled the leader yet.
     pub(super) looks: Option<u8>,
@@ -25,15 +26,17 @@ pub(super) struct HostPart {
 }
 
 /// Something that may happen to a host, as far as that depends only on the host.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Offer {
     pub(super) kind: Kind,
     pub(super) looks: Looks,
     pub(super) lands_leader: bool,
+    /// Only set if the step reads nothing. Its result then depends on the host alone.
+    pub(super) stepped: OnceLock<Stepped>,
 }
 
 /// What a step of a host reads apart from the host itself.
-#[derive(Clone, Copy, Default, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub(super) struct Looks {
     /// One sector, as an index of a part of the state.
     pub(super) sector: Option<u8>,
@@ -50,13 +53,13 @@ pub(super) struct SectorPart {
     pub(super) sector: Sector,
     /// For a damaged block: the version and ballot number of the previous block. Its host continues from there.
     pub(super) was: HostBlock,
-    pub(super) sets: Sets,
+    pub(super) sets: PackedSets,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct RefereePart {
     pub(super) monitor: Monitor,
-    pub(super) sets: Sets,
+    pub(super) sets: PackedSets,
 }
 
 macro_rules! part {
@@ -79,11 +82,18 @@ part!(SectorPart: position, sector, was);
 part!(RefereePart: monitor);
 
 /// A step of a host, and everything that it reads.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct StepKey {
     pub(super) host: u32,
     pub(super) kind: Kind,
     pub(super) looks_at: [u32; BLOCKS + 1],
+}
+
+impl Hash for StepKey {
+    #[inline]
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.host, Ids(self.looks_at), self.kind).hash(state);
+    }
 }
 
 /// The result of a step. It must be small, because a space stores many of them.
@@ -100,16 +110,33 @@ pub(super) struct Stepped {
     pub(super) effects: u16,
 }
 
+/// What the versions, leaders and generations of a state require.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Versions {
+    /// In how many ways a step must stretch their gaps. `None`: they are not canonical.
+    pub(super) stretches: Option<u8>,
+    /// The id of their half of the renaming.
+    pub(super) renaming: u32,
+}
+
 /// One thread's caches of recent lookups.
 pub struct Scratch {
     pub(super) steps: LocalCache<Stepped>,
-    pub(super) canons: LocalCache<u32>,
+    pub(super) versions: LocalCache<Versions>,
+    pub(super) ballots: LocalCache<u32>,
+    pub(super) combined: LocalCache<[u32; PARTS]>,
     pub(super) renamed: LocalCache<u32>,
 }
 
 impl Scratch {
     /// Without caches, for a single lookup.
     pub(super) fn nothing() -> Scratch {
-        Scratch { steps: LocalCache::nothing(), canons: LocalCache::nothing(), renamed: LocalCache::nothing() }
+        Scratch {
+            steps: LocalCache::nothing(),
+            versions: LocalCache::nothing(),
+            ballots: LocalCache::nothing(),
+            combined: LocalCache::nothing(),
+            renamed: LocalCache::nothing(),
+        }
     }
 }
