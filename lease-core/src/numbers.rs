@@ -68,26 +68,32 @@ number_text!(HostId, Second, Stamp, Generation, Lver, Mbal);
 
 impl Time {
     /// The moment `micros` microseconds after the clock's origin.
+    #[inline]
     pub const fn from_micros(micros: u64) -> Time {
         Time(micros)
     }
     /// The start of the whole second `seconds`.
+    #[inline]
     pub const fn from_secs(seconds: u64) -> Time {
         Time(seconds * Span::SECOND.0)
     }
     /// Microseconds since the clock's origin.
+    #[inline]
     pub const fn micros(self) -> u64 {
         self.0
     }
     /// The whole second that contains this moment, as sanlock's `monotime()` returns it.
+    #[inline]
     pub const fn second(self) -> Second {
         Second(self.0 / Span::SECOND.0)
     }
     /// The moment `span` later.
+    #[inline]
     pub const fn after(self, span: Span) -> Time {
         Time(self.0 + span.0)
     }
     /// The time from `earlier` to this moment. Zero if this moment is not later.
+    #[inline]
     pub const fn since(self, earlier: Time) -> Span {
         Span(self.0.saturating_sub(earlier.0))
     }
@@ -106,22 +112,27 @@ impl Span {
     pub const SECOND: Span = Span(1_000_000);
 
     /// `micros` microseconds.
+    #[inline]
     pub const fn from_micros(micros: u64) -> Span {
         Span(micros)
     }
     /// `millis` milliseconds.
+    #[inline]
     pub const fn from_millis(millis: u64) -> Span {
         Span(millis * 1_000)
     }
     /// `seconds` seconds.
+    #[inline]
     pub const fn from_secs(seconds: u64) -> Span {
         Span(seconds * Span::SECOND.0)
     }
     /// The length in microseconds.
+    #[inline]
     pub const fn micros(self) -> u64 {
         self.0
     }
     /// The sum of both lengths.
+    #[inline]
     pub const fn plus(self, other: Span) -> Span {
         Span(self.0 + other.0)
     }
@@ -135,20 +146,24 @@ impl fmt::Debug for Span {
 
 impl Second {
     /// The number of whole seconds from `earlier` to this one. Zero if this one is not later.
+    #[inline]
     pub const fn since(self, earlier: Second) -> u64 {
         self.0.saturating_sub(earlier.0)
     }
     /// Never: there was no such observation yet.
     pub const NEVER: Second = Second(0);
     /// The stamp that a write in this second contains.
+    #[inline]
     pub const fn stamp(self) -> Stamp {
         Stamp(self.0)
     }
     /// The moment at which this second begins on the same host.
+    #[inline]
     pub const fn start(self) -> Time {
         Time::from_secs(self.0)
     }
     /// The second `seconds` later.
+    #[inline]
     pub const fn after(self, seconds: u64) -> Second {
         Second(self.0 + seconds)
     }
@@ -158,6 +173,7 @@ impl Stamp {
     /// The stamp of a free record.
     pub const FREE: Stamp = Stamp(0);
     /// Whether a record with this stamp is free.
+    #[inline]
     pub const fn is_free(self) -> bool {
         self.0 == 0
     }
@@ -165,6 +181,7 @@ impl Stamp {
 
 impl Generation {
     /// The generation after this one.
+    #[inline]
     pub const fn next(self) -> Generation {
         Generation(self.0.wrapping_add(1))
     }
@@ -172,6 +189,7 @@ impl Generation {
 
 impl Lver {
     /// The version after this one.
+    #[inline]
     pub const fn next(self) -> Lver {
         Lver(self.0.wrapping_add(1))
     }

@@ -29,6 +29,7 @@ impl HostClock {
     }
 
     /// Returns the time that the clock shows at `at`, which must not be before [`HostClock::from_true`].
+    #[inline]
     pub fn at(&self, at: Instant) -> Time {
         if self.stopped {
             return self.from_host;
@@ -40,6 +41,7 @@ impl HostClock {
 
     /// Returns the first time at which the clock shows `time` or more: [`HostClock::from_true`] if it does so from
     /// there on, [`Instant::NEVER`] if it has stopped before `time`.
+    #[inline]
     pub fn first_showing(&self, time: Time) -> Instant {
         let ahead = time.since(self.from_host).micros();
         if ahead == 0 {
@@ -58,6 +60,7 @@ impl HostClock {
     }
 
     /// How many microseconds this clock advances in a second of true time.
+    #[inline]
     fn rate(&self) -> u64 {
         let rate = i64::from(self.ppm) + MILLION as i64;
         assert!(rate > 0, "a clock runs forwards");
@@ -72,6 +75,7 @@ enum Round {
 }
 
 /// Returns `value * by / of`, but at most `u64::MAX`.
+#[inline]
 fn scaled(value: u64, by: u64, of: u64, round: Round) -> u64 {
     // For times of several weeks, the product fits into 64 bits, and 64-bit division is much faster than 128-bit
     // division.

@@ -15,10 +15,12 @@ impl Instant {
         Instant(seconds * 1_000_000)
     }
     /// Returns the time `micros` microseconds later, but at most [`Instant::NEVER`].
+    #[inline]
     pub const fn after_micros(self, micros: u64) -> Instant {
         Instant(self.0.saturating_add(micros))
     }
     /// Returns the microseconds since `earlier`, or zero if `earlier` is not before this time.
+    #[inline]
     pub const fn micros_since(self, earlier: Instant) -> u64 {
         self.0.saturating_sub(earlier.0)
     }

@@ -60,11 +60,13 @@ impl Platter {
     }
 
     /// The size of a sector, in bytes.
+    #[inline]
     pub fn sector_size(&self) -> u32 {
         self.sector_size
     }
 
     /// The number of sectors.
+    #[inline]
     pub fn sectors(&self) -> u64 {
         self.sectors
     }

@@ -3,6 +3,7 @@
 use alloc::sync::Arc;
 
 /// sanlock's checksum: CRC-32C with the register set to `!1` at the start and no inversion at the end (ondisk §5).
+#[inline]
 pub fn checksum(bytes: &[u8]) -> u32 {
     !crc32c::crc32c_append(1, bytes)
 }
@@ -18,6 +19,7 @@ pub fn is_zero(bytes: &[u8]) -> bool {
 }
 
 /// Returns the slice without trailing zeros.
+#[inline]
 pub(super) fn trim(mut bytes: &[u8]) -> &[u8] {
     // Compares sixteen bytes at a time first, because most of a sector is zero and every write needs this function.
     while let Some((rest, last)) = bytes.split_last_chunk::<16>() {
@@ -44,6 +46,7 @@ pub(super) fn zero_from(bytes: &[u8], from: usize) -> bool {
 }
 
 /// Returns the `N` bytes at `offset`. Missing bytes are zero.
+#[inline]
 pub(super) fn padded<const N: usize>(bytes: &[u8], offset: usize) -> [u8; N] {
     let rest = bytes.get(offset..).unwrap_or_default();
     match rest.first_chunk::<N>() {

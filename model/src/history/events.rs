@@ -564,7 +564,12 @@ impl Events {
     }
 
     /// Checks that all signals that were due before this time have been sent.
+    #[inline]
     pub(super) fn overdue(&self, at: Instant, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
+        if self.due.is_empty() { Ok(()) } else { self.first_overdue(at, ledger, facts) }
+    }
+
+    fn first_overdue(&self, at: Instant, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
         let Some(due) = self.due.iter().find(|due| due.at < at && !ledger.damaged) else { return Ok(()) };
         let (label, name, who) =
             (facts.label(due.host), facts.resource_name(due.resource), facts.process(due.host, due.process));

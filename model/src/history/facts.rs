@@ -35,6 +35,7 @@ pub(super) struct SectorRole {
 
 impl<'a> Facts<'a> {
     /// The time that a host's clock shows.
+    #[inline]
     pub(super) fn now(&self, host: Host, at: Instant) -> Time {
         self.clocks[usize::from(host.0)].at(at)
     }

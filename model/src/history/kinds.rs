@@ -17,6 +17,7 @@ macro_rules! kinds {
         }
 
         impl Kind {
+            #[inline]
             pub(super) fn of(event: &Event) -> Kind {
                 match event {
                     Event::Chosen(Action::Rename { .. }) => Kind::Renamed,
@@ -46,6 +47,7 @@ pub(super) struct Kinds(u64);
 impl Kinds {
     pub(super) const ALL: Kinds = Kinds(u64::MAX);
 
+    #[inline]
     pub(super) const fn of(kinds: &[Kind]) -> Kinds {
         let (mut set, mut index) = (0, 0);
         while index < kinds.len() {
@@ -64,6 +66,7 @@ impl Kinds {
         if other.0 == Kinds::ALL.0 { self } else { self.or(other) }
     }
 
+    #[inline]
     pub(super) const fn contains(self, kind: Kind) -> bool {
         self.0 >> kind as u32 & 1 == 1
     }

@@ -359,6 +359,7 @@ impl Ledger {
         self.hosts.iter().enumerate().map(|(index, host)| (Host(index as u8), host))
     }
 
+    #[inline]
     pub(super) fn host(&self, host: Host) -> &HostLedger {
         &self.hosts[usize::from(host.0)]
     }
@@ -901,6 +902,7 @@ pub(super) fn went_well(completion: &sim_disk::Completion) -> bool {
 }
 
 /// Whether the event damages or replaces a medium, or falsifies what is read from it.
+#[inline]
 pub(super) fn damages(event: &Event) -> bool {
     let action = match event {
         Event::Chosen(action) => action,

@@ -132,6 +132,7 @@ impl History {
     }
 
     /// The first violation of each invariant, in order of time.
+    #[inline]
     pub fn violations(&self) -> &[Violation] {
         self.violations.all()
     }
@@ -142,10 +143,15 @@ impl History {
 
     /// Advances time to `to`, and reports each deadline that passes on the way, `to` included. No event may happen in
     /// between.
+    #[inline]
     pub fn pass(&mut self, to: Instant, facts: &Facts<'_>) {
-        if self.blind {
-            return;
+        // A build with assertions always goes on, to check the cached deadline.
+        if !self.blind && (cfg!(debug_assertions) || self.due.is_none_or(|due| due <= to)) {
+            self.pass_deadlines(to, facts);
         }
+    }
+
+    fn pass_deadlines(&mut self, to: Instant, facts: &Facts<'_>) {
         loop {
             let due = match self.due {
                 Some(due) => due,
@@ -216,10 +222,18 @@ impl History {
         if kind == Kind::WriteIssued {
             heard.written = Written::of(event, facts);
         }
-        match HEARD.contains(kind) {
-            true => call(self, &mut heard, |hears| hears.contains(kind)),
-            // More than half of all events. Only the listeners for all kinds need them, to watch the time.
-            false => call(self, &mut heard, |hears| hears == Kinds::ALL),
+        // Most events have one of these kinds. For them, the compiler selects the listeners.
+        match kind {
+            Kind::Chosen => call(self, &mut heard, |hears| hears.contains(Kind::Chosen)),
+            Kind::ReadIssued => call(self, &mut heard, |hears| hears.contains(Kind::ReadIssued)),
+            Kind::Sampled => call(self, &mut heard, |hears| hears.contains(Kind::Sampled)),
+            Kind::Completed => call(self, &mut heard, |hears| hears.contains(Kind::Completed)),
+            Kind::Asked => call(self, &mut heard, |hears| hears.contains(Kind::Asked)),
+            Kind::Told => call(self, &mut heard, |hears| hears.contains(Kind::Told)),
+            Kind::Engine => call(self, &mut heard, |hears| hears.contains(Kind::Engine)),
+            _ if HEARD.contains(kind) => call(self, &mut heard, |hears| hears.contains(kind)),
+            // Only the listeners for all kinds need these, to watch the time.
+            _ => call(self, &mut heard, |hears| hears == Kinds::ALL),
         }
         if cfg!(test) {
             self.assert_events_are_complete(heard);

@@ -155,12 +155,13 @@ fn any_damaged(runs: &[Run], resource: ResourceIx, facts: &Facts<'_>) -> bool {
     let geometry = facts.resource(resource).geometry;
     let disk = facts.resource(resource).place.disk;
     let disk_sector = u64::from(facts.setup.disks[usize::from(disk.0)].sector_size);
+    let first_block = geometry.block_offset(HostId(1)) / disk_sector;
     let mut end = 0;
     runs.iter().any(|(count, bytes)| {
         let start = end;
         end += u64::from(*count);
         // Damage is rare, so look first whether there is any, and then whose block it is.
-        let is_damaged = !bytes.is_empty() && HostBlock::read(bytes).is_err();
+        let is_damaged = end > first_block && !bytes.is_empty() && HostBlock::read(bytes).is_err();
         is_damaged
             && members(resource, facts).any(|id| (start..end).contains(&(geometry.block_offset(id) / disk_sector)))
     })

@@ -31,10 +31,12 @@ pub(super) type Verdict = Result<(), Box<Violation>>;
 pub(super) struct Violations(Vec<Violation>);
 
 impl Violations {
+    #[inline]
     pub(super) fn all(&self) -> &[Violation] {
         &self.0
     }
 
+    #[inline]
     pub(super) fn have(&self, property: Property) -> bool {
         self.0.iter().any(|violation| violation.property == property)
     }
@@ -45,6 +47,7 @@ impl Violations {
         }
     }
 
+    #[inline]
     pub(super) fn note(&mut self, verdict: Verdict) {
         if let Err(violation) = verdict {
             self.keep(*violation);

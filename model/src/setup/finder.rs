@@ -6,6 +6,9 @@ use lease_core::format::Name;
 use std::fmt;
 use std::sync::OnceLock;
 
+/// Up to this many names, comparing each is faster than a binary search, for which a name must be cleaned.
+const FEW: usize = 4;
+
 /// Sorted lists of the areas of a [`Setup`]. The first query creates them, so the areas must not change after that. A
 /// clone creates its own lists.
 #[derive(Default)]
@@ -65,7 +68,14 @@ impl Setup {
     }
 
     pub fn resource_named(&self, lockspace: &Name, name: &Name) -> Option<ResourceIx> {
-        let (names, resources) = ((clean(lockspace), clean(name)), &self.lists().resources);
+        let resources = &self.lists().resources;
+        if resources.len() <= FEW {
+            return resources
+                .iter()
+                .find(|(space, other, _)| other.same(name) && space.same(lockspace))
+                .map(|(.., ix)| *ix);
+        }
+        let names = (clean(lockspace), clean(name));
         let first = resources.partition_point(|(space, other, _)| (*space, *other) < names);
         resources.get(first).filter(|(space, other, _)| (*space, *other) == names).map(|(.., ix)| *ix)
     }

@@ -67,22 +67,26 @@ impl World {
 
 impl World {
     /// Passes an input to a running engine and executes the outputs. Continues until the outputs cause no more inputs.
+    #[inline]
     pub(super) fn feed(&mut self, host: Host, input: Input, sink: &mut dyn Sink) {
-        let mut input = input;
-        while let Some(engine) = &mut self.hosts[usize::from(host.0)].engine {
-            let now = self.clocks[usize::from(host.0)].at(self.now);
-            let mut outputs = std::mem::take(&mut self.outputs);
-            engine.handle(now, input, &mut outputs);
-            self.execute_outputs(host, &mut outputs, sink);
-            self.outputs = outputs;
-            if std::mem::take(&mut self.exits) {
-                self.feedback.clear();
-                return self.kill_daemon(host, sink);
-            }
-            let Some(next) = self.feedback.pop_front() else { return };
-            input = next;
+        self.feed_one(host, input, sink);
+        while let Some(input) = self.feedback.pop_front() {
+            self.feed_one(host, input, sink);
         }
-        self.feedback.clear();
+    }
+
+    /// Passes one input to the engine and executes the outputs. Drops all feedback if the daemon is gone or exits.
+    fn feed_one(&mut self, host: Host, input: Input, sink: &mut dyn Sink) {
+        let Some(engine) = &mut self.hosts[usize::from(host.0)].engine else { return self.feedback.clear() };
+        let now = self.clocks[usize::from(host.0)].at(self.now);
+        let mut outputs = std::mem::take(&mut self.outputs);
+        engine.handle(now, input, &mut outputs);
+        self.execute_outputs(host, &mut outputs, sink);
+        self.outputs = outputs;
+        if std::mem::take(&mut self.exits) {
+            self.feedback.clear();
+            self.kill_daemon(host, sink);
+        }
     }
 
     /// Passes an input to the main loop, at once or when the main loop runs again.

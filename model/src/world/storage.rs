@@ -116,6 +116,7 @@ impl Storage {
         Storage { remembered: vec![None; disks.len()], ios: vec![IoTable::default(); disks.len()], disks }
     }
 
+    #[inline]
     pub(super) fn disks(&self) -> &[Disk] {
         &self.disks
     }

@@ -145,18 +145,28 @@ impl<T: Copy> EventQueue<T> {
     }
 
     fn sift_down(&mut self, mut place: usize, due: Due) {
-        loop {
-            let first = 4 * place + 1;
-            let children = self.heap.get(first..self.heap.len().min(first + 4)).unwrap_or_default();
-            let Some((index, least)) = children.iter().enumerate().min_by_key(|(_, child)| **child) else { break };
-            if due <= *least {
-                break;
-            }
-            let (child, least) = (first + index, *least);
+        while let Some((child, least)) = self.least_child(place)
+            && least < due
+        {
             self.set(place, least);
             place = child;
         }
         self.set(place, due);
+    }
+
+    /// Returns the place and the value of the child that is due first.
+    fn least_child(&self, place: usize) -> Option<(usize, Due)> {
+        let first = 4 * place + 1;
+        let children = self.heap.get(first..)?;
+        let index = match children.first_chunk::<4>() {
+            // Without branches, because the processor cannot predict them.
+            Some(four) => {
+                let (left, right) = (usize::from(four[1] < four[0]), 2 + usize::from(four[3] < four[2]));
+                std::hint::select_unpredictable(four[right] < four[left], right, left)
+            }
+            None => (0..children.len()).min_by_key(|index| children[*index])?,
+        };
+        Some((first + index, children[index]))
     }
 
     fn set(&mut self, place: usize, due: Due) {
