@@ -11,6 +11,9 @@ use reports::results::{CampaignVerdict, Judged};
 use reports::{outcome, table};
 use scenarios::{Case, ProfileName, Run as _, Scenario};
 
+/// For how many machines a summary explains the allowed downtime.
+const WINDOWS_MAX: usize = 3;
+
 /// What the campaigns under one profile have in common.
 #[derive(Clone, Copy)]
 pub(crate) struct Answers<'a> {
@@ -54,6 +57,11 @@ impl Answers<'_> {
                     screen.prose(&format!("{}Again: {}\n", without_run(judged, self.only), again(&case)))?
                 }
                 (None, None) => screen.prose(&without_run(judged, self.only))?,
+            }
+            if is_alone && judged.property.is_none() {
+                let case = Case::new(scenario, self.profile, self.first_seed);
+                let windows = (0..scenario.vms.len()).filter_map(|vm| case.explain_window(vm));
+                screen.prose(&windows.take(WINDOWS_MAX).map(|text| text + "\n").collect::<String>())?;
             }
         }
         Ok(())

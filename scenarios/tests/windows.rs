@@ -82,8 +82,10 @@ fn fits(scenario: &Scenario, seeds: u64) -> bool {
         let outcome = run_case(&case, &mut ());
         violations.extend(outcome.passed.first().map(|it| it.id()).or(outcome.verdict.property()).map(|id| (id, seed)));
         for loss in outcome.losses {
-            if let Wait::Over(micros) = loss.wait {
-                seen[usize::from(loss.which)].push((micros, seed));
+            match loss.wait {
+                Wait::Over(micros) => seen[usize::from(loss.which)].push((micros, seed)),
+                Wait::Longer(_) => violations
+                    .extend(case.setup.vms[usize::from(loss.which)].back.map(|_| ("the run ends too early", seed))),
             }
         }
     }
