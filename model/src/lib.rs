@@ -23,7 +23,8 @@ pub mod notice;
 pub mod outage;
 mod released;
 pub mod setup;
-mod text;
+#[doc(hidden)]
+pub mod text;
 pub mod world;
 
 pub use action::Action;

@@ -4,13 +4,18 @@
 //! times.
 
 use crate::setup::{ResourceIx, Setup};
-use words::{EscapedName, name};
+use words::name;
 
 mod action;
 mod event;
+mod reader;
+mod request;
 #[cfg(test)]
 mod tests;
 mod words;
+
+pub use request::{Places, parse_request};
+pub use words::{EscapedName, label};
 
 impl Setup {
     /// Returns the name of a resource with its lockspace as one word: `LS:R1`.

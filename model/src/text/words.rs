@@ -14,7 +14,7 @@ use std::fmt;
 
 /// A name as one word. Letters, digits and some punctuation marks are unchanged, and every other byte is `%` with two
 /// hex digits. The empty name is `%`.
-pub(super) struct EscapedName(pub(super) Name);
+pub struct EscapedName(pub Name);
 
 impl fmt::Display for EscapedName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -78,8 +78,8 @@ impl fmt::Display for Label<'_> {
     }
 }
 
-/// Reads a [`Label`].
-pub(super) fn label(word: &str) -> Option<Cow<'_, str>> {
+/// Reads a `Label`.
+pub fn label(word: &str) -> Option<Cow<'_, str>> {
     if !word.contains('%') {
         return Some(Cow::Borrowed(word));
     }

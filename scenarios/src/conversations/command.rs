@@ -2,8 +2,9 @@
 
 use super::bench::{HOST_IDS, IO_TIMEOUT};
 use lease_core::api::*;
-use lease_core::format::{Geometry, HostEvent, Name};
-use lease_core::numbers::{HostId, Lver};
+use lease_core::format::Name;
+use lease_core::numbers::HostId;
+use model::text::{EscapedName, Places, parse_request};
 use std::fmt;
 
 pub(super) const MIB: u64 = 1 << 20;
@@ -139,7 +140,7 @@ fn step(words: &[&str], areas: &Areas) -> Option<Step> {
         }
         "spoil" => {
             let base = if verb == "index" { areas.index().offset } else { areas.resource(verb).1.offset };
-            let (sector, byte) = (Words(rest).nth(0)?, Words(rest).nth(1)?);
+            let (sector, byte) = (rest.first()?.parse::<u64>().ok()?, rest.get(1)?.parse::<u64>().ok()?);
             return Some(Step::Spoil(base + sector * 512 + byte));
         }
         "disk" => return verb.parse().ok().map(|id| Step::LookAtHost(HostId(id))),
@@ -152,124 +153,84 @@ fn step(words: &[&str], areas: &Areas) -> Option<Step> {
         "told" => Some(Step::Told(client)),
         "hears" => Some(Step::Hears(client)),
         "dies" => Some(Step::Die(client.host())),
-        "join" => {
-            let (name, host_id, place) =
-                (name("LS"), HostId(HOST_IDS[client.host()]), Place { disk: DiskId(0), offset: 0 });
-            Some(Step::Ask(client, Request::AddLockspace { name, host_id, place, io_timeout: IO_TIMEOUT }))
+        _ => {
+            let request = parse_request(&in_full(verb, rest, areas)?, &OfClient { areas, client });
+            Some(Step::Ask(client, request.ok()?))
         }
-        _ => request(verb, rest, areas).map(|request| Step::Ask(client, request)),
     }
 }
 
-/// The words of a command: pairs of the form `key value`, and single words.
-struct Words<'a>(&'a [&'a str]);
+struct OfClient<'a> {
+    areas: &'a Areas,
+    client: Client,
+}
 
-impl Words<'_> {
-    fn says(&self, word: &str) -> bool {
-        self.0.contains(&word)
+impl Places for OfClient<'_> {
+    fn join(&self, _: &Name) -> Option<(HostId, u32, Place)> {
+        Some((HostId(HOST_IDS[self.client.host()]), IO_TIMEOUT, Place { disk: DiskId(0), offset: 0 }))
     }
 
-    fn number(&self, key: &str) -> u64 {
-        let value = self.0.iter().position(|word| *word == key).and_then(|at| self.0.get(at + 1));
-        value.and_then(|value| value.parse().ok()).unwrap_or(0)
+    fn resource(&self, _: &Name, name: &Name) -> Option<Place> {
+        RESOURCES
+            .into_iter()
+            .map(|word| self.areas.resource(word))
+            .find(|(known, _)| known == name)
+            .map(|(_, place)| place)
     }
 
-    fn nth(&self, index: usize) -> Option<u64> {
-        self.0.get(index)?.parse().ok()
+    fn index(&self, _: &Name) -> Option<Place> {
+        Some(self.areas.index())
+    }
+
+    fn disks(&self) -> usize {
+        1
     }
 }
 
-fn request(verb: &str, rest: &[&str], areas: &Areas) -> Option<Request> {
-    let words = Words(rest);
-    let lockspace = name(if words.says("elsewhere") { "LX" } else { "LS" });
-    let named = rest.iter().find(|word| matches!(**word, "R1" | "R2" | "S1" | "S2")).unwrap_or(&"R1");
-    let (resource, place) = areas.resource(named);
-    let mode = if words.says("shared") { Mode::Shared } else { Mode::Exclusive };
-    let nowait = words.says("nowait");
-    Some(match verb {
-        "acquire" => {
-            let orphan = match (words.says("adopt"), words.says("adopt-only")) {
-                (true, _) => Orphan::Adopted,
-                (_, true) => Orphan::Only,
-                _ => Orphan::Refused,
-            };
-            let (lvb, persistent) = (words.says("lvb"), words.says("persistent"));
-            let (lver, num_hosts) = (Lver(words.number("lver")), words.number("num-hosts"));
-            let terms = Terms { mode, lver, nowait, lvb, persistent, orphan, num_hosts };
-            Request::Acquire { lockspace, resource, place, terms }
-        }
-        "release" => Request::Release { lockspace, resource },
-        "rename" => {
-            let renamed = if named.starts_with('R') { named.replace('R', "S") } else { named.replace('S', "R") };
-            Request::Rename { lockspace, resource, renamed: areas.resource(&renamed).0 }
-        }
-        "convert" => Request::Convert { lockspace, resource, mode, nowait },
-        "inquire" => Request::Inquire,
-        "get-lvb" => Request::GetLvb { lockspace, resource },
-        "set-lvb" => {
-            let byte = u8::from_str_radix(rest.first()?, 16).ok()?;
-            Request::SetLvb { lockspace, resource, value: [byte][..].into() }
-        }
-        "leave" => Request::RemLockspace { name: lockspace, unused: words.says("unused") },
-        "joined" => Request::InquireLockspace { name: lockspace, wait: words.says("wait") },
-        "owners" => Request::ReadOwners { lockspace, resource, place, geometry: Some(Geometry::S512A1M) },
-        "listen" => Request::RegEvent { lockspace },
-        "shutdown" => Request::Shutdown { force: words.says("force"), wait: words.says("wait") },
-        "hosts" => Request::GetHosts { lockspace },
-        "request" => {
-            let force_mode = words.number("force") as u32;
-            let next = words.says("next");
-            Request::Call { lockspace, resource, place, lver: Lver(words.number("lver")), next, force_mode }
-        }
-        "examine" => Request::Examine { lockspace, resource },
-        "event" => {
-            let (host_id, generation) = (HostId(words.nth(0)?), words.nth(1)?);
-            let change = match (words.says("clear-host"), words.says("clear-event")) {
-                (true, _) => EventChange::ClearHost,
-                (_, true) => EventChange::ClearEvent,
-                _ => EventChange::Set,
-            };
-            let (current, replace) = (words.says("current"), words.says("replace"));
-            let terms = EventTerms { change, current, replace, all: words.says("all") };
-            let event = HostEvent { generation, event: words.nth(2)?, data: words.nth(3)? };
-            Request::SetEvent { lockspace, host_id, event, terms }
-        }
-        "config" => {
-            let setting = match *rest.first()? {
-                "unused" => Setting::Unused,
-                "used-by-orphans" => Setting::UsedByOrphans,
-                "unused-by-orphans" => Setting::UnusedByOrphans,
-                _ => Setting::Used,
-            };
-            Request::SetConfig { lockspace, setting }
-        }
-        "index" => {
-            let operation = index_operation(rest, areas)?;
-            Request::Index { lockspace, place: areas.index(), direct: false, operation }
-        }
-        _ => return None,
-    })
-}
+const RESOURCES: [&str; 4] = ["R1", "R2", "S1", "S2"];
 
-/// Reads `format`, `create V1`, `delete V1`, `lookup [V1] [at 3]`, `update V1 at 3 [remove]` or `rebuild`. The number
-/// after `at` counts areas from the beginning of the index.
-fn index_operation(rest: &[&str], areas: &Areas) -> Option<IndexOperation> {
-    let words = Words(rest);
-    let named = rest.get(1).filter(|word| word.starts_with('V')).map_or(Name::EMPTY, |word| name(word));
-    let offset = match words.number("at") {
-        0 => 0,
-        at => areas.index().offset + at * MIB,
-    };
-    Some(match *rest.first()? {
-        "format" => IndexOperation::Format { geometry: Geometry::S512A1M, max_resources: words.number("room") as u32 },
-        "create" => IndexOperation::Create { name: named, num_hosts: 0 },
-        "delete" => IndexOperation::Delete { name: named, offset },
-        "lookup" => IndexOperation::Lookup { name: named, offset },
-        "update" => {
-            let change = if words.says("remove") { IndexChange::Remove } else { IndexChange::Add };
-            IndexOperation::Update { name: named, offset, change }
+/// Writes a request as a trace does. A conversation leaves out the lockspace, `R1` and zeros, and counts places in areas
+/// from the index.
+fn in_full(verb: &str, words: &[&str], areas: &Areas) -> Option<String> {
+    let mut words = words.to_vec();
+    let [lver, hosts, force, room, at] = ["lver", "num-hosts", "force", "room", "at"].map(|key| {
+        // If a key stands twice, the first value counts.
+        let mut value = "0";
+        while let Some(place) = words.windows(2).rposition(|pair| pair[0] == key) {
+            value = words.remove(place + 1);
+            words.remove(place);
         }
-        "rebuild" => IndexOperation::Rebuild,
-        _ => return None,
+        value
+    });
+    let mut take = |any: &[&str]| words.iter().position(|word| any.contains(word)).map(|place| words.remove(place));
+    let space = take(&["elsewhere"]).map_or("LS", |_| "LX");
+    let named = take(&RESOURCES).unwrap_or("R1");
+    let resource = format!("{space} {}", EscapedName(areas.resource(named).0));
+    if words.contains(&"adopt") {
+        words.retain(|word| *word != "adopt-only");
+    }
+    let rest = words.join(" ");
+    Some(match (verb, &words[..]) {
+        ("acquire", _) => format!("acquire {resource} {} lver={lver} num_hosts={hosts}", rest.replace("exclusive", "")),
+        ("convert", [] | ["nowait"]) => format!("convert {resource} exclusive {rest}"),
+        ("convert" | "release" | "get-lvb" | "set-lvb" | "examine", _) => format!("{verb} {resource} {rest}"),
+        ("rename", _) => {
+            let other = if named.starts_with('R') { named.replace('R', "S") } else { named.replace('S', "R") };
+            format!("rename {resource} {}", EscapedName(areas.resource(&other).0))
+        }
+        ("request", _) => format!("request {resource} {lver} {force} {rest}"),
+        ("owners", _) => format!("owners {resource} sizes 512 {MIB}"),
+        ("inquire" | "shutdown", _) => format!("{verb} {rest}"),
+        ("joined", _) => format!("inquire-lockspace {space} {rest}"),
+        ("listen", _) => format!("reg-event {space}"),
+        ("event", _) => format!("set-event {space} {rest}"),
+        ("index", ["format"]) => format!("index {space} format 512 {MIB} {room}"),
+        ("index", [operation, more @ ..]) if *operation != "rebuild" => {
+            let operation = operation.replace("update", if more.contains(&"remove") { "remove" } else { "add" });
+            let name = more.first().filter(|word| word.starts_with('V')).unwrap_or(&"%");
+            let offset = if at == "0" { 0 } else { areas.index().offset + at.parse::<u64>().ok()? * MIB };
+            format!("index {space} {operation} {name} {offset}")
+        }
+        _ => format!("{verb} {space} {rest}"),
     })
 }

@@ -35,8 +35,11 @@
 //! ```
 
 mod areas;
+mod cast;
 mod events;
 mod hosts;
+mod keys;
+mod requests;
 mod script;
 
 use crate::file::behaviours::Behaviours;
@@ -50,11 +53,11 @@ use crate::file::reader::{BadScenario, Found, Names, Reader, Source, ends};
 use crate::file::scenario::{Expected, HostPlan, ProfileName, RunPlan, Scenario, Style, Witness, Workload};
 use crate::file::vms;
 use crate::file::{released, typography};
+use cast::{Cast, Plans};
 pub(crate) use events::hex;
 use model::history::Property;
 use model::limits::Budget;
 use model::setup::{Host, HostSet};
-use script::Cast;
 use std::cell::RefCell;
 use std::path::Path;
 
@@ -148,9 +151,15 @@ fn read(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, story: Stri
     let vms = vms::vms(reader, &hosts, &storages, &areas::resource_names(&lockspaces, &resources))?;
     let workload = reader.table("workload", |table| workload(table, machines))?;
     let (latency, mix, faults) = reader.table("faults", |table| faults(table, beyond, &hosts, machines))?;
-    let mut cast = Cast::new(&hosts, &lockspaces, &resources, &storages, &vms);
-    (cast.indices, cast.sector, cast.beyond) = (indices.len(), geometry.sector(), beyond);
-    let script = cast.script(reader)?;
+    let plans = Plans {
+        hosts: &hosts,
+        lockspaces: &lockspaces,
+        resources: &resources,
+        indices: &indices,
+        storages: &storages,
+        vms: &vms,
+    };
+    let script = Cast::new(plans, geometry.sector(), beyond).script(reader)?;
     let is_incident = reader.has("incident");
     let incident = is_incident.then_some(reader.table("incident", |table| IncidentClock::read(table, &hosts))?);
     let limits = reader.table("limits", limits)?;

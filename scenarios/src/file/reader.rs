@@ -178,6 +178,11 @@ impl<'a> Reader<'a> {
         self.rest.get(key)?.1.get_ref().as_str()
     }
 
+    /// Returns an error about a key, from a text that says what was expected and found.
+    pub(crate) fn fails(&self, at: usize, key: &str, what: &str) -> BadScenario {
+        self.source.bad(at, format_args!("{} {key}: {what}", self.title))
+    }
+
     /// The byte offset of the table.
     pub(crate) fn at(&self) -> usize {
         self.at

@@ -11,7 +11,7 @@ use crate::file::faults::{Fault, FaultWish, Mix, PerFault};
 use crate::file::incident::IncidentClock;
 use crate::file::reader::BadScenario;
 use crate::file::vms::{ManagerPlan, StoragePlan, VmCommand, VmPlan};
-use lease_core::api::{EventTerms, IndexOperation};
+use lease_core::api::{EventTerms, IndexOperation, Request};
 use lease_core::format::{Geometry, HostEvent};
 use model::action::Part;
 use model::history::Property;
@@ -502,6 +502,8 @@ pub enum Command {
     SetEvent { lockspace: u8, to: u8, event: HostEvent, terms: EventTerms },
     /// A process registers for the events that other hosts send in a lockspace.
     Listen(u16, u8),
+    /// A request of a process or of the agent that has no command of its own.
+    Ask(Option<u16>, Request),
     /// A timed fault that has no command of its own.
     Fault(Fault),
     /// Determines the outcome of an I/O of the host.
@@ -590,6 +592,7 @@ impl Command {
             | Command::HangUp(client)
             | Command::Listen(client, _)
             | Command::Garbage(client)
+            | Command::Ask(Some(client), _)
             | Command::Client(client, _) => Some(usize::from(client)),
             _ => None,
         }

@@ -170,6 +170,9 @@ fn carried_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host:
         Command::Listen(number, lockspace) => {
             notifications::ask_listen(cx, host, client(*number).1, LockspaceIx(*lockspace), true)
         }
+        Command::Ask(process, request) => {
+            cx.act(Action::Ask { host, process: process.map(Process), request: request.clone() })
+        }
         Command::HangUp(number) => processes::hang_up(cx, host, client(*number).1),
         Command::Garbage(number) => cx.act(Action::Garble { host, process: client(*number).1 }),
         Command::Refuse { write } => injection::refuse(cx, host, *write, lasts),

@@ -1,39 +1,26 @@
 //! Reads the script: the time, the host and the command of each `[[event]]`.
 
+use super::cast::Cast;
 use super::events::hex;
-use super::{ANY, EIO, Read, areas};
-use crate::file::commands::{self, AdminCommand};
+use super::keys;
+use super::requests::is_line;
+use super::{ANY, EIO, Read};
+use crate::file::commands::AdminCommand;
+use crate::file::commands::{ClientCommand, Program};
 use crate::file::dice::Range;
 use crate::file::faults::{Fault, Trigger};
-use crate::file::reader::{Found, Names, Reader};
-use crate::file::scenario::{Anchor, Command, HostPlan, LockspacePlan, Moment, ResourcePlan, ScriptedEvent, Signed};
-use crate::file::vms::{self, StoragePlan, VmCommand, VmPlan};
+use crate::file::reader::{Found, Reader};
+use crate::file::scenario::{Anchor, Command, Moment, ScriptedEvent, Signed};
+use crate::file::vms::{self, VmCommand};
 use lease_core::api::{LsId, Task};
 use model::action::Part;
 use sim_disk::PathState;
 
 /// The maximum number of events in a script.
 const EVENTS_MAX: usize = 50_000;
-/// The maximum number of client processes on a host. Virtual machines have additional numbers, before these.
-const PROCESSES_MAX: usize = 64;
-
-/// The names to which an event can refer.
-pub(super) struct Cast<'a> {
-    pub(super) hosts: Names<'a>,
-    pub(super) lockspaces: Names<'a>,
-    pub(super) resources: Names<'a>,
-    pub(super) storages: Names<'a>,
-    pub(super) vms: Names<'a>,
-    /// The number of resource indices.
-    pub(super) indices: usize,
-    pub(super) sector: u32,
-    pub(super) beyond: bool,
-    /// The values that `do` can have.
-    verbs: Vec<(&'static str, &'static str)>,
-}
 
 /// The names of the commands that this file reads. All timed faults are commands, too.
-const VERBS: [&str; 34] = [
+const VERBS: [&str; 33] = [
     "power-loss",
     "power-on",
     "kill-daemon",
@@ -51,55 +38,40 @@ const VERBS: [&str; 34] = [
     "rollback",
     "split",
     "edit",
-    "join",
-    "leave",
     "spawn",
     "acquire",
-    "release",
     "exit",
     "hang-up",
     "garbage",
     "reads-fail",
     "writes-fail",
     "init",
-    "index",
     "io",
-    "request",
-    "examine",
-    "set-event",
-    "listen",
+    "killpath",
+    "stop-process",
+    "resume-process",
+    "leave-child",
+    "join-as",
+    "reinstall",
+    "init-as",
 ];
 
-impl<'a> Cast<'a> {
-    pub(super) fn new(
-        hosts: &'a [HostPlan],
-        lockspaces: &'a [LockspacePlan],
-        resources: &'a [ResourcePlan],
-        storages: &'a [StoragePlan],
-        vms: &'a [VmPlan],
-    ) -> Cast<'a> {
-        let faults = Fault::ALL.iter().filter(|fault| fault.trigger() == Trigger::Timed).map(|fault| fault.id());
-        let mut verbs = VERBS.into_iter().chain(commands::VERBS).chain(vms::VERBS).collect::<Vec<_>>();
-        for word in faults {
-            if !verbs.contains(&word) {
-                verbs.push(word);
-            }
-        }
-        Cast {
-            hosts: hosts.iter().map(|host| host.label.as_str()).collect(),
-            lockspaces: lockspaces.iter().map(|space| space.name.as_str()).collect(),
-            resources: areas::resource_names(lockspaces, resources),
-            storages: storages.iter().map(|storage| storage.name.as_str()).collect(),
-            vms: vms.iter().map(|vm| vm.name.as_str()).collect(),
-            indices: 0,
-            sector: 512,
-            beyond: false,
-            verbs: verbs.into_iter().map(|word| (word, word)).collect(),
+/// The single words that `do` can have.
+fn verbs() -> Vec<(&'static str, &'static str)> {
+    let faults = Fault::ALL.iter().filter(|fault| fault.trigger() == Trigger::Timed).map(|fault| fault.id());
+    let mut verbs = Vec::new();
+    for word in VERBS.into_iter().chain(keys::VERBS).chain(vms::VERBS).chain(faults) {
+        if !verbs.contains(&(word, word)) {
+            verbs.push((word, word));
         }
     }
+    verbs
+}
 
+impl Cast<'_> {
     pub(super) fn script(&self, reader: &mut Reader<'_>) -> Read<Vec<ScriptedEvent>> {
-        let script = reader.array("event", EVENTS_MAX, |_, event| self.event(event))?;
+        let verbs = verbs();
+        let script = reader.array("event", EVENTS_MAX, |_, event| self.event(event, &verbs))?;
         self.remark_on_daemons(reader, &script);
         Ok(script)
     }
@@ -134,23 +106,6 @@ impl<'a> Cast<'a> {
         }
     }
 
-    pub(super) fn host(&self, table: &mut Reader<'_>, key: &'static str) -> Read<Option<u8>> {
-        Ok(table.named(key, &self.hosts)?.map(|found| found.value as u8))
-    }
-
-    pub(super) fn lockspace(&self, table: &mut Reader<'_>) -> Read<u8> {
-        Ok(table.named("lockspace", &self.lockspaces)?.map_or(0, |found| found.value as u8))
-    }
-
-    pub(super) fn resource(&self, table: &mut Reader<'_>) -> Read<u16> {
-        Ok(table.named("resource", &self.resources)?.map_or(0, |found| found.value as u16))
-    }
-
-    pub(super) fn process(&self, table: &mut Reader<'_>) -> Read<u16> {
-        let most = (self.vms.len() + PROCESSES_MAX - 1) as u64;
-        Ok(table.number("process", Range::new(0, most))?.map_or(0, |found| found.value as u16))
-    }
-
     fn part(&self, table: &mut Reader<'_>) -> Read<Part> {
         let parts = [
             ("main", Part::Task(Task::Main)),
@@ -169,7 +124,7 @@ impl<'a> Cast<'a> {
         }
     }
 
-    fn event(&self, table: &mut Reader<'_>) -> Read<ScriptedEvent> {
+    fn event(&self, table: &mut Reader<'_>, verbs: &[(&str, &'static str)]) -> Read<ScriptedEvent> {
         let at = table.durations("at")?;
         let anchor = match table.word("after", &Moment::ALL)? {
             None if at.is_none() => {
@@ -190,12 +145,19 @@ impl<'a> Cast<'a> {
                 nth: table.number("nth", Range::new(1, 1_000_000))?.map_or(1, |found| found.value as u32),
             },
         };
+        let (line, at) = (table.line(), at.map_or(Range::exactly(0), |found| found.value));
+        let lasts = table.durations("lasts")?.map(|found| found.value);
+        if table.peek_text("do").is_some_and(is_line)
+            && let Some(text) = table.text("do")?
+        {
+            let (host, command) =
+                self.request_of_line(&text.value).map_err(|what| table.fails(text.at, "do", &what))?;
+            return Ok(ScriptedEvent { line, word: "request", at, anchor, host: Some(host), command, lasts });
+        }
         let host = self.host(table, "host")?;
-        let Some(Found { value: word, at: verb_at }) = table.word("do", &self.verbs)? else {
+        let Some(Found { value: word, at: verb_at }) = table.word("do", verbs)? else {
             return Err(table.bad(table.at(), "do", "what happens: do = \"power-loss\"", "nothing"));
         };
-        let line = table.line();
-        let lasts = table.durations("lasts")?.map(|found| found.value);
         let beyond = matches!(word, "init-as") || Fault::named(word).is_some_and(Fault::beyond);
         if beyond && !self.beyond {
             return Err(table.bad(verb_at, "do", "[expect] beyond = true for this", "a fault model that is kept"));
@@ -221,7 +183,7 @@ impl<'a> Cast<'a> {
         if needs_host && host.is_none() {
             return Err(table.bad(table.at(), "host", "the host that it happens to", "nothing"));
         }
-        let command = self.command(table, word)?;
+        let command = self.command(table, word, host.unwrap_or(0))?;
         if self.vms.len() == 0 && command.fault().is_some_and(Fault::is_about_vms) {
             return Err(table.bad(verb_at, "do", "a [[vm]] in the file for this", "none"));
         }
@@ -229,11 +191,35 @@ impl<'a> Cast<'a> {
             let expected = format!("process = {} or more, for each [[vm]] has a number", self.vms.len());
             return Err(table.bad(verb_at, "do", expected, format!("{word:?} for a machine")));
         }
-        let at = at.map_or(Range::exactly(0), |found| found.value);
         Ok(ScriptedEvent { line, word, at, anchor, host, command, lasts })
     }
 
-    fn command(&self, table: &mut Reader<'_>, word: &str) -> Read<Command> {
+    fn rare_command(&self, table: &mut Reader<'_>, word: &str) -> Read<Command> {
+        let (process, lockspace, resource) = (self.process(table)?, self.lockspace(table)?, self.resource(table)?);
+        let mut number =
+            |key, low, high| -> Read<_> { Ok(table.number(key, Range::new(low, high))?.map(|found| found.value)) };
+        Ok(match word {
+            "stop-process" => Command::Client(process, ClientCommand::Stop),
+            "resume-process" => Command::Client(process, ClientCommand::GoOn),
+            "leave-child" => Command::Client(process, ClientCommand::LeaveChild),
+            "killpath" => match table.word("program", &Program::WORDS)? {
+                Some(found) => Command::Client(process, ClientCommand::Killpath(found.value)),
+                None => return Err(table.bad(table.at(), "program", "what it does: program = \"pauses\"", "nothing")),
+            },
+            "join-as" => {
+                let (host_id, offset) = (number("id", 1, 2_000)?, number("offset", 0, u64::MAX)?);
+                Command::Admin(AdminCommand::JoinAs { lockspace, host_id, offset })
+            }
+            "reinstall" => Command::Admin(AdminCommand::Reinstall(keys::new_name(table, "the new name of the host")?)),
+            _ => {
+                let major = number("major", 0, u16::MAX.into())?.unwrap_or(6) as u16;
+                let minor = number("minor", 0, u16::MAX.into())?.unwrap_or(4) as u16;
+                Command::Admin(AdminCommand::InitAs { resource, major, minor })
+            }
+        })
+    }
+
+    fn command(&self, table: &mut Reader<'_>, word: &str, host: u8) -> Read<Command> {
         Ok(match word {
             "power-loss" => Command::PowerLoss,
             "power-on" => Command::PowerOn,
@@ -286,27 +272,19 @@ impl<'a> Cast<'a> {
                 };
                 Command::Edit(offset, bytes)
             }
-            "join" => Command::Join(self.lockspace(table)?),
-            "leave" => Command::Leave(self.lockspace(table)?),
             "spawn" => Command::Spawn(self.process(table)?),
             "acquire" => Command::Acquire(self.process(table)?, self.resource(table)?),
-            "release" => Command::Release(self.process(table)?, self.resource(table)?),
             "exit" => Command::Exit(self.process(table)?),
             "hang-up" => Command::HangUp(self.process(table)?),
             "garbage" => Command::Garbage(self.process(table)?),
             "reads-fail" => Command::Refuse { write: false },
             "writes-fail" => Command::Refuse { write: true },
             "init" => Command::Init(self.resource(table)?),
-            "index" => self.index(table)?,
             "io" => self.io(table)?,
-            "request" => self.call(table)?,
-            "examine" => Command::Examine(self.lockspace(table)?),
-            "set-event" => self.set_event(table)?,
-            "listen" => Command::Listen(self.process(table)?, self.lockspace(table)?),
-            _ if commands::VERBS.contains(&word) => {
-                let about = (self.process(table)?, self.lockspace(table)?, self.resource(table)?);
-                commands::read(word, table, about)?
+            "killpath" | "stop-process" | "resume-process" | "leave-child" | "join-as" | "reinstall" | "init-as" => {
+                self.rare_command(table, word)?
             }
+            _ if keys::VERBS.contains(&word) => self.request_of_keys(table, word, host)?,
             _ if vms::VERBS.contains(&word) => {
                 let to = if word == "migrate-vm" { self.host(table, "to")? } else { None };
                 vms::read(word, table, &self.vms, to)?

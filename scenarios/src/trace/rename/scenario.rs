@@ -5,6 +5,7 @@ use crate::file::parse::hex;
 use crate::file::scenario::Scenario;
 use crate::trace::BadTrace;
 use lease_core::api::DiskId;
+use model::Action;
 use model::setup::Setup;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -107,6 +108,17 @@ impl File<'_> {
         }
     }
 
+    /// Writes a request of the script with the other names.
+    fn line(&self, action: &Action) -> String {
+        let (names, mut setup) = (&self.names, self.setup.clone());
+        setup.lockspaces.iter_mut().for_each(|space| names.lockspace(&mut space.name));
+        setup.resources.iter_mut().for_each(|resource| names.resource(&mut resource.name));
+        for host in &mut setup.hosts {
+            host.label = names.labels.get(&host.label).unwrap_or(&host.label).clone();
+        }
+        names.action(action, self.setup).text(&setup)
+    }
+
     /// Replaces a text of the file if it may be a name. Words, numbers and durations stay.
     fn text(&self, section: &str, key: &str, offset: u64, text: &str) -> String {
         let names = &self.names;
@@ -122,6 +134,7 @@ impl File<'_> {
                 let known = names.resources.get(text).or_else(|| names.host_names.get(text));
                 return known.cloned().unwrap_or_else(|| names.stranger(text));
             }
+            (_, "do") => return Action::parse(text, self.setup).map_or(text.to_owned(), |action| self.line(&action)),
             (_, "bytes") => {
                 let bytes = hex(text).map(|bytes| names.sector(self.setup, (DiskId(0), offset), &bytes));
                 return bytes.iter().flat_map(|bytes| bytes.iter()).map(|byte| format!("{byte:02x}")).collect();

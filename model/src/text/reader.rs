@@ -1,0 +1,87 @@
+//! Reads a line word by word. Each error says what was expected, and what was found.
+
+use super::words::{bytes, name};
+use crate::action::Part;
+use crate::setup::Process;
+use lease_core::api::{DiskId, LsId, Task};
+use lease_core::format::Name;
+use std::str::{FromStr, SplitAsciiWhitespace};
+use std::sync::Arc;
+
+pub(super) fn expected(what: &str, found: &str) -> String {
+    format!("expected {what}, found \"{found}\"")
+}
+
+/// The words of a line that were not read yet.
+pub(super) struct Words<'a>(pub(super) SplitAsciiWhitespace<'a>);
+
+impl<'a> Words<'a> {
+    pub(super) fn word(&mut self, what: &str) -> Result<&'a str, String> {
+        self.0.next().ok_or_else(|| format!("expected {what}, found the end of the line"))
+    }
+
+    /// Returns the next word. If there is none, the error lists these verbs.
+    pub(super) fn verb(&mut self, verbs: &[&str]) -> Result<&'a str, String> {
+        self.0.next().ok_or_else(|| format!("expected {}, found the end of the line", verbs.join(", ")))
+    }
+
+    /// Returns the next word, if there is one, but does not consume it.
+    pub(super) fn peek(&self) -> Option<&'a str> {
+        self.0.clone().next()
+    }
+
+    /// Whether the next word is this one. If so, consumes it.
+    pub(super) fn follows(&mut self, word: &str) -> bool {
+        let follows = self.peek() == Some(word);
+        if follows {
+            self.0.next();
+        }
+        follows
+    }
+
+    pub(super) fn hex(&mut self) -> Result<Arc<[u8]>, String> {
+        let word = self.word("bytes in hex digits, or -")?;
+        bytes(word).map(Arc::from).ok_or_else(|| expected("bytes in hex digits, or -", word))
+    }
+
+    pub(super) fn number<T: FromStr>(&mut self, what: &str) -> Result<T, String> {
+        let word = self.word(what)?;
+        word.parse().map_err(|_| expected(what, word))
+    }
+
+    pub(super) fn name(&mut self, what: &str) -> Result<Name, String> {
+        let word = self.word(what)?;
+        name(word).ok_or_else(|| expected(what, word))
+    }
+
+    pub(super) fn disk(&mut self, disks: usize) -> Result<DiskId, String> {
+        let word = self.word("a disk")?;
+        disk(word, disks).ok_or_else(|| expected("a disk of this setup (d0)", word))
+    }
+
+    pub(super) fn task(&mut self, word: &str) -> Result<Task, String> {
+        Ok(match word {
+            "main" => Task::Main,
+            "lockspace" => Task::Lockspace(LsId(self.number("the number of a lockspace")?)),
+            "worker" => Task::Worker(self.number("the number of a worker")?),
+            "resource" => Task::Resource,
+            _ => return Err(expected("main, lockspace N, worker N or resource", word)),
+        })
+    }
+
+    pub(super) fn part(&mut self) -> Result<Part, String> {
+        let what = "host, daemon, wdmd, process N, main, lockspace N, worker N or resource";
+        Ok(match self.word(what)? {
+            "host" => Part::Host,
+            "daemon" => Part::Daemon,
+            "wdmd" => Part::Wdmd,
+            "process" => Part::Process(Process(self.number("the number of a process")?)),
+            word => Part::Task(self.task(word).map_err(|_| expected(what, word))?),
+        })
+    }
+}
+
+pub(super) fn disk(word: &str, disks: usize) -> Option<DiskId> {
+    let number: u8 = word.strip_prefix('d')?.parse().ok()?;
+    (usize::from(number) < disks).then_some(DiskId(number))
+}

@@ -1,0 +1,71 @@
+//! The names to which an event can refer.
+
+use super::{Read, areas};
+use crate::file::dice::Range;
+use crate::file::reader::{Names, Reader};
+use crate::file::scenario::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
+use crate::file::vms::{StoragePlan, VmPlan};
+use std::collections::BTreeMap;
+
+/// The maximum number of client processes on a host. Virtual machines have additional numbers, before these.
+const PROCESSES_MAX: usize = 64;
+
+#[derive(Clone, Copy)]
+pub(super) struct Plans<'a> {
+    pub(super) hosts: &'a [HostPlan],
+    pub(super) lockspaces: &'a [LockspacePlan],
+    pub(super) resources: &'a [ResourcePlan],
+    pub(super) indices: &'a [IndexPlan],
+    pub(super) storages: &'a [StoragePlan],
+    pub(super) vms: &'a [VmPlan],
+}
+
+pub(super) struct Cast<'a> {
+    pub(super) plans: Plans<'a>,
+    pub(super) hosts: Names<'a>,
+    pub(super) lockspaces: Names<'a>,
+    pub(super) resources: Names<'a>,
+    pub(super) storages: Names<'a>,
+    pub(super) vms: Names<'a>,
+    /// The index of each resource, by its lockspace and its name.
+    pub(super) by_name: BTreeMap<(u8, &'a [u8]), u16>,
+    pub(super) sector: u32,
+    pub(super) beyond: bool,
+}
+
+impl<'a> Cast<'a> {
+    pub(super) fn new(plans: Plans<'a>, sector: u32, beyond: bool) -> Cast<'a> {
+        Cast {
+            plans,
+            hosts: plans.hosts.iter().map(|host| host.label.as_str()).collect(),
+            lockspaces: plans.lockspaces.iter().map(|space| space.name.as_str()).collect(),
+            resources: areas::resource_names(plans.lockspaces, plans.resources),
+            storages: plans.storages.iter().map(|storage| storage.name.as_str()).collect(),
+            vms: plans.vms.iter().map(|vm| vm.name.as_str()).collect(),
+            by_name: plans.resources.iter().map(|it| (it.lockspace, it.name.as_bytes())).zip(0..).collect(),
+            sector,
+            beyond,
+        }
+    }
+
+    pub(super) fn last_process(&self) -> u16 {
+        (self.vms.len() + PROCESSES_MAX - 1) as u16
+    }
+
+    pub(super) fn host(&self, table: &mut Reader<'_>, key: &'static str) -> Read<Option<u8>> {
+        Ok(table.named(key, &self.hosts)?.map(|found| found.value as u8))
+    }
+
+    pub(super) fn lockspace(&self, table: &mut Reader<'_>) -> Read<u8> {
+        Ok(table.named("lockspace", &self.lockspaces)?.map_or(0, |found| found.value as u8))
+    }
+
+    pub(super) fn resource(&self, table: &mut Reader<'_>) -> Read<u16> {
+        Ok(table.named("resource", &self.resources)?.map_or(0, |found| found.value as u16))
+    }
+
+    pub(super) fn process(&self, table: &mut Reader<'_>) -> Read<u16> {
+        let most = self.last_process().into();
+        Ok(table.number("process", Range::new(0, most))?.map_or(0, |found| found.value as u16))
+    }
+}
