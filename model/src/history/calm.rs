@@ -4,10 +4,10 @@
 //! beginning of a recovery, not each signal: the daemon may signal a process until it ends.
 
 use super::EventContext;
-use super::counts::is_loss;
+use super::causes::{damages, is_loss};
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};
-use super::ledger::{HostLedger, Ledger, NEARLY, PendingIo, Phase, damages, went_well};
+use super::ledger::{HostLedger, Ledger, NEARLY, PendingIo, Phase, went_well};
 use super::property::Property;
 use super::violation::{Verdict, violated};
 use crate::action::Part;

@@ -1,11 +1,11 @@
 //! Counts what happened in a run. The counts show whether a campaign has tested anything.
 
+use super::causes::is_loss;
 use super::kinds::{Kind, Kinds};
 use super::ledger::Ledger;
 use crate::event::Event;
 use crate::instant::Instant;
 use crate::setup::{Host, HostSetup, LockspaceIx, ResourceIx, Setup};
-use lease_core::Refusal;
 use lease_core::api::{EngineEvent, Signal};
 use lease_core::numbers::HostId;
 
@@ -170,19 +170,4 @@ fn mark_died(last_uses: &mut [Option<LastUse>], host: Host, resource: ResourceIx
     {
         last_use.died = true;
     }
-}
-
-/// Whether a renewal that failed for this reason shows that the host id is lost (daemon §2: corrupt_result).
-/// The invariants depend on this, too: after such a failure the host must kill its clients at once.
-pub(super) fn is_loss(why: Refusal) -> bool {
-    matches!(
-        why,
-        Refusal::RenewOwner
-            | Refusal::RenewDiff
-            | Refusal::LeaderMagic
-            | Refusal::LeaderVersion
-            | Refusal::LeaderSectorSize
-            | Refusal::LeaderLockspace
-            | Refusal::LeaderChecksum
-    )
 }

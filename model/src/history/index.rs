@@ -5,9 +5,9 @@
 //! check ends for the entry when the request is made. The same applies to a resource that is created while such a
 //! request is in progress.
 
+use super::causes::damages;
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};
-use super::ledger::damages;
 use super::property::Property;
 use super::violation::{Verdict, violated};
 use crate::event::Event;

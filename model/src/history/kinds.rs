@@ -1,6 +1,6 @@
 //! The kinds of events. The file of each invariant lists in `EVENTS` those that it needs.
 
-use super::ledger::damages;
+use super::causes::damages;
 use crate::action::Action;
 use crate::event::Event;
 

@@ -4,7 +4,7 @@
 //! The ledger itself checks nothing. `listeners!` in the parent module defines which invariants see it before an event,
 //! and which after.
 
-use super::counts::is_loss;
+use super::causes::{damages, is_loss};
 use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};
 use super::written::Written;
@@ -18,7 +18,7 @@ use lease_core::api::{
 };
 use lease_core::format::{DeltaLease, Name, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Second, Stamp, Time};
-use sim_disk::{IoId, Landing, PathState, Sampling};
+use sim_disk::{IoId, PathState};
 use std::collections::BTreeMap;
 
 pub(super) const EVENTS: Kinds = Kinds::of(&[
@@ -899,27 +899,4 @@ impl HostLedger {
 /// Whether the host was told that the I/O succeeded.
 pub(super) fn went_well(completion: &sim_disk::Completion) -> bool {
     matches!(completion, sim_disk::Completion::Read(_) | sim_disk::Completion::Written)
-}
-
-/// Whether the event damages or replaces a medium, or falsifies what is read from it.
-#[inline]
-pub(super) fn damages(event: &Event) -> bool {
-    let action = match event {
-        Event::Chosen(action) => action,
-        other => return matches!(other, Event::MediumChanged { .. }),
-    };
-    matches!(
-        action,
-        Action::Sample { sampling: Sampling::Stale { .. }, .. }
-            | Action::Land {
-                landing: Landing::Rotten { .. }
-                    | Landing::Misdirected { .. }
-                    | Landing::Torn { .. }
-                    | Landing::TornTail { .. },
-                ..
-            }
-            | Action::Rollback { .. }
-            | Action::SplitOff { .. }
-            | Action::Edit { .. }
-    )
 }

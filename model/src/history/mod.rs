@@ -20,6 +20,7 @@
 mod agreement;
 mod answers;
 mod calm;
+mod causes;
 mod copies;
 mod counts;
 mod deadline;

@@ -1,6 +1,6 @@
 //! Three engines that share a disk. The disk answers at once and never fails.
 
-use super::command::name;
+use super::command::{HOST_IDS, IO_TIMEOUT, name};
 use lease_core::api::*;
 use lease_core::format::{self, Geometry};
 use lease_core::numbers::{HostId, Span, Time};
@@ -8,12 +8,6 @@ use lease_core::profile::{Config, Parameters, Profile};
 use lease_core::{Engine, Refusal};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
-
-/// The host ids. The first two have the outer bits of one byte in the bitmap. The last two are neighbours in different
-/// bytes.
-pub const HOST_IDS: [u64; 3] = [1, 8, 9];
-/// The io_timeout of all daemons, in seconds. It is the shortest that sanlock allows, so that little time has to pass.
-pub const IO_TIMEOUT: u32 = 1;
 
 struct Host {
     engine: Engine,

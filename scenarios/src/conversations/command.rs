@@ -1,11 +1,17 @@
 //! The lines of a conversation.
 
-use super::bench::{HOST_IDS, IO_TIMEOUT};
 use lease_core::api::*;
 use lease_core::format::Name;
 use lease_core::numbers::HostId;
 use model::text::{EscapedName, Places, parse_request};
 use std::fmt;
+
+/// The host ids. The first two have the outer bits of one byte in the bitmap. The last two are neighbours in different
+/// bytes.
+pub const HOST_IDS: [u64; 3] = [1, 8, 9];
+
+/// The io_timeout of all daemons, in seconds. It is the shortest that sanlock allows, so that little time has to pass.
+pub const IO_TIMEOUT: u32 = 1;
 
 pub(super) const MIB: u64 = 1 << 20;
 

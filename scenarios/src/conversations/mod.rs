@@ -11,12 +11,11 @@ mod bench;
 mod command;
 mod text;
 
-pub use bench::{HOST_IDS, IO_TIMEOUT};
-pub use command::{Areas, BadLine, Client, Line, Step};
+pub use command::{Areas, BadLine, Client, HOST_IDS, IO_TIMEOUT, Line, Step};
 pub use text::{calls_text, event_text, host_text, index_text, listed, resource_text};
 
 use crate::file::behaviours::Behaviours;
-use crate::file::scenario::ProfileName;
+use crate::file::profile::ProfileName;
 use crate::run::panics::quietly;
 use bench::Bench;
 use lease_core::api::ReceivedEvent;

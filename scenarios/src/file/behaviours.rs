@@ -7,8 +7,8 @@
 //! without = ["own_vote"]     # hardened, but with this behaviour of 3.8.5
 //! ```
 
+use crate::file::profile::ProfileName;
 use crate::file::reader::{BadScenario, Reader};
-use crate::file::scenario::{ProfileName, Scenario};
 use lease_core::profile::Profile;
 use model::checker::plan::Libvirt;
 use model::setup::{LateClose, WdmdProfile};
@@ -116,51 +116,12 @@ impl Behaviours {
     }
 
     /// Merges two sets of behaviours, without duplicates.
-    fn and(&self, more: &Behaviours) -> Behaviours {
+    pub(crate) fn and(&self, more: &Behaviours) -> Behaviours {
         let mut all = self.clone();
         for (all, more) in [(&mut all.with, &more.with), (&mut all.without, &more.without)] {
             let new = more.iter().filter(|name| !all.contains(name)).cloned().collect::<Vec<_>>();
             all.extend(new);
         }
         all
-    }
-}
-
-impl Scenario {
-    /// Returns the scenario with these behaviours in addition to its own.
-    ///
-    /// # Errors
-    ///
-    /// Returns a message of one line if there is no such behaviour, or if the scenario's table `[behaviours]` does not
-    /// have lines of its own.
-    pub fn with_behaviours(&self, more: &Behaviours) -> Result<Scenario, String> {
-        for name in more.with.iter().chain(&more.without) {
-            Behaviours::known(name).map_err(|error| error.to_string())?;
-        }
-        let behaviours = self.behaviours.and(more);
-        let mut text = String::new();
-        let mut inside = false;
-        for line in crate::file::released::translated(&self.text).0.lines() {
-            if line.starts_with('[') {
-                inside = line.trim_end().starts_with("[behaviours]");
-            }
-            if !inside {
-                text += line;
-                text.push('\n');
-            }
-        }
-        if behaviours == Behaviours::default() {
-            return Ok(self.clone());
-        }
-        text = format!("{}\n\n[behaviours]\n", text.trim_end());
-        for (key, names) in [("with", &behaviours.with), ("without", &behaviours.without)] {
-            if !names.is_empty() {
-                text += &format!("{key} = {names:?}\n");
-            }
-        }
-        match Scenario::parse(&self.name, &self.file, &text) {
-            Ok(scenario) if scenario.behaviours == behaviours => Ok(scenario),
-            _ => Err(format!("{}: expected [behaviours] as a table with lines of its own", self.file)),
-        }
     }
 }

@@ -14,7 +14,8 @@
 
 mod read;
 
-use crate::file::scenario::{HostPlan, ProfileName, ResourcePlan};
+use crate::file::cluster::{HostPlan, ResourcePlan};
+use crate::file::profile::ProfileName;
 use crate::file::vms::VmPlan;
 use model::Limits;
 use model::checker::plan::{BallotPlan, BrokenDisk, ClusterPlan, Plan, TimedPlan};

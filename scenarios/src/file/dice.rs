@@ -21,6 +21,13 @@ pub struct Range {
     pub high: u64,
 }
 
+/// A closed range of signed whole numbers.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Signed {
+    pub low: i32,
+    pub high: i32,
+}
+
 impl Range {
     /// The range that contains only `number`.
     pub const fn exactly(number: u64) -> Range {

@@ -6,7 +6,7 @@
 //! enabled fault never fired has not tested that fault.
 
 use crate::file::dice::{RandomStream, Range};
-use crate::file::scenario::ProfileName;
+use crate::file::profile::ProfileName;
 use model::setup::HostSet;
 use std::fmt;
 

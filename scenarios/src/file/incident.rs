@@ -1,9 +1,9 @@
 //! The table `[incident]`. It marks a scenario as the replay of a real incident, and relates the time of a run to the
 //! clock of the logs. It changes no run.
 
+use crate::file::cluster::HostPlan;
 use crate::file::dice::Range;
 use crate::file::reader::{BadScenario, Names, Reader};
-use crate::file::scenario::HostPlan;
 use model::setup::Host;
 
 /// One renewal of a run, and its time in the logs.

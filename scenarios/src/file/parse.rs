@@ -44,13 +44,15 @@ mod script;
 
 use crate::file::behaviours::Behaviours;
 use crate::file::check::CheckPlan;
+use crate::file::cluster::HostPlan;
 use crate::file::dice::Range;
 use crate::file::faults::{Fault, FaultWish, Mix, PerFault, Trigger, renamed};
 use crate::file::incident::IncidentClock;
 use crate::file::known::KNOWN_BUGS;
 use crate::file::nearest::nearest;
+use crate::file::profile::ProfileName;
 use crate::file::reader::{BadScenario, Found, Names, Reader, Source, ends};
-use crate::file::scenario::{Expected, HostPlan, ProfileName, RunPlan, Scenario, Style, Witness, Workload};
+use crate::file::scenario::{Expected, RunPlan, Scenario, Style, Witness, Workload};
 use crate::file::vms;
 use crate::file::{released, typography};
 use cast::{Cast, Plans};

@@ -5,10 +5,12 @@
 
 use crate::file::behaviours::Behaviours;
 use crate::file::check::CheckPlan;
+use crate::file::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
 use crate::file::commands::{AdminCommand, ClientCommand};
-use crate::file::dice::Range;
+use crate::file::dice::{Range, Signed};
 use crate::file::faults::{Fault, FaultWish, Mix, PerFault};
 use crate::file::incident::IncidentClock;
+use crate::file::profile::ProfileName;
 use crate::file::reader::BadScenario;
 use crate::file::vms::{ManagerPlan, StoragePlan, VmCommand, VmPlan};
 use lease_core::api::{EventTerms, IndexOperation, Request};
@@ -16,55 +18,8 @@ use lease_core::format::{Geometry, HostEvent};
 use model::action::Part;
 use model::history::Property;
 use model::limits::Budget;
-use model::setup::Device;
 use sim_disk::PathState;
 use std::fmt;
-use std::str::FromStr;
-
-/// The profile of a run: which engine it tests, and whether virtual machines use leases.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum ProfileName {
-    /// The engine behaves as sanlock 3.8.5, including its weak points.
-    Sanlock385,
-    /// The engine has the safe behaviour everywhere.
-    Hardened,
-    /// Virtual machines start without their leases. This shows why leases are necessary. Only scenarios with virtual
-    /// machines have this profile.
-    WithoutLeases,
-}
-
-impl ProfileName {
-    /// The profiles with leases, one for each engine.
-    pub const ENGINES: [ProfileName; 2] = [ProfileName::Sanlock385, ProfileName::Hardened];
-
-    pub const ALL: [ProfileName; 3] = [ProfileName::Sanlock385, ProfileName::Hardened, ProfileName::WithoutLeases];
-
-    /// The name on the command line, in scenarios and in results.
-    pub const fn id(self) -> &'static str {
-        match self {
-            ProfileName::Sanlock385 => "sanlock_3_8_5",
-            ProfileName::Hardened => "hardened",
-            ProfileName::WithoutLeases => "without_leases",
-        }
-    }
-}
-
-impl fmt::Display for ProfileName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.id())
-    }
-}
-
-impl FromStr for ProfileName {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<ProfileName, String> {
-        ProfileName::ALL
-            .into_iter()
-            .find(|profile| profile.id() == text)
-            .ok_or_else(|| format!("expected sanlock_3_8_5, hardened or without_leases, found {text:?}"))
-    }
-}
 
 /// The result that a scenario expects under a profile.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -114,13 +69,6 @@ impl fmt::Display for Expected {
     }
 }
 
-/// A closed range of signed whole numbers.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Signed {
-    pub low: i32,
-    pub high: i32,
-}
-
 /// A scenario. [`Scenario::text`] contains all of it: parsing the text again returns the same value.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Scenario {
@@ -167,96 +115,6 @@ pub struct Scenario {
     pub bugs: Vec<String>,
     /// Lines that are valid, but may not mean what their author thinks.
     pub remarks: Vec<BadScenario>,
-}
-
-/// The configuration of a host.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct HostPlan {
-    /// A short name, such as `A`.
-    pub label: String,
-    /// Unique, unless the scenario leaves the fault model.
-    pub host_name: String,
-    /// The host id in all lockspaces that `ids` does not contain.
-    pub host_id: u64,
-    /// The lockspaces, by index, in which the host has another host id.
-    pub ids: Vec<(u8, u64)>,
-    /// How many times the host joined each lockspace before the run.
-    pub generation: u64,
-    /// In seconds.
-    pub io_timeout: Range,
-    /// The fire timeout of the watchdog, in seconds. All hosts with the same range as the first host also have the same
-    /// value. `None`: 60.
-    pub watchdog: Option<Range>,
-    pub device: Device,
-    /// Whether sanlock uses a watchdog.
-    pub use_watchdog: bool,
-    /// The time between two renewals, as a multiple of io_timeout: 2 as in sanlock, unless the scenario defines a state
-    /// space to search.
-    pub renewal_interval: u64,
-    /// The time from the last renewal to the failure of a lockspace, as a multiple of io_timeout: 8 as in sanlock,
-    /// unless the scenario defines a state space to search.
-    pub failure_age: u64,
-    /// The engine of this host. `None`: the engine under test.
-    pub profile: Option<ProfileName>,
-    /// The seconds between two tests by wdmd.
-    pub test_interval: u64,
-    /// The seconds between SIGTERM and SIGKILL.
-    pub kill_grace: u64,
-    /// How much faster than true time the clock runs, in parts per million.
-    pub drift_ppm: Signed,
-    /// The time that the clock shows at the start, in microseconds.
-    pub clock: Range,
-    /// The number of worker threads of the daemon.
-    pub workers: u8,
-    /// How many seconds a renewal waits for the read of the previous renewal. `None`: io_timeout.
-    pub read_extend: Option<u64>,
-    /// When the host is switched on, in microseconds from the start.
-    pub starts: Range,
-}
-
-impl HostPlan {
-    /// The host id in a lockspace, which is given by its index.
-    pub fn host_id_in(&self, lockspace: usize) -> u64 {
-        let own = self.ids.iter().find(|(index, _)| usize::from(*index) == lockspace);
-        own.map_or(self.host_id, |(_, id)| *id)
-    }
-}
-
-/// The configuration of a lockspace.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct LockspacePlan {
-    pub name: String,
-    /// The index of the storage that contains the lockspace and its resources.
-    pub storage: u8,
-    /// The byte offset of the area.
-    pub offset: u64,
-    pub geometry: Geometry,
-}
-
-/// The configuration of a resource.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ResourcePlan {
-    pub name: String,
-    /// The index of the lockspace.
-    pub lockspace: u8,
-    /// The byte offset of the area.
-    pub offset: u64,
-    pub geometry: Geometry,
-    /// How many hosts take part in ballots. 0: as many as fit into the area.
-    pub num_hosts: u64,
-    /// How many times the resource was acquired before the run.
-    pub version: u64,
-}
-
-/// The configuration of a resource index.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct IndexPlan {
-    /// The index of the lockspace.
-    pub lockspace: u8,
-    /// The byte offset of the index. Its private lease and the areas of its resources follow.
-    pub offset: u64,
-    /// How many resources fit into the index.
-    pub max_resources: u32,
 }
 
 /// How a client process chooses the next resource.

@@ -1,6 +1,7 @@
-//! Gives a scenario other settings. They are written into its text, which is then read again, so they have the same
+//! Gives a scenario other settings or behaviours. They are written into its text, which is then read again, so they have the same
 //! limits as in a file.
 
+use crate::file::behaviours::Behaviours;
 use crate::file::released::translated;
 use crate::file::scenario::Scenario;
 use std::fmt;
@@ -40,6 +41,43 @@ impl fmt::Display for Settings {
 }
 
 impl Scenario {
+    /// Returns the scenario with these behaviours in addition to its own.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message of one line if there is no such behaviour, or if the scenario's table `[behaviours]` does not
+    /// have lines of its own.
+    pub fn with_behaviours(&self, more: &Behaviours) -> Result<Scenario, String> {
+        for name in more.with.iter().chain(&more.without) {
+            Behaviours::known(name).map_err(|error| error.to_string())?;
+        }
+        let behaviours = self.behaviours.and(more);
+        let mut text = String::new();
+        let mut inside = false;
+        for line in translated(&self.text).0.lines() {
+            if line.starts_with('[') {
+                inside = line.trim_end().starts_with("[behaviours]");
+            }
+            if !inside {
+                text += line;
+                text.push('\n');
+            }
+        }
+        if behaviours == Behaviours::default() {
+            return Ok(self.clone());
+        }
+        text = format!("{}\n\n[behaviours]\n", text.trim_end());
+        for (key, names) in [("with", &behaviours.with), ("without", &behaviours.without)] {
+            if !names.is_empty() {
+                text += &format!("{key} = {names:?}\n");
+            }
+        }
+        match Scenario::parse(&self.name, &self.file, &text) {
+            Ok(scenario) if scenario.behaviours == behaviours => Ok(scenario),
+            _ => Err(format!("{}: expected [behaviours] as a table with lines of its own", self.file)),
+        }
+    }
+
     /// Returns the scenario with these settings on all hosts, on all multipath storage, and in the manager.
     ///
     /// # Errors

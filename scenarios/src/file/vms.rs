@@ -17,12 +17,12 @@
 //! resume = "auto"            # or "leave", "kill"; with a lease it is always "kill"
 //! ```
 
+use crate::file::cluster::HostPlan;
 use crate::file::dice::Range;
 use crate::file::durations::{NoDuration, duration};
 use crate::file::faults::Fault;
 use crate::file::formula::Formula;
 use crate::file::reader::{BadScenario, Found, Names, Reader};
-use crate::file::scenario::{Command, HostPlan};
 use model::manager::{PowerManagement, Unanswered};
 use model::setup::{DISKS_MAX, VMS_MAX};
 use std::collections::BTreeSet;
@@ -353,12 +353,12 @@ fn downtime(table: &mut Reader<'_>) -> Read<(Option<Range>, Option<Formula>)> {
 }
 
 /// Reads the rest of an event.
-pub(crate) fn read(word: &str, table: &mut Reader<'_>, vms: &Names<'_>, to: Option<u8>) -> Read<Command> {
+pub(crate) fn read(word: &str, table: &mut Reader<'_>, vms: &Names<'_>, to: Option<u8>) -> Read<VmCommand> {
     if vms.len() == 0 {
         return Err(table.bad(table.at(), "do", "a [[vm]] in the file for this", "none"));
     }
     let mut vm = || -> Read<u16> { Ok(table.named("vm", vms)?.map_or(0, |found| found.value as u16)) };
-    Ok(Command::Vm(match word {
+    Ok(match word {
         "cut-link" => VmCommand::CutLink,
         "confirm-rebooted" => VmCommand::BelieveDown,
         "report-down" => VmCommand::ReportDown,
@@ -385,5 +385,5 @@ pub(crate) fn read(word: &str, table: &mut Reader<'_>, vms: &Names<'_>, to: Opti
             VmCommand::Migrate { vm, to, answer_lost, post_copy }
         }
         _ => unreachable!("{word} is none of these commands"),
-    }))
+    })
 }

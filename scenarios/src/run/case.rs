@@ -1,8 +1,10 @@
 //! A case: a scenario, a profile and a seed, and the world that follows from them.
 
-use crate::file::dice::{RandomStream, Range};
+use crate::file::cluster::HostPlan;
+use crate::file::dice::{RandomStream, Range, Signed};
 use crate::file::faults::{Fault, FaultPlan, Trigger};
-use crate::file::scenario::{HostPlan, ProfileName, Scenario, Signed};
+use crate::file::profile::ProfileName;
+use crate::file::scenario::Scenario;
 use crate::run::windows::Timers;
 use lease_core::api::{DiskId, Place};
 use lease_core::format::{Bitmap, DeltaLease, Geometry, Leader, Name};

@@ -1,8 +1,7 @@
 //! Timed faults, and their ends.
 
-use crate::file::dice::Range;
+use crate::file::dice::{Range, Signed};
 use crate::file::faults::{Fault, PlannedFault};
-use crate::file::scenario::Signed;
 use crate::file::vms::VmCommand;
 use crate::run::actors::Simulation;
 use crate::run::case::signed;

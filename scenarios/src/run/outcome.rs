@@ -1,7 +1,7 @@
 //! The results of a run.
 
 use crate::file::faults::{Fired, PerFault};
-use crate::file::scenario::ProfileName;
+use crate::file::profile::ProfileName;
 use crate::run::losses::Loss;
 use lease_core::api::Coverage;
 use model::Instant;

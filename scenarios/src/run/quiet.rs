@@ -1,6 +1,7 @@
 //! Fixed amounts of work for benchmarks. The benchmark measures the time, because this crate has no clock.
 
-use crate::file::scenario::{ProfileName, Scenario};
+use crate::file::profile::ProfileName;
+use crate::file::scenario::Scenario;
 use crate::run::actors::Simulation;
 use crate::run::case::Case;
 use crate::run::simulate::Outcome;

@@ -5,7 +5,8 @@
 //! Only a caller that cannot wait ([`run_campaign_while`]) stops seeds before their end.
 
 use crate::file::faults::{Fired, PerFault};
-use crate::file::scenario::{ProfileName, Scenario};
+use crate::file::profile::ProfileName;
+use crate::file::scenario::Scenario;
 use crate::run::case::Case;
 use crate::run::simulate::{Outcome, run_case, run_while};
 use crate::study::waits::Waits;

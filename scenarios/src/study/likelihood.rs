@@ -27,7 +27,8 @@ pub fn count_same_failures(case: &Case<'_>, part: u64, parts: u64, tries: u64) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::file::scenario::{ProfileName, Scenario};
+    use crate::file::profile::ProfileName;
+    use crate::file::scenario::Scenario;
 
     #[test]
     fn a_split_brain_becomes_certain_before_it_shows() {

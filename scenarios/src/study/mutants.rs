@@ -5,7 +5,8 @@
 //! because it varies most. The result of a search depends only on the mutant and on the number of the campaign. Time
 //! only decides when the search gives up.
 
-use crate::file::scenario::{Expected, ProfileName, Scenario};
+use crate::file::profile::ProfileName;
+use crate::file::scenario::{Expected, Scenario};
 use crate::run::case::Case;
 use crate::run::simulate::run_case;
 use crate::trace::Claim;

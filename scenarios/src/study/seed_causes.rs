@@ -14,7 +14,8 @@
 //! shrinking.
 
 use crate::file::behaviours::Behaviours;
-use crate::file::scenario::{ProfileName, Scenario};
+use crate::file::profile::ProfileName;
+use crate::file::scenario::Scenario;
 use crate::run::case::Case;
 use crate::run::panics::all_quietly;
 use crate::run::simulate::{Outcome, run_case};

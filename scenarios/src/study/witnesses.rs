@@ -3,8 +3,9 @@
 //! Only the first violation of a seed counts, because later ones may be its consequences. If several seeds violate the
 //! same invariant, the one with the fewest actions is the witness, because it is the fastest to run and to read.
 
+use crate::file::profile::ProfileName;
 use crate::file::reader::BadScenario;
-use crate::file::scenario::{Expected, ProfileName, Scenario, Witness};
+use crate::file::scenario::{Expected, Scenario, Witness};
 use crate::run::case::Case;
 use crate::run::simulate::{Outcome, run_while};
 use crate::study::campaign::{Campaign, run_campaign_while};

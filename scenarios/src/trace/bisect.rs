@@ -132,7 +132,8 @@ impl Sink for Watch {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::file::scenario::{ProfileName, Scenario};
+    use crate::file::profile::ProfileName;
+    use crate::file::scenario::Scenario;
     use crate::run::case::Case;
     use crate::run::simulate::run_case;
 

@@ -39,8 +39,9 @@ pub(crate) mod run;
 pub(crate) mod shrink;
 pub mod status;
 
+use crate::file::profile::ProfileName;
 use crate::file::released;
-use crate::file::scenario::{ProfileName, Scenario};
+use crate::file::scenario::Scenario;
 use crate::run::case::Case;
 use crate::run::marks::Mark;
 use crate::run::simulate::Verdict;

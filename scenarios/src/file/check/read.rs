@@ -2,8 +2,8 @@
 
 use super::{CheckPlan, profiles};
 use crate::file::dice::Range;
+use crate::file::profile::ProfileName;
 use crate::file::reader::{BadScenario, Found, Reader};
-use crate::file::scenario::ProfileName;
 use crate::file::vms::ManagerPlan;
 use model::checker::plan::{BallotPlan, BrokenDisk, ClusterPlan, Plan, Reductions, TimedPlan};
 

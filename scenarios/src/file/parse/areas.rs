@@ -1,9 +1,9 @@
 //! Reads the disk, and the areas of lockspaces, resources and indices on it, with their places and sizes.
 
 use super::Read;
+use crate::file::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
 use crate::file::dice::Range;
 use crate::file::reader::{Found, Names, Reader};
-use crate::file::scenario::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
 use crate::file::vms::{StoragePlan, storage_named};
 use lease_core::format::{Geometry, Name};
 use model::setup::{LOCKSPACES_MAX, RESOURCES_MAX};

@@ -1,9 +1,9 @@
 //! The names to which an event can refer.
 
 use super::{Read, areas};
+use crate::file::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
 use crate::file::dice::Range;
 use crate::file::reader::{Names, Reader};
-use crate::file::scenario::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
 use crate::file::vms::{StoragePlan, VmPlan};
 use std::collections::BTreeMap;
 

@@ -1,9 +1,11 @@
 //! Reads the hosts of a cluster: `[cluster]` for all of them, `[[host]]` for a single one.
 
 use super::{Allowed, Read};
-use crate::file::dice::Range;
+use crate::file::cluster::{HostPlan, LockspacePlan};
+use crate::file::dice::{Range, Signed};
+use crate::file::profile::ProfileName;
 use crate::file::reader::{Found, Names, Reader};
-use crate::file::scenario::{HostPlan, LockspacePlan, ProfileName, Signed, letter};
+use crate::file::scenario::letter;
 use lease_core::format::Name;
 use model::setup::{Device, HOSTS_MAX, LABEL, is_label};
 use std::collections::{BTreeMap, BTreeSet};

@@ -7,10 +7,10 @@ use super::requests::is_line;
 use super::{ANY, EIO, Read};
 use crate::file::commands::AdminCommand;
 use crate::file::commands::{ClientCommand, Program};
-use crate::file::dice::Range;
+use crate::file::dice::{Range, Signed};
 use crate::file::faults::{Fault, Trigger};
 use crate::file::reader::{Found, Reader};
-use crate::file::scenario::{Anchor, Command, Moment, ScriptedEvent, Signed};
+use crate::file::scenario::{Anchor, Command, Moment, ScriptedEvent};
 use crate::file::vms::{self, VmCommand};
 use lease_core::api::{LsId, Task};
 use model::action::Part;
@@ -287,7 +287,7 @@ impl Cast<'_> {
             _ if keys::VERBS.contains(&word) => self.request_of_keys(table, word, host)?,
             _ if vms::VERBS.contains(&word) => {
                 let to = if word == "migrate-vm" { self.host(table, "to")? } else { None };
-                vms::read(word, table, &self.vms, to)?
+                Command::Vm(vms::read(word, table, &self.vms, to)?)
             }
             _ => Command::Fault(Fault::named(word).expect("every other word is the name of a fault")),
         })
