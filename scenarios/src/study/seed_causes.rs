@@ -1,8 +1,4 @@
-//! Finds all violations that the seeds of a scenario show under 3.8.5, and the behaviours of `hardened` that fix them.
-//!
-//! The analysis takes the first violation, finds the behaviour that fixes it, and runs the seeds again with this
-//! behaviour enabled. It repeats this until no seed shows a violation. So one violation does not hide the next.
-//! [`crate::root_causes`] does the same for state spaces that are searched completely.
+//! The seeds of a scenario as evidence for the [root-cause analysis](super::closing).
 //!
 //! The analysis finds a fix only by trying. It shrinks the run and replays it with each behaviour. If the violation
 //! remains, the behaviour fixes nothing. Of the other behaviours, it takes the one with which the fewest of the
@@ -20,7 +16,7 @@ use crate::run::case::Case;
 use crate::run::panics::all_quietly;
 use crate::run::simulate::{Outcome, run_case};
 use crate::study::campaign::{Campaign, Summary, run_campaign_while};
-use crate::study::closing::{Names, together};
+use crate::study::closing::{Evidence, Fix, Names, Round, analyse, together};
 use crate::trace::record::record;
 use crate::trace::replay::replay;
 use crate::trace::shrink::shrink;
@@ -96,62 +92,51 @@ struct CauseSearch<'a> {
     bounds: &'a SeedBounds<'a>,
 }
 
+impl Evidence for CauseSearch<'_> {
+    type Seen = Summary;
+    type Cause = SeedCause;
+
+    fn search(&self, taken: Names<'_>) -> Result<Summary, String> {
+        Ok(self.campaign(&self.with(taken)?, ProfileName::Sanlock385, self.seeds.clone(), true))
+    }
+
+    fn fix(&self, seen: &Summary, taken: Names<'_>, candidates: [Names<'_>; 2]) -> Result<Option<Fix<Self>>, String> {
+        let Some(found) = seen.violations.first() else { return Ok(None) };
+        let cause = self.cause(&self.with(taken)?, found, taken, candidates)?;
+        Ok(Some(Fix { behaviours: cause.closed_by.clone(), cause, seen: None }))
+    }
+
+    /// Also counts the seeds that fail without the behaviours of each cause.
+    fn superfluous(&self, round: &mut Round<Self>, known: Names<'_>) -> Result<Vec<&'static str>, String> {
+        let mut idle = Vec::new();
+        for cause in &mut round.causes {
+            let kept = round.taken.iter().copied().filter(|name| !cause.closed_by.contains(name)).collect::<Vec<_>>();
+            cause.without = self.violated(&self.with(&kept)?, ProfileName::Sanlock385).0;
+            if cause.without.is_empty() && idle.is_empty() {
+                idle.extend(cause.closed_by.iter().filter(|name| !known.contains(name)));
+            }
+        }
+        Ok(if (self.bounds.go_on)() { idle } else { Vec::new() })
+    }
+}
+
 impl CauseSearch<'_> {
     fn analysis(&self) -> Result<SeedAnalysis, String> {
         let whole = self.with(&[])?;
         let (before, complete) = self.violated(&whole, ProfileName::Sanlock385);
-        let mut last: Vec<&'static str> = Vec::new();
-        let mut analysis = SeedAnalysis {
-            story: self.scenario.name.clone(),
-            seeds: self.seeds.clone(),
+        let hardened = sum(&self.violated(&whole, ProfileName::Hardened).0);
+        let Round { causes, taken, .. } = analyse(self, &Behaviours::names().collect::<Vec<_>>())?;
+        let (open, all_were_run) = self.violated(&self.with(&taken)?, ProfileName::Sanlock385);
+        let (story, seeds) = (self.scenario.name.clone(), self.seeds.clone());
+        Ok(SeedAnalysis {
+            story,
+            seeds,
             before,
-            causes: Vec::new(),
-            open: 0,
-            hardened: sum(&self.violated(&whole, ProfileName::Hardened).0),
-            finished: complete,
-        };
-        loop {
-            let (mut causes, finished) = self.climb(&last)?;
-            let taken = causes.iter().flat_map(|cause| cause.closed_by.iter().copied()).collect::<Vec<_>>();
-            let mut idle: Vec<&'static str> = Vec::new();
-            for cause in &mut causes {
-                let kept = taken.iter().copied().filter(|name| !cause.closed_by.contains(name)).collect::<Vec<_>>();
-                cause.without = self.violated(&self.with(&kept)?, ProfileName::Sanlock385).0;
-                let new = cause.closed_by.iter().filter(|name| !last.contains(name));
-                if cause.without.is_empty() && idle.is_empty() {
-                    idle.extend(new);
-                }
-            }
-            (analysis.causes, analysis.finished) = (causes, analysis.finished && finished && (self.bounds.go_on)());
-            if idle.is_empty() || !analysis.finished {
-                analysis.open = sum(&self.violated(&self.with(&taken)?, ProfileName::Sanlock385).0);
-                return Ok(analysis);
-            }
-            // This behaviour only changed the course of the runs, and behaviours that were taken later fixed the
-            // violation. Next time, take it only if none of the others fixes the violation.
-            last.extend(idle);
-        }
-    }
-
-    /// Fixes one violation after another. Takes the behaviours in `last` only if no others help. Also returns whether
-    /// the analysis was completed.
-    fn climb(&self, last: &[&'static str]) -> Result<(Vec<SeedCause>, bool), String> {
-        let mut causes: Vec<SeedCause> = Vec::new();
-        let mut taken: Vec<&'static str> = Vec::new();
-        loop {
-            let scenario = self.with(&taken)?;
-            let summary = self.campaign(&scenario, ProfileName::Sanlock385, self.seeds.clone(), true);
-            let Some(found) = summary.violations.first() else { return Ok((causes, summary.complete)) };
-            let (last, left) =
-                Behaviours::names().filter(|name| !taken.contains(name)).partition(|name| last.contains(name));
-            let cause = self.cause(&scenario, found, &taken, [left, last])?;
-            taken.extend(&cause.closed_by);
-            let stuck = cause.closed_by.is_empty();
-            causes.push(cause);
-            if stuck || !(self.bounds.go_on)() {
-                return Ok((causes, stuck));
-            }
-        }
+            causes,
+            open: sum(&open),
+            hardened,
+            finished: complete && all_were_run,
+        })
     }
 
     fn cause(
@@ -159,7 +144,7 @@ impl CauseSearch<'_> {
         scenario: &Scenario,
         found: &Outcome,
         taken: Names<'_>,
-        left: [Vec<&'static str>; 2],
+        [first, last]: [Names<'_>; 2],
     ) -> Result<SeedCause, String> {
         let (_, trace) = record(&Case::new(scenario, ProfileName::Sanlock385, found.seed));
         let mut tried = 0;
@@ -168,9 +153,8 @@ impl CauseSearch<'_> {
             tried < TRIED && (self.bounds.go_on)()
         };
         let trace = shrink(&trace, &mut go_on).map_or(trace, |shrunk| shrunk.trace);
-        let [first, last] = left;
         let mut closed_by = Vec::new();
-        for left in [&first, &last] {
+        for left in [first, last] {
             if closed_by.is_empty() {
                 closed_by.extend(self.best(&trace, found, taken, left)?);
             }
