@@ -167,6 +167,8 @@ faults! {
     LoseAnswers = "lose-answers", Timed, false;
     /// For `lasts`, each order of the manager reaches a host a second time, up to a minute later.
     RepeatOrders = "repeat-orders", Timed, false;
+    /// What a host reports to the manager at this moment arrives again after `lasts`.
+    RepeatReport = "repeat-report", Timed, false;
 }
 
 /// Earlier names of faults and commands, with the current ones.
@@ -234,6 +236,7 @@ impl Fault {
             Fault::SlowDeath => Range::secs(1, 120),
             Fault::MigrateVm => Range::secs(5, 30),
             Fault::SuspendVm | Fault::DelayMessages | Fault::LoseAnswers | Fault::RepeatOrders => Range::secs(5, 200),
+            Fault::RepeatReport => Range::secs(3_600, 3_600),
             Fault::Rollback => Range::secs(1, 120),
             _ => Range::exactly(0),
         }

@@ -6,8 +6,9 @@ use crate::file::vms::VmCommand;
 use crate::run::actors::Simulation;
 use crate::run::case::signed;
 use crate::run::clients::{agents, commands};
-use crate::run::machines::copies;
-use crate::run::network::Trouble;
+use crate::run::machines::{agent, copies};
+use crate::run::messages::Reply;
+use crate::run::network::{Packet, Trouble};
 use crate::run::queue::Entry;
 use crate::run::steps::Undo;
 use crate::run::{hosts, io_outcomes, network, people};
@@ -156,6 +157,12 @@ pub(crate) fn inject_into(cx: &mut Simulation<'_>, fault: Fault, host: Host, las
         Fault::DelayMessages => network::disturb(cx, host, Trouble::Delays, lasts),
         Fault::LoseAnswers => network::disturb(cx, host, Trouble::LosesAnswers, lasts),
         Fault::RepeatOrders => network::disturb(cx, host, Trouble::RepeatsOrders, lasts),
+        Fault::RepeatReport if !agent::runs(cx, host) => Err(Illegal::Off),
+        Fault::RepeatReport => {
+            let report = Packet::Reply(Reply::Status(agent::status(cx, host)));
+            network::send_after(cx, host, Packet::Repeated(Box::new(report)), lasts);
+            Ok(())
+        }
         Fault::MigrateVm => {
             let vm = copies::some_vm_on(cx, host).ok_or(Illegal::NoSuchProcess)?;
             let others = cx.hosts.len() as u64 - 1;
