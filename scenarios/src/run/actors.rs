@@ -207,6 +207,7 @@ fn daemon_gone(cx: &mut Simulation<'_>, host: Host) {
 fn host_gone(cx: &mut Simulation<'_>, host: Host) {
     daemon_gone(cx, host);
     schedule::host_gone(cx, host);
+    cx.actors.network.host_gone(host);
     processes::end_all(cx, host);
     let state = &mut cx.hosts[usize::from(host.0)];
     state.parked.clear();

@@ -90,6 +90,13 @@ impl Network {
         }
     }
 
+    /// Delayed reports wait in the memory of their host, and are lost with it.
+    pub(crate) fn host_gone(&mut self, host: Host) {
+        if let Some(link) = self.links.get_mut(usize::from(host.0)) {
+            link.delayed.retain(|packet| matches!(packet, Packet::Order(_)));
+        }
+    }
+
     fn link(&mut self, host: Host) -> &mut Link {
         &mut self.links[usize::from(host.0)]
     }
