@@ -27,6 +27,7 @@ I-ANS     adopt-only sanlock_3_8_5 37 sanlock on host A gave an answer that was 
 I-ONE     vm-false-confirmation without_leases 92 Two copies of db wrote to one disk
 I-IMAGE   vm-migration-answer-lost without_leases 378 db went on from old memory after it had run elsewhere
 I-UP      vm-back-too-late hardened 0 db was down for 2 min 22 s, not for 60 seconds at most
+I-BELIEF  vm-believed-on-two-hosts hardened 0 The manager believed that one machine ran on two hosts
 ";
 
 /// The same for the properties that only a mutant violates.

@@ -19,6 +19,7 @@
 
 mod agreement;
 mod answers;
+mod beliefs;
 mod calm;
 mod causes;
 mod copies;
@@ -87,6 +88,7 @@ pub struct History {
     outbid: outbid::Outbid,
     declared: declared::Declared,
     copies: copies::Copies,
+    beliefs: beliefs::Beliefs,
     vm_downtime: vm_downtime::VmDowntime,
     counter: counts::Counter,
     violations: Violations,
@@ -117,6 +119,7 @@ impl History {
             outbid: outbid::Outbid::default(),
             declared: declared::Declared::default(),
             copies: copies::Copies::default(),
+            beliefs: beliefs::Beliefs::default(),
             vm_downtime: vm_downtime::VmDowntime::new(setup),
             counter: counts::Counter::new(setup),
             violations: Violations::default(),
@@ -397,6 +400,7 @@ listeners! { |h, e|
     value::EVENTS => h.value.on_event(e.at, e.event, &h.ledger, e.facts),
     index::EVENTS => h.indices.on_event(e.at, e.event, e.facts),
     copies::EVENTS => h.copies.on_event(e.at, e.event, e.facts),
+    beliefs::EVENTS => h.beliefs.on_event(e.at, e.event, e.facts),
     vm_downtime::EVENTS => h.vm_downtime.on_event(e.at, e.event, e.facts),
     pace::EVENTS => pace::begins(e.at, e.event, &h.ledger, e.facts),
     events::EVENTS => h.events.on_event(e, &h.ledger),

@@ -78,6 +78,8 @@ properties! {
         "A paused virtual machine resumes from its memory only if it has not run on another host since."
     Up "I-UP"
         "A virtual machine that lost its host runs again within the time that its scenario states, neither later nor earlier."
+    Belief "I-BELIEF"
+        "The manager never believes that a virtual machine runs on two hosts while only one copy has run at a time."
 }
 
 impl fmt::Display for Property {

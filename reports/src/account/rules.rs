@@ -222,6 +222,13 @@ pub fn rule(property: Property) -> Rule {
                 ("", "{host} did twice at once what may run only once"),
             ],
         },
+        Property::Belief => Rule {
+            rank: 23,
+            short: "two places",
+            can: "The manager can believe that a machine runs twice",
+            harm: "It may then start or destroy the wrong copy.",
+            headlines: &[("", "The manager believed that one machine ran on two hosts")],
+        },
         Property::Pace => Rule {
             rank: 22,
             short: "wrong pace",

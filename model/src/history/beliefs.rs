@@ -1,0 +1,68 @@
+//! I-BELIEF: the manager never believes that a machine runs on two hosts.
+//!
+//! One change of the host is a move. But if the manager goes back to the first host, and has heard of no stop on either,
+//! it has taken both for running at the same time. If they really did, that is left to I-ONE.
+
+use super::facts::Facts;
+use super::kinds::{Kind, Kinds};
+use super::property::Property;
+use super::violation::{Verdict, violated};
+use crate::action::Action;
+use crate::event::Event;
+use crate::instant::Instant;
+use crate::setup::{Host, HostSet, Process};
+use std::collections::BTreeMap;
+
+pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::Chosen, Kind::CpusRun, Kind::CpusStop, Kind::Ended, Kind::Down]);
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Beliefs(BTreeMap<Process, Machine>);
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+struct Machine {
+    /// The hosts whose report that the machine runs still stands, and the last of them.
+    believed: HostSet,
+    last: Option<Host>,
+    running: HostSet,
+    ran_twice: bool,
+}
+
+impl Beliefs {
+    #[inline]
+    pub(super) fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Verdict {
+        if facts.setup.vms.is_empty() { Ok(()) } else { self.follow(at, event, facts) }
+    }
+
+    fn follow(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Verdict {
+        match *event {
+            Event::Chosen(Action::Belief { host, process, runs: true }) => {
+                let machine = self.of(process);
+                let other =
+                    machine.last.replace(host).filter(|other| *other != host && machine.believed.contains(*other));
+                if let Some(other) = other.filter(|_| machine.believed.contains(host) && !machine.ran_twice) {
+                    let (name, one, two) =
+                        (facts.setup.vms[usize::from(process.0)].name, facts.label(host), facts.label(other));
+                    let what = format!("the manager believes that {name} runs on {one} and on {two}");
+                    return violated(Property::Belief, at, &[host, other], what);
+                }
+                machine.believed.insert(host);
+            }
+            Event::Chosen(Action::Belief { host, process, runs: false }) => self.of(process).believed.remove(host),
+            Event::CpusRun { host, process, .. } => {
+                let machine = self.of(process);
+                machine.ran_twice |= !machine.running.is_empty();
+                machine.running.insert(host);
+                // An earlier report of this host was about an earlier start.
+                machine.believed.remove(host);
+            }
+            Event::CpusStop { host, process } | Event::Ended { host, process } => self.of(process).running.remove(host),
+            Event::Down { host, .. } => self.0.values_mut().for_each(|machine| machine.running.remove(host)),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn of(&mut self, vm: Process) -> &mut Machine {
+        self.0.entry(vm).or_default()
+    }
+}
