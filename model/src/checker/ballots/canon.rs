@@ -18,18 +18,15 @@
 
 use super::host::{BallotHost, Client, Position, ResourceContext};
 use super::leaders::{self, CONTENT, LVER, LeaderDetail, SAMPLED};
+use super::sizes::{HOSTS, ROOM, bit};
 use crate::history::Property;
 use lease_core::format::{HostBlock, Sector};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal, Numbers, Visit};
 
 /// The widest gap in a canonical state. It also represents all wider gaps.
 const GAP: u32 = 2;
-/// The numbers of a state are below this limit, even after a step and before the state is made canonical.
-const ROOM: usize = 32;
 /// The same limit for the strides of ballot numbers.
 const STRIDES: u64 = 21;
-/// The maximum number of hosts in a ballot space.
-pub(super) const HOSTS: usize = 3;
 
 /// The fields of a state that belong to no host and no sector: data for the invariants, and the remaining faults.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -586,12 +583,6 @@ fn strides_of(mut set: Set) -> u32 {
         set &= !(STRIDE << (stride * HOSTS));
     }
     strides
-}
-
-/// A set of one number.
-pub(super) fn bit(number: u64) -> u32 {
-    assert!(number < ROOM as u64, "a canonical state has small numbers, and a step makes them little larger");
-    1 << number
 }
 
 fn members(mut set: u32) -> impl Iterator<Item = usize> {

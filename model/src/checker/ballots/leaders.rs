@@ -4,8 +4,8 @@
 //! that reads the blocks uses the higher version. So it is enough to know which of these leaders are equal. Leaders
 //! that no engine can read again need not be distinguished at all.
 
-use super::canon::{HOSTS, bit};
 use super::host::{NOON, ResourceContext};
+use super::sizes::{HOSTS, bit};
 use lease_core::format::Leader;
 use lease_core::numbers::{Generation, HostId, Lver, Stamp};
 

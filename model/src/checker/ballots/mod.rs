@@ -21,13 +21,15 @@ mod host;
 mod leaders;
 mod monitor;
 mod parts;
+mod sizes;
 mod tell;
 #[cfg(test)]
 mod tests;
 
-use self::canon::{Broken, HOSTS, Monitor, PackedSets, Renaming, Sets};
+use self::canon::{Broken, Monitor, PackedSets, Renaming, Sets};
 use self::host::{BallotHost, Client, Effects, FlightOp, NOON, Position, ResourceContext, Target};
 use self::parts::{HostPart, Looks, Offer, RefereePart, Scratch, SectorPart, StepKey, Stepped, Versions};
+use self::sizes::HOSTS;
 use super::intern::{ById, Interner, LocalCache, Memo, mix};
 use super::plan::{BallotPlan, BrokenDisk};
 use super::search::panic_message;

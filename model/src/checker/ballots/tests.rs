@@ -3,8 +3,8 @@
 mod canonical;
 mod properties;
 
-use super::canon::HOSTS;
 use super::host::Position;
+use super::sizes::HOSTS;
 use super::{BLOCKS, Ballots, Kind, Move, PARTS, REFEREE, Row, Scratch, Stepped};
 use crate::checker::plan::{BallotPlan, Reductions};
 use crate::checker::search::{Options, Order, Outcome, explore, stuck};

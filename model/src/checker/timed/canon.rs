@@ -13,9 +13,9 @@
 //!
 //! Some values are never renamed: zero, 1 as a stamp, and 1 to 3 as a second. They mean "any value".
 
+use super::changes::Forgettable;
 use super::disk::Resource;
 use super::host::{HostState, IoKind};
-use super::memory::Forgettable;
 use super::setting::Setting;
 use super::symmetry::{self, EXCHANGES};
 use crate::checker::intern::Interner;

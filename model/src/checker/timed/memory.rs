@@ -11,124 +11,15 @@
 //!   acquire starts again as soon as it reads the new one.
 
 use super::canon;
-use super::disk::SLOTS;
-use super::host::HostState;
+use super::changes::{Forgettable, Removal, WaitFades};
 use super::machine::marks;
-use super::setting::{HOSTS, Setting};
+use super::remembered::{Memories, Memory};
+use super::setting::HOSTS;
 use super::summary::{Outline, Scratch, Summaries};
 use super::{State, Timed};
 use lease_core::format::Sector;
-use lease_core::numbers::{Generation, HostId, Lver, Numbers, Stamp};
-use lease_core::{Engine, Outdated};
+use lease_core::numbers::{Generation, Stamp};
 use std::sync::atomic::Ordering;
-
-/// What a host remembers of others, and what others may still read from it.
-#[derive(PartialEq, Eq, Hash, Debug, Default)]
-pub(super) struct Memory {
-    /// The last record that the host saw in each slot.
-    seen: [Option<(Generation, Stamp)>; SLOTS],
-    /// The owner for which the host's acquire waits.
-    waits: Option<Wait>,
-    /// The stamps in images that the host has not evaluated yet, by slot.
-    unread: Vec<(usize, Stamp)>,
-    /// The stamps that the host may still write, by slot.
-    unwritten: Vec<(usize, Stamp)>,
-    /// The smallest generation in these writes.
-    writes: Option<Generation>,
-    /// The generation under which the host owns the resource or may still acquire it. Its next generation will be
-    /// larger than all that any host has seen.
-    life: Option<Generation>,
-}
-
-/// The memories of all hosts of a state.
-type Memories<'a> = [Option<&'a Memory>; HOSTS];
-
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-struct Wait {
-    slot: usize,
-    lver: Lver,
-    stamp: Stamp,
-}
-
-impl Memory {
-    pub(super) fn of(host: &HostState, setting: &Setting) -> Memory {
-        let mut host = host.clone();
-        let unit = setting.setup.disks[0].sector_size;
-        let slot = |id: HostId| setting.layout.slot(id);
-        let (mut unwritten, mut unread) = (Marks::new(setting), Marks::new(setting));
-        host.visit_writes(&mut unwritten);
-        host.visit_unread(unit, &mut unread);
-        let mut memory = Memory {
-            unread: unread.stamps,
-            unwritten: unwritten.stamps,
-            writes: unwritten.smallest,
-            ..Memory::default()
-        };
-        let Some(engine) = host.on.as_ref().and_then(|on| on.engine.as_ref()) else { return memory };
-        for (id, generation, stamp) in engine.observed() {
-            if let Some(slot) = slot(id) {
-                memory.seen[slot] = Some((generation, stamp));
-            }
-        }
-        memory.waits = engine.waits().find_map(|(id, lver, stamp)| slot(id).map(|slot| Wait { slot, lver, stamp }));
-        memory.life = match engine.generation() {
-            Generation(0) => engine.joins_under(),
-            _ if engine.is_ending() && !engine.is_acquiring() => None,
-            generation => Some(generation),
-        };
-        memory
-    }
-}
-
-/// Collects the stamps and the smallest generation.
-struct Marks<'a> {
-    setting: &'a Setting,
-    stamps: Vec<(usize, Stamp)>,
-    smallest: Option<Generation>,
-}
-
-impl Marks<'_> {
-    fn new(setting: &Setting) -> Marks<'_> {
-        Marks { setting, stamps: Vec::new(), smallest: None }
-    }
-}
-
-impl Numbers for Marks<'_> {
-    fn stamp(&mut self, by: HostId, stamp: &mut Stamp) {
-        if let Some(slot) = self.setting.layout.slot(by) {
-            self.stamps.push((slot, *stamp));
-        }
-    }
-
-    fn generation(&mut self, _of: HostId, generation: &mut Generation) {
-        self.smallest = Some(self.smallest.map_or(*generation, |smallest| smallest.min(*generation)));
-    }
-}
-
-/// What to remove from the memory of one host.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
-pub(super) struct Forgettable {
-    /// These apply to the records that the host has seen, one bit for each slot.
-    overtaken: u8,
-    over: u8,
-    wait: WaitFades,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
-enum WaitFades {
-    #[default]
-    No,
-    Overtaken,
-    AnotherLeader,
-}
-
-/// What to remove from all rows with one [`Outline`] of memories.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Fading {
-    /// The id of the freed resource. `None`: it has no owner that is gone.
-    freed: Option<u32>,
-    hosts: [Forgettable; HOSTS],
-}
 
 impl Timed {
     /// Whether hosts forget anything about each other in this space.
@@ -148,7 +39,7 @@ impl Timed {
     ) {
         let mut look_up = |state: &State, hosts: &Summaries<'_>| {
             let outline = Outline::new(state, shown, |index| hosts[index].memory);
-            room.fadings.get_or(&outline, || self.fading(state, hosts, shown))
+            room.removals.get_or(&outline, || self.fading(state, hosts, shown))
         };
         let mut fading = look_up(state, hosts);
         if let Some(freed) = fading.freed {
@@ -176,7 +67,7 @@ impl Timed {
     }
 
     /// Determines what to remove from a row. Must read nothing of the hosts except their memories.
-    fn fading(&self, state: &State, hosts: &Summaries<'_>, shown: &[u64]) -> Fading {
+    fn fading(&self, state: &State, hosts: &Summaries<'_>, shown: &[u64]) -> Removal {
         let memories: Memories<'_> =
             std::array::from_fn(|index| (index < self.hosts()).then(|| self.memories.get(hosts[index].memory)));
         let freed = self.owner_is_gone(state, &memories).then(|| {
@@ -184,7 +75,7 @@ impl Timed {
             canon::freed(&mut resource);
             self.resources.part_id(resource, 0, &self.setting)
         });
-        Fading { freed, hosts: std::array::from_fn(|index| self.forgettable(state, index, shown, &memories)) }
+        Removal { freed, hosts: std::array::from_fn(|index| self.forgettable(state, index, shown, &memories)) }
     }
 
     /// Whether every host that reads the resource will find that its owner has left or joined again, now and for ever.
@@ -263,19 +154,5 @@ impl Timed {
             && (0..self.hosts())
                 .filter(|host| self.setting.slot_of[*host] == slot)
                 .all(|host| memories[host].is_none_or(|memory| memory.writes.is_none_or(|of| of > generation)))
-    }
-}
-
-impl Forgettable {
-    pub(super) fn apply(self, setting: &Setting, engine: &mut Engine) {
-        match self.wait {
-            WaitFades::No => {}
-            WaitFades::Overtaken => engine.forget_since_when(true),
-            WaitFades::AnotherLeader => engine.forget_waits(),
-        }
-        engine.forget_passed(setting.alike, |id| match setting.layout.slot(id) {
-            Some(slot) => Outdated { overtaken: self.overtaken & 1 << slot != 0, over: self.over & 1 << slot != 0 },
-            None => Outdated::default(),
-        });
     }
 }

@@ -34,11 +34,13 @@
 //! stamps also compares generations.
 
 mod canon;
+mod changes;
 mod disk;
 mod follow;
 mod host;
 mod machine;
 mod memory;
+mod remembered;
 mod row;
 mod setting;
 mod summary;
@@ -186,14 +188,14 @@ pub struct Timed {
     summaries: [ById<Summary>; HOSTS],
     offers: [ById<Offers>; HOSTS],
     numbers: Interner<Box<[canon::Number]>>,
-    memories: Interner<memory::Memory>,
+    memories: Interner<remembered::Memory>,
     targets: Interner<row::Targets>,
     /// The effects that are not kept in an [`Offer`].
     steps: Memo<Key, Effect>,
     /// The ids of parts after their numbers were renamed, by the ids of the part and of its targets.
     renamed: Memo<(u32, u32, row::Column), u32>,
     /// The ids of hosts after irrelevant data was removed from their memory.
-    faded: Memo<(u8, u32, memory::Forgettable), u32>,
+    faded: Memo<(u8, u32, changes::Forgettable), u32>,
     start: Vec<State>,
     reached: AtomicU32,
     /// Whether [`JOINS_BESIDE_OLD_WRITES`] has ever kept a host from booting.

@@ -1,6 +1,7 @@
 //! Makes rows of ids canonical. Equal numbers in different parts are renamed together.
 
 use super::canon::{self, Number};
+use super::changes::Renaming;
 use super::disk::SLOTS;
 use super::setting::HOSTS;
 use super::summary::{Outline, Scratch, Summaries};
@@ -9,16 +10,6 @@ use super::{State, Timed, ViolationKind};
 use crate::checker::intern::{LocalCache, content_hash};
 use crate::history::Property;
 use lease_core::numbers::Lver;
-
-/// How to rename all rows with one [`Outline`] of numbers.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Renaming {
-    /// The ids of the renamed sectors.
-    leases: [u32; SLOTS],
-    resource: u32,
-    /// For each host, the id of its [`Targets`]. `None`: the host keeps its numbers.
-    hosts: [Option<u32>; HOSTS],
-}
 
 /// The new values of the numbers of a part, and the present version of the resource.
 pub(super) type Targets = (Box<[u64]>, Lver);

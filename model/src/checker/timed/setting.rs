@@ -1,9 +1,8 @@
 //! The constants of a space with time: the setup, the plan, the places on disk, and the limits at which ages saturate.
 
 use super::disk::{Disk, Layout, SLOTS};
-use super::symmetry::{self, Exchange};
 use crate::checker::plan::{Libvirt, TimedPlan};
-use crate::setup::Setup;
+use crate::setup::{HostSetup, Setup};
 use lease_core::api::{Request, Terms};
 use lease_core::format::Sector;
 use lease_core::numbers::{Lver, Second};
@@ -53,7 +52,7 @@ impl Setting {
         });
         let slot_of: Vec<usize> = slot_of.collect();
         let may_exchange = plan.reductions.symmetry && plan.jitter && !plan.role;
-        let exchanges = symmetry::exchanges(&setup, &slot_of, may_exchange);
+        let exchanges = exchanges(&setup, &slot_of, may_exchange);
         let generations_may_return = plan.late_renewals || layout.slots.len() < setup.hosts.len();
         let io_timeouts = || setup.hosts.iter().map(|host| u64::from(host.memberships[0].io_timeout));
         let alike = io_timeouts().all(|n| n == u64::from(setup.lockspaces[0].io_timeout));
@@ -132,5 +131,33 @@ impl Setting {
 
     pub(super) fn is_observer(&self, host: usize) -> bool {
         self.plan.role && host > 0
+    }
+}
+
+/// For each host, the index of the host whose place it takes.
+pub(super) type Exchange = [usize; HOSTS];
+
+/// All exchanges that change nothing. The first one exchanges no hosts.
+fn exchanges(setup: &Setup, slot_of: &[usize], may: bool) -> Vec<Exchange> {
+    let identity: Exchange = std::array::from_fn(|index| index);
+    let count = setup.hosts.len();
+    let alike = |one: &HostSetup, other: &HostSetup| {
+        let name = other.config.host_name;
+        let mut one = HostSetup { label: other.label.clone(), ..one.clone() };
+        one.config.host_name = name;
+        one.memberships[0].host_id = other.memberships[0].host_id;
+        one == *other
+    };
+    let mut slots = slot_of.to_vec();
+    slots.sort_unstable();
+    slots.dedup();
+    let short = setup.hosts.iter().all(|host| host.config.host_name.text().len() == 1);
+    if !may || !short || slots.len() != count || !setup.hosts.iter().all(|host| alike(host, &setup.hosts[0])) {
+        return vec![identity];
+    }
+    match count {
+        2 => vec![identity, [1, 0, 2]],
+        3 => vec![identity, [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]],
+        _ => vec![identity],
     }
 }

@@ -3,9 +3,9 @@
 //! Most states of a host differ only in their timers. Neither the renaming of numbers nor the reduction `memory` reads
 //! timers. So both are computed once for all rows with the same [`Outline`].
 
+use super::changes::{Removal, Renaming};
 use super::disk::SLOTS;
-use super::memory::{Fading, Memory};
-use super::row::Renaming;
+use super::remembered::Memory;
 use super::setting::HOSTS;
 use super::{Action, Effect, HostStep, Looks, State, Timed};
 use crate::checker::intern::{Ids, LocalCache};
@@ -95,7 +95,7 @@ impl Outline {
 pub struct Scratch {
     pub(super) actions: Vec<Action>,
     pub(super) steps: LocalCache<Effect>,
-    pub(super) fadings: LocalCache<Fading>,
+    pub(super) removals: LocalCache<Removal>,
     pub(super) faded: LocalCache<u32>,
     pub(super) renamings: LocalCache<Renaming>,
     pub(super) renamed: LocalCache<u32>,
@@ -106,7 +106,7 @@ impl Scratch {
         Scratch {
             actions: Vec::new(),
             steps: LocalCache::with_bits(13),
-            fadings: LocalCache::with_bits(12),
+            removals: LocalCache::with_bits(12),
             faded: LocalCache::with_bits(12),
             renamings: LocalCache::with_bits(12),
             renamed: LocalCache::with_bits(12),
@@ -118,7 +118,7 @@ impl Scratch {
         Scratch {
             actions: Vec::new(),
             steps: LocalCache::nothing(),
-            fadings: LocalCache::nothing(),
+            removals: LocalCache::nothing(),
             faded: LocalCache::nothing(),
             renamings: LocalCache::nothing(),
             renamed: LocalCache::nothing(),

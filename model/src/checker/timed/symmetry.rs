@@ -13,41 +13,13 @@
 //! this module exchanges no hosts in any of the symmetric states.
 
 use super::disk::SLOTS;
-use super::setting::{HOSTS, Setting};
+use super::setting::{Exchange, Setting};
 use crate::checker::intern::content_hash;
-use crate::setup::{HostSetup, Setup};
+use crate::setup::HostSetup;
 use std::fmt::Debug;
 
 /// The maximum number of exchanges, including the one that exchanges no hosts.
 pub(super) const EXCHANGES: usize = 6;
-
-/// For each host, the index of the host whose place it takes.
-pub(super) type Exchange = [usize; HOSTS];
-
-/// All exchanges that change nothing. The first one exchanges no hosts.
-pub(super) fn exchanges(setup: &Setup, slot_of: &[usize], may: bool) -> Vec<Exchange> {
-    let identity: Exchange = std::array::from_fn(|index| index);
-    let count = setup.hosts.len();
-    let alike = |one: &HostSetup, other: &HostSetup| {
-        let name = other.config.host_name;
-        let mut one = HostSetup { label: other.label.clone(), ..one.clone() };
-        one.config.host_name = name;
-        one.memberships[0].host_id = other.memberships[0].host_id;
-        one == *other
-    };
-    let mut slots = slot_of.to_vec();
-    slots.sort_unstable();
-    slots.dedup();
-    let short = setup.hosts.iter().all(|host| host.config.host_name.text().len() == 1);
-    if !may || !short || slots.len() != count || !setup.hosts.iter().all(|host| alike(host, &setup.hosts[0])) {
-        return vec![identity];
-    }
-    match count {
-        2 => vec![identity, [1, 0, 2]],
-        3 => vec![identity, [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]],
-        _ => vec![identity],
-    }
-}
 
 /// The hash of a part after each exchange. `None` if the part cannot be rewritten.
 pub(super) fn hashes<T: Debug>(setting: &Setting, part: &T) -> Option<[u64; EXCHANGES]> {
