@@ -68,7 +68,7 @@ pub fn headline_of_all(judged: &[Judged], only: Option<Property>) -> String {
 /// Returns the headline of a red gate. If no check is `wrong`, the gate is red because of a recorded conversation.
 pub fn headline_of_red_gate(wrong: usize, all: usize) -> String {
     match wrong {
-        0 => "The engine does not answer as real daemons did".to_owned(),
+        0 => "Engine or manager does not act as the real one does".to_owned(),
         _ => format!("{wrong} of {} went wrong", counted(all as u64, "check")),
     }
 }

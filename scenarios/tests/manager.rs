@@ -54,3 +54,9 @@ fn a_machine_mostly_stays_stopped_after_an_error_between_two_checks() {
     let stopped = starts.iter().filter(|starts| **starts == 1).count();
     assert!(stopped > starts.len() / 2 && stopped < starts.len(), "{starts:?}");
 }
+
+#[test]
+fn the_timelines_hold() {
+    let broken = scenarios::conversations::broken_timelines().iter().map(ToString::to_string).collect::<Vec<_>>();
+    assert!(broken.is_empty(), "\n{}", broken.join("\n"));
+}

@@ -46,7 +46,7 @@ pub(super) fn red(checked: &[Checked<'_>], different: &[Different], seconds: u64
         let _ = writeln!(text, "{others:>5}  others");
     }
     if let Some(first) = different.first() {
-        let _ = writeln!(text, "{:>5}  answers other than recorded, the first: {first}", different.len());
+        let _ = writeln!(text, "{:>5}  answers or timelines differ, the first: {first}", different.len());
     }
     let details = file.map_or("leaselab gate --report FOLDER".to_owned(), |file| file.display().to_string());
     text + &format!("Details: {details}\n")

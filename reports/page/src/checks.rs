@@ -116,8 +116,8 @@ impl ChecksPage<'_> {
             item(outcome::severity(it), linked(it, &outcome::headline(it)), &self.title(it), &outcome::line(it))
         });
         let answers = self.other_answers.first().map(|first| {
-            let note = format!("Conversations that differ: {}.", self.other_answers.len());
-            item(Severity::Bad, html!("The engine does not answer as real daemons did"), first, &note)
+            let note = format!("Conversations or timelines that differ: {}.", self.other_answers.len());
+            item(Severity::Bad, html!("Engine or manager does not act as the real one does"), first, &note)
         });
         let items = checks.chain(answers).collect::<Html>();
         let more = match wrong.len().saturating_sub(DESCRIBED) {

@@ -10,9 +10,11 @@
 mod bench;
 mod command;
 mod text;
+mod timelines;
 
 pub use command::{Areas, BadLine, Client, HOST_IDS, IO_TIMEOUT, Line, Step};
 pub use text::{calls_text, event_text, host_text, index_text, listed, resource_text};
+pub use timelines::broken_timelines;
 
 use crate::file::behaviours::Behaviours;
 use crate::file::profile::ProfileName;
