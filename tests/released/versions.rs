@@ -81,8 +81,8 @@ fn every_trace_comes_to_its_verdict() {
     }
 }
 
-/// `corrected.tsv` lists the exceptions: a property that has become stricter, or a world whose states have changed with
-/// the engine. The long searches are left out.
+/// `corrected.tsv` lists the exceptions: a property that has become stricter, a world whose states have changed with
+/// the engine, or a run that has changed with the manager. The long searches are left out.
 #[test]
 #[ignore = "two gates: cargo test --release --test released -- --ignored"]
 fn every_scenario_comes_to_its_verdict() {
