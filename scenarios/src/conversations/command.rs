@@ -195,8 +195,8 @@ impl Places for OfClient<'_> {
 
 const RESOURCES: [&str; 4] = ["R1", "R2", "S1", "S2"];
 
-/// Writes a request as a trace does. A conversation leaves out the lockspace, `R1` and zeros, and counts places in areas
-/// from the index.
+/// Writes a request as a trace does. A conversation leaves out the lockspace, `R1` and zeros, and counts places in
+/// areas from the index.
 fn in_full(verb: &str, words: &[&str], areas: &Areas) -> Option<String> {
     let mut words = words.to_vec();
     let [lver, hosts, force, room, at] = ["lver", "num-hosts", "force", "room", "at"].map(|key| {

@@ -1,5 +1,5 @@
-//! Gives a scenario other settings or behaviours. They are written into its text, which is then read again, so they have the same
-//! limits as in a file.
+//! Gives a scenario other settings or behaviours. They are written into its text, which is then read again, so they
+//! have the same limits as in a file.
 
 use crate::file::behaviours::Behaviours;
 use crate::file::released::translated;

@@ -9,7 +9,8 @@ use crate::file::scenario::Command;
 use lease_core::format::{Name, RequestRecord};
 use model::text::EscapedName;
 
-/// The requests of processes come first. A plain `acquire` is not among them, because the workload may choose its terms.
+/// The requests of processes come first. A plain `acquire` is not among them, because the workload may choose its
+/// terms.
 pub(super) const VERBS: [&str; 19] = [
     "acquire-on",
     "release",

@@ -1,5 +1,5 @@
-//! Carries out the less common commands of clients and administrators in a script. [`crate::run::script`] carries out the
-//! others, such as a plain acquire or release.
+//! Carries out the less common commands of clients and administrators in a script. [`crate::run::script`] carries out
+//! the others, such as a plain acquire or release.
 
 use crate::file::commands::{AdminCommand, ClientCommand};
 use crate::run::clients::state::{ClientState, HasClients};

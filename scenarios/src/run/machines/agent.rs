@@ -34,7 +34,8 @@ pub(crate) fn crash(cx: &mut Context<'_, impl HasMachines>, host: Host) -> Resul
     if std::mem::replace(&mut cx.actors.machines_mut().agent(host).has_crashed, true) {
         return Err(Illegal::SoAlready);
     }
-    cx.act(Action::Manager { host, learns: HostReport::Unreachable })
+    let _ = cx.act(Action::Manager { host, learns: HostReport::Unreachable });
+    Ok(())
 }
 
 /// Starts an agent that has crashed.
@@ -43,7 +44,8 @@ pub(crate) fn restart(cx: &mut Context<'_, impl HasMachines>, host: Host) -> Res
         return Err(Illegal::SoAlready);
     }
     begin(cx, host);
-    cx.act(Action::Manager { host, learns: HostReport::Reachable })
+    let _ = cx.act(Action::Manager { host, learns: HostReport::Reachable });
+    Ok(())
 }
 
 pub(crate) fn host_gone(cx: &mut Context<'_, impl HasMachines>, host: Host) {
