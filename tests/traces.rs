@@ -74,3 +74,13 @@ fn each_weak_point_of_3_8_5_is_closed_by_its_behaviour() {
         assert_ne!(Claim::of(&again), trace.verdict, "{behaviour}: {again}");
     }
 }
+
+/// A bit flips where the checksum does not show it, between the write of a join and its confirmation.
+#[test]
+fn a_join_frees_a_record_that_has_decayed() {
+    let scenario = scenarios::Scenario::named("bit-rot").expect("it is in the catalogue");
+    for seed in [1_691, 20_026] {
+        let outcome = run_case(&Case::new(&scenario, ProfileName::Hardened, seed), &mut ());
+        assert!(outcome.verdict.holds() && outcome.counts.failed_joins > 0, "{}", outcome.verdict);
+    }
+}

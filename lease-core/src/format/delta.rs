@@ -84,6 +84,12 @@ impl DeltaLease {
         }
     }
 
+    /// Whether two records are equal in all fields that the checksum covers.
+    pub(crate) fn is_same_write(&self, other: &DeltaLease) -> bool {
+        let DeltaLease { unused2, io_timeout, event, .. } = *other;
+        *other == DeltaLease { unused2, io_timeout, event, ..self.clone() }
+    }
+
     /// Reads and verifies the record of lockspace `space`, in sanlock's order. This does not verify the owner, the
     /// sector size, the flags and the io_timeout.
     ///
