@@ -77,6 +77,9 @@ impl Answers<'_> {
         screen.say(if is_cut { "Up to the interrupt:\n" } else { "" })?;
         described::print(account, &run.head().story, self.detail, screen)?;
         let again = again(&run.head().case());
+        if let Some((sentence, command)) = reports::confirmed::of_run(run.head()) {
+            screen.prose(&format!("{sentence}\nCheck: {command}\n"))?;
+        }
         screen.prose(&format!("{}Again: {again}\n", outcome::line(judged)))?;
         if is_cut { Ok(()) } else { keep(judged, run, &again, self.kept, screen) }
     }

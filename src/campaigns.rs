@@ -167,10 +167,12 @@ pub(crate) fn run_with(subjects: &[Subject<'_>], reach: &CampaignOptions, progre
     let keep_going = || in_time() && !interrupt::interrupted();
     let seeds = reach.seeds.range();
     let mut series = subjects.iter().map(|subject| Series::new(*subject, seeds.start)).collect::<Vec<_>>();
+    // A witness is a seed of the engine.
+    let of_engine = series.iter_mut().filter(|series| series.subject.scenario.external.is_none());
     if reach.by_witnesses() {
-        series.iter_mut().for_each(|series| series.check_witnesses(reach, progress));
+        of_engine.for_each(|series| series.check_witnesses(reach, progress));
     } else if let Some(property) = reach.tried_first() {
-        series.iter_mut().for_each(|series| series.try_witness(property, reach, progress));
+        of_engine.for_each(|series| series.try_witness(property, reach, progress));
     }
     while keep_going() && series.iter().any(|series| !series.is_over(&seeds)) {
         for series in &mut series {
@@ -371,7 +373,7 @@ impl<'a> Series<'a> {
             what: outcome.verdict.to_string(),
         };
         let limits = Case::new(scenario, profile, first_seed).limits;
-        Found {
+        let found = Found {
             scenario: &scenario.name,
             profile: profile.id(),
             expected: scenario.expected(profile),
@@ -385,7 +387,7 @@ impl<'a> Series<'a> {
             limits,
             seconds: self.seconds,
             counts: self.counts,
-        }
-        .judge()
+        };
+        Judged { sanlock: scenario.external.as_ref().map(|it| it.0.name().to_owned()), ..found.judge() }
     }
 }

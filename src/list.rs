@@ -37,6 +37,8 @@ enum Table {
     Messages,
     /// What sanlock 3.8.5 does wrong, and what helps
     WeakPoints,
+    /// The findings that real daemons confirm
+    Confirmed,
 }
 
 #[derive(Serialize)]
@@ -207,6 +209,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             Table::Capabilities => documents::capabilities(&all),
             Table::Vms => documents::virtual_machines(&catalogue()),
             Table::WeakPoints => reports::weak_points::document(),
+            Table::Confirmed => reports::confirmed::document(),
             Table::Messages => reports::messages::messages(),
         })?;
         return Ok(0);

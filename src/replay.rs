@@ -3,6 +3,7 @@
 use crate::arguments::Detail;
 use crate::described::{self, Listener};
 use crate::misuse::{Misuse, plain};
+use crate::sanlock::RealPrograms;
 use crate::screen::Screen;
 use crate::traces;
 use clap::Args;
@@ -32,6 +33,8 @@ pub(crate) struct Arguments {
     to: Option<Instant>,
     #[command(flatten)]
     detail: Detail,
+    #[command(flatten)]
+    real: RealPrograms,
 }
 
 /// Reads a moment in seconds, with up to six decimals. `s` may follow.
@@ -46,9 +49,13 @@ pub(crate) fn moment(text: &str) -> Result<Instant, String> {
 }
 
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let source = traces::source(&arguments.trace)?;
-    let trace = traces::open(&source)?;
+    let real = arguments.real.open()?;
+    let source = traces::source(&arguments.trace, real.as_ref().filter(|_| !arguments.strict))?;
+    let trace = traces::open(&source, real.as_ref())?;
     let (head, case) = (trace.head(), trace.head().case());
+    if real.is_some() && head.scenario.external.is_none() {
+        return Err(Misuse::new("--strict --sanlock: expected a trace of the real sanlock, found one of the engine"));
+    }
     if let Some(at) = arguments.at {
         screen.lines(&world_of(&trace, &case, at).map_err(Misuse::new)?)?;
         return Ok(0);

@@ -2,6 +2,7 @@
 
 use crate::interrupt::may_go_on;
 use crate::misuse::Misuse;
+use crate::sanlock::{self, RealPrograms};
 use crate::screen::{Destination, Screen};
 use crate::selection::quoted;
 use crate::traces;
@@ -38,12 +39,16 @@ pub(crate) struct Arguments {
     /// The file with the engine for the page, if it is not beside the program
     #[arg(long, value_name = "FILE")]
     engine: Option<PathBuf>,
+    #[command(flatten)]
+    real: RealPrograms,
 }
 
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let sources = std::iter::once(&arguments.trace).chain(&arguments.other).map(|path| traces::source(path));
+    let real = arguments.real.open()?;
+    let sources =
+        std::iter::once(&arguments.trace).chain(&arguments.other).map(|path| traces::source(path, real.as_ref()));
     let sources = sources.collect::<Result<Vec<_>, _>>()?;
-    let traces = sources.iter().map(traces::open).collect::<Result<Vec<_>, _>>()?;
+    let traces = sources.iter().map(|source| traces::open(source, real.as_ref())).collect::<Result<Vec<_>, _>>()?;
     let renamed = traces.iter().filter(|_| arguments.anonymise).map(|trace| Renamed::new(trace));
     let renamed = renamed.collect::<Result<Vec<_>, _>>().map_err(Misuse::new)?;
     let runs: Vec<&dyn Run> = match arguments.anonymise {
@@ -71,6 +76,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     // The reader of the page has the trace in another folder, if at all.
     let file = arguments.trace.file_name().filter(|_| !arguments.anonymise);
     let again = format!("leaselab replay {}", file.map_or("TRACE".to_owned(), |file| quoted(&file.to_string_lossy())));
+    let again = again + if arguments.anonymise && real.is_some() { " --sanlock PATH" } else { sanlock::given() };
     output.write_text(&page_with(runs[0], explorer, &About::new(&again))?)?;
     screen.say(&format!("Page: {}\n", output.path().display()))?;
     if let Some(viewer) = viewer {
@@ -115,7 +121,11 @@ fn page_with(run: &dyn Run, explorer: Explorer<'_>, about: &About<'_>) -> Result
         (finding.severity, finding.kind) = (Severity::Warning, "No verdict");
     }
     let account = &account;
-    let remedies = &if about.tries_remedies { Remedies::of(run, account, &may_go_on) } else { Remedies::default() };
+    // Only the engine has behaviours to change, and only it runs in a browser.
+    let is_engine = run.head().scenario.external.is_none();
+    let explorer = Explorer { engine: explorer.engine.filter(|_| is_engine), ..explorer };
+    let remedies =
+        &if about.tries_remedies && is_engine { Remedies::of(run, account, &may_go_on) } else { Remedies::default() };
     Ok(RunPage { head: run.head(), account, remedies, evidence: about.evidence, again: about.again, explorer }.text())
 }
 

@@ -4,6 +4,7 @@ use crate::arguments::{Detail, duration};
 use crate::described;
 use crate::interrupt;
 use crate::misuse::Misuse;
+use crate::sanlock::{self, RealPrograms};
 use crate::screen::{Destination, Screen};
 use crate::selection::quoted;
 use crate::stopwatch::Stopwatch;
@@ -30,11 +31,14 @@ pub(crate) struct Arguments {
     budget: Duration,
     #[command(flatten)]
     detail: Detail,
+    #[command(flatten)]
+    real: RealPrograms,
 }
 
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
+    let real = arguments.real.open()?;
     let file = arguments.trace.display().to_string();
-    let trace = traces::read(&arguments.trace)?;
+    let trace = traces::read(&arguments.trace, real.as_ref())?;
     let destination = Destination::new(&arguments.output.clone().unwrap_or_else(|| beside(&arguments.trace)))?;
 
     interrupt::listen();
@@ -64,7 +68,7 @@ fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk, path: &Path) 
     told += &format!("candidates tried: {}", shrunk.tried);
     told += if shrunk.finished { "\n" } else { "; stopped before the end, this is the smallest so far\n" };
     let path = path.display().to_string();
-    told += &format!("trace: {}\nAgain: leaselab replay {}\n", shown(&path), quoted(&path));
+    told += &format!("trace: {}\nAgain: leaselab replay {}{}\n", shown(&path), quoted(&path), sanlock::given());
     told
 }
 

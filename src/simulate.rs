@@ -10,6 +10,7 @@ use crate::canary;
 use crate::described::Described;
 use crate::interrupt;
 use crate::misuse::Misuse;
+use crate::sanlock::{self, RealPrograms};
 use crate::screen::{Destination, Screen};
 use crate::selection::{self, Kind};
 use crate::telling::Kept;
@@ -17,7 +18,6 @@ use clap::Args;
 use lease_core::api::DiskId;
 use lease_core::mutants::Mutant;
 use model::history::Property;
-use model::world::World;
 use reports::parts::{Header, Shard};
 use reports::results::{Expectation, Judged, worst};
 use reports::{json, junit, outcome};
@@ -25,7 +25,6 @@ use scenarios::{Claim, Line, ProfileName, Rerun, Run as _, Scenario, nearest};
 use std::io::{Seek as _, SeekFrom, Write as _};
 use std::ops::Range;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// The seeds of each scenario, if the user gives neither seeds nor a budget.
@@ -40,9 +39,11 @@ pub(crate) struct Arguments {
     /// today, but the exit status is that of hardened [default: hardened]
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
+    #[command(flatten)]
+    real: RealPrograms,
     /// Put a deliberate bug into every engine (leaselab list mutants)
     #[cfg(feature = "mutants")]
-    #[arg(long, value_name = "MUTANT", value_parser = crate::mutants::mutant)]
+    #[arg(long, value_name = "MUTANT", value_parser = crate::mutants::mutant, conflicts_with = "sanlock")]
     mutant: Option<Mutant>,
     /// Run only this seed, and describe what happens
     #[arg(long, value_name = "S", conflicts_with_all = ["seeds", "budget"])]
@@ -53,7 +54,7 @@ pub(crate) struct Arguments {
     seeds: Option<Range<u64>>,
     /// Run only part I of N equal parts of the seeds, for one of N machines; `leaselab merge` joins the results. Counts
     /// violations, as --count does
-    #[arg(long, value_name = "I/N", requires_all = ["seeds", "json"], conflicts_with = "budget")]
+    #[arg(long, value_name = "I/N", requires_all = ["seeds", "json"], conflicts_with_all = ["budget", "sanlock"])]
     shard: Option<Shard>,
     /// Search only for violations of this property (I-EX), and ignore those of others. Without --seeds, begin with the
     /// seed that the scenario names for it
@@ -96,7 +97,7 @@ pub(crate) struct Arguments {
 impl Arguments {
     /// The engine that determines the exit status.
     fn profile(&self) -> ProfileName {
-        self.profile.unwrap_or(ProfileName::Hardened)
+        self.profile.unwrap_or(if self.real.are_given() { sanlock::PROFILE } else { ProfileName::Hardened })
     }
 
     fn mutant(&self) -> Option<Mutant> {
@@ -109,6 +110,19 @@ impl Arguments {
 
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let scenarios = selection::scenarios(&arguments.scenarios, Kind::Stories)?;
+    let (scenarios, impossible) = match arguments.real.open()? {
+        Some(_) if arguments.root_causes.root_causes => {
+            return Err(Misuse::new(
+                "--root-causes: expected the engine, whose behaviours it changes, found --sanlock",
+            ));
+        }
+        Some(_) if arguments.profile() != sanlock::PROFILE => {
+            let (expected, found) = (sanlock::PROFILE, arguments.profile());
+            return Err(Misuse::new(format_args!("--profile: expected {expected} with --sanlock, found {found}")));
+        }
+        Some(real) => sanlock::attach(scenarios, &real)?,
+        None => (scenarios, Vec::new()),
+    };
     if arguments.root_causes.root_causes {
         let seeds = arguments.seeds.clone().unwrap_or(USUAL_SEEDS);
         return root_causes::run(&scenarios, seeds, arguments, screen);
@@ -178,15 +192,17 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if arguments.detail.verbose {
         screen.lines(&canary::describe(&canaries))?;
     }
+    sanlock::print_impossible(&impossible, screen)?;
     answers::conclude(&judged, arguments.detail, screen)?;
     screen.prose(&production::conclusion(&in_production))?;
     if let Err(error) = outputs.write_with(&judged, &in_production) {
         screen.report_write_error(&error);
     }
-    Ok(screen.status(worst(&judged).exit_status()))
+    let least = if impossible.is_empty() { Expectation::Expected } else { Expectation::Undecided };
+    Ok(screen.status(worst(&judged).max(least).exit_status()))
 }
 
-fn property(text: &str) -> Result<Property, String> {
+pub(crate) fn property(text: &str) -> Result<Property, String> {
     let known = || Property::ALL.iter().map(|property| property.id()).collect::<Vec<_>>().join(", ");
     let near = || nearest(text, Property::ALL.iter().map(|property| property.id()));
     let near = || near().map(|near| format!(" (did you mean {near}?)")).unwrap_or_default();
@@ -250,7 +266,7 @@ fn keep_image(run: &Rerun, image: &Destination) -> Result<(), Misuse> {
         return Err(Misuse::new("--keep-image: expected a run that comes to an end, found an assertion"));
     }
     let case = run.head().case();
-    let mut world = World::new(Arc::new(case.setup.clone()), case.limits);
+    let mut world = case.world();
     let lines = run.lines(&mut |line| {
         if let Line::Choice { at, action } = line {
             world.step(*at, action, &mut ()).expect("the same world, asked for the same");

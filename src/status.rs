@@ -2,14 +2,15 @@
 
 use crate::misuse::Misuse;
 use crate::replay::moment;
+use crate::sanlock::RealPrograms;
 use crate::screen::Screen;
 use crate::traces;
 use clap::{Args, ValueEnum};
 use lease_core::format::Name;
 use model::Instant;
 use reports::status::{self, text, virsh_list};
-use scenarios::Run as _;
-use scenarios::status::{NoStatus, host_at, machines_at};
+use scenarios::Run;
+use scenarios::status::{NoStatus, client_at, host_at, machines_at};
 use std::path::PathBuf;
 
 #[derive(Args, Debug)]
@@ -37,6 +38,8 @@ pub(crate) struct Arguments {
     /// Show all keys
     #[arg(short = 'D')]
     detail: bool,
+    #[command(flatten)]
+    real: RealPrograms,
 }
 
 #[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
@@ -57,9 +60,10 @@ enum StatusQuery {
 }
 
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
+    let real = arguments.real.open()?;
     let file = arguments.trace.display().to_string();
-    let source = traces::source(&arguments.trace)?;
-    let trace = traces::open(&source)?;
+    let source = traces::source(&arguments.trace, real.as_ref())?;
+    let trace = traces::open(&source, real.as_ref())?;
     let space = match &arguments.lockspace {
         None => None,
         Some(name) => Some(
@@ -87,6 +91,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             return screen.say(&virsh_list(&machines)).map(|()| 0);
         }
     };
+    if case.external().zip(case.setup.host_labelled(&arguments.host)).is_some_and(|(real, it)| real.hosts.contains(it))
+    {
+        return ask_real(arguments, &trace, screen);
+    }
     let host = match host_at(&trace, &case, &arguments.host, arguments.at) {
         Ok(host) => host,
         // The real tool then prints nothing, and fails.
@@ -95,4 +103,30 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     };
     screen.say(&text(&host, asked, space.as_ref(), arguments.detail))?;
     Ok(0)
+}
+
+/// Runs the real client on the simulated host.
+fn ask_real(arguments: &Arguments, run: &dyn Run, screen: &mut Screen) -> Result<u8, Misuse> {
+    let Arguments { trace, host, at, what, lockspace, detail, .. } = arguments;
+    let ask = |words: &[&str]| {
+        let words = [&["client"], words, detail.then_some("-D").as_slice()].concat();
+        let answer =
+            client_at(run, host, *at, &words).map_err(|why| Misuse::new(format_args!("{}: {why}", trace.display())));
+        answer.map(|answer| answer.unwrap_or_else(|| (1, format!("no daemon answers on {host} at {at}\n"))))
+    };
+    let (status, mut text) = match (what, lockspace) {
+        (StatusQuery::HostStatus, None) => ask(&["host_status"]),
+        (StatusQuery::HostStatus, Some(name)) => ask(&["host_status", "-s", name]),
+        (StatusQuery::Renewal, name) => {
+            ask(&["renewal", "-s", name.as_ref().unwrap_or(&run.head().scenario.lockspaces[0].name)])
+        }
+        (StatusQuery::Gets, _) => ask(&["gets", "-h", "1"]),
+        _ => ask(&["status"]),
+    }?;
+    if *what == StatusQuery::Inquire && status == 0 {
+        let clients =
+            text.lines().filter_map(|line| line.strip_prefix("p ")?.split(' ').next()).filter(|id| *id != "-1");
+        text = clients.map(|id| ask(&["inquire", "-p", id]).map(|(_, text)| text)).collect::<Result<_, _>>()?;
+    }
+    screen.lines(&text).map(|()| u8::from(status != 0))
 }

@@ -3,6 +3,7 @@
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::report::{About, checks_page, page_of};
+use crate::sanlock;
 use crate::screen::{Destination, Screen, make_folder};
 use crate::selection::{quoted, word};
 use lease_core::printable::shown;
@@ -131,7 +132,12 @@ pub(crate) fn keep(
         Err(error) => screen.report_write_error(&error),
     }
     if let Some(file) = &judged.trace {
-        screen.say(&format!("Trace: {} (leaselab replay {})\n", shown(file), quoted(file)))?;
+        screen.say(&format!(
+            "Trace: {} (leaselab replay {}{})\n",
+            shown(file),
+            quoted(file),
+            sanlock::options(&run.head().scenario)
+        ))?;
     }
     let page =
         || match page_of(&Interruptible(run), &About { doubt: reports::outcome::doubt(judged), ..About::new(again) }) {
@@ -171,5 +177,9 @@ pub(crate) fn again(case: &Case<'_>) -> String {
     let Case { scenario, profile, seed, .. } = case;
     let mistake = case.mutant.map_or(String::new(), |mutant| format!(" --mutant {}", mutant.name()));
     let past = case.wanted.map_or(String::new(), |property| format!(" --property {property}"));
-    format!("leaselab simulate {} --profile {profile} --seed {seed}{mistake}{past}", word(scenario))
+    let engine = match sanlock::options(scenario) {
+        "" => &format!(" --profile {profile}"),
+        real => real,
+    };
+    format!("leaselab simulate {}{engine} --seed {seed}{mistake}{past}", word(scenario))
 }

@@ -1,15 +1,25 @@
 //! Opens traces. Their lines are read from the files when they are needed, so a trace may be larger than the memory.
 
 use crate::misuse::{Misuse, plain};
+use crate::sanlock;
 use inputs::{Source, Unreadable};
-use scenarios::{TextLines, Trace, TraceFile};
+use model::external::External;
+use real::Sanlock;
+use scenarios::{Run as _, TextLines, Trace, TraceFile, transfer};
 use std::borrow::Cow;
 use std::path::Path;
 
 /// Returns the file of a trace; `-` is standard input. A trace from a pipe is kept in memory, because it is read more
-/// than once.
-pub(crate) fn source(path: &Path) -> Result<Source, Misuse> {
+/// than once. With a real sanlock, a run of the engine is repeated with that first.
+pub(crate) fn source(path: &Path, real: Option<&Sanlock>) -> Result<Source, Misuse> {
     let source = Source::file(path, None);
+    if real.is_some() {
+        let text = source.read_text().map_err(unreadable)?;
+        let trace = Trace::parse(&source.name, &text).map_err(Misuse::new)?;
+        let text =
+            if trace.scenario.external.is_some() { text } else { with_real(&source.name, trace, real)?.to_string() };
+        return Ok(Source::text(source.name, None, text));
+    }
     if path.is_file() {
         return Ok(source);
     }
@@ -18,7 +28,7 @@ pub(crate) fn source(path: &Path) -> Result<Source, Misuse> {
 }
 
 /// Reads a trace to its end to check it, but keeps only its head.
-pub(crate) fn open(source: &Source) -> Result<TraceFile<'_>, Misuse> {
+pub(crate) fn open<'a>(source: &'a Source, real: Option<&Sanlock>) -> Result<TraceFile<'a>, Misuse> {
     let open = || -> Result<TextLines<'_>, Unreadable> {
         let mut lines = source.lines()?;
         let next = move || lines.next().map(|line| line.map(|line| Cow::Owned(line.to_owned()))).transpose();
@@ -26,14 +36,47 @@ pub(crate) fn open(source: &Source) -> Result<TraceFile<'_>, Misuse> {
     };
     // If the file is not a text, this gives a better error than reading its first line as a trace.
     drop(open().map_err(unreadable)?);
-    TraceFile::new(&source.name, move || open().map_err(|error| error.why)).map_err(Misuse::new)
+    let mut trace = TraceFile::new(&source.name, move || open().map_err(|error| error.why)).map_err(Misuse::new)?;
+    trace.set_external(programs(&source.name, trace.head(), real)?);
+    Ok(trace)
 }
 
 /// Reads a whole trace into memory, for verbs that change its lines.
-pub(crate) fn read(path: &Path) -> Result<Trace, Misuse> {
+pub(crate) fn read(path: &Path, real: Option<&Sanlock>) -> Result<Trace, Misuse> {
+    with_real(&path.to_string_lossy(), read_as_recorded(path, real)?, real)
+}
+
+/// The same, but a run of the engine stays one.
+pub(crate) fn read_as_recorded(path: &Path, real: Option<&Sanlock>) -> Result<Trace, Misuse> {
     let source = Source::file(path, None);
     let text = source.read_text().map_err(unreadable)?;
-    Trace::parse(&source.name, &text).map_err(Misuse::new)
+    let mut trace = Trace::parse(&source.name, &text).map_err(Misuse::new)?;
+    trace.scenario.external = programs(&source.name, &trace, real)?;
+    Ok(trace)
+}
+
+/// Returns the programs for a run of a real sanlock. Only the user chooses what is started, never a file.
+fn programs(file: &str, trace: &Trace, real: Option<&Sanlock>) -> Result<Option<External>, Misuse> {
+    match (&trace.scenario.external, real) {
+        (None, _) => Ok(None),
+        (Some(_), Some(real)) => checked(file, trace, real).map(Some),
+        (Some(named), None) => {
+            Err(Misuse::new(format_args!("{file}: expected --sanlock PATH for this run of {}", sanlock::title(named))))
+        }
+    }
+}
+
+fn checked(file: &str, trace: &Trace, real: &Sanlock) -> Result<External, Misuse> {
+    let refuse = |why| Misuse::new(format_args!("{file} cannot run on this sanlock: {why}"));
+    sanlock::can_run(trace, real).map(|()| real.external()).map_err(refuse)
+}
+
+/// Repeats a run of the engine with a real sanlock, if there is one. The result still states the engine's verdict.
+fn with_real(file: &str, trace: Trace, real: Option<&Sanlock>) -> Result<Trace, Misuse> {
+    let Some(real) = real.filter(|_| trace.scenario.external.is_none()) else { return Ok(trace) };
+    let mut moved = transfer(&trace, Some(checked(file, &trace, real)?));
+    moved.verdict = trace.verdict;
+    Ok(moved)
 }
 
 fn unreadable(error: Unreadable) -> Misuse {

@@ -9,7 +9,7 @@
 //! a shift begins only after every lease was acquired once and every host id joined once.
 
 use lease_core::api::DiskId;
-use lease_core::format::{DeltaLease, Leader};
+use lease_core::format::{DeltaLease, HostBlock, Leader};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal, Numbers, Second, Span, Stamp, Time};
 use model::setup::Host;
 use model::world::World;
@@ -139,6 +139,18 @@ fn nothing_is_fresh(world: &World) -> bool {
     leaders && leases
 }
 
+/// Whether a lease has no ballot number on disk. 3.8.5 erases a block when it withdraws.
+fn has_erased_ballots(world: &World) -> bool {
+    let setup = world.setup();
+    setup.resources.iter().any(|resource| {
+        setup.hosts.iter().flat_map(|host| &host.memberships).all(|member| {
+            let offset = resource.place.offset + resource.geometry.block_offset(member.host_id);
+            let platter = world.disk(resource.place.disk).platter();
+            HostBlock::peek(platter.sector(offset / u64::from(resource.geometry.sector()))).1.mbal == Mbal(0)
+        })
+    })
+}
+
 #[derive(Default)]
 struct Choices(Vec<(Instant, Action)>);
 
@@ -165,6 +177,12 @@ fn check(scenario: &str, profile: ProfileName, seed: u64, shift: Shift) -> u64 {
         if let (Action::PowerOn { host }, Shift::Clock(shifted, ..)) = (action, shift)
             && *host == shifted
             && other.is_some()
+        {
+            break;
+        }
+        // The next ballot number would grow from zero.
+        if matches!((shift, profile, &other), (Shift::Mbal(_), ProfileName::Sanlock385, Some(_)))
+            && has_erased_ballots(&world)
         {
             break;
         }

@@ -7,7 +7,7 @@ use std::process::Command;
 
 #[test]
 fn the_tables_of_the_documentation_are_up_to_date() {
-    for table in ["bugs", "messages", "weak-points", "vms"] {
+    for table in ["bugs", "confirmed", "messages", "weak-points", "vms"] {
         let output = Command::new(env!("CARGO_BIN_EXE_leaselab")).args(["list", "--markdown", table]).output();
         let generated = String::from_utf8(output.expect("it runs").stdout).expect("it writes UTF-8");
         let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(format!("{table}.md"));

@@ -23,7 +23,7 @@ use std::path::Path;
 /// Scenarios after which there is something to read. Apart from plain contention, they have hosts that die between the
 /// blocks and the leader of a ballot, writes that land after their host has died, sectors of 4096 bytes with torn
 /// writes, and runs that stop in the middle because 3.8.5 has just violated a property.
-const RUNS: [(&str, ProfileName, Range<u64>); 19] = [
+const RUNS: [(&str, ProfileName, Range<u64>); 21] = [
     ("swarm", Hardened, 0..6),
     ("swarm", Sanlock385, 6..8),
     ("swarm-4k", Hardened, 0..4),
@@ -41,6 +41,8 @@ const RUNS: [(&str, ProfileName, Range<u64>); 19] = [
     ("failed-acquire-leaves-a-vote", Sanlock385, 0..2),
     ("three-contenders-late-writes", Hardened, 0..1),
     ("late-free-after-rejoin", Sanlock385, 0..3),
+    ("left-during-a-renewal", Sanlock385, 0..2),
+    ("host-id-handed-on", Sanlock385, 2..3),
     ("events-around-a-byte", Hardened, 0..3),
     ("events-around-a-byte", Sanlock385, 0..2),
 ];

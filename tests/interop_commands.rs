@@ -3,17 +3,14 @@
 //! To draw and record new conversations, run
 //! `cargo test --release --test interop_commands -- --ignored --nocapture record`.
 
-#[path = "real_tool/drawn.rs"]
-mod drawn;
 #[path = "real_tool/lab.rs"]
 mod lab;
 mod real_tool;
 
-use drawn::Subject;
 use lab::Lab;
 use real_tool::sanlock_is_installed;
 use scenarios::ProfileName;
-use scenarios::conversations::{Areas, Conversation, Engines, Line, Step, conversations};
+use scenarios::conversations::{Areas, Conversation, Engines, Line, Step, Subject, conversations};
 use std::fmt::Write as _;
 
 /// The areas of the conversation with this number.
@@ -36,7 +33,7 @@ fn the_real_daemon_answers_as_was_recorded() {
 #[ignore = "takes a minute and 150 daemons"]
 fn the_real_daemon_answers_as_was_recorded_where_time_passes() {
     let mut all = conversations();
-    all.retain(waits);
+    all.retain(|asked| waits(asked) && asked.file != "faults.txt");
     ask_in_labs("waited", &all.iter().map(|one| vec![one]).collect::<Vec<_>>());
 }
 

@@ -18,6 +18,15 @@ macro_rules! refusals {
         }
 
         impl Refusal {
+            /// Returns the refusal with this negative result code.
+            pub const fn from_code(code: i32) -> Refusal {
+                match code {
+                    $( $code => Refusal::$name, )*
+                    $( $own_code => Refusal::$own, )*
+                    _ => Refusal::Errno(code.unsigned_abs() as u16),
+                }
+            }
+
             /// Returns sanlock's result code, a negative number.
             pub const fn code(self) -> i32 {
                 match self {

@@ -14,6 +14,7 @@ pub mod action;
 pub mod checker;
 pub mod clock;
 pub mod event;
+pub mod external;
 pub mod history;
 pub mod illegal;
 pub mod instant;

@@ -20,7 +20,7 @@ pub fn results(judged: &[Judged]) -> String {
 }
 
 fn case(xml: &mut String, judged: &Judged) -> std::fmt::Result {
-    let (name, class) = (escaped(&judged.scenario), escaped(judged.profile));
+    let (name, class) = (escaped(&judged.scenario), escaped(&judged.engine()));
     writeln!(xml, "    <testcase name=\"{name}\" classname=\"{class}\" time=\"{:.3}\">", judged.seconds)?;
     let element = match judged.standing {
         Expectation::Expected => None,

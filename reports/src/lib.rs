@@ -10,6 +10,8 @@ pub mod causes;
 #[doc(hidden)]
 pub mod confidence;
 #[doc(hidden)]
+pub mod confirmed;
+#[doc(hidden)]
 pub mod documents;
 pub mod json;
 pub mod junit;

@@ -68,7 +68,7 @@ pub fn headline_of_all(judged: &[Judged], only: Option<Property>) -> String {
 /// Returns the headline of a red gate. If no check is `wrong`, the gate is red because of a recorded conversation.
 pub fn headline_of_red_gate(wrong: usize, all: usize) -> String {
     match wrong {
-        0 => "Engine or manager does not act as the real one does".to_owned(),
+        0 => "Daemon or manager does not act as was recorded".to_owned(),
         _ => format!("{wrong} of {} went wrong", counted(all as u64, "check")),
     }
 }
@@ -119,7 +119,10 @@ pub fn explanation(judged: &Judged) -> String {
         matches!(&judged.violations[..], [only] if only.seeds == 1 && only.seed.wrapping_add(1) == judged.counts.seeds);
     let share = judged.share.filter(|_| !has_stopped).map_or(String::new(), |share| format!("; {}", share.words()));
     // The reason ends with advice if the scenario file needs other witnesses.
-    let advice = ["; stale: ", "; if it is a known weakness: "].iter().find_map(|words| judged.why.rfind(words));
+    let advice = ["; stale: ", "; if it is a known weakness: "]
+        .iter()
+        .find_map(|words| judged.why.rfind(words))
+        .filter(|_| judged.sanlock.is_none());
     let after = judged.violations.iter().find(|it| it.property == *property).and_then(|it| it.after.as_ref());
     let after = after.map_or(String::new(), |first| format!(" (after {first})"));
     format!("{property} is violated{after}, {expected}{others}{share}{}", advice.map_or("", |at| &judged.why[at..]))
@@ -128,7 +131,7 @@ pub fn explanation(judged: &Judged) -> String {
 /// Returns a line that names a check and explains its result.
 pub fn line(judged: &Judged) -> String {
     let seed = judged.seed.filter(|_| judged.property.is_some()).map_or(String::new(), |seed| format!(", seed {seed}"));
-    format!("{} ({}){seed}: {}\n", shown(&judged.scenario), judged.profile, shown(&explanation(judged)))
+    format!("{} ({}){seed}: {}\n", shown(&judged.scenario), judged.engine(), shown(&explanation(judged)))
 }
 
 /// Says how long leases were without an owner. `None` if no owner was lost.

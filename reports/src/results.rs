@@ -171,6 +171,9 @@ pub struct Judged {
     pub scenario: String,
     /// The name of the profile.
     pub profile: &'static str,
+    /// The version and the checksum of the real sanlock that has run in the place of the engine.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sanlock: Option<String>,
     /// The verdict.
     pub verdict: CampaignVerdict,
     /// The verdict that the scenario expects.
@@ -216,6 +219,12 @@ pub struct Judged {
 }
 
 impl Judged {
+    /// Names what has run: the profile, or a real sanlock.
+    pub fn engine(&self) -> String {
+        let version = self.sanlock.as_deref().and_then(|name| name.split(' ').next());
+        version.map_or_else(|| self.profile.to_owned(), |version| format!("real sanlock {version}"))
+    }
+
     /// Returns [`Judged::property`] if the same run had violated another property before.
     pub fn past_others(&self) -> Option<&str> {
         let property = self.property.as_deref()?;
@@ -414,6 +423,7 @@ impl Found<'_> {
         let told = self.breaches.iter().find(|breach| !self.expected.names(breach.first()));
         let told = told.or(self.breaches.first());
         Judged {
+            sanlock: None,
             scenario: self.scenario.to_owned(),
             profile: self.profile,
             verdict,

@@ -47,7 +47,7 @@ pub fn worlds(judged: &[Judged]) -> String {
         let seconds = judged.seconds;
         Some(vec![
             judged.scenario.clone(),
-            judged.profile.to_owned(),
+            judged.engine(),
             named(judged.verdict, judged.property.as_deref().unwrap_or_default()),
             named(judged.expected, &judged.expected_properties.join(", ")),
             searched.unique_states.to_string(),
@@ -93,7 +93,7 @@ pub fn campaigns(judged: &[Judged]) -> String {
         let counts = &judged.counts;
         vec![
             judged.scenario.clone(),
-            judged.profile.to_owned(),
+            judged.engine(),
             named(judged.verdict, judged.property.as_deref().unwrap_or_default()),
             named(judged.expected, &judged.expected_properties.join(", ")),
             counts.seeds.to_string(),
@@ -137,7 +137,7 @@ pub fn recoveries(judged: &[Judged]) -> String {
         };
         let times = counts.next_owner.count().to_string();
         let cost = [counts.clients_killed.to_string(), counts.resets.to_string()];
-        let row = [judged.scenario.clone(), judged.profile.to_owned(), times];
+        let row = [judged.scenario.clone(), judged.engine(), times];
         row.into_iter().chain([0.5, 0.9, 0.99, 1.0].map(after)).chain(cost).collect()
     });
     let rows = rows.collect::<Vec<_>>();
@@ -210,7 +210,7 @@ pub fn covered(judged: &[Judged]) -> String {
 }
 
 fn reason(judged: &Judged) -> String {
-    format!("  {} ({}): {}\n", shown(&judged.scenario), judged.profile, judged.why)
+    format!("  {} ({}): {}\n", shown(&judged.scenario), judged.engine(), judged.why)
 }
 
 /// Returns one line that counts the expected, unexpected and undecided verdicts.

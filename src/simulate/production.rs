@@ -22,7 +22,7 @@ pub(super) fn run(scenarios: &[Scenario], arguments: &Arguments, reach: &mut Cam
     let own = scenarios.iter().filter(|scenario| is_own(scenario)).collect::<Vec<_>>();
     // These options need only one engine. A second one would double the time that a part of a campaign takes.
     let is_one = arguments.shard.is_some() || arguments.keep_image.is_some() || reach.blind || reach.mutant.is_some();
-    if own.is_empty() || arguments.profile.is_some() || is_one {
+    if own.is_empty() || arguments.profile.is_some() || arguments.real.are_given() || is_one {
         return Vec::new();
     }
     reach.budget = reach.budget.map(|budget| budget / 2);

@@ -7,7 +7,10 @@ use std::path::{Path, PathBuf};
 pub(crate) const SLOW_PAGE: &str = "docs/gate-in-ci.md";
 
 /// The beginnings of commands that are not run, with the reason. Their options are still checked.
-const EXCEPTIONS: [(&str, &str); 5] = [
+const EXCEPTIONS: [(&str, &str); 8] = [
+    ("compare --seeds 0..5000", "takes minutes; tests/real_sanlock.rs runs a sample"),
+    ("confirm --all", "takes minutes"),
+    ("gate --sanlock src/", "needs sanlock's source"),
     ("doctor --tls", "needs a server"),
     ("doctor --etc /etc", "depends on the host"),
     ("list --markdown", "tests/documents.rs compares these pages"),
@@ -69,7 +72,9 @@ pub(crate) fn run(folder: &Path, arguments: &str) -> String {
 }
 
 fn is_exception(arguments: &str) -> bool {
-    EXCEPTIONS.iter().any(|(start, _)| arguments.starts_with(start))
+    let needs_sanlock = arguments.split(' ').any(|word| ["--sanlock", "confirm", "compare"].contains(&word));
+    needs_sanlock && !Path::new("/usr/sbin/sanlock").exists()
+        || EXCEPTIONS.iter().any(|(start, _)| arguments.starts_with(start))
 }
 
 /// Whether a command in running text is more than a name, and has no placeholder such as `FILE`.

@@ -11,7 +11,7 @@ const WORDS_MAX: &[(&str, usize)] = &[
     ("CONTRIBUTING.md", 400),
     ("README.md", 1_050),
     ("docs/assumptions.md", 650),
-    ("docs/bugs.md", 1_500),
+    ("docs/bugs.md", 1_510),
     ("docs/choose-timeouts.md", 330),
     ("docs/commands.md", 900),
     ("docs/explain-a-split-brain.md", 330),

@@ -16,7 +16,7 @@ use crate::api::{
 use crate::format::{Leader, RequestRecord, SectorKind};
 use crate::mutants::Mutant;
 use crate::numbers::{HostId, Lver, Numbers, Time, Visit};
-use crate::profile::{HeededRequest, OwnRequest, RequestOfShared};
+use crate::profile::{BothRestricted, HeededRequest, OwnRequest, RequestOfShared};
 use alloc::boxed::Box;
 use litemap::LiteMap;
 
@@ -178,7 +178,9 @@ fn heed(
             cx.covered(Coverage::KillpathRun);
             continue;
         }
-        let sent = state.map_or(Some(signal), |state| state.restricted.instead_of(signal));
+        let other = if signal == Signal::Kill { Signal::Term } else { Signal::Kill };
+        let in_spite = (cx.config.profile.both_restricted == BothRestricted::Signalled).then_some(other);
+        let sent = state.map_or(Some(signal), |state| state.restricted.instead_of(signal)).or(in_spite);
         if sent != Some(signal) {
             cx.covered(Coverage::SignalRestricted);
         }

@@ -274,6 +274,9 @@ fn a_holder_is_asked_as_it_has_declared() {
                 bench.call(FIRST, 2, force_mode).expect("held");
                 bench.run(60);
                 let log = bench.log(EIGHTH).join(", ");
+                // The real 3.8.5 sends the other signal, even if that is restricted, too.
+                let other = if force_mode == RequestRecord::FORCE { "Term 0" } else { "Kill 0" };
+                let expected = if expected.is_empty() && profile != Profile::HARDENED { other } else { expected };
                 assert_eq!(log, expected, "{declared:?}, force mode {force_mode}");
             }
         }

@@ -18,6 +18,7 @@ use lease_core::api::{
 };
 use lease_core::format::{DeltaLease, Name, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Second, Stamp, Time};
+use lease_core::profile::ThreadEnd;
 use sim_disk::{IoId, PathState};
 use std::collections::BTreeMap;
 
@@ -336,6 +337,8 @@ pub(super) struct Ledger {
     signs: Vec<SeenRecord>,
     /// Whether a disk was damaged or edited, or a read returned stale data.
     pub(super) damaged: bool,
+    /// Whether any host runs a real daemon.
+    pub(super) has_external: bool,
 }
 
 /// What has ended with an event.
@@ -352,7 +355,7 @@ pub(super) struct Ended {
 impl Ledger {
     pub(super) fn new(setup: &Setup) -> Ledger {
         let hosts = vec![HostLedger::default(); setup.hosts.len()];
-        Ledger { hosts, renamed: Vec::new(), signs: Vec::new(), damaged: false }
+        Ledger { hosts, renamed: Vec::new(), signs: Vec::new(), damaged: false, has_external: false }
     }
 
     pub(super) fn hosts(&self) -> impl Iterator<Item = (Host, &HostLedger)> {
@@ -419,6 +422,8 @@ impl Ledger {
                 self.host_mut(*host).under_way.push(under_way);
             }
             Event::Completed { host, slot, disk, io, completion, took, .. } => {
+                let awaits = || facts.setup.hosts[usize::from(host.0)].config.profile.thread_end == ThreadEnd::AwaitsIo;
+                let awaited_until = (*took >= HUNG && awaits()).then(|| facts.now(*host, at));
                 let host = self.host_mut(*host);
                 let is_it =
                     |under_way: &PendingIo| (under_way.slot, under_way.disk, under_way.io) == (*slot, *disk, *io);
@@ -431,6 +436,8 @@ impl Ledger {
                         if let Some(life) = host.life_mut(id) {
                             life.troubled |= !went_well(completion) || *took + NEARLY > life.io_timeout * 1_000_000;
                             life.io += took;
+                            // Such a thread cannot end before its I/O, so its time begins again.
+                            life.leaves = life.leaves.map(|since| awaited_until.unwrap_or(since));
                         }
                     }
                     Some(Task::Worker(_)) => host.work.io += took,

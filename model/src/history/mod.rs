@@ -259,6 +259,10 @@ impl History {
         assert!(history == *self, "EVENTS of an invariant lacks {kind:?}");
     }
 
+    pub(crate) fn set_external(&mut self, has_external: bool) {
+        self.ledger.has_external = has_external;
+    }
+
     /// Checks that the engine of a host holds exactly what its clients were told.
     pub fn compare_holdings(
         &mut self,

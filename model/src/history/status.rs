@@ -8,13 +8,13 @@
 use super::EventContext;
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};
-use super::ledger::Ledger;
+use super::ledger::{Ledger, PendingIo};
 use super::property::Property;
 use super::violation::{Verdict, violated};
 use crate::event::Event;
 use crate::instant::Instant;
 use crate::setup::{Host, LockspaceIx};
-use lease_core::api::{Answer, EngineEvent, HostState, HostStatus, Request};
+use lease_core::api::{Answer, EngineEvent, HostState, HostStatus, Request, Task};
 use lease_core::format::{DeltaLease, magic};
 use lease_core::numbers::{Generation, HostId, Second, Stamp};
 use lease_core::profile::HostStates;
@@ -92,6 +92,13 @@ impl Status {
                 if let Some(life) = ledger.life_of(*host, *lockspace)
                     && let Some(shadow) = self.of(*host, life.lockspace)
                 {
+                    // A real daemon that scans during the write of a renewal uses the read before the last.
+                    let writes = |io: &PendingIo| {
+                        io.task == Task::Lockspace(*lockspace) && io.writes.is_some() && io.issued == shadow.read.1
+                    };
+                    if ledger.has_external && ledger.host(*host).under_way.iter().any(writes) {
+                        shadow.certain = false;
+                    }
                     shadow.scan(facts.now(*host, at).second());
                     shadow.notice(at, ledger);
                 }

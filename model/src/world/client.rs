@@ -31,8 +31,7 @@ impl World {
     pub(super) fn may_client(&self, action: &Action) -> Result<Cost, Illegal> {
         match *action {
             Action::Ask { host, process, ref request } => {
-                let state = self.awake(host)?;
-                state.engine.as_ref().ok_or(Illegal::NoDaemon)?;
+                let state = self.awake(host)?.with_daemon()?;
                 if let Some(process) = process {
                     may_send(state, process)?;
                     // A killpath program may inquire and release in the name of a stopped process.
@@ -51,8 +50,7 @@ impl World {
                 Ok(FREE)
             }
             Action::Spawn { host, process } => {
-                let state = self.awake(host)?;
-                state.engine.as_ref().ok_or(Illegal::NoDaemon)?;
+                let state = self.awake(host)?.with_daemon()?;
                 let taken = state.process(process).is_some() || has_child(state, process);
                 if process.0 == ClientId::ADMIN.0 || taken {
                     return Err(Illegal::ProcessTaken);

@@ -7,6 +7,7 @@ use super::storage::Ghost;
 use super::wdmd::SocketMessage;
 use crate::action::{Action, Part};
 use crate::event::{Event, Sink};
+use crate::external::Stimulus;
 use crate::illegal::Illegal;
 use crate::instant::Instant;
 use crate::limits::Budget;
@@ -21,8 +22,7 @@ impl World {
     pub(super) fn may_daemon(&self, at: Instant, action: &Action) -> Result<Cost, Illegal> {
         match *action {
             Action::Wake { host, task } => {
-                let state = self.running(host)?;
-                state.engine.as_ref().ok_or(Illegal::NoDaemon)?;
+                let state = self.running(host)?.with_daemon()?;
                 let wake = state.wakes.get(task).ok_or(Illegal::NoWake)?;
                 if !state.task_runs(task) {
                     return Err(Illegal::Stalled);
@@ -30,11 +30,11 @@ impl World {
                 not_before(wake.from, at)
             }
             Action::KillDaemon { host } => {
-                self.awake(host)?.engine.as_ref().ok_or(Illegal::NoDaemon)?;
+                self.awake(host)?.with_daemon()?;
                 costs(Budget::DaemonKills)
             }
             Action::StartDaemon { host } => {
-                if self.awake(host)?.engine.is_some() {
+                if self.awake(host)?.has_daemon() {
                     return Err(Illegal::DaemonRuns);
                 }
                 let old = self.storage.ghosts(host).any(|(.., ghost)| ghost == Ghost::OfDaemon);
@@ -77,7 +77,12 @@ impl World {
 
     /// Passes one input to the engine and executes the outputs. Drops all feedback if the daemon is gone or exits.
     fn feed_one(&mut self, host: Host, input: Input, sink: &mut dyn Sink) {
-        let Some(engine) = &mut self.hosts[usize::from(host.0)].engine else { return self.feedback.clear() };
+        let Some(engine) = &mut self.hosts[usize::from(host.0)].engine else {
+            return match self.daemon_up(host) {
+                true => self.stimulate(host, Stimulus::Input(input), sink),
+                false => self.feedback.clear(),
+            };
+        };
         let now = self.clocks[usize::from(host.0)].at(self.now);
         let mut outputs = std::mem::take(&mut self.outputs);
         engine.handle(now, input, &mut outputs);
@@ -156,6 +161,9 @@ impl World {
         self.emit(&Event::DaemonUp { host, last_life }, sink);
         let mut config = self.setup.hosts[usize::from(host.0)].config.clone();
         config.host_name = self.host(host).name.unwrap_or(config.host_name);
+        if self.host(host).programs.is_some() {
+            return self.stimulate(host, Stimulus::StartDaemon(config), sink);
+        }
         let mut outputs = std::mem::take(&mut self.outputs);
         let engine = Engine::boot(config, last_life, self.clock(host), &mut outputs);
         self.host_mut(host).engine = Some(engine);
@@ -177,6 +185,7 @@ impl World {
             }
         }
         self.emit(&Event::DaemonDown { host }, sink);
+        self.stimulate(host, Stimulus::KillDaemon, sink);
         self.disconnect_all(host, sink);
         self.orphan(host, sink);
     }
@@ -185,6 +194,7 @@ impl World {
     pub(super) fn end_daemon(&mut self, host: Host) {
         let state = self.host_mut(host);
         state.engine = None;
+        state.programs.iter_mut().for_each(|programs| programs.has_daemon = false);
         state.wakes.clear_all();
         state.inbox.clear();
         state.asked.clear();

@@ -4,22 +4,26 @@ use super::device::Watchdog;
 use super::wdmd::Wdmd;
 use crate::action::Part;
 use crate::clock::HostClock;
-use crate::illegal::Due;
+use crate::external::ExternalHost;
+use crate::illegal::{Due, Illegal};
 use crate::instant::Instant;
 use crate::setup::{Host, Process, ResourceIx};
 use lease_core::Engine;
 use lease_core::api::{Input, Mode, Request, RequestId, Signal, Task};
 use lease_core::format::Name;
 use lease_core::numbers::{Lver, Numbers, Span, Time, Visit};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// After a stall or a clock change, an overdue wake-up or test may still take this long.
 pub(super) const CATCH_UP: Span = Span::from_millis(50);
 
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct HostState {
     pub(super) on: bool,
     pub(super) engine: Option<Engine>,
     pub(super) wdmd: Option<Wdmd>,
+    /// External programs, in the place of both.
+    pub(super) programs: Option<Box<RunningPrograms>>,
     pub(super) device: Watchdog,
     /// The stalled parts, each with the time at which it stalled. Nearly always empty.
     pub(super) stalled: Vec<(Part, Instant)>,
@@ -41,6 +45,42 @@ pub(super) struct HostState {
     pub(super) before_first_io: bool,
     /// The next deadline of the host: the latest time, and what is due then.
     pub(super) horizon: (Instant, Option<Due>),
+}
+
+/// The external programs of a host, and what the world knows of them.
+#[derive(Clone)]
+pub(super) struct RunningPrograms {
+    host: Arc<Mutex<Box<dyn ExternalHost>>>,
+    pub(super) has_daemon: bool,
+    /// The earliest and the latest time at which wdmd wakes. `None`: there is no wdmd.
+    pub(super) wdmd_due: Option<(Time, Time)>,
+    /// Whether the daemon is about to receive what arrived during a stall.
+    pub(super) is_catching_up: bool,
+}
+
+impl RunningPrograms {
+    pub(super) fn new(host: Box<dyn ExternalHost>) -> RunningPrograms {
+        let host = Arc::new(Mutex::new(host));
+        RunningPrograms { host, has_daemon: false, wdmd_due: None, is_catching_up: false }
+    }
+
+    pub(super) fn lock(&self) -> MutexGuard<'_, Box<dyn ExternalHost>> {
+        self.host.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl PartialEq for RunningPrograms {
+    fn eq(&self, other: &RunningPrograms) -> bool {
+        Arc::ptr_eq(&self.host, &other.host)
+    }
+}
+
+impl Eq for RunningPrograms {}
+
+impl std::fmt::Debug for RunningPrograms {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("external programs")
+    }
 }
 
 /// A request without an answer.
@@ -86,6 +126,19 @@ impl HostState {
         HostState { horizon: (Instant::NEVER, None), ..HostState::default() }
     }
 
+    pub(super) fn has_daemon(&self) -> bool {
+        self.engine.is_some() || self.programs.as_ref().is_some_and(|programs| programs.has_daemon)
+    }
+
+    pub(super) fn with_daemon(&self) -> Result<&HostState, Illegal> {
+        if self.has_daemon() { Ok(self) } else { Err(Illegal::NoDaemon) }
+    }
+
+    /// The earliest and the latest time of wdmd's next test. `None`: there is no wdmd.
+    pub(super) fn wdmd_due(&self) -> Option<(Time, Time)> {
+        self.wdmd.as_ref().map(Wdmd::due).or_else(|| self.programs.as_ref()?.wdmd_due)
+    }
+
     /// Returns since when a part has been stalled, if it is.
     pub(super) fn stalled_since(&self, part: Part) -> Option<Instant> {
         self.stalled.iter().find(|(stalled, _)| *stalled == part).map(|(_, since)| *since)
@@ -98,7 +151,7 @@ impl HostState {
 
     /// Whether there is a daemon that is not stalled as a whole. Single tasks of it may be stalled.
     pub(super) fn daemon_runs(&self) -> bool {
-        self.engine.is_some() && (self.stalled.is_empty() || !(self.is_paused() || self.is_stalled(Part::Daemon)))
+        self.has_daemon() && (self.stalled.is_empty() || !(self.is_paused() || self.is_stalled(Part::Daemon)))
     }
 
     pub(super) fn task_runs(&self, task: Task) -> bool {
@@ -107,7 +160,7 @@ impl HostState {
 
     /// Whether there is a wdmd that is not stalled.
     pub(super) fn wdmd_runs(&self) -> bool {
-        self.wdmd.is_some() && (self.stalled.is_empty() || !(self.is_paused() || self.is_stalled(Part::Wdmd)))
+        self.wdmd_due().is_some() && (self.stalled.is_empty() || !(self.is_paused() || self.is_stalled(Part::Wdmd)))
     }
 
     fn is_stalled(&self, part: Part) -> bool {
@@ -149,9 +202,9 @@ impl HostState {
             }
         }
         if self.wdmd_runs()
-            && let Some(wdmd) = &self.wdmd
+            && let Some((_, latest)) = self.wdmd_due()
         {
-            let latest = clock.first_showing(wdmd.due().1);
+            let latest = clock.first_showing(latest);
             if latest < next.0 {
                 next = (latest, Some(Due::Test { host }));
             }

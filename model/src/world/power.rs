@@ -7,6 +7,7 @@ use super::wdmd::{SocketMessage, Wdmd};
 use crate::action::{Action, Part};
 use crate::clock::HostClock;
 use crate::event::{Event, Ping, Sink};
+use crate::external::Stimulus;
 use crate::illegal::Illegal;
 use crate::instant::Instant;
 use crate::limits::Budget;
@@ -119,10 +120,15 @@ impl World {
         let state = self.host_mut(host);
         state.on = true;
         state.before_first_io = true;
-        state.wdmd = Some(Wdmd::start(clock, interval));
         self.emit(&Event::Up { host, clock }, sink);
-        self.ping(host, Ping::Open, sink);
-        self.notice_test(host, sink);
+        if let Some(programs) = self.boot_programs(host) {
+            self.host_mut(host).programs = Some(programs);
+            self.stimulate(host, Stimulus::StartWdmd, sink);
+        } else {
+            self.host_mut(host).wdmd = Some(Wdmd::start(clock, interval));
+            self.ping(host, Ping::Open, sink);
+            self.notice_test(host, sink);
+        }
         self.start_daemon(host, PreviousRun::Gone, sink);
     }
 
@@ -182,7 +188,11 @@ impl World {
             }
         }
         self.catch_up(host, sink);
-        if self.host(host).wdmd_runs() {
+        if let Some(programs) = &mut self.host_mut(host).programs {
+            programs.is_catching_up = true;
+            self.stimulate(host, Stimulus::Resume, sink);
+            self.take_feedback(host, sink);
+        } else if self.host(host).wdmd_runs() {
             for letter in self.wdmd_mut(host).take_queue() {
                 match letter {
                     SocketMessage::Message { lockspace, message, answered } => {
@@ -205,6 +215,7 @@ impl World {
                 self.deliver(host, input, sink);
             }
         }
+        self.host_mut(host).programs.iter_mut().for_each(|programs| programs.is_catching_up = false);
     }
 
     /// Recomputes the deadlines of a host after a stall or a clock change. What is overdue becomes due at once.
@@ -220,10 +231,12 @@ impl World {
             sink.notice(Notice::Wake { host, task, earliest, latest });
         }
         if state.wdmd_runs()
-            && let Some(wdmd) = &mut state.wdmd
+            && let Some((earliest, latest)) = state.wdmd_due()
         {
-            if wdmd.due().1 < clock.at(now) {
-                wdmd.put_off(clock.at(now).after(CATCH_UP));
+            if latest < clock.at(now) {
+                let latest = clock.at(now).after(CATCH_UP);
+                state.wdmd.iter_mut().for_each(|wdmd| wdmd.put_off(latest));
+                state.programs.iter_mut().for_each(|programs| programs.wdmd_due = Some((earliest, latest)));
             }
             self.notice_test(host, sink);
         }
@@ -246,6 +259,7 @@ impl World {
                 let state = self.host_mut(host);
                 state.engine.iter_mut().for_each(Engine::wall_clock_stepped);
                 state.wdmd.iter_mut().for_each(|wdmd| wdmd.wall_clock_stepped(profile));
+                self.stimulate(host, Stimulus::StepWallClock, sink);
                 if self.host(host).task_runs(Task::Main) {
                     self.feed(host, Input::Wake { task: Task::Main }, sink);
                 }
@@ -271,8 +285,8 @@ impl World {
 /// Checks that the host has the part that is to be stalled.
 fn has_part(state: &HostState, part: Part) -> Result<(), Illegal> {
     match part {
-        Part::Task(_) | Part::Daemon if state.engine.is_none() => Err(Illegal::NoDaemon),
-        Part::Wdmd if state.wdmd.is_none() => Err(Illegal::NoWdmd),
+        Part::Task(_) | Part::Daemon if !state.has_daemon() => Err(Illegal::NoDaemon),
+        Part::Wdmd if state.wdmd_due().is_none() => Err(Illegal::NoWdmd),
         Part::Process(process) if state.process(process).is_none() => Err(Illegal::NoSuchProcess),
         Part::Task(_) | Part::Daemon | Part::Wdmd | Part::Host | Part::Process(_) => Ok(()),
     }

@@ -5,6 +5,7 @@ use super::legal::{Cost, costs, not_before};
 use super::wdmd::{SocketMessage, Wdmd};
 use crate::action::{Action, Part};
 use crate::event::{Event, Ping, Sink};
+use crate::external::Stimulus;
 use crate::illegal::Illegal;
 use crate::instant::Instant;
 use crate::limits::Budget;
@@ -19,7 +20,7 @@ impl World {
         match *action {
             Action::Test { host } => {
                 let state = self.running(host)?;
-                state.wdmd.as_ref().ok_or(Illegal::NoWdmd)?;
+                state.wdmd_due().ok_or(Illegal::NoWdmd)?;
                 if !state.wdmd_runs() {
                     return Err(Illegal::Stalled);
                 }
@@ -29,9 +30,10 @@ impl World {
             Action::Fire { host } => not_before(self.running(host)?.device.fires(), at),
             Action::KillWdmd { host } => {
                 let state = self.awake(host)?;
-                let wdmd = state.wdmd.as_ref().ok_or(Illegal::NoWdmd)?;
+                state.wdmd_due().ok_or(Illegal::NoWdmd)?;
                 // The kernel would close the device and so ping it after an expiry. No program can prevent that.
-                let late = state.stalled_since(Part::Wdmd).is_some() || wdmd.starves_device();
+                let late =
+                    state.stalled_since(Part::Wdmd).is_some() || state.wdmd.as_ref().is_some_and(Wdmd::starves_device);
                 let what = "wdmd is killed while it is stalled, or holds the device open without feeding it";
                 self.limits.beyond(late, what)?;
                 costs(Budget::WdmdKills)
@@ -100,6 +102,9 @@ impl World {
     }
 
     pub(super) fn test(&mut self, host: Host, sink: &mut dyn Sink) {
+        if self.host(host).programs.is_some() {
+            return self.stimulate(host, Stimulus::WakeWdmd, sink);
+        }
         let setup = &self.setup.hosts[usize::from(host.0)];
         let (interval, profile) = (setup.test_interval, setup.wdmd);
         let now = self.clock(host);
@@ -113,18 +118,23 @@ impl World {
 
     pub(super) fn kill_wdmd(&mut self, host: Host, sink: &mut dyn Sink) {
         let state = self.host_mut(host);
-        let wdmd = state.wdmd.take().expect("it was found running");
+        let wdmd = state.wdmd.take();
         state.stalled.retain(|(part, _)| *part != Part::Wdmd);
         self.emit(&Event::WdmdDown { host }, sink);
         sink.notice(Notice::TestDue { host, earliest: Instant::NEVER, latest: Instant::NEVER });
-        if wdmd.holds_device() {
+        self.stimulate(host, Stimulus::KillWdmd, sink);
+        self.take_feedback(host, sink);
+        if wdmd.is_some_and(|wdmd| wdmd.holds_device()) {
             self.ping(host, Ping::KernelClose, sink);
         }
     }
 
     pub(super) fn ping(&mut self, host: Host, by: Ping, sink: &mut dyn Sink) {
-        let (fire_timeout, kind) = (self.fire_timeout(host), self.setup.hosts[usize::from(host.0)].device);
-        let kind = match kind {
+        self.ping_for(host, by, self.fire_timeout(host), sink);
+    }
+
+    pub(super) fn ping_for(&mut self, host: Host, by: Ping, fire_timeout: u64, sink: &mut dyn Sink) {
+        let kind = match self.setup.hosts[usize::from(host.0)].device {
             _ if self.mutated(host, Mutant::Null2) => Device::Broken,
             Device::Exact if self.mutated(host, Mutant::B22) => Device::Late { percent: 200 },
             kind => kind,

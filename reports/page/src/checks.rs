@@ -69,6 +69,8 @@ impl ChecksPage<'_> {
             if self.purpose == Purpose::Campaign { "Campaign" } else { "Gate" },
             self.version
         );
+        let real = self.judged.iter().find(|it| it.sanlock.is_some());
+        let origin = real.map_or(origin.clone(), |it| format!("{origin}, with the {}", it.engine()));
         let runs = self.judged.iter().map(|it| it.counts.seeds).sum();
         let extent = format!("{}, {}", counted(self.judged.len() as u64, "check"), counted(runs, "run"));
         Document { tone: tone(severity), about: [&origin, &extent], status, headline: &headline, lead: &lead, body }
@@ -117,7 +119,7 @@ impl ChecksPage<'_> {
         });
         let answers = self.other_answers.first().map(|first| {
             let note = format!("Conversations or timelines that differ: {}.", self.other_answers.len());
-            item(Severity::Bad, html!("Engine or manager does not act as the real one does"), first, &note)
+            item(Severity::Bad, html!("Daemon or manager does not act as was recorded"), first, &note)
         });
         let items = checks.chain(answers).collect::<Html>();
         let more = match wrong.len().saturating_sub(DESCRIBED) {

@@ -49,6 +49,8 @@ struct Content {
 
 pub(crate) struct Recorder<'a> {
     setup: &'a Setup,
+    /// The hosts with a real sanlock.
+    pub(crate) real: model::setup::HostSet,
     parts: Parts,
     pub(crate) story: Story,
     pub(crate) lanes: Lanes,
@@ -72,6 +74,7 @@ impl<'a> Recorder<'a> {
     pub(crate) fn new(setup: &'a Setup, parts: Parts) -> Recorder<'a> {
         Recorder {
             setup,
+            real: Default::default(),
             parts,
             story: Story::new(setup),
             lanes: Lanes::new(setup),
@@ -175,13 +178,18 @@ impl<'a> Recorder<'a> {
     }
 
     fn status(&mut self, host: Host, told: Option<HostAt>) {
-        let whole = told.map_or_else(String::new, |told| {
-            format!(
-                "{}\n{}",
-                text(&told, StatusQuery::Status, None, false),
-                text(&told, StatusQuery::HostStatus, None, true)
-            )
-        });
+        let hint =
+            if self.real.contains(host) { "To ask the real daemon: leaselab status TRACE --sanlock PATH" } else { "" };
+        let whole = told.map_or_else(
+            || hint.to_owned(),
+            |told| {
+                format!(
+                    "{}\n{}",
+                    text(&told, StatusQuery::Status, None, false),
+                    text(&told, StatusQuery::HostStatus, None, true)
+                )
+            },
+        );
         let numbers = whole.lines().map(|line| match self.known.get(line) {
             Some(number) => *number,
             None => {

@@ -123,6 +123,7 @@ impl Recording {
     fn parts_of(run: &dyn Run, case: &Case<'_>, parts: Parts) -> Result<Recording, BadTrace> {
         let setup = &case.setup;
         let mut recorder = Recorder::new(setup, parts);
+        recorder.real = case.external().map(|it| it.hosts).unwrap_or_default();
         let replayed = listen(run, case, &mut recorder)?;
         let end = replayed.ended.0.max(recorder.steps.last().map_or(0, |(at, ..)| *at));
         let story = recorder.story.timed_lines(&replayed.verdict).into_iter();

@@ -51,7 +51,7 @@ impl RunPage<'_> {
             html!("{}{}", steps(self.account), if self.account.is_incident { Html::default() } else { setting });
         let first = html!("<div class=two>{}{}</div>\n", section(why, cause), self.helpful());
         let body = [first, timeline.section(), self.events(&timeline), self.certainty(), self.again()];
-        let engine = engine(self.head.profile);
+        let engine = engine(&case);
         let origin = match self.head.scenario.incident.as_ref().map(|incident| &incident.day) {
             Some(Some(day)) => format!("Incident of {}, replayed from its logs with {engine}", shown(day)),
             Some(None) => format!("Incident, replayed from its files with {engine}"),
@@ -146,10 +146,13 @@ impl RunPage<'_> {
             _ => Html::default(),
         };
         let source = scenario.text.lines().map(|line| html!("{}\n", shown(&line.replace('\t', " ")))).collect::<Html>();
+        let real =
+            reports::confirmed::of_run(self.head).map(|(text, check)| html!("<p>{}</p>{}", text, command(&check)));
         let content = html!(
-            "{}<details class=noprint><summary>The scenario, to change and run again</summary><pre>{}</pre></details>\n\
+            "{}{}<details class=noprint><summary>The scenario, to change and run again</summary><pre>{}</pre></details>\n\
              <details><summary>For engineers</summary>{}<p>Verdict: {}. Profile {}, seed {}, {} actions, digest {}.</p></details>\n{}",
             command(self.again),
+            real.unwrap_or_default(),
             source,
             rule,
             self.account.verdict,

@@ -21,7 +21,7 @@ pub(super) fn assertion(case: &Case<'_>, seen: &Seen, at: Instant, what: &str) -
     let why = shown(what.lines().next().unwrap_or_default()).to_string();
     let mut steps = causes(&seen.facts, &Focus { at, hosts: &[], subject: None, property: None }, 4);
     steps.push(Fact { at, ..Fact::new(Kind::Violation, "the engine stopped".to_owned()) });
-    let (time, engine) = (seen.clock.time(at), super::engine(case.profile));
+    let (time, engine) = (seen.clock.time(at), super::engine(case));
     Finding {
         severity: Severity::Bad,
         kind: "Assertion failed",

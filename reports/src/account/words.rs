@@ -84,12 +84,13 @@ pub fn capital(text: &str) -> String {
     }
 }
 
-/// Names a profile within a sentence.
-pub fn engine(profile: ProfileName) -> &'static str {
-    match profile {
-        ProfileName::Sanlock385 => "sanlock 3.8.5",
-        ProfileName::Hardened => "the hardened engine",
-        ProfileName::WithoutLeases => "machines without leases",
+/// Names the daemon of a run within a sentence.
+pub fn engine(case: &scenarios::Case<'_>) -> String {
+    match (&case.scenario.external, case.profile) {
+        (Some(real), _) => format!("the real sanlock {}", real.version()),
+        (None, ProfileName::Sanlock385) => "sanlock 3.8.5".to_owned(),
+        (None, ProfileName::Hardened) => "the hardened engine".to_owned(),
+        (None, ProfileName::WithoutLeases) => "machines without leases".to_owned(),
     }
 }
 

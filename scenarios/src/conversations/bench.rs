@@ -1,16 +1,47 @@
-//! Three engines that share a disk. The disk answers at once and never fails.
+//! Three daemons that share a disk. The disk answers at once, unless a host is in trouble.
 
-use super::command::{HOST_IDS, IO_TIMEOUT, name};
+use super::command::{HOST_IDS, IO_TIMEOUT, Trouble, name};
 use lease_core::api::*;
 use lease_core::format::{self, Geometry};
 use lease_core::numbers::{HostId, Span, Time};
 use lease_core::profile::{Config, Parameters, Profile};
 use lease_core::{Engine, Refusal};
+use model::external::{Effect, External, ExternalHost, Stimulus};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+enum Daemon {
+    Engine(Box<Engine>),
+    Real(Box<dyn ExternalHost>),
+}
+
+impl Daemon {
+    fn start(config: Config, real: Option<&External>, now: Time) -> Daemon {
+        let Some(real) = real else {
+            return Daemon::Engine(Box::new(Engine::boot(config, PreviousRun::Gone, now, &mut Vec::new())));
+        };
+        let mut host = real.0.boot(model::setup::Host(0), 0);
+        host.handle(now, Stimulus::StartDaemon(config), &[]);
+        Daemon::Real(host)
+    }
+
+    fn handle(&mut self, now: Time, input: Input, out: &mut Outputs) {
+        let output = |effect| if let Effect::Output(output) = effect { Some(output) } else { None };
+        match self {
+            Daemon::Engine(engine) => engine.handle(now, input, out),
+            Daemon::Real(host) => {
+                out.extend(host.handle(now, Stimulus::Input(input), &[]).into_iter().filter_map(output))
+            }
+        }
+    }
+}
+
 struct Host {
-    engine: Engine,
+    daemon: Daemon,
+    troubles: Vec<Trouble>,
+    hung: Vec<Output>,
+    /// The clients whose killpath programs have run.
+    warned: Vec<ClientId>,
     wakes: BTreeMap<Task, Time>,
     replies: Vec<(ClientId, Result<Answer, Refusal>)>,
     /// The events from other hosts that clients have received.
@@ -35,15 +66,18 @@ const INPUTS_MAX: u64 = 1_000_000;
 
 impl Bench {
     /// Creates hosts that have joined the lockspace, and have renewed often enough to know each other.
-    pub(super) fn joined(profile: Profile) -> Bench {
+    pub(super) fn joined(profile: Profile, real: Option<&External>) -> Bench {
         let now = Time::from_secs(1_000);
         let parameters = Parameters { use_watchdog: false, ..Parameters::default() };
         let hosts = HOST_IDS.iter().map(|id| {
             let config = Config { host_name: name(&format!("host{id}")), profile, parameters };
-            let engine = Engine::boot(config, PreviousRun::Gone, now, &mut Vec::new());
             Host {
-                engine,
-                wakes: BTreeMap::new(),
+                daemon: Daemon::start(config, real, now),
+                troubles: Vec::new(),
+                hung: Vec::new(),
+                warned: Vec::new(),
+                // A real daemon then states its next tick.
+                wakes: real.iter().map(|_| (Task::Main, now)).collect(),
                 replies: Vec::new(),
                 heard: Vec::new(),
                 on: true,
@@ -78,7 +112,7 @@ impl Bench {
         }
     }
 
-    fn write(&mut self, at: u64, bytes: Arc<[u8]>) {
+    pub(super) fn write(&mut self, at: u64, bytes: Arc<[u8]>) {
         match bytes.is_empty() {
             true => drop(self.disk.remove(&at)),
             false => drop(self.disk.insert(at, bytes)),
@@ -145,20 +179,14 @@ impl Bench {
         while let Some(input) = inputs.pop_front().filter(|_| self.hosts[host].on) {
             self.inputs += 1;
             assert!(self.inputs < INPUTS_MAX, "the engine comes to rest");
-            self.hosts[host].engine.handle(self.now, input, &mut out);
+            self.hosts[host].daemon.handle(self.now, input, &mut out);
             for output in out.drain(..) {
                 let state = &mut self.hosts[host];
                 match output {
-                    Output::Read { slot, offset, length, .. } => {
-                        let data = self.read(offset, length);
-                        inputs.push_back(Input::IoDone { slot, result: IoResult::Read(data) });
+                    Output::Read { task, slot, .. } | Output::Write { task, slot, .. } => {
+                        inputs.extend(self.issue(host, task, output).map(|result| Input::IoDone { slot, result }));
                     }
-                    Output::Write { slot, offset, length, bytes, .. } => {
-                        for (at, index) in (offset..offset + length).step_by(512).zip(0..) {
-                            self.write(at, format::trimmed(bytes.chunks(512).nth(index).unwrap_or_default()));
-                        }
-                        inputs.push_back(Input::IoDone { slot, result: IoResult::Written });
-                    }
+                    Output::RunKillpath { client, .. } => state.warned.push(client),
                     Output::WakeWithin { task, earliest, .. } => drop(state.wakes.insert(task, earliest)),
                     Output::NoWake { task } => drop(state.wakes.remove(&task)),
                     Output::Reply { id, result } => state.replies.push((ClientId(id.0), result)),
@@ -173,9 +201,65 @@ impl Bench {
         }
     }
 
+    /// Returns the result of an I/O. `None`: it hangs.
+    fn issue(&mut self, host: usize, task: Task, io: Output) -> Option<IoResult> {
+        const EIO: IoResult = IoResult::Failed(5);
+        let mut due = None;
+        self.hosts[host].troubles.retain_mut(|trouble| match trouble {
+            Trouble::Fails(nth) | Trouble::Errs(nth) | Trouble::Hangs(nth) if !matches!(task, Task::Lockspace(_)) => {
+                *nth = nth.saturating_sub(1);
+                let is_due = *nth == 0;
+                due = due.or(is_due.then_some(*trouble));
+                !is_due
+            }
+            _ => true,
+        });
+        match due {
+            _ if self.hosts[host].troubles.contains(&Trouble::Cut) => {}
+            None => return Some(self.serve(&io)),
+            Some(Trouble::Errs(_)) => _ = self.serve(&io),
+            Some(Trouble::Hangs(_)) => {
+                self.hosts[host].hung.push(io);
+                return None;
+            }
+            Some(_) => {}
+        }
+        Some(EIO)
+    }
+
+    fn serve(&mut self, io: &Output) -> IoResult {
+        match *io {
+            Output::Read { offset, length, .. } => IoResult::Read(self.read(offset, length)),
+            Output::Write { offset, length, ref bytes, .. } => {
+                for (at, index) in (offset..offset + length).step_by(512).zip(0..) {
+                    self.write(at, format::trimmed(bytes.chunks(512).nth(index).unwrap_or_default()));
+                }
+                IoResult::Written
+            }
+            _ => unreachable!("only I/Os are served"),
+        }
+    }
+
+    pub(super) fn trouble(&mut self, host: usize, trouble: Trouble) {
+        if trouble != Trouble::Heals {
+            return self.hosts[host].troubles.push(trouble);
+        }
+        self.hosts[host].troubles.clear();
+        for io in std::mem::take(&mut self.hosts[host].hung) {
+            if let (result, Output::Read { slot, .. } | Output::Write { slot, .. }) = (self.serve(&io), io) {
+                self.input(host, Input::IoDone { slot, result });
+            }
+        }
+    }
+
+    pub(super) fn sectors(&self) -> impl Iterator<Item = (u64, &[u8])> {
+        self.disk.iter().map(|(offset, bytes)| (*offset, &bytes[..]))
+    }
+
     /// Returns whether a client runs, or which signal ended it.
     pub(super) fn client_state(&self, host: usize, client: ClientId) -> &'static str {
         match self.hosts[host].ended.get(&client) {
+            None if self.hosts[host].warned.contains(&client) => "warned",
             None => "runs",
             Some(Signal::Term) => "terminated",
             Some(Signal::Kill) => "killed",

@@ -80,6 +80,26 @@ pub enum Step {
     Look(Place),
     /// Returns from the delta lease of a host which other hosts it notifies, and of which event.
     LookAtHost(HostId),
+    /// Returns all sectors that were written.
+    LookAtAll,
+    /// The sector at this offset becomes zeros.
+    Erase(u64),
+    /// The I/O of a host changes.
+    Trouble(usize, Trouble),
+}
+
+/// A fault of a host's I/O. A number counts its next I/Os from 1, except for those of the lockspace's thread.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Trouble {
+    /// The I/O fails without an effect.
+    Fails(u8),
+    /// The I/O has its effect, but reports an error.
+    Errs(u8),
+    /// The I/O has no effect and no answer until the host heals.
+    Hangs(u8),
+    /// All I/O fails, renewals included.
+    Cut,
+    Heals,
 }
 
 /// A client, identified by its letter: `a` to `g` on the first host, `h` to `n` on the second, `o` to `u` on the third.
@@ -149,11 +169,19 @@ fn step(words: &[&str], areas: &Areas) -> Option<Step> {
             let (sector, byte) = (rest.first()?.parse::<u64>().ok()?, rest.get(1)?.parse::<u64>().ok()?);
             return Some(Step::Spoil(base + sector * 512 + byte));
         }
+        "disk" if verb == "all" => return Some(Step::LookAtAll),
+        "erase" => return verb.parse::<u64>().ok()?.checked_sub(1).map(|sector| Step::Erase(sector * 512)),
         "disk" => return verb.parse().ok().map(|id| Step::LookAtHost(HostId(id))),
         _ => {}
     }
     let client = Client(first.chars().next().filter(char::is_ascii_lowercase)?);
+    let (nth, trouble) = (|| rest.first()?.parse().ok(), |trouble| Some(Step::Trouble(client.host(), trouble)));
     match verb {
+        "fails" => trouble(Trouble::Fails(nth()?)),
+        "errs" => trouble(Trouble::Errs(nth()?)),
+        "hangs" => trouble(Trouble::Hangs(nth()?)),
+        "cut" => trouble(Trouble::Cut),
+        "heals" => trouble(Trouble::Heals),
         "exit" => Some(Step::End(client)),
         "fate" => Some(Step::Fate(client)),
         "told" => Some(Step::Told(client)),
@@ -226,7 +254,7 @@ fn in_full(verb: &str, words: &[&str], areas: &Areas) -> Option<String> {
         }
         ("request", _) => format!("request {resource} {lver} {force} {rest}"),
         ("owners", _) => format!("owners {resource} sizes 512 {MIB}"),
-        ("inquire" | "shutdown", _) => format!("{verb} {rest}"),
+        ("inquire" | "shutdown" | "restrict" | "killpath", _) => format!("{verb} {rest}"),
         ("joined", _) => format!("inquire-lockspace {space} {rest}"),
         ("listen", _) => format!("reg-event {space}"),
         ("event", _) => format!("set-event {space} {rest}"),

@@ -5,30 +5,36 @@
 //! the engine must give the same answers. If the hardened profile answers differently on purpose, its answer comes
 //! second, after a vertical bar.
 //!
-//! The test `interop_commands` repeats the conversations with the real daemon, and records new ones.
+//! The test `interop_commands` repeats the conversations with the real daemon, and records new ones. Those
+//! with faults need a simulated disk: the test `real_sanlock` records them.
 
 mod bench;
 mod command;
+mod compare;
+mod drawn;
+mod engines;
 mod text;
 mod timelines;
 
-pub use command::{Areas, BadLine, Client, HOST_IDS, IO_TIMEOUT, Line, Step};
+pub use command::{Areas, BadLine, Client, HOST_IDS, IO_TIMEOUT, Line, Step, Trouble};
+pub use compare::{Disagreement, answers, compare};
+pub use drawn::Subject;
+pub use engines::Engines;
+pub(crate) use text::{answer_in_words, sector_text};
 pub use text::{calls_text, event_text, host_text, index_text, listed, resource_text};
 pub use timelines::broken_timelines;
 
-use crate::file::behaviours::Behaviours;
 use crate::file::profile::ProfileName;
 use crate::run::panics::quietly;
-use bench::Bench;
-use lease_core::api::ReceivedEvent;
-use lease_core::format::HostEvent;
-use std::collections::BTreeSet;
+use engines::column;
+use model::external::External;
 use std::fmt;
 
 /// Special cases that were written by hand, and conversations that were drawn at random.
-const FILES: [(&str, &str); 2] = [
+const FILES: [(&str, &str); 3] = [
     ("answers.txt", include_str!("../../conversations/answers.txt")),
     ("drawn.txt", include_str!("../../conversations/drawn.txt")),
+    ("faults.txt", include_str!("../../conversations/faults.txt")),
 ];
 
 /// A conversation as in its file.
@@ -96,10 +102,29 @@ impl Conversation {
     ///
     /// The first answer that differs from the recorded one, or a failed assertion.
     pub fn ask_engine(&self, profile: ProfileName) -> Result<(), Box<Different>> {
+        self.differences(profile, None).into_iter().next().map_or(Ok(()), |first| Err(Box::new(first)))
+    }
+
+    /// Repeats the conversation with a real sanlock.
+    ///
+    /// # Errors
+    ///
+    /// The first answer that is neither the recorded one nor that of the baseline, or a crash.
+    pub fn ask_real(&self, real: &External, baseline: Option<&External>) -> Result<(), Box<Different>> {
+        let differences = |programs| self.differences(ProfileName::Sanlock385, Some(programs));
+        let found = differences(real);
+        let known = baseline.filter(|_| !found.is_empty()).map(differences).unwrap_or_default();
+        found.into_iter().find(|it| !known.contains(it)).map_or(Ok(()), |first| Err(Box::new(first)))
+    }
+
+    fn differences(&self, profile: ProfileName, real: Option<&External>) -> Vec<Different> {
+        let mut all = Vec::new();
         let areas = Areas { offset: command::MIB, ..Areas::default() };
-        let mut engines = Engines::new(profile, areas.clone());
+        let mut engines = None;
         for (number, line) in self.lines(&areas) {
-            let answer = quietly(|| engines.carry_out(&line));
+            let answer =
+                quietly(|| engines.get_or_insert_with(|| Engines::with(profile, real, areas.clone())).carry_out(&line));
+            let has_crashed = answer.is_err();
             let expected = line.answers.map(|answers| answers[column(profile)].clone());
             let (expected, found) = match (expected, answer) {
                 (None, Ok(_)) => continue,
@@ -109,97 +134,11 @@ impl Conversation {
             };
             let expected = expected.unwrap_or_else(|| "no answer".to_owned());
             let (place, title) = (format!("{}:{number}", self.file), self.title.to_owned());
-            return Err(Box::new(Different { place, title, command: line.text, profile, expected, found }));
+            all.push(Different { place, title, command: line.text, profile, expected, found });
+            if has_crashed {
+                break;
+            }
         }
-        Ok(())
-    }
-}
-
-/// The index of the answer that a line has for this profile.
-const fn column(profile: ProfileName) -> usize {
-    match profile {
-        ProfileName::Sanlock385 => 0,
-        ProfileName::Hardened | ProfileName::WithoutLeases => 1,
-    }
-}
-
-/// Three engines that carry out the lines of conversations.
-pub struct Engines {
-    bench: Bench,
-    areas: Areas,
-    profile: ProfileName,
-}
-
-impl Engines {
-    /// Creates three engines that have joined the lockspace, and formats two resources.
-    pub fn new(profile: ProfileName, areas: Areas) -> Engines {
-        let (engine, _) = Behaviours::default().profiles(profile);
-        let mut bench = Bench::joined(engine);
-        for word in ["R1", "R2"] {
-            let (name, place) = areas.resource(word);
-            bench.format(name, place.offset);
-        }
-        Engines { bench, areas, profile }
-    }
-
-    /// Carries out a line and returns the answer. If the line is repeated, returns the last answer.
-    pub fn carry_out(&mut self, line: &Line) -> String {
-        let Engines { bench, areas, profile } = self;
-        match &line.step {
-            Step::Ask(client, request) => {
-                let expected = line.answers.as_ref().map(|answers| &answers[column(*profile)]);
-                let ask = |bench: &mut Bench| {
-                    while bench.answer(client.host(), client.id()).is_some() {}
-                    bench.ask(client.host(), client.id(), request.clone());
-                    bench
-                        .answer(client.host(), client.id())
-                        .map_or_else(|| "-".to_owned(), |answer| text::answer_text(Some(request), &answer, areas))
-                };
-                if line.answers.is_none() {
-                    bench.ask(client.host(), client.id(), request.clone());
-                    return String::new();
-                }
-                let mut answer = ask(bench);
-                for _ in 0..if line.soon { 5 } else { 0 } {
-                    if Some(&answer) != expected {
-                        bench.pass(1);
-                        answer = ask(bench);
-                    }
-                }
-                answer
-            }
-            Step::End(client) => {
-                bench.end(client.host(), client.id());
-                // The daemon needs this time to release what the client held.
-                bench.pass(1);
-                String::new()
-            }
-            Step::Told(client) => bench
-                .answer(client.host(), client.id())
-                .map_or_else(|| "-".to_owned(), |answer| text::answer_text(None, &answer, areas)),
-            Step::Hears(client) => {
-                let heard = bench.heard(client.host(), client.id());
-                let event = |told: &ReceivedEvent| {
-                    let HostEvent { generation, event, data } = told.event;
-                    event_text([told.host_id.0, generation, event, data], [told.from.0, told.from_generation.0])
-                };
-                listed(heard.iter().map(event).collect::<BTreeSet<_>>().into_iter())
-            }
-            Step::Spoil(at) => {
-                bench.spoil(*at);
-                String::new()
-            }
-            Step::Die(host) => {
-                bench.die(*host);
-                String::new()
-            }
-            Step::Pass(seconds) => {
-                bench.pass(*seconds);
-                String::new()
-            }
-            Step::Fate(client) => bench.client_state(client.host(), client.id()).to_owned(),
-            Step::Look(place) => resource_text(&HOST_IDS, |at| bench.sector(place.offset + at)),
-            Step::LookAtHost(id) => calls_text(&bench.sector((id.0 - 1) * 512)),
-        }
+        all
     }
 }

@@ -2,11 +2,10 @@
 //!
 //! The texts contain no times, because a real daemon may take any time.
 
-use super::Areas;
-use super::command::MIB;
+use super::command::{Areas, MIB};
 use lease_core::Refusal;
 use lease_core::api::{Answer, HostState, IndexOperation, Mode, Request};
-use lease_core::format::{DeltaLease, HostBlock, Leader, Name, RequestRecord, Sector, SectorKind};
+use lease_core::format::{DeltaLease, HostBlock, Leader, Name, RequestRecord, Sector, SectorKind, magic};
 use lease_core::numbers::HostId;
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -131,4 +130,55 @@ pub fn calls_text(sector: &[u8]) -> String {
     let calls =
         if calls.len() > 3 { format!("{} hosts", calls.len()) } else { listed(calls.iter().map(HostId::to_string)) };
     format!("generation {owner_generation} calls {calls}: {}.{} {}", event.generation, event.event, event.data)
+}
+
+/// Returns an answer for readers who do not know the conversation files.
+pub(crate) fn answer_in_words(answer: &Result<Answer, Refusal>) -> String {
+    match answer {
+        Err(why) => why.to_string(),
+        Ok(Answer::Joined { generation }) => format!("generation {generation}"),
+        Ok(Answer::Acquired { lver }) => format!("granted, version {lver}"),
+        Ok(Answer::Done | Answer::Space { .. }) => "done".to_owned(),
+        Ok(Answer::Hosts(hosts)) => {
+            hosts.iter().map(|host| format!("{:?}", host.state).to_lowercase()).collect::<Vec<_>>().join(" ")
+        }
+        Ok(Answer::Held(held)) if held.is_empty() => "nothing".to_owned(),
+        Ok(_) => answer_text(None, answer, &Areas::default()),
+    }
+}
+
+/// Describes any sector without its times.
+pub(crate) fn sector_text(kind: SectorKind, bytes: &[u8]) -> String {
+    match (kind, Leader::peek(bytes)) {
+        (SectorKind::HostBlock(_), _) => block_text(&HostBlock::peek(bytes).1),
+        (_, (magic::DELTA, Leader { resource_name, owner_generation, timestamp, .. })) => {
+            format!(
+                "{resource_name}, generation {owner_generation}, {}",
+                if timestamp.is_free() { "free" } else { "held" }
+            )
+        }
+        (_, (magic::CLEARED, leader)) => format!("cleared {}", leader_text(&leader)),
+        (SectorKind::Leader, (_, leader)) | (_, (magic::LEADER, leader)) => leader_text(&leader),
+        _ => {
+            let set = bytes.iter().enumerate().filter(|(_, byte)| **byte != 0);
+            set.fold("bytes".to_owned(), |text, (at, byte)| format!("{text} {at}:{byte:02x}"))
+        }
+    }
+}
+
+/// Describes the disk of a conversation, except for host ids that were never owned and blocks that say nothing.
+pub(super) fn disk_text<'a>(sectors: impl Iterator<Item = (u64, &'a [u8])>, areas: &Areas) -> String {
+    let one = |(offset, bytes): (u64, &[u8])| {
+        let (area, sector) = (offset / MIB, offset % MIB / 512);
+        let kind = match sector {
+            _ if area == 0 && Leader::peek(bytes).1.owner_id == HostId::NONE => return None,
+            _ if area == 0 || area == areas.index().offset / MIB => SectorKind::Unused,
+            0 => SectorKind::Leader,
+            2..2002 if HostBlock::peek(bytes).1 == HostBlock::default() => return None,
+            2..2002 => SectorKind::HostBlock(HostId(sector - 1)),
+            _ => SectorKind::Unused,
+        };
+        Some(format!("area {area} sector {sector}: {}", sector_text(kind, bytes)))
+    };
+    sectors.filter_map(one).collect::<Vec<_>>().join("; ")
 }

@@ -192,6 +192,7 @@ fn read(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, story: Stri
         file: file.to_owned(),
         text: text.to_owned(),
         story,
+        external: None,
         incident,
         beyond,
         geometry,

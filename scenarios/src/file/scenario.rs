@@ -108,6 +108,8 @@ pub struct Scenario {
     pub check: Option<CheckPlan>,
     /// Behaviours that differ from the profile.
     pub behaviours: Behaviours,
+    /// Real programs for the hosts that have the profile `sanlock_3_8_5`. They are not a part of the text.
+    pub external: Option<model::external::External>,
     pub expect_sanlock: Expected,
     pub expect_hardened: Expected,
     pub expect_without_leases: Expected,

@@ -11,12 +11,13 @@ use lease_core::format::{Bitmap, DeltaLease, Geometry, Leader, Name};
 use lease_core::mutants::Mutant;
 use lease_core::numbers::{Generation, HostId, Lver, Time};
 use lease_core::profile::{Config, Parameters};
+use model::external::ExternalSetup;
 use model::history::Property;
 use model::setup::{
-    DiskSetup, Finder, HostSetup, IndexSetup, LockspaceIx, LockspaceSetup, Membership, ResourceIx, ResourceSetup,
-    Setup, VmSetup,
+    DiskSetup, Finder, Host, HostSet, HostSetup, IndexSetup, LockspaceIx, LockspaceSetup, Membership, ResourceIx,
+    ResourceSetup, Setup, VmSetup,
 };
-use model::{Instant, Limits};
+use model::{Instant, Limits, World};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -192,6 +193,30 @@ impl<'a> Case<'a> {
             wanted: None,
             blind: false,
         }
+    }
+
+    /// Returns the world before the first action.
+    pub fn world(&self) -> World {
+        World::new(Arc::new(self.setup.clone()), self.limits).with_external(self.external())
+    }
+
+    /// The hosts that run the scenario's real programs.
+    pub fn external(&self) -> Option<ExternalSetup> {
+        let (programs, mut hosts) = (self.scenario.external.clone()?, HostSet::default());
+        let numbered = (0..=u8::MAX).map(Host).zip(&self.scenario.hosts);
+        let real = numbered.filter(|(_, plan)| plan.profile.unwrap_or(self.profile) == ProfileName::Sanlock385);
+        real.for_each(|(host, _)| hosts.insert(host));
+        Some(ExternalSetup { programs, hosts, seed: self.seed })
+    }
+
+    /// Says what this case needs that the scenario's real programs cannot do.
+    pub fn lacks(&self) -> Option<String> {
+        let ExternalSetup { programs, hosts, .. } = self.external()?;
+        if hosts.is_empty() {
+            return Some("none of its hosts has the profile sanlock_3_8_5".to_owned());
+        }
+        let mut numbered = (0..=u8::MAX).map(Host).zip(&self.setup.hosts);
+        numbered.find_map(|(host, setup)| programs.0.lacks(setup).filter(|_| hosts.contains(host)))
     }
 
     /// Returns the case with this mutant in every host. Without the feature `mutants`, there are no mutants.

@@ -13,7 +13,6 @@ use lease_core::api::{LsId, Signal, Task};
 use model::history::{Property, Violation};
 use model::setup::Host;
 use model::{Action, Due, Illegal, Instant, Sink, World};
-use std::sync::Arc;
 
 macro_rules! all_dice {
     ($($part:ident)*) => {
@@ -120,7 +119,7 @@ impl<'a, A: Actors> Context<'a, A> {
         let (mut queue, mut dice) = (EventQueue::new(), RandomStreams::new(case.seed));
         Context {
             case,
-            world: World::new(Arc::new(case.setup.clone()), case.limits),
+            world: case.world(),
             tape: RunSink::new(&case.setup, sink),
             hosts: (0..case.setup.hosts.len()).map(|host| HostState::new(Host(host as u8), &mut queue)).collect(),
             actors: actors(case, &mut queue, &mut dice),

@@ -3,6 +3,7 @@
 pub(crate) mod campaign;
 pub(crate) mod check;
 mod closing;
+pub(crate) mod confirm;
 pub(crate) mod likelihood;
 #[cfg(feature = "mutants")]
 pub(crate) mod mutants;

@@ -6,6 +6,7 @@
 //! leaselab trace 1                                         the format and its version
 //! scenario power-loss
 //! profile hardened
+//! sanlock 3.8.5 89abcdef                                   version and checksum of real programs; usually missing
 //! mutant B04a                                              a mutant in all hosts; usually missing
 //! seed 17
 //! verdict violated I-EX                                    or: holds, or: asserted
@@ -38,6 +39,7 @@ pub(crate) mod replay;
 pub(crate) mod run;
 pub(crate) mod shrink;
 pub mod status;
+pub(crate) mod transfer;
 
 use crate::file::profile::ProfileName;
 use crate::file::released;
@@ -203,6 +205,9 @@ impl fmt::Display for Head<'_> {
         writeln!(f, "leaselab trace {VERSION}")?;
         writeln!(f, "scenario {}", head.scenario.name)?;
         writeln!(f, "profile {}", head.profile)?;
+        if let Some(programs) = &head.scenario.external {
+            writeln!(f, "sanlock {}", programs.0.name())?;
+        }
         if let Some(mutant) = head.mutant {
             writeln!(f, "mutant {}", mutant.name())?;
         }

@@ -7,6 +7,7 @@ use crate::run::marks::Mark;
 use crate::trace::run::Run;
 use crate::trace::{BEYOND, BadTrace, Claim, Head, Line, Trace, VERSION, WITHIN, parse_limits, parse_moment};
 use lease_core::mutants::Mutant;
+use model::external::External;
 use model::history::Property;
 use model::setup::Setup;
 use model::{Action, Instant};
@@ -45,6 +46,11 @@ impl<'a> TraceFile<'a> {
         let before = reader.next;
         while reader.line(&head.setup)?.is_some() {}
         Ok(TraceFile { file: file.to_owned(), open: Box::new(open), head, before })
+    }
+
+    /// Supplies the real programs that the trace names.
+    pub fn set_external(&mut self, programs: Option<External>) {
+        self.head.scenario.external = programs;
     }
 
     /// The name of the file in errors.
@@ -151,6 +157,10 @@ impl<'a> Reader<'a> {
         self.advance();
         let name = self.field("scenario", "a name", |text| (!text.is_empty()).then(|| text.to_owned()))?;
         let profile = self.field("profile", "sanlock_3_8_5 or hardened", |text| text.parse().ok())?;
+        let external = match self.peek().is_some_and(|line| line.starts_with("sanlock ")) {
+            true => Some(self.field("sanlock", "a version", |text| Some(External::named(text)))?),
+            false => None,
+        };
         let mutant = self.mutant()?;
         let seed = self.field("seed", "a number", |text| text.parse().ok())?;
         let claims = "holds, asserted or violated and a property";
@@ -171,7 +181,7 @@ impl<'a> Reader<'a> {
         let is_of_first_release = self.peek().is_some_and(released::is_limits_of_first_release);
         let limits = format!("\"{WITHIN}\" or \"{BEYOND}\" and budgets like \"crashes 1, cuts 2\"");
         let limits = self.field("limits", &limits, parse_limits)?;
-        let mut scenario = self.scenario(&name)?;
+        let mut scenario = Scenario { external, ..self.scenario(&name)? };
         if is_of_first_release && profile == crate::ProfileName::Hardened && verdict != Claim::Holds {
             scenario = released::with_first_engine(scenario);
         }

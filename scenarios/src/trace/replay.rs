@@ -322,10 +322,11 @@ impl<S: Sink> Sink for Tap<'_, S> {
 
 impl<'a, S: Sink> Player<'a, S> {
     pub(crate) fn new(case: &Case<'_>, sink: &'a mut S) -> Player<'a, S> {
-        let setup = Arc::new(case.setup.clone());
+        let world = case.world();
+        let setup = Arc::clone(world.setup());
         let granted = vec![false; setup.resources.len()];
         Player {
-            world: World::new(Arc::clone(&setup), case.limits),
+            world,
             wanted: case.wanted,
             tap: Tap { digest: Digest::default(), setup, granted, sink },
             actions: 0,

@@ -150,6 +150,20 @@ pub fn machines_at(run: &dyn Run, case: &Case<'_>, label: &str, at: Instant) -> 
     Ok(machines.collect())
 }
 
+/// Runs the real `sanlock` with these arguments on a host, after all events up to `at`. Returns its exit status and
+/// output. `None`: no daemon answers.
+///
+/// # Errors
+///
+/// If there is no such host or moment.
+pub fn client_at(run: &dyn Run, label: &str, at: Instant, words: &[&str]) -> Result<Option<(i32, String)>, NoStatus> {
+    let (case, mut nobody) = (run.head().case(), ());
+    let host = asked(run, &case, label, at)?;
+    let mut player = Player::new(&case, &mut nobody);
+    player.play(run, at)?;
+    Ok(player.world().run_client(host, at, words))
+}
+
 /// Finds the host, and checks that the trace goes as far as `at`.
 fn asked(run: &dyn Run, case: &Case<'_>, label: &str, at: Instant) -> Result<Host, NoStatus> {
     let Some(host) = case.setup.host_labelled(label) else {

@@ -38,7 +38,7 @@ pub(super) fn renamed(old: &Scenario, setup: &Setup) -> Result<(Scenario, Renami
     let text = format!("{STORY}{values}\n{}", sections.trim_start());
     let new = Scenario::parse("scenario", "the scenario with other names", &text);
     let new = new.map_err(|bad| BadTrace { file: bad.file, line: bad.line, what: bad.what })?;
-    Ok((new, file.names))
+    Ok((Scenario { external: old.external.clone(), ..new }, file.names))
 }
 
 /// The keys of a table in the order of the file.

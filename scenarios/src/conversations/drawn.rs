@@ -1,10 +1,10 @@
 //! Draws random conversations with daemons.
 
-use scenarios::RandomStream;
+use crate::file::dice::RandomStream;
 
 /// The main subject of a conversation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Subject {
+pub enum Subject {
     /// Clients acquire, convert, rename and release resources, pass on values, and leave orphans.
     Holds,
     /// Administrators create, delete, look up and rebuild entries of a resource index.
@@ -13,20 +13,37 @@ pub(crate) enum Subject {
     Calls,
     /// Hosts lose power, leave and join, while others try to acquire what they held.
     Hosts,
+    /// Single I/Os of commands fail or hang.
+    Faults,
+    /// A host loses its lockspace, and signals clients that have stated how.
+    Signals,
 }
 
 impl Subject {
-    pub(crate) const fn title(self) -> &'static str {
+    pub(super) const fn of(seed: u64) -> Subject {
+        match seed % 10 {
+            0 | 1 => Subject::Holds,
+            2 => Subject::Index,
+            3 => Subject::Calls,
+            4 => Subject::Hosts,
+            5 => Subject::Signals,
+            _ => Subject::Faults,
+        }
+    }
+
+    pub const fn title(self) -> &'static str {
         match self {
             Subject::Holds => "holds",
             Subject::Index => "an index",
             Subject::Calls => "calls",
             Subject::Hosts => "hosts",
+            Subject::Faults => "faults",
+            Subject::Signals => "signals",
         }
     }
 
     /// Draws the lines of a conversation, without answers. Lines that end with ` =` need an answer.
-    pub(crate) fn drawn(self, seed: u64) -> Vec<String> {
+    pub fn drawn(self, seed: u64) -> Vec<String> {
         let mut dice = RandomStream::new(seed, self.title());
         let mut drawn =
             Drawn { dice: &mut dice, lines: Vec::new(), renamed: [false; 2], away: [false; 3], nowait: false };
@@ -35,6 +52,8 @@ impl Subject {
             Subject::Index => drawn.index(),
             Subject::Calls => drawn.notifications(),
             Subject::Hosts => drawn.hosts(),
+            Subject::Faults => drawn.faults(),
+            Subject::Signals => drawn.signals(),
         }
         drawn.lines
     }
@@ -245,6 +264,82 @@ impl Drawn<'_> {
         self.ends();
     }
 
+    /// Draws a command during which one or two I/Os go wrong.
+    fn with_faults(&mut self, client: &str, command: &str, ios: u64) {
+        for _ in 0..1 + u64::from(self.dice.one_in(4)) {
+            let (trouble, nth) = (self.one_of(&["fails", "errs", "hangs"]), 1 + self.dice.below(ios));
+            self.does(&format!("{client} {trouble} {nth}"));
+        }
+        self.does(&format!("{client} {command}"));
+        self.does("wait 12");
+        self.does(&format!("{client} heals"));
+        self.does("wait 4");
+        self.asks(&format!("{client} told"));
+    }
+
+    fn faults(&mut self) {
+        let has_index = self.dice.one_in(5);
+        let mode = self.one_of(&["", " lvb", " shared", " shared"]);
+        if has_index {
+            self.asks("x index format room 3");
+            self.asks("x index create V1");
+        }
+        if self.dice.one_in(3) {
+            self.asks(&format!("h acquire{mode}"));
+        }
+        let (acquire, mut holds) = (format!("acquire{mode}"), !self.dice.one_in(3));
+        if holds {
+            self.asks(&format!("a {acquire}"));
+            self.asks("a set-lvb 07");
+        }
+        for _ in 0..2 {
+            let (client, commands, ios): (_, &[&str], _) = match self.dice.below(8) {
+                _ if has_index => {
+                    ("x", &["index create V2", "index delete V1", "index rebuild", "index lookup V1"], 14)
+                }
+                0 => ("y", &["request force 0 lver 9", "owners"], 3),
+                _ if !holds => ("a", &[&acquire, "acquire", "acquire shared"], 9),
+                1..5 if mode == " shared" => ("a", &["convert exclusive"], 9),
+                1..5 => ("a", &["convert shared"], 4),
+                _ => ("a", &["release", "release", "exit", "rename"], 4),
+            };
+            let command = self.one_of(commands);
+            self.with_faults(client, command, ios);
+            holds = command.starts_with(['a', 'c']);
+            self.asks("a inquire");
+            self.asks("disk R1");
+        }
+        for line in
+            ["b acquire shared", "o acquire nowait", "a release", "b release", "o acquire lvb nowait", "o get-lvb"]
+        {
+            self.asks(line);
+        }
+        self.asks("disk R1");
+    }
+
+    fn signals(&mut self) {
+        for (client, resource) in [('a', "R1"), ('b', "R2")] {
+            for _ in 0..self.dice.below(3) {
+                let wish = self.one_of(&["restrict kill", "restrict term", "restrict kill term", "killpath 2f70 766d"]);
+                self.asks(&format!("{client} {wish}"));
+            }
+            let terms = self.one_of(&["", "", " persistent"]);
+            self.asks(&format!("{client} acquire {resource}{terms}"));
+        }
+        if self.dice.one_in(3) {
+            let setting = self.one_of(&["used", "used-by-orphans"]);
+            self.asks(&format!("x config {setting}"));
+        }
+        let causes = ["x cut", "x cut", "x leave", "erase 1", "y request force 1 lver 5", "y request force 2 lver 5"];
+        let cause = self.one_of(&causes);
+        self.does(cause);
+        for wait in ["wait 16", "wait 42"] {
+            self.does(wait);
+            ["a fate", "b fate", "x joined", "y hosts", "c acquire R2 nowait"].into_iter().for_each(|it| self.asks(it));
+        }
+        self.ends();
+    }
+
     fn hosts(&mut self) {
         for _ in 0..4 + self.dice.below(4) {
             self.hold();
@@ -257,7 +352,7 @@ impl Drawn<'_> {
             self.asks(&format!("{admin} joined"));
             self.does(&format!("{admin} joined wait"));
         }
-        self.does("wait 4");
+        self.does(if dies { "wait 4" } else { "wait 7" });
         self.asks("x hosts");
         self.does("wait 13");
         self.asks("x hosts");

@@ -1,0 +1,26 @@
+//! Compiles the preloaded library. Cargo cannot embed one crate's output in another, so this calls the compiler.
+
+use std::env::var_os;
+use std::path::Path;
+use std::process::Command;
+
+fn main() {
+    for source in ["preload", "src/system/call.rs", "src/system/passing.rs"] {
+        println!("cargo::rerun-if-changed={source}");
+    }
+    println!("cargo::rustc-check-cfg=cfg(supported)");
+    let given = |name| var_os(name).expect("cargo sets it");
+    let processor = given("CARGO_CFG_TARGET_ARCH");
+    if given("CARGO_CFG_TARGET_OS") != "linux" || processor != "x86_64" && processor != "aarch64" {
+        return;
+    }
+    println!("cargo::rustc-cfg=supported");
+    // Under `cargo clippy`, the wrapper checks the library, too.
+    let mut programs =
+        var_os("RUSTC_WORKSPACE_WRAPPER").into_iter().filter(|it| !it.is_empty()).chain([given("RUSTC")]);
+    let mut rustc = Command::new(programs.next().expect("there is a compiler"));
+    rustc.args(programs).args(["@preload/flags", "preload/lib.rs", "--target"]).arg(given("TARGET"));
+    rustc.args(var_os("RUSTC_LINKER").map(|linker| format!("-Clinker={}", linker.display())));
+    rustc.arg("-o").arg(Path::new(&given("OUT_DIR")).join("preload.so"));
+    assert!(rustc.status().expect("the compiler starts").success(), "the preloaded library does not compile");
+}

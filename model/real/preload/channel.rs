@@ -1,0 +1,87 @@
+//! The connection to the simulated kernel. Calls without a reply are sent together with the next one that has a reply.
+
+use crate::call::{BYTES_MAX, Call, CallHead, ReplyHead};
+use crate::files::{read, write};
+use crate::{__errno_location, _exit, Global, threads};
+use core::slice::from_raw_parts;
+
+/// Standard input, or what a child has received in its place.
+pub(crate) static SOCKET: Global<i32> = Global::new(0);
+/// Whether the process has made a call since this was last cleared.
+pub(crate) static HAS_CALLED: Global<bool> = Global::new(false);
+/// The descriptor on which the last call has sent bytes. Until the next reply, it cannot refuse more.
+pub(crate) static WRITABLE: Global<Option<i32>> = Global::new(None);
+
+#[repr(C)]
+struct Reply {
+    head: ReplyHead,
+    bytes: [u8; BYTES_MAX],
+}
+
+static mut REPLY: Reply = Reply { head: [0; 6], bytes: [0; BYTES_MAX] };
+static mut UNSENT: [u8; 1 << 16] = [0; 1 << 16];
+static UNSENT_LENGTH: Global<usize> = Global::new(0);
+
+/// Makes a call that has no reply.
+pub(crate) unsafe fn post(call: Call, arguments: &[i64], bytes: &[u8]) {
+    let mut head: CallHead = [bytes.len() as i64, call as i64, 0, 0, 0, 0, 0];
+    head[2..][..arguments.len()].copy_from_slice(arguments);
+    for part in [from_raw_parts(head.as_ptr().cast(), size_of::<CallHead>()), bytes] {
+        let (buffer, used) = (&raw mut UNSENT, UNSENT_LENGTH.get());
+        if let Some(free) = (&mut *buffer).get_mut(used..used + part.len()) {
+            free.copy_from_slice(part);
+            UNSENT_LENGTH.set(used + part.len());
+        } else {
+            flush();
+            write_all(part);
+        }
+    }
+}
+
+pub(crate) unsafe fn flush() {
+    write_all(from_raw_parts((&raw const UNSENT).cast(), UNSENT_LENGTH.replace(0)));
+}
+
+unsafe fn write_all(mut bytes: &[u8]) {
+    while !bytes.is_empty() {
+        bytes = &bytes[transferred(write(SOCKET.get(), bytes.as_ptr(), bytes.len()))..];
+    }
+}
+
+/// Ends the process if the channel is closed. That is how the kernel kills it.
+fn transferred(result: isize) -> usize {
+    if result > 0 { result as usize } else { _exit(0) }
+}
+
+/// Makes a call and returns its result. Other threads may run meanwhile.
+pub(crate) unsafe fn ask(call: Call, arguments: &[i64], bytes: &[u8]) -> i64 {
+    let errno = *__errno_location();
+    post(call, arguments, bytes);
+    flush();
+    HAS_CALLED.set(true);
+    WRITABLE.set(None);
+    let mut length = 0;
+    while length < size_of::<ReplyHead>() || length < size_of::<ReplyHead>() + reply().len() {
+        length += transferred(read(SOCKET.get(), (&raw mut REPLY).cast::<u8>().add(length), BYTES_MAX - length));
+    }
+    threads::switch_to(REPLY.head[1] as usize);
+    *__errno_location() = errno;
+    REPLY.head[2]
+}
+
+/// The bytes of the last reply. The next call overwrites them.
+pub(crate) unsafe fn reply<'a>() -> &'a [u8] {
+    from_raw_parts((&raw const REPLY.bytes).cast(), REPLY.head[0] as usize)
+}
+
+pub(crate) unsafe fn monotonic_clock() -> i64 {
+    REPLY.head[3]
+}
+
+pub(crate) unsafe fn wall_clock() -> i64 {
+    REPLY.head[4]
+}
+
+pub(crate) unsafe fn process_id() -> i32 {
+    REPLY.head[5] as i32
+}

@@ -1,0 +1,110 @@
+//! The library that is preloaded into sanlock and wdmd. It passes their calls to the simulated kernel.
+//!
+//! Threads are coroutines, so a process has one real thread, and it runs only between a reply and the next call. The
+//! library is linked against no C library, so it works with the one that the program uses, however old. It is no
+//! protection: the sandbox is.
+//!
+//! # Safety
+//!
+//! Each replacement has the contract of the C function with its name. On x86-64 and AArch64, a variadic function
+//! receives integers as any other does.
+
+#![no_std]
+#![allow(unsafe_op_in_unsafe_fn)]
+
+/// Defines C functions. If the process is not simulated, or the condition is false, they call the originals.
+macro_rules! replace {
+    ($( fn $name:ident($($argument:ident: $kind:ty),*) -> $result:ty $(where ($condition:expr))? $body:block )*) => {$(
+        #[unsafe(no_mangle)]
+        pub(crate) unsafe extern "C" fn $name($($argument: $kind),*) -> $result {
+            if crate::SIMULATED.get() $(&& $condition)? $body else {
+                original!($name: fn($($kind),*) -> $result)($($argument),*)
+            }
+        }
+    )*};
+}
+
+/// Returns the function that a replacement hides.
+macro_rules! original {
+    ($name:ident: fn($($kind:ty),*) -> $result:ty) => {{
+        static ADDRESS: crate::Global<usize> = crate::Global::new(0);
+        if ADDRESS.get() == 0 {
+            ADDRESS.set(crate::dlsym(crate::RTLD_NEXT, concat!(stringify!($name), "\0").as_ptr()));
+        }
+        core::mem::transmute::<usize, unsafe extern "C" fn($($kind),*) -> $result>(ADDRESS.get())
+    }};
+}
+
+#[path = "../src/system/call.rs"]
+mod call;
+mod channel;
+mod disks;
+mod files;
+#[path = "../src/system/passing.rs"]
+mod passing;
+mod process;
+mod threads;
+mod time;
+
+use core::cell::Cell;
+use core::ffi::CStr;
+
+const RTLD_NEXT: isize = -1;
+
+unsafe extern "C" {
+    fn dlsym(handle: isize, name: *const u8) -> usize;
+    fn __errno_location() -> *mut i32;
+    safe fn _exit(status: i32) -> !;
+}
+
+/// A variable of the process.
+struct Global<T>(Cell<T>);
+
+// SAFETY: a simulated process has one real thread.
+unsafe impl<T> Sync for Global<T> {}
+
+impl<T> Global<T> {
+    const fn new(value: T) -> Global<T> {
+        Global(Cell::new(value))
+    }
+}
+
+impl<T> core::ops::Deref for Global<T> {
+    type Target = Cell<T>;
+
+    fn deref(&self) -> &Cell<T> {
+        &self.0
+    }
+}
+
+/// Whether this process is sanlock or wdmd, and not the shell of a script that starts them.
+static SIMULATED: Global<bool> = Global::new(false);
+
+#[used]
+#[unsafe(link_section = ".init_array")]
+static START: unsafe extern "C" fn(i32, *const *const u8) = start;
+
+unsafe extern "C" fn start(_count: i32, words: *const *const u8) {
+    let name = text(*words).rsplit(|byte| *byte == b'/').next().unwrap_or_default();
+    if name.starts_with(b"sanlock") || name.starts_with(b"wdmd") {
+        SIMULATED.set(true);
+        process::begin();
+    }
+}
+
+unsafe fn text<'a>(pointer: *const u8) -> &'a [u8] {
+    CStr::from_ptr(pointer.cast()).to_bytes()
+}
+
+/// Returns a result as the C library does: -1 and errno if it is negative.
+unsafe fn with_errno(result: i64) -> i32 {
+    if result < 0 {
+        *__errno_location() = -result as i32;
+    }
+    result.max(-1) as i32
+}
+
+#[panic_handler]
+fn panic(_: &core::panic::PanicInfo<'_>) -> ! {
+    process::fail("it has exceeded a limit of the preloaded library")
+}

@@ -1,0 +1,120 @@
+//! The start, the children, the output and the end of a process.
+
+use crate::call::Call;
+use crate::channel::{HAS_CALLED, SOCKET, ask, flush, post, process_id};
+use crate::files::{close, write};
+use crate::{_exit, passing, text, with_errno};
+
+/// `cookie_io_functions_t`.
+#[repr(C)]
+struct Stream(usize, unsafe extern "C" fn(usize, *const u8, usize) -> usize, usize, usize);
+
+unsafe extern "C" {
+    static mut stdout: usize;
+    static mut stderr: usize;
+    fn fopencookie(cookie: usize, mode: *const u8, functions: Stream) -> usize;
+    fn setbuf(stream: usize, buffer: usize);
+    fn on_exit(function: unsafe extern "C" fn(i32, usize), argument: usize) -> i32;
+    fn signal(number: i32, handler: extern "C" fn(i32)) -> usize;
+    fn setitimer(which: i32, new: *const [i64; 4], old: usize) -> i32;
+    fn socketpair(family: i32, kind: i32, protocol: i32, pair: *mut [i32; 2]) -> i32;
+}
+
+const SIGABRT: i32 = 6;
+const SIGFPE: i32 = 8;
+const SIGSEGV: i32 = 11;
+const SIGVTALRM: i32 = 26;
+const ITIMER_VIRTUAL: i32 = 1;
+/// After this much processor time without a call, the program is in an endless loop.
+const LOOP_SECONDS: i64 = 2;
+
+pub(crate) unsafe fn begin() {
+    stderr = fopencookie(0, c"w".as_ptr().cast(), Stream(0, print, 0, 0));
+    setbuf(stderr, 0);
+    stdout = stderr;
+    on_exit(exits, 0);
+    for number in [SIGABRT, SIGFPE, SIGSEGV, SIGVTALRM] {
+        signal(number, signalled);
+    }
+    setitimer(ITIMER_VIRTUAL, &[LOOP_SECONDS, 0, LOOP_SECONDS, 0], 0);
+    ask(Call::Begin, &[], &[]);
+}
+
+unsafe extern "C" fn print(_: usize, bytes: *const u8, length: usize) -> usize {
+    post(Call::Print, &[], core::slice::from_raw_parts(bytes, length));
+    length
+}
+
+unsafe extern "C" fn exits(status: i32, _: usize) {
+    post(Call::Exit, &[status.into()], &[]);
+    flush();
+}
+
+extern "C" fn signalled(number: i32) {
+    match number {
+        SIGVTALRM if HAS_CALLED.replace(false) => {}
+        SIGVTALRM => fail("it is in an endless loop"),
+        SIGABRT => fail("it has crashed with SIGABRT"),
+        SIGFPE => fail("it has crashed with SIGFPE"),
+        _ => fail("it has crashed with SIGSEGV"),
+    }
+}
+
+/// Ends the process. The kernel finds the reason on the real standard error.
+pub(crate) fn fail(why: &str) -> ! {
+    unsafe { write(2, why.as_ptr(), why.len()) };
+    _exit(1)
+}
+
+replace! {
+    fn getpid() -> i32 { process_id() }
+    fn fork() -> i32 {
+        let mut pair = [0; 2];
+        assert!(socketpair(1, 1, 0, &raw mut pair) == 0);
+        let id = ask(Call::Fork, &[], &[]) as i32;
+        if original!(fork: fn() -> i32)() == 0 {
+            close(pair[0]);
+            close(SOCKET.replace(pair[1]));
+            return ask(Call::Begin, &[], &[]) as i32;
+        }
+        passing::send(SOCKET.get(), pair[0]);
+        close(pair[0]);
+        close(pair[1]);
+        id
+    }
+    fn execv(path: *const u8, words: *const *const u8) -> i32 {
+        let (mut command, mut length) = ([0; 1024], 0);
+        for word in (0..).map(|index| *words.add(index)).take_while(|word| !word.is_null()) {
+            command[length..][..text(word).len()].copy_from_slice(text(word));
+            length += text(word).len() + 1;
+        }
+        post(Call::Execute, &[], &command[..length]);
+        flush();
+        _exit(0)
+    }
+    fn execvp(path: *const u8, words: *const *const u8) -> i32 { execv(path, words) }
+    fn waitpid(id: i32, status: *mut i32, options: i32) -> i32 {
+        if let Some(status) = status.as_mut() {
+            *status = 0;
+        }
+        with_errno(ask(Call::AwaitChild, &[id.into(), (options & 1).into()], &[]))
+    }
+    fn kill(id: i32, signal: i32) -> i32 {
+        post(Call::Kill, &[id.into(), signal.into()], &[]);
+        0
+    }
+
+    // These have no effect on a simulated host.
+    fn getpwnam(name: usize) -> usize { 0 }
+    fn getgrnam(name: usize) -> usize { 0 }
+    fn setgroups(count: usize, groups: usize) -> i32 { 0 }
+    fn setrlimit(which: i32, limit: usize) -> i32 { 0 }
+    fn mlockall(flags: i32) -> i32 { 0 }
+    fn sched_setscheduler(id: i32, policy: i32, parameters: usize) -> i32 { 0 }
+}
+
+// These are variadic, so their arguments cannot be passed on. The sandbox has no system log anyway.
+#[unsafe(no_mangle)]
+extern "C" fn syslog() {}
+#[unsafe(no_mangle)]
+extern "C" fn __syslog_chk() {}

@@ -1,0 +1,149 @@
+//! Threads as coroutines, with their mutexes and condition variables.
+
+use crate::call::{Call, FOR_EVER};
+use crate::channel::{ask, post, process_id, wall_clock};
+use crate::{Global, time};
+
+const THREADS_MAX: usize = 512;
+const STACK: usize = 8 << 20;
+const EAGAIN: i32 = 11;
+const EBUSY: i32 = 16;
+const ETIMEDOUT: i32 = 110;
+const SYS_GETTID: i64 = if cfg!(target_arch = "x86_64") { 186 } else { 178 };
+
+/// `ucontext_t`.
+#[repr(C, align(16))]
+struct Context {
+    flags: usize,
+    link: usize,
+    stack: usize,
+    stack_flags: usize,
+    stack_size: usize,
+    registers: [usize; 640],
+}
+
+type Function = unsafe extern "C" fn(usize) -> usize;
+
+struct Thread {
+    context: Context,
+    stack: usize,
+    /// `None`: the place is free, or that of the main thread.
+    function: Option<Function>,
+    /// The argument, and later the result.
+    value: usize,
+    has_ended: bool,
+}
+
+static mut THREADS: [Thread; THREADS_MAX] = unsafe { core::mem::zeroed() };
+pub(crate) static CURRENT: Global<usize> = Global::new(0);
+
+unsafe extern "C" {
+    fn getcontext(context: *mut Context) -> i32;
+    fn makecontext(context: *mut Context, function: unsafe extern "C" fn(), count: i32, ...);
+    fn swapcontext(from: *mut Context, to: *const Context) -> i32;
+    fn mmap(address: usize, length: usize, protection: i32, flags: i32, file: i32, offset: i64) -> usize;
+}
+
+pub(crate) unsafe fn switch_to(next: usize) {
+    let last = CURRENT.replace(next);
+    if last != next {
+        swapcontext(&raw mut THREADS[last].context, &raw const THREADS[next].context);
+    }
+}
+
+unsafe extern "C" fn run() {
+    if let Some(function) = THREADS[CURRENT.get()].function {
+        pthread_exit(function(THREADS[CURRENT.get()].value));
+    }
+}
+
+unsafe fn wake(address: usize, all: bool) -> i32 {
+    post(Call::Wake, &[address as i64, all.into()], &[]);
+    0
+}
+
+unsafe fn wait(address: usize, limit: i64) -> i32 {
+    if ask(Call::Wait, &[limit, address as i64], &[]) == 1 { 0 } else { ETIMEDOUT }
+}
+
+unsafe fn wait_unlocked(condition: usize, mutex: *mut u32, limit: i64) -> i32 {
+    pthread_mutex_unlock(mutex);
+    let result = wait(condition, limit);
+    pthread_mutex_lock(mutex);
+    result
+}
+
+// The first word of a mutex.
+const FREE: u32 = 0;
+const LOCKED: u32 = 1;
+const AWAITED: u32 = 2;
+
+replace! {
+    fn pthread_create(handle: *mut usize, attributes: usize, function: Function, value: usize) -> i32 {
+        const READ_WRITE: i32 = 3;
+        const PRIVATE_ANONYMOUS_STACK: i32 = 0x2_0022;
+        let is_free = |number: &usize| { THREADS[*number].function }.is_none();
+        let Some(number) = (1..THREADS_MAX).find(is_free) else { return EAGAIN };
+        let thread = &mut THREADS[number];
+        if thread.stack == 0 {
+            thread.stack = mmap(0, STACK, READ_WRITE, PRIVATE_ANONYMOUS_STACK, -1, 0);
+        }
+        (thread.function, thread.value, thread.has_ended) = (Some(function), value, false);
+        getcontext(&raw mut thread.context);
+        (thread.context.stack, thread.context.stack_size) = (thread.stack, STACK);
+        makecontext(&raw mut thread.context, run, 0);
+        *handle = number;
+        post(Call::NewThread, &[number as i64, function as usize as i64], &[]);
+        0
+    }
+    fn pthread_exit(value: usize) -> () {
+        (THREADS[CURRENT.get()].value, THREADS[CURRENT.get()].has_ended) = (value, true);
+        wake(CURRENT.get(), true);
+        ask(Call::EndThread, &[], &[]);
+    }
+    fn pthread_tryjoin_np(number: usize, value: *mut usize) -> i32 {
+        if !THREADS[number].has_ended {
+            return EBUSY;
+        }
+        if let Some(value) = value.as_mut() {
+            *value = THREADS[number].value;
+        }
+        THREADS[number].function = None;
+        0
+    }
+    fn pthread_join(number: usize, value: *mut usize) -> i32 {
+        while pthread_tryjoin_np(number, value) != 0 {
+            wait(number, FOR_EVER);
+        }
+        0
+    }
+    fn pthread_detach(number: usize) -> i32 { 0 }
+    fn pthread_setname_np(number: usize, name: usize) -> i32 { 0 }
+    fn gettid() -> i32 { process_id() + CURRENT.get() as i32 }
+    fn syscall(number: i64, a: i64, b: i64, c: i64, d: i64, e: i64, f: i64) -> i64 where (number == SYS_GETTID) {
+        gettid().into()
+    }
+    fn pthread_mutex_trylock(mutex: *mut u32) -> i32 {
+        if *mutex != FREE {
+            return EBUSY;
+        }
+        *mutex = LOCKED;
+        0
+    }
+    fn pthread_mutex_lock(mutex: *mut u32) -> i32 {
+        while pthread_mutex_trylock(mutex) != 0 {
+            *mutex = AWAITED;
+            wait(mutex as usize, FOR_EVER);
+        }
+        0
+    }
+    fn pthread_mutex_unlock(mutex: *mut u32) -> i32 {
+        if mutex.replace(FREE) == AWAITED { wake(mutex as usize, true) } else { 0 }
+    }
+    fn pthread_cond_wait(condition: usize, mutex: *mut u32) -> i32 { wait_unlocked(condition, mutex, FOR_EVER) }
+    fn pthread_cond_timedwait(condition: usize, mutex: *mut u32, until: *const [i64; 2]) -> i32 {
+        wait_unlocked(condition, mutex, (time::micros(until) - wall_clock()).max(0))
+    }
+    fn pthread_cond_signal(condition: usize) -> i32 { wake(condition, false) }
+    fn pthread_cond_broadcast(condition: usize) -> i32 { wake(condition, true) }
+}

@@ -1,0 +1,47 @@
+//! Clocks, sleeps and chance.
+
+use crate::Global;
+use crate::call::{Call, FOR_EVER};
+use crate::channel::{ask, monotonic_clock, wall_clock};
+
+const SECOND: i64 = 1_000_000;
+/// CLOCK_REALTIME and CLOCK_REALTIME_COARSE.
+const WALL_CLOCKS: [i32; 2] = [0, 5];
+
+/// Whether the next sleep is a random back-off. The program draws the longest, and the world chooses any time up to
+/// that. So the choice is in the trace.
+static HAS_DRAWN: Global<bool> = Global::new(false);
+
+/// Converts a `timespec`, which may be missing.
+pub(crate) unsafe fn micros(time: *const [i64; 2]) -> i64 {
+    time.as_ref().map_or(FOR_EVER, |[seconds, nanos]| seconds * SECOND + nanos / 1_000)
+}
+
+unsafe fn sleep_for(micros: i64) -> i32 {
+    ask(Call::Sleep, &[micros, if HAS_DRAWN.replace(false) { 0 } else { micros }], &[]) as i32
+}
+
+replace! {
+    fn clock_gettime(clock: i32, time: *mut [i64; 2]) -> i32 {
+        let now = if WALL_CLOCKS.contains(&clock) { wall_clock() } else { monotonic_clock() };
+        *time = [now / SECOND, now % SECOND * 1_000];
+        0
+    }
+    fn gettimeofday(time: *mut [i64; 2], zone: usize) -> i32 {
+        *time = [wall_clock() / SECOND, wall_clock() % SECOND];
+        0
+    }
+    fn time(copy: *mut i64) -> i64 {
+        if let Some(copy) = copy.as_mut() {
+            *copy = wall_clock() / SECOND;
+        }
+        wall_clock() / SECOND
+    }
+    fn sleep(seconds: u32) -> i32 { sleep_for(i64::from(seconds) * SECOND) }
+    fn usleep(micros: u32) -> i32 { sleep_for(micros.into()) }
+    fn nanosleep(time: *const [i64; 2], rest: usize) -> i32 { sleep_for(micros(time)) }
+    fn random() -> i64 {
+        HAS_DRAWN.set(true);
+        i64::from(i32::MAX) - 1_000
+    }
+}

@@ -1,0 +1,236 @@
+//! Plays `script.txt` to real sanlock and wdmd programs.
+//!
+//! ```text
+//! say TEXT                               prints an explanation
+//! disk D is SECTOR (COUNT BYTES)...      sets the whole disk: at the start, and after damage
+//! disk D serves IO                       a write lands, or a read takes its data
+//! disk D returns IO (COUNT BYTES)...     the data of a torn or stale read
+//! host H boot | start PROGRAM WORD... | kill PROGRAM | configure BYTES
+//! host H clock MICROS | step-wall-clock MICROS | wake THREAD | run STALLED-THREAD...
+//! host H connect C PID | send C BYTES | close C | complete SLOT [RESULT]
+//! host H expect C RESULT | issues SLOT D IO read|write OFFSET LENGTH | pings | signals      what must have happened
+//! ```
+//!
+//! In BYTES, `%` begins two hexadecimal digits, and `(N)` stands for N zeros.
+
+#[allow(dead_code)]
+#[path = "../src/system/mod.rs"]
+mod system;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::sync::Arc;
+use system::kernel::Kernel;
+use system::notes::{Failure, FileId, Io, Note, ThreadId};
+use system::programs::{self, Program};
+use system::sandbox::Sandbox;
+
+/// Why the script was not played to its end.
+enum Stop {
+    Differs(String),
+    Crashed(Failure),
+}
+
+struct Host {
+    kernel: Kernel,
+    connections: BTreeMap<u64, FileId>,
+    /// What has happened, but has not yet come up in the script.
+    issued: BTreeMap<u16, Io>,
+    pings: u32,
+    signals: u32,
+    /// The disk and the number of the I/O in each slot.
+    slots: BTreeMap<u16, (u8, u16)>,
+}
+
+/// Equal sectors without trailing zeros, and their number.
+type Runs = Vec<(u32, Vec<u8>)>;
+
+#[derive(Default)]
+struct Disk {
+    sector_size: u32,
+    sectors: BTreeMap<u64, Vec<u8>>,
+    ios: BTreeMap<u16, Io>,
+    data: BTreeMap<u16, Runs>,
+}
+
+struct Player {
+    hosts: BTreeMap<u8, Host>,
+    disks: BTreeMap<u8, Disk>,
+    log: String,
+    sandbox: Arc<Sandbox>,
+}
+
+fn main() -> ExitCode {
+    let words: Vec<PathBuf> = std::env::args_os().skip(1).map(PathBuf::from).collect();
+    let result = match &words[..] {
+        [folder, sanlock, wdmd @ ..] => play(folder, sanlock, wdmd.first().map(PathBuf::as_path)),
+        _ => Err("usage: sh run.sh SANLOCK [WDMD]".into()),
+    };
+    result.inspect_err(|why| eprintln!("{why}")).map_or(2, u8::from).into()
+}
+
+/// Returns whether the run was reproduced.
+fn play(folder: &Path, sanlock: &Path, wdmd: Option<&Path>) -> Result<bool, Box<dyn std::error::Error>> {
+    let sandbox = Arc::new(Sandbox::new(&programs::find(sanlock, wdmd)?, &std::fs::read(folder.join("preload.so"))?)?);
+    for program in [Program::Sanlock, Program::Wdmd] {
+        Kernel::new(Arc::clone(&sandbox)).start(program, &[]).map_err(|failure| failure.to_string())?;
+    }
+    let mut player = Player { hosts: BTreeMap::new(), disks: BTreeMap::new(), log: String::new(), sandbox };
+    let script = std::fs::read_to_string(folder.join("script.txt"))?;
+    let stop = (1..).zip(script.lines()).find_map(|(number, line)| Some((number, line, player.line(line).err()?)));
+    std::fs::write(folder.join("daemons.log"), player.log)?;
+    match &stop {
+        None => println!("REPRODUCED"),
+        Some((_, _, Stop::Crashed(failure))) => println!("CRASHED: {failure}"),
+        Some((number, line, Stop::Differs(found))) => {
+            println!("NOT REPRODUCED: script.txt:{number}: {line}: found {found}")
+        }
+    }
+    Ok(!matches!(stop, Some((_, _, Stop::Differs(_)))))
+}
+
+fn number<T: std::str::FromStr>(word: &str) -> T {
+    word.parse().unwrap_or_else(|_| panic!("script.txt: expected a number, found {word}"))
+}
+
+fn bytes(word: &str) -> Vec<u8> {
+    let (mut all, mut rest) = (Vec::new(), word.chars());
+    while let Some(char) = rest.next() {
+        match char {
+            '%' => all.extend(u8::from_str_radix(&rest.by_ref().take(2).collect::<String>(), 16)),
+            '(' => all.extend(vec![0; number(&rest.by_ref().take_while(|it| *it != ')').collect::<String>())]),
+            _ => all.push(char as u8),
+        }
+    }
+    all
+}
+
+fn text(word: &str) -> String {
+    String::from_utf8_lossy(&bytes(word)).into_owned()
+}
+
+fn runs(words: &[&str]) -> Runs {
+    words.chunks_exact(2).map(|run| (number(run[0]), bytes(run[1]))).collect()
+}
+
+fn thread(word: &str) -> ThreadId {
+    let (process, thread) = word.split_once('.').unwrap_or((word, "0"));
+    ThreadId { process: number(process), number: number(thread) }
+}
+
+fn program(name: &str) -> Program {
+    if name == "wdmd" { Program::Wdmd } else { Program::Sanlock }
+}
+
+fn differs(found: &str) -> Stop {
+    Stop::Differs(found.to_owned())
+}
+
+impl Player {
+    fn line(&mut self, line: &str) -> Result<(), Stop> {
+        match line.split(' ').collect::<Vec<_>>()[..] {
+            ["say", ref words @ ..] => println!("{}", words.join(" ")),
+            ["disk", disk, ref words @ ..] => self.disks.entry(number(disk)).or_default().line(words),
+            ["host", host, "boot"] => {
+                let (connections, issued, slots) = Default::default();
+                let kernel = Kernel::new(Arc::clone(&self.sandbox));
+                self.hosts.insert(number(host), Host { kernel, connections, issued, pings: 0, signals: 0, slots });
+            }
+            ["host", host, ref words @ ..] => return self.of_host(number(host), words),
+            _ => panic!("script.txt: expected say, disk or host, found {line}"),
+        }
+        Ok(())
+    }
+
+    fn of_host(&mut self, name: u8, words: &[&str]) -> Result<(), Stop> {
+        let Host { kernel, connections, issued, pings, signals, slots } =
+            self.hosts.get_mut(&name).expect("it has booted");
+        match *words {
+            ["clock", _] if *signals > 0 => return Err(differs("a signal before it")),
+            ["clock", micros] => kernel.now = number(micros),
+            ["step-wall-clock", micros] => kernel.wall_offset += number::<i64>(micros),
+            ["configure", word] => kernel.configuration = text(word),
+            ["start", name, ref words @ ..] => {
+                let words: Vec<String> = words.iter().map(|word| text(word)).collect();
+                kernel
+                    .start(program(name), &words.iter().map(String::as_str).collect::<Vec<_>>())
+                    .map_err(Stop::Crashed)?;
+            }
+            ["kill", name] => kernel.kill(program(name)),
+            ["wake", id] => kernel.expire(thread(id)),
+            ["run", ref stalled @ ..] => {
+                while kernel.turn(&|id| stalled.iter().all(|word| thread(word) != id)).map_err(Stop::Crashed)? {}
+                for (_, note) in kernel.notes.drain(..) {
+                    match note {
+                        Note::Printed(line) => self.log += &format!("host {name}: {line}\n"),
+                        Note::Issued(io) => _ = issued.insert(io.slot, io),
+                        Note::Pinged { .. } => *pings += 1,
+                        Note::Signalled { .. } | Note::Executed(_) => *signals += 1,
+                        _ => {}
+                    }
+                }
+            }
+            ["connect", id, process] => {
+                connections
+                    .insert(number(id), kernel.files.connect_client(number(process)).ok_or(differs("no daemon"))?);
+            }
+            ["send", id, word] => _ = kernel.files.send(connections[&number(id)], &bytes(word)),
+            ["close", id] => kernel.files.close(connections[&number(id)]),
+            ["expect", id, code] => {
+                let answer = kernel.files.take(connections[&number(id)]);
+                let found = answer.get(24..).and_then(<[u8]>::first_chunk).ok_or(differs("no answer"))?;
+                if i32::from_ne_bytes(*found) != number(code) {
+                    return Err(differs(&i32::from_ne_bytes(*found).to_string()));
+                }
+            }
+            ["issues", slot, disk, id, ref expected @ ..] => {
+                let io = issued.remove(&number(slot)).ok_or(differs("no I/O"))?;
+                let found =
+                    format!("{} {} {}", if io.written.is_some() { "write" } else { "read" }, io.offset, io.length);
+                if found != expected.join(" ") {
+                    return Err(differs(&found));
+                }
+                slots.insert(io.slot, (number(disk), number(id)));
+                self.disks.entry(number(disk)).or_default().ios.insert(number(id), io);
+            }
+            ["complete", slot, failure] => kernel.disks.complete(number(slot), Some(number(failure)), 0, &Runs::new()),
+            ["complete", slot] => {
+                let (disk, id) = slots[&number(slot)];
+                let disk = self.disks.entry(disk).or_default();
+                let data = disk.data.remove(&id).filter(|_| disk.ios[&id].written.is_none());
+                kernel.disks.complete(number(slot), None, disk.sector_size, &data.unwrap_or_default());
+            }
+            ["pings"] => *pings = pings.checked_sub(1).ok_or(differs("no ping of the watchdog"))?,
+            ["signals"] => *signals = signals.checked_sub(1).ok_or(differs("no signal"))?,
+            _ => panic!("script.txt: expected a step of a host, found {words:?}"),
+        }
+        Ok(())
+    }
+}
+
+impl Disk {
+    fn line(&mut self, words: &[&str]) {
+        match *words {
+            ["is", size, ref content @ ..] => {
+                let all =
+                    runs(content).into_iter().flat_map(|(count, bytes)| std::iter::repeat_n(bytes, count as usize));
+                self.sectors = (0..).zip(all).filter(|(_, bytes)| !bytes.is_empty()).collect();
+                self.sector_size = number(size);
+            }
+            ["returns", id, ref content @ ..] => _ = self.data.insert(number(id), runs(content)),
+            ["serves", id] => {
+                let (io, size) = (&self.ios[&number(id)], u64::from(self.sector_size));
+                let places = io.offset / size..(io.offset + io.length) / size;
+                if let Some(bytes) = &io.written {
+                    let pieces = bytes.chunks(size as usize).map(<[u8]>::to_vec).chain(std::iter::repeat(Vec::new()));
+                    self.sectors.extend(places.zip(pieces));
+                } else {
+                    let sectors = places.map(|at| (1, self.sectors.get(&at).cloned().unwrap_or_default()));
+                    self.data.insert(number(id), sectors.collect());
+                }
+            }
+            _ => panic!("script.txt: expected a step of a disk, found {words:?}"),
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! A build of sanlock and wdmd that is ready to run, and the settings that it can have.
+
+use crate::host::RealHost;
+use crate::journal::{Journal, Journalled};
+use crate::system::kernel::Kernel;
+use crate::system::notes::{Failure, Note};
+use crate::system::programs::{self, Program};
+use crate::system::sandbox::Sandbox;
+use lease_core::profile::{Parameters, Profile};
+use model::external::{External, ExternalHost, Programs};
+use model::setup::{Host, HostSetup, WdmdProfile};
+use std::path::Path;
+use std::sync::Arc;
+
+const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/preload.so"));
+const OLDEST: [u32; 3] = [3, 8, 5];
+
+/// A build of sanlock and wdmd in its sandbox.
+#[derive(Clone, Debug)]
+pub struct Sanlock {
+    name: String,
+    /// Whether sanlock.conf can set the timeout of the watchdog.
+    sets_watchdog: bool,
+    sandbox: Arc<Sandbox>,
+    pub(crate) journal: Option<Journal>,
+}
+
+impl Sanlock {
+    /// Makes the sandbox, and checks that both programs run in it. Without `wdmd`, takes the one of the same build, or
+    /// else the installed one.
+    ///
+    /// # Errors
+    ///
+    /// One line for the user: a program is missing, too old or does not start, or there are no namespaces.
+    pub fn open(sanlock: &Path, wdmd: Option<&Path>) -> Result<Sanlock, String> {
+        let build = programs::find(sanlock, wdmd)?;
+        let mut checksum = 0;
+        for file in [&build["sanlock"], &build["wdmd"]] {
+            let bytes = std::fs::read(file).map_err(|error| format!("cannot read {}: {error}", file.display()))?;
+            checksum = crc32c::crc32c_append(checksum, &bytes);
+        }
+        let sandbox = Arc::new(Sandbox::new(&build, LIBRARY)?);
+        let wrong = |program: Program, found: &str| {
+            let (name, file) = (program.name(), build[program.name()].display());
+            format!("{file}: expected {name} 3.8.5 or newer, linked dynamically, found: {found}")
+        };
+        let ask = |program, word| first_line(&sandbox, program, word).map_err(|Failure(_, why)| wrong(program, &why));
+        let text = ask(Program::Sanlock, "version")?;
+        let version = text.split('.').map(str::parse).collect::<Result<Vec<u32>, _>>().unwrap_or_default();
+        if version[..] < OLDEST[..] {
+            return Err(wrong(Program::Sanlock, &format!("{text:?} as its version")));
+        }
+        match ask(Program::Wdmd, "--version")? {
+            line if line.starts_with("wdmd") => {}
+            line => return Err(wrong(Program::Wdmd, &format!("{line:?} as its version"))),
+        }
+        let name = format!("{text} {checksum:08x}");
+        Ok(Sanlock { name, sets_watchdog: version[..] > OLDEST[..], sandbox, journal: None })
+    }
+
+    /// Returns the programs as a world takes them.
+    pub fn external(&self) -> External {
+        External(Arc::new(self.clone()))
+    }
+}
+
+fn first_line(sandbox: &Arc<Sandbox>, program: Program, word: &str) -> Result<String, Failure> {
+    let mut kernel = Kernel::new(Arc::clone(sandbox));
+    kernel.start(program, &[word])?;
+    kernel.turn(&|_| true)?;
+    let printed = |(_, note)| if let Note::Printed(line) = note { Some(line) } else { None };
+    Ok(kernel.notes.into_iter().find_map(printed).unwrap_or_default())
+}
+
+impl Programs for Sanlock {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn lacks(&self, host: &HostSetup) -> Option<String> {
+        let (given, usual) = (host.config.parameters, Parameters::default());
+        let lacks = [
+            (given.workers < 2, "sanlock has at least 2 workers"),
+            (given.kill_grace > 60, "sanlock's kill_grace is at most 60 s"),
+            (given.watchdog_fire_timeout != 60 && !self.sets_watchdog, "the watchdog of this sanlock always has 60 s"),
+            (given.renewal_interval != usual.renewal_interval, "sanlock's renewal_interval is fixed"),
+            (given.failure_age != usual.failure_age, "sanlock's failure_age is fixed"),
+            (host.test_interval != 10, "wdmd's test_interval is fixed"),
+            (
+                host.config.profile != Profile::SANLOCK_3_8_5 || host.wdmd != WdmdProfile::SANLOCK_3_8_5,
+                "only the engine has behaviours and mutants",
+            ),
+        ];
+        lacks.into_iter().find(|(is_so, _)| *is_so).map(|(_, why)| why.to_owned())
+    }
+
+    fn boot(&self, host: Host, seed: u64) -> Box<dyn ExternalHost> {
+        let kernel = Journalled::new(Kernel::new(Arc::clone(&self.sandbox)), host, self.journal.clone());
+        Box::new(RealHost::new(kernel, crc32c::crc32c_append(host.0.into(), &seed.to_le_bytes())))
+    }
+}

@@ -1,0 +1,193 @@
+//! A real sanlock daemon with the inputs and outputs of the engine. Each of its threads belongs to a task.
+
+use crate::clients::Clients;
+use crate::journal::Journalled;
+use crate::log::Log;
+use crate::protocol::word_at;
+use crate::system::notes::{Failure, Io, Note, ThreadId};
+use crate::system::programs::Program;
+use lease_core::api::{DiskId, Input, Output, Slot, Task};
+use lease_core::format::{magic, trimmed};
+use lease_core::numbers::Time;
+use lease_core::profile::Config;
+use model::external::Effect;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// A thread wakes up to this many microseconds late.
+const LATENCY: u64 = 1_000;
+
+pub(crate) struct Daemon {
+    pub(crate) process: i32,
+    pub(crate) clients: Clients,
+    log: Log,
+    /// By the number of the thread.
+    tasks: BTreeMap<u16, Task>,
+    /// The functions of the threads that the main thread has created, in order.
+    functions: Vec<i64>,
+    /// The timers that the world knows.
+    timers: BTreeMap<Task, (u64, u64)>,
+    /// When the main loop was last seen to plan its next tick.
+    next_tick: u64,
+    /// The tasks that have written to a disk since they were last idle.
+    writers: BTreeSet<Task>,
+    /// Whether leases may have changed since the daemon was last asked for them.
+    has_worked: bool,
+    last_line: String,
+}
+
+impl Daemon {
+    pub(crate) fn start(config: &Config, kernel: &mut Journalled) -> Result<Daemon, Failure> {
+        let given = config.parameters;
+        let settings = [
+            ("sh_retries", Some(given.shared_retries.into())),
+            ("renewal_read_extend_sec", given.renewal_read_extend),
+            ("watchdog_fire_timeout", Some(given.watchdog_fire_timeout).filter(|seconds| *seconds != 60)),
+        ];
+        kernel.configure(settings.into_iter().filter_map(|(key, it)| Some(format!("{key} = {}\n", it?))).collect());
+        let (watchdog, grace, workers) = (u8::from(given.use_watchdog), given.kill_grace, given.workers);
+        let words = format!("daemon -D -R 1 -Q 0 -L -1 -S -1 -h 0 -l 0 -w {watchdog} -g {grace} -t {workers} -e");
+        let name = String::from_utf8_lossy(config.host_name.text());
+        let process = kernel.start(Program::Sanlock, &words.split(' ').chain([&*name]).collect::<Vec<_>>())?;
+        let (clients, log, tasks, functions, timers, writers, last_line) = Default::default();
+        Ok(Daemon {
+            process,
+            clients,
+            log,
+            tasks,
+            functions,
+            timers,
+            writers,
+            next_tick: 0,
+            has_worked: false,
+            last_line,
+        })
+    }
+
+    /// The log thread and the helper process count as the main loop.
+    pub(crate) fn task(&self, id: ThreadId) -> Task {
+        self.tasks.get(&id.number).filter(|_| id.process == self.process).copied().unwrap_or(Task::Main)
+    }
+
+    fn main_thread(&self) -> ThreadId {
+        ThreadId { process: self.process, number: 0 }
+    }
+
+    /// The main thread creates the log thread, then workers, then the resource thread, and more workers when needed.
+    fn task_of_new_thread(&mut self, function: i64) -> Task {
+        self.functions.push(function);
+        match self.functions.get(1) {
+            None => Task::Main,
+            Some(worker) if *worker == function => {
+                Task::Worker((self.functions.iter().filter(|it| *it == worker).count() - 1) as u8)
+            }
+            Some(_) => Task::Resource,
+        }
+    }
+
+    pub(crate) fn take(&mut self, input: Input, kernel: &mut Journalled, effects: &mut Vec<Effect>) {
+        match input {
+            Input::Request { id, client, request } => self.clients.ask(id, client, request, kernel, effects),
+            Input::IoDone { slot, result } => {
+                self.log.completed(slot, &result, kernel.time());
+                kernel.complete(slot.0, &result);
+            }
+            Input::Wake { task } => {
+                self.timers.remove(&task);
+                kernel.expire(|id| id.process >= self.process && self.task(id) == task);
+            }
+            Input::HungUp { client } => self.clients.hang_up(client, kernel),
+            Input::Exited { client } => self.clients.exit(client, kernel),
+            Input::Garbage { client } => self.clients.send_garbage(client, kernel),
+            // The real wdmd answers.
+            Input::Watchdog { .. } => {}
+        }
+    }
+
+    pub(crate) fn hear(
+        &mut self,
+        id: ThreadId,
+        note: Note,
+        kernel: &mut Journalled,
+        effects: &mut Vec<Effect>,
+    ) -> Result<(), Failure> {
+        let task = self.task(id);
+        let mut out = Vec::new();
+        match note {
+            Note::Printed(line) => {
+                self.log.read(task, &line, &mut out);
+                self.last_line = line;
+            }
+            Note::NewThread { thread, function } => {
+                let task = if id.number == 0 { self.task_of_new_thread(function) } else { self.log.newest_lockspace() };
+                self.tasks.insert(thread.number, task);
+            }
+            Note::Sleeps => self.log.sleeps(task, &mut out),
+            // The log does not show a tick. Between two ticks, the main loop keeps its deadline, but for rounding.
+            Note::Polls { until } if id == self.main_thread() => {
+                let has_ticked = until > std::mem::replace(&mut self.next_tick, until) + 2_000;
+                out.extend(has_ticked.then(|| self.log.ticked()).into_iter().flatten());
+            }
+            Note::Waits => self.has_worked |= self.writers.remove(&task),
+            Note::Issued(io) => {
+                self.log.issued(task, &io, kernel.time(), &mut out);
+                self.writers.extend(io.written.is_some().then_some(task));
+                let Io { offset, length, .. } = io;
+                let (slot, disk) = (Slot(io.slot), DiskId(io.disk));
+                out.push(match io.written {
+                    None => Output::Read { task, slot, disk, offset, length },
+                    Some(bytes) => Output::Write { task, slot, disk, offset, length, bytes: without_padding(bytes) },
+                });
+            }
+            Note::Readable(file) => self.clients.receive(file, task, &mut self.log, kernel, effects),
+            Note::Signalled { process, signal } => out.extend(self.clients.signalled(process, signal)),
+            Note::Executed(words) => out.extend(self.clients.executed(&words)),
+            Note::Exited { status: 0 } if id.process == self.process => {
+                // The connections that close now carry no answers.
+                self.clients.expect_nothing();
+                out.push(Output::Exit);
+            }
+            Note::Exited { .. } if id.process == self.process => {
+                return Err(Failure(Program::Sanlock, format!("it has ended: {}", self.last_line)));
+            }
+            _ => {}
+        }
+        effects.extend(out.into_iter().map(Effect::Output));
+        Ok(())
+    }
+
+    /// Does what waits until all threads rest. Returns whether they have to run again.
+    pub(crate) fn follow_up(&mut self, is_stalled: bool, kernel: &mut Journalled) -> bool {
+        let can_answer = !is_stalled && kernel.polls(self.main_thread());
+        self.clients.close_answered(kernel)
+            || can_answer && std::mem::take(&mut self.has_worked) && self.clients.ask_for_leases(kernel)
+    }
+
+    pub(crate) fn report_timers(&mut self, kernel: &Journalled, effects: &mut Vec<Effect>) {
+        // The helper process wakes with the main loop.
+        let own = kernel.timers().filter(|(id, _)| id.process == self.process);
+        let mut timers = BTreeMap::new();
+        for (id, timer) in own {
+            timers.entry(self.task(id)).and_modify(|first| *first = timer.min(*first)).or_insert(timer);
+        }
+        for &task in self.timers.keys().filter(|task| !timers.contains_key(task)) {
+            effects.push(Effect::Output(Output::NoWake { task }));
+        }
+        for (&task, &(earliest, latest)) in timers.iter().filter(|(task, it)| self.timers.get(task) != Some(it)) {
+            let [earliest, latest] = [earliest, latest + LATENCY].map(Time::from_micros);
+            effects.push(Effect::Output(Output::WakeWithin { task, earliest, latest }));
+        }
+        self.timers = timers;
+    }
+}
+
+/// When sanlock formats a resource, it leaves a part of an address in the padding of the request record. A run must
+/// not depend on that.
+fn without_padding(mut bytes: Vec<u8>) -> Arc<[u8]> {
+    for sector in [512, 4096] {
+        if word_at(&bytes, sector) == magic::REQUEST {
+            bytes.iter_mut().skip(sector + 20).take(4).for_each(|byte| *byte = 0);
+        }
+    }
+    trimmed(&bytes)
+}

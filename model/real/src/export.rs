@@ -1,0 +1,143 @@
+//! Writes a run as a reproducer: a script, and the source of a program that plays it to any sanlock.
+
+use crate::build::Sanlock;
+use crate::journal::{Journal, word};
+use lease_core::api::DiskId;
+use lease_core::printable::shown;
+use model::external::{ExternalSetup, Programs as _};
+use model::{Action, Event, Instant, Setup, Sink, World};
+use sim_disk::{Completion, IoId, Landing, Run, Sampling};
+use std::collections::BTreeSet;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+
+macro_rules! sources {
+    ($($name:literal)*) => { [$( ($name, include_str!(concat!("../", $name))) ),*] };
+}
+
+const SOURCES: [(&str, &str); 21] = sources! {
+    "reproducer/main.rs" "preload/flags" "preload/lib.rs" "preload/channel.rs" "preload/disks.rs" "preload/files.rs"
+    "preload/process.rs" "preload/threads.rs" "preload/time.rs" "src/system/mod.rs" "src/system/call.rs"
+    "src/system/channel.rs" "src/system/disks.rs" "src/system/files.rs" "src/system/kernel.rs" "src/system/linux.rs"
+    "src/system/notes.rs" "src/system/passing.rs" "src/system/pinning.rs" "src/system/programs.rs"
+    "src/system/sandbox.rs"
+};
+
+impl Sanlock {
+    /// Carries out these choices in a new world, and returns the names and the texts of a reproducer's files.
+    ///
+    /// # Errors
+    ///
+    /// If a host runs the engine.
+    pub fn reproducer<'a>(
+        &self,
+        world: World,
+        external: ExternalSetup,
+        choices: impl Iterator<Item = (Instant, &'a Action)>,
+        summary: &[String],
+    ) -> Result<Vec<(&'static str, String)>, String> {
+        if let Some(host) = world.hosts().find(|host| !external.hosts.contains(*host)) {
+            return Err(format!("--export: expected sanlock on all hosts, found the engine on {}", world.label(host)));
+        }
+        let (mut recording, journal) = (self.clone(), Journal::default());
+        recording.journal = Some(journal.clone());
+        let mut world = world.with_external(Some(ExternalSetup { programs: recording.external(), ..external }));
+        let mut script = Script { journal, setup: Arc::clone(world.setup()), sampled: BTreeSet::new() };
+        (0..world.disks().len()).for_each(|disk| script.set_disk(&world, DiskId(disk as u8)));
+        for (at, action) in choices {
+            let is_plain = script.before(action, &world);
+            // A crash of the daemon ends the run.
+            if catch_unwind(AssertUnwindSafe(|| world.step(at, action, &mut script))).is_err() {
+                break;
+            }
+            if let (false, Action::Land { disk, .. } | Action::Edit { disk, .. } | Action::Rollback { disk }) =
+                (is_plain, action)
+            {
+                script.set_disk(&world, *disk);
+            }
+        }
+        for violation in world.history().violations() {
+            script.say(violation.at, &format!("VIOLATION: {}", violation.what));
+        }
+        let summary: String = summary.iter().map(|line| format!("    {}\n", shown(line))).collect();
+        let readme = include_str!("../reproducer/README.txt").replace("VERSION", self.name()) + &summary;
+        let run = include_str!("../reproducer/run.sh").to_owned();
+        let own = [("README.md", readme), ("run.sh", run), ("script.txt", script.journal.text())];
+        Ok(own.into_iter().chain(SOURCES.map(|(name, text)| (name, text.to_owned()))).collect())
+    }
+}
+
+/// Adds the disks and the explanations to the lines that the hosts write.
+struct Script {
+    journal: Journal,
+    setup: Arc<Setup>,
+    /// The reads whose data the reproducer takes from its own disk.
+    sampled: BTreeSet<(DiskId, IoId)>,
+}
+
+fn runs_text(runs: &[Run]) -> String {
+    runs.iter().map(|(count, bytes)| format!(" {count} {}", word(bytes))).collect()
+}
+
+impl Script {
+    fn say(&self, at: Instant, text: &str) {
+        self.journal.write(&format!("say {at} {}", shown(text)));
+    }
+
+    fn set_disk(&self, world: &World, id: DiskId) {
+        let disk = world.disk(id);
+        let runs = runs_text(&disk.platter().runs(0, disk.sectors()));
+        self.journal.write(&format!("disk {} is {}{runs}", id.0, disk.sector_size()));
+    }
+
+    /// Writes the line of a read or write that takes effect as a whole. Returns whether the action is one.
+    fn before(&mut self, action: &Action, world: &World) -> bool {
+        let (Action::Land { disk, io, landing: Landing::Whole }
+        | Action::Sample { disk, io, sampling: Sampling::Whole }) = *action
+        else {
+            return false;
+        };
+        let is_plain =
+            world.disk(disk).replicas().len() == 1 && world.disk(disk).io(io).is_ok_and(|it| it.is_untouched());
+        if is_plain {
+            self.sampled.insert((disk, io));
+            self.journal.write(&format!("disk {} serves {}", disk.0, io.0));
+        }
+        is_plain
+    }
+}
+
+impl Sink for Script {
+    fn event(&mut self, at: Instant, event: &Event) {
+        match event {
+            Event::ReadIssued { host, slot, disk, io, offset, length, .. }
+            | Event::WriteIssued { host, slot, disk, io, offset, length, .. } => {
+                let kind = if let Event::ReadIssued { .. } = event { "read" } else { "write" };
+                self.sampled.remove(&(*disk, *io));
+                self.journal
+                    .write(&format!("host {} issues {} {} {} {kind} {offset} {length}", host.0, slot.0, disk.0, io.0));
+            }
+            Event::Completed { disk, io, completion: Completion::Read(runs), .. }
+                if !self.sampled.contains(&(*disk, *io)) =>
+            {
+                self.journal.write(&format!("disk {} returns {}{}", disk.0, io.0, runs_text(runs)));
+            }
+            Event::Pinged { host, .. } => self.journal.write(&format!("host {} pings", host.0)),
+            Event::Signalled { .. }
+            | Event::KillpathRun { .. }
+            | Event::Told { .. }
+            | Event::Ended { .. }
+            | Event::HungUp { .. }
+            | Event::Up { .. }
+            | Event::Down { .. }
+            | Event::DaemonUp { .. }
+            | Event::DaemonDown { .. }
+            | Event::WdmdDown { .. }
+            | Event::Stalled { .. }
+            | Event::Resumed { .. }
+            | Event::PathChanged { .. }
+            | Event::MediumChanged { .. } => self.say(at, &event.text(&self.setup)),
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! A host with a real sanlock and a real wdmd.
+
+use crate::daemon::Daemon;
+use crate::journal::Journalled;
+use crate::system::notes::{DeviceCall, Failure, Note, ThreadId};
+use crate::system::programs::Program;
+use crate::wdmd::Wdmd;
+use lease_core::api::{EngineEvent, Output, Task};
+use lease_core::numbers::Time;
+use model::action::Part;
+use model::event::Ping;
+use model::external::{Effect, ExternalHost, Stimulus};
+
+/// In microseconds.
+const TEST_INTERVAL: u64 = 10_000_000;
+
+pub(crate) struct RealHost {
+    kernel: Journalled,
+    daemon: Option<Daemon>,
+    wdmd: Option<Wdmd>,
+    /// How many microseconds before the start of sanlock wdmd has made a test.
+    head_start: u64,
+    /// The next step of the wall clock, in microseconds: an hour, back and forth in turns.
+    wall_step: i64,
+    stalled: Vec<Part>,
+    effects: Vec<Effect>,
+}
+
+impl RealHost {
+    pub(crate) fn new(kernel: Journalled, random: u32) -> RealHost {
+        let (head_start, wall_step) = (u64::from(random) % TEST_INTERVAL, -3_600_000_000);
+        RealHost { kernel, daemon: None, wdmd: None, head_start, wall_step, stalled: Vec::new(), effects: Vec::new() }
+    }
+
+    fn stimulate(&mut self, now: Time, stimulus: Stimulus) -> Result<(), Failure> {
+        let RealHost { kernel, daemon, wdmd, .. } = self;
+        kernel.set_time(now);
+        match stimulus {
+            Stimulus::StartWdmd => self.start_wdmd(now)?,
+            Stimulus::KillWdmd => (*wdmd, ()) = (None, kernel.kill(Program::Wdmd)),
+            Stimulus::WakeWdmd => wdmd.iter_mut().for_each(|wdmd| wdmd.wake(kernel)),
+            Stimulus::StartDaemon(config) => *daemon = Some(Daemon::start(&config, kernel)?),
+            Stimulus::KillDaemon => (*daemon, ()) = (None, kernel.kill(Program::Sanlock)),
+            Stimulus::Input(input) => {
+                if daemon.as_mut().is_some_and(|daemon| daemon.clients.register(&input, kernel)) {
+                    self.run()?;
+                }
+                if let Some(daemon) = &mut self.daemon {
+                    daemon.take(input, &mut self.kernel, &mut self.effects);
+                }
+            }
+            Stimulus::StepWallClock => {
+                kernel.step_wall_clock(self.wall_step);
+                self.wall_step *= -1;
+            }
+            Stimulus::Resume => {}
+        }
+        self.run()?;
+        let is_main_stalled = is_stalled(&self.stalled, Part::Task(Task::Main));
+        while self.daemon.as_mut().is_some_and(|it| it.follow_up(is_main_stalled, &mut self.kernel)) {
+            self.run()?;
+        }
+        self.daemon.iter_mut().for_each(|daemon| daemon.report_timers(&self.kernel, &mut self.effects));
+        self.wdmd.iter_mut().for_each(|wdmd| wdmd.report_timer(now, &self.kernel, &mut self.effects));
+        Ok(())
+    }
+
+    /// Starts wdmd in the past, and lets it make its first test. Otherwise all tests would follow the first join.
+    fn start_wdmd(&mut self, now: Time) -> Result<(), Failure> {
+        let test = now.micros().saturating_sub(self.head_start);
+        self.kernel.set_time(Time::from_micros(test.saturating_sub(TEST_INTERVAL)));
+        self.wdmd = Some(Wdmd::start(&mut self.kernel)?);
+        self.run()?;
+        self.kernel.set_time(Time::from_micros(test));
+        self.kernel.expire(|_| true);
+        Ok(())
+    }
+
+    /// Lets all threads run that are not stalled.
+    fn run(&mut self) -> Result<(), Failure> {
+        loop {
+            let part = |id: ThreadId| match (&self.wdmd, &self.daemon) {
+                (Some(wdmd), _) if wdmd.process == id.process => Part::Wdmd,
+                (_, Some(daemon)) if daemon.process == id.process => Part::Task(daemon.task(id)),
+                // The helper process.
+                _ => Part::Daemon,
+            };
+            let may_run = |id| self.stalled.is_empty() || !is_stalled(&self.stalled, part(id));
+            let Some(notes) = self.kernel.turn(&may_run)? else { return Ok(()) };
+            notes.into_iter().try_for_each(|(id, note)| self.hear(id, note))?;
+        }
+    }
+
+    fn hear(&mut self, id: ThreadId, note: Note) -> Result<(), Failure> {
+        let RealHost { kernel, daemon, wdmd, effects, .. } = self;
+        match (note, wdmd, daemon) {
+            (Note::Pinged { by, seconds }, wdmd, _) => {
+                wdmd.iter_mut().for_each(|wdmd| wdmd.end_test(effects));
+                let by = match by {
+                    DeviceCall::Open => Ping::Open,
+                    DeviceCall::KeepAlive => Ping::Test,
+                    DeviceCall::Close if wdmd.is_some() => Ping::Close,
+                    DeviceCall::Close => Ping::KernelClose,
+                };
+                effects.push(Effect::Pinged { by, seconds });
+            }
+            (Note::Disarmed, ..) => effects.push(Effect::Disarmed),
+            (Note::Connected(file), Some(wdmd), Some(daemon)) => wdmd.connected(file, daemon.task(id), effects),
+            (note, Some(wdmd), _) if wdmd.process == id.process => wdmd.hear(note, effects)?,
+            (note, _, Some(daemon)) => daemon.hear(id, note, kernel, effects)?,
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+fn is_stalled(stalled: &[Part], part: Part) -> bool {
+    stalled.iter().any(|it| *it == part || *it == Part::Host || *it == Part::Daemon && part != Part::Wdmd)
+}
+
+impl ExternalHost for RealHost {
+    fn handle(&mut self, now: Time, stimulus: Stimulus, stalled: &[Part]) -> Vec<Effect> {
+        self.stalled = stalled.to_vec();
+        self.stimulate(now, stimulus).unwrap_or_else(|failure| panic!("{failure}"));
+        // Another thread passes on the events that a scan has found. They belong to the scan.
+        let scan =
+            self.effects.iter().position(|it| matches!(it, Effect::Output(Output::Event(EngineEvent::Scanned { .. }))));
+        if let Some(scan) = scan {
+            self.effects[scan..].sort_by_key(|it| !matches!(it, Effect::Output(Output::Notify { .. })));
+        }
+        std::mem::take(&mut self.effects)
+    }
+
+    fn run_client(&mut self, now: Time, arguments: &[&str]) -> Option<(i32, String)> {
+        self.kernel.set_time(now);
+        let (client, mut text) = (self.kernel.start(Program::Sanlock, arguments).ok()?, String::new());
+        loop {
+            for (_, note) in self.kernel.turn(&|_| true).ok()??.into_iter().filter(|(id, _)| id.process == client) {
+                match note {
+                    Note::Printed(line) => text.extend([&line, "\n"]),
+                    Note::Exited { status } => return Some((status, text)),
+                    _ => {}
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,152 @@
+//! All that the simulator does to a kernel. For a reproducer, each step is also written down as a line of its script.
+
+use crate::system::kernel::Kernel;
+use crate::system::notes::{Failure, FileId, Note, ThreadId};
+use crate::system::programs::Program;
+use lease_core::api::IoResult;
+use lease_core::numbers::Time;
+use model::setup::Host;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// The lines of all hosts, in order.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Journal(Arc<Mutex<String>>);
+
+impl Journal {
+    pub(crate) fn write(&self, line: &str) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).extend([line.replace('\n', " ").trim_end(), "\n"]);
+    }
+
+    pub(crate) fn text(&self) -> String {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+}
+
+/// Writes bytes as one word: `%` and two hexadecimal digits for a byte that is not plain, `(N)` for N zeros.
+pub(crate) fn word(bytes: &[u8]) -> String {
+    let piece = |run: &[u8]| match run[0] {
+        0 => format!("({})", run.len()),
+        byte if byte.is_ascii_alphanumeric() || b"-_./=".contains(&byte) => char::from(byte).to_string(),
+        byte => format!("%{byte:02x}"),
+    };
+    if bytes.is_empty() { "(0)".to_owned() } else { bytes.chunk_by(|a, b| a | b == 0).map(piece).collect() }
+}
+
+pub(crate) struct Journalled {
+    kernel: Kernel,
+    host: Host,
+    journal: Option<Journal>,
+    /// How many signals were sent since threads began to run.
+    signals: usize,
+}
+
+impl std::ops::Deref for Journalled {
+    type Target = Kernel;
+
+    fn deref(&self) -> &Kernel {
+        &self.kernel
+    }
+}
+
+impl Journalled {
+    pub(crate) fn new(kernel: Kernel, host: Host, journal: Option<Journal>) -> Journalled {
+        let journalled = Journalled { kernel, host, journal, signals: 0 };
+        journalled.write(|| "boot".to_owned());
+        journalled
+    }
+
+    pub(crate) fn write(&self, line: impl FnOnce() -> String) {
+        if let Some(journal) = &self.journal {
+            journal.write(&format!("host {} {}", self.host.0, line()));
+        }
+    }
+
+    pub(crate) fn time(&self) -> Time {
+        Time::from_micros(self.now)
+    }
+
+    pub(crate) fn set_time(&mut self, now: Time) {
+        self.write(|| format!("clock {}", now.micros()));
+        self.kernel.now = now.micros();
+    }
+
+    pub(crate) fn step_wall_clock(&mut self, micros: i64) {
+        self.write(|| format!("step-wall-clock {micros}"));
+        self.kernel.wall_offset += micros;
+    }
+
+    pub(crate) fn configure(&mut self, text: String) {
+        self.write(|| format!("configure {}", word(text.as_bytes())));
+        self.kernel.configuration = text;
+    }
+
+    pub(crate) fn start(&mut self, program: Program, words: &[&str]) -> Result<i32, Failure> {
+        self.write(|| {
+            words.iter().fold(format!("start {}", program.name()), |line, it| line + " " + &word(it.as_bytes()))
+        });
+        self.kernel.start(program, words)
+    }
+
+    pub(crate) fn kill(&mut self, program: Program) {
+        self.write(|| format!("kill {}", program.name()));
+        self.kernel.kill(program);
+    }
+
+    /// Ends the timers of these threads, if they are due.
+    pub(crate) fn expire(&mut self, which: impl Fn(ThreadId) -> bool) {
+        let due = self.timers().filter(|(id, (earliest, _))| *earliest <= self.now && which(*id));
+        for (id, _) in due.collect::<Vec<_>>() {
+            self.write(|| format!("wake {}.{}", id.process, id.number));
+            self.kernel.expire(id);
+        }
+    }
+
+    /// Lets one thread run, and returns what has happened. `None`: no thread can run.
+    pub(crate) fn turn(
+        &mut self,
+        may_run: &dyn Fn(ThreadId) -> bool,
+    ) -> Result<Option<Vec<(ThreadId, Note)>>, Failure> {
+        let has_run = self.kernel.turn(may_run);
+        if has_run != Ok(false) || !self.notes.is_empty() {
+            has_run.inspect_err(|_| self.write(|| "run".to_owned()))?;
+            let signals = self.notes.iter().filter(|it| matches!(it.1, Note::Signalled { .. } | Note::Executed(_)));
+            self.signals += signals.count();
+            return Ok(Some(std::mem::take(&mut self.kernel.notes)));
+        }
+        let stalled = self.threads().filter(|id| !may_run(*id));
+        self.write(|| stalled.fold("run".to_owned(), |line, id| format!("{line} {}.{}", id.process, id.number)));
+        (0..std::mem::take(&mut self.signals)).for_each(|_| self.write(|| "signals".to_owned()));
+        Ok(None)
+    }
+
+    pub(crate) fn connect(&mut self, process: i32) -> Option<FileId> {
+        self.kernel.files.connect_client(process).inspect(|id| self.write(|| format!("connect {} {process}", id.0)))
+    }
+
+    pub(crate) fn send(&mut self, id: FileId, bytes: &[u8]) {
+        self.write(|| format!("send {} {}", id.0, word(bytes)));
+        self.kernel.files.send(id, bytes);
+    }
+
+    pub(crate) fn receive(&mut self, id: FileId) -> Vec<u8> {
+        self.kernel.files.take(id)
+    }
+
+    pub(crate) fn close(&mut self, id: FileId) {
+        self.write(|| format!("close {}", id.0));
+        self.kernel.files.close(id);
+    }
+
+    pub(crate) fn complete(&mut self, slot: u16, result: &IoResult) {
+        const ENODEV: i64 = -19;
+        let failure = match result {
+            IoResult::Read(_) | IoResult::Written => None,
+            IoResult::Short => Some(0),
+            IoResult::Failed(errno) => Some(-i64::from(*errno)),
+            IoResult::NoDevice => Some(ENODEV),
+        };
+        let (size, runs) = if let IoResult::Read(data) = result { (data.unit, &data.runs[..]) } else { (0, &[][..]) };
+        self.write(|| format!("complete {slot} {}", failure.map(|it| it.to_string()).unwrap_or_default()));
+        self.kernel.disks.complete(slot, failure, size, runs);
+    }
+}

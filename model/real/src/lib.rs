@@ -1,0 +1,35 @@
+//! Runs unmodified sanlock and wdmd programs as hosts of the simulated world.
+//!
+//! A preloaded library (`preload/`) passes their calls to a simulated kernel (`system/`). The other files translate
+//! between that kernel and the API of the engine: threads are tasks, connections are clients, and lines of the daemon's
+//! log are events.
+
+#[cfg(supported)]
+mod build;
+#[cfg(supported)]
+mod clients;
+#[cfg(supported)]
+mod daemon;
+#[cfg(supported)]
+mod export;
+#[cfg(supported)]
+mod host;
+#[cfg(supported)]
+mod journal;
+#[cfg(supported)]
+mod log;
+#[cfg(supported)]
+mod protocol;
+#[cfg(supported)]
+mod system;
+#[cfg(not(supported))]
+mod unsupported;
+#[cfg(supported)]
+mod wdmd;
+#[cfg(supported)]
+pub use build::Sanlock;
+#[cfg(not(supported))]
+pub use unsupported::Sanlock;
+
+#[cfg(all(test, supported))]
+mod isolation;

@@ -1,0 +1,256 @@
+//! Turns the daemon's debug log and its I/O into the events of the engine. Invariants and scripts need them.
+
+use crate::system::notes::Io;
+use lease_core::Refusal;
+use lease_core::api::{
+    Coverage, DiskId, EngineEvent, IoResult, LsId, Output, Outputs, Place, Slot, TakeoverReason, Task,
+};
+use lease_core::format::{Leader, Name, magic};
+use lease_core::numbers::{Generation, HostId, Lver, Mbal, Span, Stamp, Time};
+use std::collections::BTreeMap;
+
+#[derive(Default)]
+struct Lockspace {
+    /// As the log writes it: `s1`.
+    label: String,
+    /// The name, followed by a colon and more.
+    description: String,
+    generation: Generation,
+    /// The event of a join that is confirmed on disk, but still has to arm the watchdog.
+    joining: Option<EngineEvent>,
+    /// The last I/O, and when it was issued.
+    io: Option<(Slot, Time)>,
+    read: Span,
+    write: Span,
+    /// Whether the current renewal has read the area, and whether the main loop has yet to scan one.
+    has_read: bool,
+    is_unscanned: bool,
+    /// Whether the main loop scans it: from the end of the join until it fails or is removed.
+    is_usable: bool,
+    is_released: bool,
+}
+
+#[derive(Default)]
+struct Worker {
+    /// The event for the first sleep, while the worker does not know whether the owner is alive.
+    wait: Option<EngineEvent>,
+    /// Why the lease may be taken, until the first ballot begins.
+    reason: Option<TakeoverReason>,
+    /// Whether the current ballot has written its vote.
+    has_voted: bool,
+    /// The version that the current command has won.
+    won: Option<Lver>,
+}
+
+#[derive(Default)]
+pub(crate) struct Log {
+    lockspaces: BTreeMap<LsId, Lockspace>,
+    newest: u8,
+    workers: BTreeMap<u8, Worker>,
+    /// The version that each resource was last acquired with.
+    versions: BTreeMap<(Name, Name), Lver>,
+    /// The area that the resource thread has read last, and the version and force mode of the request in it.
+    examined: Option<Place>,
+    request: (Lver, u32),
+}
+
+fn number(word: &str) -> u64 {
+    word.parse().unwrap_or(0)
+}
+
+fn refusal(word: &str) -> Refusal {
+    Refusal::from_code(word.parse().unwrap_or(0))
+}
+
+impl Log {
+    pub(crate) fn newest_lockspace(&self) -> Task {
+        Task::Lockspace(LsId(self.newest))
+    }
+
+    /// The number and the generation of a lockspace.
+    pub(crate) fn lockspace_named(&self, name: &Name) -> (LsId, Generation) {
+        let start = format!("{}:", String::from_utf8_lossy(name.text()));
+        let found = self.lockspaces.iter().find(|(_, it)| it.description.starts_with(&start));
+        found.map_or((LsId(0), Generation(0)), |(id, it)| (*id, it.generation))
+    }
+
+    /// The version with which a worker grants a resource. sanlock's answer does not contain it.
+    pub(crate) fn granted(&mut self, task: Task, key: (Name, Name)) -> Lver {
+        let won =
+            if let Task::Worker(worker) = task { self.workers.remove(&worker).and_then(|it| it.won) } else { None };
+        let version = self.versions.entry(key).or_default();
+        *version = won.unwrap_or(*version);
+        *version
+    }
+
+    pub(crate) fn version(&self, key: &(Name, Name)) -> Lver {
+        self.versions.get(key).copied().unwrap_or_default()
+    }
+
+    fn of_task(&mut self, task: Task) -> Option<&mut Lockspace> {
+        if let Task::Lockspace(id) = task { self.lockspaces.get_mut(&id) } else { None }
+    }
+
+    pub(crate) fn issued(&mut self, task: Task, io: &Io, now: Time, out: &mut Outputs) {
+        if let Some(lockspace) = self.of_task(task) {
+            out.extend(lockspace.joining.take().map(Output::Event));
+            lockspace.io = Some((Slot(io.slot), now));
+            lockspace.has_read = io.written.is_some();
+        } else if let (Task::Worker(worker), Some(bytes)) = (task, &io.written) {
+            // The log names a commit only after its write.
+            let (kind, Leader { lver, owner_id: owner, owner_generation: generation, timestamp, .. }) =
+                Leader::peek(bytes);
+            let has_voted = &mut self.workers.entry(worker).or_default().has_voted;
+            if kind == magic::LEADER && std::mem::take(has_voted) && !timestamp.is_free() {
+                out.push(Output::Event(EngineEvent::Chosen { worker, lver, owner, generation }));
+            }
+        } else if task == Task::Resource {
+            // The request is in the second sector.
+            self.examined = Some(Place { disk: DiskId(io.disk), offset: io.offset.saturating_sub(io.length) });
+        }
+    }
+
+    pub(crate) fn completed(&mut self, slot: Slot, result: &IoResult, now: Time) {
+        for lockspace in self.lockspaces.values_mut() {
+            match lockspace.io.take_if(|(awaited, _)| *awaited == slot) {
+                Some((_, issued)) if *result == IoResult::Written => lockspace.write = now.since(issued),
+                Some((_, issued)) => lockspace.read = now.since(issued),
+                None => {}
+            }
+        }
+    }
+
+    pub(crate) fn sleeps(&mut self, task: Task, out: &mut Outputs) {
+        if let Task::Worker(worker) = task {
+            out.extend(self.workers.get_mut(&worker).and_then(|it| it.wait.take()).map(Output::Event));
+        }
+        out.extend(self.of_task(task).and_then(|lockspace| lockspace.joining.take()).map(Output::Event));
+    }
+
+    /// The main loop has checked its lockspaces.
+    pub(crate) fn ticked(&mut self) -> impl Iterator<Item = Output> {
+        self.lockspaces.iter_mut().filter_map(|(id, it)| {
+            let has_scanned = it.is_usable && std::mem::take(&mut it.is_unscanned);
+            has_scanned.then_some(Output::Event(EngineEvent::Scanned { lockspace: *id }))
+        })
+    }
+
+    /// Reads a line: date, time, `[thread]: `, perhaps a label such as `s1` or `s1:r2`, and the message.
+    pub(crate) fn read(&mut self, task: Task, line: &str, out: &mut Outputs) {
+        let Some((_, text)) = line.split_once("]: ") else { return };
+        let words: Vec<&str> = text.split(' ').collect();
+        let is_label = words[0].bytes().all(|byte| b"sr:0123456789".contains(&byte));
+        let (label, words) = if is_label { (words[0], &words[1..]) } else { ("", &words[..]) };
+        let event = match (task, words, self.lockspaces.iter().find(|(_, it)| it.label == label)) {
+            (_, _, Some((&id, _))) => self.of_lockspace(id, words),
+            (Task::Worker(_), ["lockspace", rest @ ..], _) if is_label => {
+                self.newest = (0..u8::MAX).find(|id| !self.lockspaces.contains_key(&LsId(*id))).unwrap_or(u8::MAX);
+                let new = Lockspace { label: label.to_owned(), description: rest.join(" "), ..Lockspace::default() };
+                self.lockspaces.insert(LsId(self.newest), new);
+                None
+            }
+            (Task::Worker(worker), ..) => self.workers.entry(worker).or_default().read(worker, words, out),
+            (_, ["examine_token", "rv", _, "lver", lver, "mode", mode, ..], _) => {
+                self.request = (Lver(number(lver)), number(mode) as u32);
+                None
+            }
+            (_, ["do_request", _, "flags", _, names @ ..], _) => self.heeded(&names.join(" ")),
+            _ => None,
+        };
+        out.extend(event.map(Output::Event));
+    }
+
+    fn heeded(&self, names: &str) -> Option<EngineEvent> {
+        let is_it = |(space, name): &(Name, Name)| [space.text(), name.text()].join(&b':') == names.as_bytes();
+        let held = self.versions.iter().find(|(key, _)| is_it(key)).map_or(Lver(0), |(_, lver)| *lver);
+        let (wanted, force_mode) = Some(self.request).filter(|(_, mode)| matches!(mode, 1 | 2))?;
+        Some(EngineEvent::Heeded { place: self.examined?, held, wanted, force_mode })
+    }
+
+    fn of_lockspace(&mut self, lockspace: LsId, words: &[&str]) -> Option<EngineEvent> {
+        let state = self.lockspaces.get_mut(&lockspace)?;
+        match *words {
+            ["delta_acquire", "done", host_id, generation, stamp, ..] => {
+                let (host_id, timestamp) = (HostId(number(host_id)), Stamp(number(stamp)));
+                state.generation = Generation(number(generation));
+                state.joining =
+                    Some(EngineEvent::Joined { lockspace, host_id, generation: state.generation, timestamp });
+            }
+            ["add_lockspace", "done"] => state.is_usable = true,
+            ["activate_watchdog", "failed", ..] => state.joining = None,
+            ["delta_release", "done", ..] => state.is_released = true,
+            ["renewed", stamp, ..] => {
+                state.is_unscanned |= std::mem::take(&mut state.has_read);
+                let Lockspace { read, write, .. } = *state;
+                return Some(EngineEvent::Renewed { lockspace, timestamp: Stamp(number(stamp)), read, write });
+            }
+            ["renewal", "error", code, ..] => {
+                state.is_unscanned |= std::mem::take(&mut state.has_read);
+                return Some(EngineEvent::RenewalFailed { lockspace, why: refusal(code) });
+            }
+            ["set", "killing_pids", "check", check, ..] => {
+                state.is_usable = false;
+                return Some(EngineEvent::Killing { lockspace, failed: check != "0" });
+            }
+            ["set", "thread_stop"] => return Some(EngineEvent::Cleared { lockspace }),
+            ["add_lockspace", "fail", "result", code, ..] => {
+                self.lockspaces.remove(&lockspace);
+                return Some(EngineEvent::JoinFailed { lockspace, why: refusal(code) });
+            }
+            ["free", "lockspace"] | ["add_lockspace", "undo", "complete"] => {
+                let released = self.lockspaces.remove(&lockspace)?.is_released;
+                return Some(EngineEvent::Left { lockspace, released });
+            }
+            _ => {}
+        }
+        None
+    }
+}
+
+impl Worker {
+    fn read(&mut self, worker: u8, words: &[&str], out: &mut Outputs) -> Option<EngineEvent> {
+        match *words {
+            ["cmd_acquire" | "cmd_convert", _, "ci_in", ..] => *self = Worker::default(),
+            ["paxos_acquire", "owner", owner, generation, .., "wait_start", _] => {
+                let (owner, generation) = (HostId(number(owner)), Generation(number(generation)));
+                self.wait = Some(EngineEvent::OwnerWait { worker, owner, generation });
+            }
+            ["paxos_acquire", "leader", _, "free"] => self.reason = Some(TakeoverReason::Free),
+            ["paxos_acquire", "owner", ..] => {
+                (self.wait, self.reason) = (None, words.iter().find_map(|word| reason(word)))
+            }
+            ["paxos_acquire", "restart", ..] | ["paxos_acquire", _, "restart", ..] => {
+                return Some(EngineEvent::Restarted { worker });
+            }
+            ["paxos_acquire", lver, "owner", "is", "our", ..] => self.won = Some(Lver(number(lver))),
+            ["ballot", lver, "phase1", "write", "mbal", mbal, ..] => {
+                let lver = Lver(number(lver));
+                out.extend(self.reason.take().map(|because| Output::Event(EngineEvent::Run { worker, because, lver })));
+                return Some(EngineEvent::Ballot { worker, lver, mbal: Mbal(number(mbal)) });
+            }
+            ["ballot", _, "abort1" | "abort2", "larger", which, ..] => {
+                let why = if which == "lver" { Refusal::DblockLver } else { Refusal::DblockMbal };
+                return Some(EngineEvent::BallotAborted { worker, why });
+            }
+            ["ballot", _, "phase2", "write", ..] => self.has_voted = true,
+            ["ballot", lver, "commit", "self", ..] => self.won = Some(Lver(number(lver))),
+            [_, "sh_retry", ..] => return Some(EngineEvent::Coverage(Coverage::ShortHoldMet)),
+            [.., "RETRACT_PAXOS"] => return Some(EngineEvent::Retracting),
+            _ => {}
+        }
+        None
+    }
+}
+
+/// The reason for a takeover that a word in a line about the owner stands for.
+fn reason(word: &str) -> Option<TakeoverReason> {
+    Some(match word {
+        "already" => TakeoverReason::Mine,
+        "old" => TakeoverReason::MyEarlierLife,
+        "free" => TakeoverReason::OwnerLeft,
+        "mismatch" => TakeoverReason::OwnerRejoined,
+        "dead" => TakeoverReason::OwnerDead,
+        "released" => TakeoverReason::Released,
+        _ => return None,
+    })
+}

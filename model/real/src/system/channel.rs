@@ -1,0 +1,66 @@
+//! The kernel's end of the connection to a process. The process ends when this is dropped.
+
+use super::call::{BYTES_MAX, Call, CallHead, ReplyHead};
+use super::linux;
+use std::io::{self, BufReader, ErrorKind, Read as _, Write as _};
+use std::os::unix::net::UnixStream;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A process that makes no call for this long in real time waits for something that is not simulated.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+pub(super) struct Message {
+    pub(super) call: Call,
+    pub(super) arguments: [i64; 5],
+    pub(super) bytes: Vec<u8>,
+}
+
+pub(super) struct Channel {
+    socket: BufReader<UnixStream>,
+    /// Receives the messages of the loader, and the reason of a crash.
+    output: Arc<UnixStream>,
+}
+
+impl Channel {
+    pub(super) fn new(socket: UnixStream, output: Arc<UnixStream>) -> io::Result<Channel> {
+        socket.set_read_timeout(Some(PATIENCE))?;
+        output.set_nonblocking(true)?;
+        Ok(Channel { socket: BufReader::new(socket), output })
+    }
+
+    /// Receives the channel of a child, after the reply to [`Call::Fork`].
+    pub(super) fn child(&self) -> io::Result<Channel> {
+        // With a time limit, Linux would not repeat the call after a signal.
+        self.socket.get_ref().set_read_timeout(None)?;
+        let socket = linux::receive_socket(self.socket.get_ref())?;
+        self.socket.get_ref().set_read_timeout(Some(PATIENCE))?;
+        Channel::new(socket, Arc::clone(&self.output))
+    }
+
+    pub(super) fn receive(&mut self) -> io::Result<Message> {
+        let mut head = [[0; 8]; 7];
+        self.socket.read_exact(head.as_flattened_mut())?;
+        let [length, call, arguments @ ..]: CallHead = head.map(i64::from_ne_bytes);
+        let call = Call::ALL.get(call as usize).filter(|_| length as usize <= BYTES_MAX);
+        let call = *call.ok_or(ErrorKind::InvalidData)?;
+        let mut bytes = vec![0; length as usize];
+        self.socket.read_exact(&mut bytes)?;
+        Ok(Message { call, arguments, bytes })
+    }
+
+    pub(super) fn reply(&mut self, head: ReplyHead, bytes: &[u8]) -> io::Result<()> {
+        self.socket.get_mut().write_all(&[head.map(i64::to_ne_bytes).as_flattened(), bytes].concat())
+    }
+
+    /// Says why the process no longer answers.
+    pub(super) fn explain(&self, error: &io::Error) -> String {
+        let mut bytes = Vec::new();
+        let _ = self.output.as_ref().take(400).read_to_end(&mut bytes);
+        match String::from_utf8_lossy(&bytes).trim() {
+            _ if error.kind() == ErrorKind::WouldBlock => "it waits in a call that is not simulated".to_owned(),
+            "" => "it has ended without a message".to_owned(),
+            text => text.replace('\n', "; "),
+        }
+    }
+}

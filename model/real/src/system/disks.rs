@@ -1,0 +1,54 @@
+//! The I/O of one host, from its issue until the program collects the result.
+
+use super::notes::Io;
+
+struct Issued {
+    context: i64,
+    block: i64,
+    length: i64,
+}
+
+#[derive(Default)]
+pub(crate) struct Disks {
+    /// By slot.
+    in_flight: Vec<Option<Issued>>,
+    /// In the order of completion, with the bytes of the reply.
+    completed: Vec<(Issued, Vec<u8>)>,
+}
+
+impl Disks {
+    pub(super) fn issue(&mut self, [context, block, disk, offset, length]: [i64; 5], written: Option<Vec<u8>>) -> Io {
+        let slot = self.in_flight.iter().position(Option::is_none).unwrap_or_else(|| {
+            self.in_flight.push(None);
+            self.in_flight.len() - 1
+        });
+        self.in_flight[slot] = Some(Issued { context, block, length });
+        Io { slot: slot as u16, disk: disk as u8, offset: offset as u64, length: length as u64, written }
+    }
+
+    /// Completes an I/O. `failure`: a negative errno, or zero for a short transfer. `runs`: the sectors of `size` bytes
+    /// that were read, each run as a count and bytes without trailing zeros.
+    pub(crate) fn complete(&mut self, slot: u16, failure: Option<i64>, size: u32, runs: &[(u32, impl AsRef<[u8]>)]) {
+        let Some(issued) = self.in_flight.get_mut(usize::from(slot)).and_then(Option::take) else { return };
+        let mut reply = failure.unwrap_or(issued.length).to_ne_bytes().to_vec();
+        for (count, bytes) in runs {
+            let head = [i64::from(*count), i64::from(size), bytes.as_ref().len() as i64];
+            reply.extend(head.map(i64::to_ne_bytes).as_flattened());
+            reply.extend(bytes.as_ref());
+        }
+        self.completed.push((issued, reply));
+    }
+
+    /// Returns the control block and the result of the first completed I/O of a context.
+    pub(super) fn collect(&mut self, context: i64) -> Option<(i64, Vec<u8>)> {
+        let index = self.completed.iter().position(|(issued, _)| issued.context == context)?;
+        let (issued, reply) = self.completed.remove(index);
+        Some((issued.block, reply))
+    }
+
+    /// Drops the results of a context. Returns whether it has no I/O in flight.
+    pub(super) fn drain(&mut self, context: i64) -> bool {
+        self.completed.retain(|(issued, _)| issued.context != context);
+        self.in_flight.iter().flatten().all(|issued| issued.context != context)
+    }
+}

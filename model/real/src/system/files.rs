@@ -1,0 +1,219 @@
+//! The open files of one host: Unix sockets, pipes, eventfds and the watchdog device. Buffers have no limit.
+
+use super::notes::{DeviceCall, FileId, Note};
+use std::collections::{BTreeMap, VecDeque};
+
+pub(super) const EBADF: i64 = -9;
+const EAGAIN: i64 = -11;
+const ENOTTY: i64 = -25;
+const EPIPE: i64 = -32;
+const POLLIN: u16 = 1;
+const POLLOUT: u16 = 4;
+const POLLHUP: u16 = 0x10;
+
+pub(super) enum Kind {
+    /// A socket that is not connected.
+    Socket,
+    Listener {
+        path: Vec<u8>,
+        waiting: VecDeque<FileId>,
+    },
+    /// One end of a connection, or of a pipe, whose `peer_process` is zero.
+    Stream {
+        unread: Vec<u8>,
+        peer: FileId,
+        peer_process: i32,
+    },
+    Counter(u64),
+    /// `is_magic`: whether the magic character was written, so that a close stops the device.
+    Watchdog {
+        is_magic: bool,
+    },
+}
+
+struct File {
+    kind: Kind,
+    references: u32,
+    blocks: bool,
+    /// Whether the simulator has this file, not a program.
+    is_outside: bool,
+}
+
+#[derive(Default)]
+pub(crate) struct Files {
+    open: BTreeMap<FileId, File>,
+    last: u64,
+    /// The timeout that a program has set in the watchdog device.
+    watchdog_seconds: Option<u64>,
+    /// What the last calls have caused.
+    pub(super) notes: Vec<Note>,
+}
+
+/// The simulator's side.
+impl Files {
+    /// Connects to sanlock in the name of a process. `None`: it does not listen.
+    pub(crate) fn connect_client(&mut self, process: i32) -> Option<FileId> {
+        let [own, _] = self.connect(b"/sanlock.sock", process)?;
+        self.file(own).is_outside = true;
+        Some(own)
+    }
+
+    /// Returns all that has arrived.
+    pub(crate) fn take(&mut self, id: FileId) -> Vec<u8> {
+        match self.open.get_mut(&id) {
+            Some(File { kind: Kind::Stream { unread, .. }, .. }) => std::mem::take(unread),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Whether both ends of a connection are open.
+    pub(crate) fn is_connected(&self, id: FileId) -> bool {
+        matches!(self.open.get(&id), Some(File { kind: Kind::Stream { peer, .. }, .. }) if self.open.contains_key(peer))
+    }
+}
+
+impl Files {
+    fn file(&mut self, id: FileId) -> &mut File {
+        self.open.get_mut(&id).expect("a descriptor keeps its file open")
+    }
+
+    pub(super) fn add(&mut self, kind: Kind, blocks: bool) -> FileId {
+        if let Kind::Watchdog { .. } = kind {
+            self.ping(DeviceCall::Open);
+        }
+        self.last += 1;
+        self.open.insert(FileId(self.last), File { kind, references: 1, blocks, is_outside: false });
+        FileId(self.last)
+    }
+
+    pub(super) fn pair(&mut self, peer_process: i32, blocks: bool) -> [FileId; 2] {
+        let peers = [self.last + 2, self.last + 1].map(FileId);
+        peers.map(|peer| self.add(Kind::Stream { unread: Vec::new(), peer, peer_process }, blocks))
+    }
+
+    pub(super) fn share(&mut self, id: FileId) -> FileId {
+        self.file(id).references += 1;
+        id
+    }
+
+    pub(super) fn set_blocking(&mut self, id: FileId, blocks: bool) {
+        self.file(id).blocks = blocks;
+    }
+
+    pub(super) fn bind(&mut self, id: FileId, path: &[u8]) {
+        self.file(id).kind = Kind::Listener { path: path.to_vec(), waiting: VecDeque::new() };
+    }
+
+    /// Connects to the socket whose path ends so. Returns the ends of client and server.
+    pub(super) fn connect(&mut self, end: &[u8], process: i32) -> Option<[FileId; 2]> {
+        let waiting = self.open.values_mut().find_map(|file| match &mut file.kind {
+            Kind::Listener { path, waiting } if path.ends_with(end) => Some(waiting),
+            _ => None,
+        })?;
+        waiting.push_back(FileId(self.last + 2));
+        Some(self.pair(process, true))
+    }
+
+    /// Returns a new connection, or an errno. `None`: the caller waits.
+    pub(super) fn accept(&mut self, id: FileId) -> Option<Result<FileId, i64>> {
+        let File { kind: Kind::Listener { waiting, .. }, blocks, .. } = self.file(id) else { return Some(Err(EBADF)) };
+        waiting.pop_front().map(Ok).or((!*blocks).then_some(Err(EAGAIN)))
+    }
+
+    pub(super) fn peer_process(&mut self, id: FileId) -> i64 {
+        if let Kind::Stream { peer_process, .. } = self.file(id).kind { peer_process.into() } else { EBADF }
+    }
+
+    /// Returns the result of `recv`, and the bytes. `None`: the caller waits.
+    pub(super) fn receive(&mut self, id: FileId, length: usize, flags: i64) -> Option<(i64, Vec<u8>)> {
+        const MSG_DONTWAIT: i64 = 0x40;
+        const MSG_WAITALL: i64 = 0x100;
+        let has_ended = !self.is_connected(id);
+        let file = self.file(id);
+        let blocks = file.blocks && flags & MSG_DONTWAIT == 0;
+        let least = if blocks && flags & MSG_WAITALL != 0 { length } else { length.min(1) };
+        let bytes = match &mut file.kind {
+            Kind::Stream { unread, .. } if unread.len() >= least || has_ended => {
+                unread.drain(..length.min(unread.len())).collect()
+            }
+            Kind::Counter(count @ 1..) if length >= 8 => std::mem::take(count).to_ne_bytes().to_vec(),
+            _ => return (!blocks).then(|| (EAGAIN, Vec::new())),
+        };
+        Some((bytes.len() as i64, bytes))
+    }
+
+    /// Returns the result of `send`.
+    pub(crate) fn send(&mut self, id: FileId, bytes: &[u8]) -> i64 {
+        match self.open.get_mut(&id).map(|file| &mut file.kind) {
+            Some(&mut Kind::Stream { peer, .. }) => {
+                let Some(File { kind: Kind::Stream { unread, .. }, .. }) = self.open.get_mut(&peer) else {
+                    return EPIPE;
+                };
+                unread.extend(bytes);
+                self.note_readable(peer);
+            }
+            Some(Kind::Counter(count)) => *count += bytes.try_into().map_or(0, u64::from_ne_bytes),
+            Some(Kind::Watchdog { is_magic }) => *is_magic = bytes.contains(&b'V'),
+            _ => return EBADF,
+        }
+        bytes.len() as i64
+    }
+
+    fn note_readable(&mut self, id: FileId) {
+        if self.open.get(&id).is_some_and(|file| file.is_outside) {
+            self.notes.push(Note::Readable(id));
+        }
+    }
+
+    /// Returns the events that `poll` reports.
+    pub(super) fn poll(&self, id: FileId, wanted: u16) -> u16 {
+        let is_readable = match &self.open[&id].kind {
+            Kind::Stream { peer, unread, peer_process } if !self.open.contains_key(peer) => {
+                return POLLHUP | if *peer_process == 0 && unread.is_empty() { 0 } else { wanted & POLLIN };
+            }
+            Kind::Stream { unread, .. } => !unread.is_empty(),
+            Kind::Listener { waiting, .. } => !waiting.is_empty(),
+            Kind::Counter(count) => *count > 0,
+            Kind::Socket | Kind::Watchdog { .. } => false,
+        };
+        wanted & (POLLOUT | if is_readable { POLLIN } else { 0 })
+    }
+
+    pub(crate) fn close(&mut self, id: FileId) {
+        let Some(mut file) = self.open.remove(&id) else { return };
+        file.references -= 1;
+        match file.kind {
+            _ if file.references > 0 => _ = self.open.insert(id, file),
+            Kind::Stream { peer, .. } => self.note_readable(peer),
+            Kind::Listener { waiting, .. } => waiting.into_iter().for_each(|id| self.close(id)),
+            Kind::Watchdog { is_magic: true } => self.notes.push(Note::Disarmed),
+            Kind::Watchdog { is_magic: false } => self.ping(DeviceCall::Close),
+            Kind::Socket | Kind::Counter(_) => {}
+        }
+    }
+
+    fn watchdog_seconds(&self) -> u64 {
+        self.watchdog_seconds.unwrap_or(60)
+    }
+
+    fn ping(&mut self, by: DeviceCall) {
+        self.notes.push(Note::Pinged { by, seconds: self.watchdog_seconds() });
+    }
+
+    /// Carries out an `ioctl` of the watchdog device.
+    pub(super) fn control_watchdog(&mut self, request: i64, seconds: i64) -> i64 {
+        const KEEPALIVE: i64 = 5;
+        const SETTIMEOUT: i64 = 6;
+        const GETTIMEOUT: i64 = 7;
+        match request {
+            KEEPALIVE => self.ping(DeviceCall::KeepAlive),
+            SETTIMEOUT if seconds > 0 => {
+                self.watchdog_seconds = Some(seconds as u64);
+                self.ping(DeviceCall::Open);
+            }
+            GETTIMEOUT => {}
+            _ => return ENOTTY,
+        }
+        self.watchdog_seconds() as i64
+    }
+}

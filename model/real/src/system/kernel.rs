@@ -1,0 +1,364 @@
+//! The simulated kernel of one host: processes, threads and time.
+//!
+//! One thread runs at a time, until it makes a call that cannot be answered yet. Then the first thread continues whose
+//! call can be answered. No time passes meanwhile, and a timer ends only when the caller says so. So the same calls of
+//! this type give the same run.
+
+use super::call::{Call, FIRST_DESCRIPTOR, FOR_EVER};
+use super::channel::{Channel, Message};
+use super::disks::Disks;
+use super::files::{EBADF, Files, Kind};
+use super::notes::{Failure, FileId, Note, ThreadId};
+use super::pinning::Pinned;
+use super::programs::Program;
+use super::sandbox::Sandbox;
+use std::collections::BTreeMap;
+use std::io;
+use std::ops::Bound;
+use std::sync::Arc;
+
+const ECHILD: i64 = -10;
+const ECONNREFUSED: i64 = -111;
+const POLLNVAL: u16 = 0x20;
+/// Programs that make this many calls at one moment would never stop.
+const CALLS_MAX: u32 = 300_000;
+
+struct Process {
+    program: Program,
+    parent: i32,
+    channel: Channel,
+    /// From [`FIRST_DESCRIPTOR`] on.
+    descriptors: Vec<Option<FileId>>,
+    ended_children: Vec<i32>,
+    /// Output after the last line end.
+    unprinted: Vec<u8>,
+}
+
+impl Process {
+    fn descriptor(&mut self, number: i64) -> Option<&mut Option<FileId>> {
+        self.descriptors.get_mut(usize::try_from(number - i64::from(FIRST_DESCRIPTOR)).ok()?)
+    }
+
+    /// Returns the lowest free descriptor, which then stands for this file.
+    fn add(&mut self, file: FileId) -> i64 {
+        let free = self.descriptors.iter().position(Option::is_none).unwrap_or(self.descriptors.len());
+        self.descriptors.resize(self.descriptors.len().max(free + 1), None);
+        self.descriptors[free] = Some(file);
+        i64::from(FIRST_DESCRIPTOR) + free as i64
+    }
+}
+
+/// A thread in a call.
+struct Thread {
+    message: Message,
+    /// The earliest and the latest end of its wait. They differ only for a random back-off.
+    timer: Option<(u64, u64)>,
+    has_expired: bool,
+    is_woken: bool,
+}
+
+/// A result and bytes.
+type Reply = (i64, Vec<u8>);
+
+pub(crate) struct Kernel {
+    /// The monotonic clock, in microseconds.
+    pub(crate) now: u64,
+    /// How far the wall clock is ahead of it.
+    pub(crate) wall_offset: i64,
+    /// The text of sanlock.conf.
+    pub(crate) configuration: String,
+    pub(crate) files: Files,
+    pub(crate) disks: Disks,
+    /// What has happened, in order. The caller takes it.
+    pub(crate) notes: Vec<(ThreadId, Note)>,
+    processes: BTreeMap<i32, Process>,
+    threads: BTreeMap<ThreadId, Thread>,
+    last_process: i32,
+    /// A moment, and the number of calls in it.
+    calls: (u64, u32),
+    pinned: Arc<Pinned>,
+    sandbox: Arc<Sandbox>,
+}
+
+impl Kernel {
+    pub(crate) fn new(sandbox: Arc<Sandbox>) -> Kernel {
+        Kernel {
+            now: 0,
+            // The first of January 2026.
+            wall_offset: 1_767_225_600_000_000,
+            configuration: String::new(),
+            files: Files::default(),
+            disks: Disks::default(),
+            notes: Vec::new(),
+            processes: BTreeMap::new(),
+            threads: BTreeMap::new(),
+            last_process: 100,
+            calls: (0, 0),
+            pinned: Pinned::this_thread(),
+            sandbox,
+        }
+    }
+
+    /// Starts a program, which then waits for its first turn. Returns its process id.
+    pub(crate) fn start(&mut self, program: Program, words: &[&str]) -> Result<i32, Failure> {
+        let sockets = self.sandbox.start(program, words, self.pinned.processor);
+        let channel = sockets.and_then(|[input, output]| Channel::new(input, Arc::new(output)));
+        let channel = channel.map_err(|error| Failure(program, format!("it cannot be started: {error}")))?;
+        let id = self.add_process(program, ThreadId { process: 0, number: 0 }, channel);
+        self.await_call(id).map_err(|error| self.failure(id, &error))?;
+        Ok(id.process)
+    }
+
+    fn add_process(&mut self, program: Program, by: ThreadId, channel: Channel) -> ThreadId {
+        let inherited = self.processes.get(&by.process).into_iter().flat_map(|parent| &parent.descriptors);
+        let descriptors = inherited.map(|file| file.map(|file| self.files.share(file))).collect();
+        let (ended_children, unprinted) = Default::default();
+        let process = Process { program, parent: by.process, channel, descriptors, ended_children, unprinted };
+        self.last_process += 1;
+        self.processes.insert(self.last_process, process);
+        ThreadId { process: self.last_process, ..by }
+    }
+
+    /// Ends all processes of a program.
+    pub(crate) fn kill(&mut self, program: Program) {
+        while let Some((&process, _)) = self.processes.iter().find(|(_, process)| process.program == program) {
+            self.end(ThreadId { process, number: 0 });
+        }
+        if program == Program::Sanlock {
+            self.disks = Disks::default();
+        }
+    }
+
+    fn end(&mut self, id: ThreadId) {
+        let Some(process) = self.processes.remove(&id.process) else { return };
+        self.threads.retain(|thread, _| thread.process != id.process);
+        process.descriptors.into_iter().flatten().for_each(|file| self.files.close(file));
+        self.take_notes_of_files(id);
+        if let Some(parent) = self.processes.get_mut(&process.parent) {
+            parent.ended_children.push(id.process);
+        }
+    }
+
+    pub(crate) fn threads(&self) -> impl Iterator<Item = ThreadId> {
+        self.threads.keys().copied()
+    }
+
+    /// The threads that wait for a time, with the earliest and the latest end of the wait.
+    pub(crate) fn timers(&self) -> impl Iterator<Item = (ThreadId, (u64, u64))> {
+        self.threads.iter().filter_map(|(id, thread)| Some((*id, thread.timer?)))
+    }
+
+    /// Ends the timer of a thread if it is due.
+    pub(crate) fn expire(&mut self, id: ThreadId) {
+        if let Some(thread) = self.threads.get_mut(&id) {
+            thread.has_expired |= thread.timer.is_some_and(|(earliest, _)| earliest <= self.now);
+        }
+    }
+
+    /// Whether a thread waits in `poll`.
+    pub(crate) fn polls(&self, id: ThreadId) -> bool {
+        self.threads.get(&id).is_some_and(|thread| thread.message.call == Call::Poll)
+    }
+
+    /// Runs one thread until it has to wait. Returns whether there was one that could run.
+    pub(crate) fn turn(&mut self, may_run: &dyn Fn(ThreadId) -> bool) -> Result<bool, Failure> {
+        let mut after = Bound::Unbounded;
+        while let Some((&id, _)) = self.threads.range((after, Bound::Unbounded)).next() {
+            let mut has_run = false;
+            while may_run(id)
+                && let Some(reply) = self.answer(id)
+            {
+                self.resume(id, reply).map_err(|error| self.failure(id, &error))?;
+                has_run = true;
+            }
+            if has_run {
+                return Ok(true);
+            }
+            after = Bound::Excluded(id);
+        }
+        Ok(false)
+    }
+
+    fn failure(&self, id: ThreadId, error: &io::Error) -> Failure {
+        let process = &self.processes[&id.process];
+        Failure(process.program, error.get_ref().map_or_else(|| process.channel.explain(error), ToString::to_string))
+    }
+
+    fn take_notes_of_files(&mut self, id: ThreadId) {
+        self.notes.extend(self.files.notes.drain(..).map(|note| (id, note)));
+    }
+
+    /// Lets a thread run until its next call.
+    fn resume(&mut self, id: ThreadId, (result, bytes): Reply) -> io::Result<()> {
+        self.calls = (self.now, if self.calls.0 == self.now { self.calls.1 + 1 } else { 0 });
+        if self.calls.1 > CALLS_MAX {
+            return Err(io::Error::other("it is in an endless loop"));
+        }
+        let call = self.threads.remove(&id).map(|thread| thread.message.call);
+        let Process { channel, program, .. } = self.processes.get_mut(&id.process).expect("it has a thread");
+        let (now, program) = (self.now as i64, *program);
+        let head = [bytes.len() as i64, id.number.into(), result, now, now + self.wall_offset, id.process.into()];
+        channel.reply(head, &bytes)?;
+        if call == Some(Call::Fork) {
+            let channel = channel.child()?;
+            let child = self.add_process(program, id, channel);
+            self.await_call(child)?;
+        }
+        self.await_call(id)
+    }
+
+    /// Carries out the calls of the running thread that have no reply, until one comes that has.
+    fn await_call(&mut self, id: ThreadId) -> io::Result<()> {
+        self.take_notes_of_files(id);
+        while let Some(process) = self.processes.get_mut(&id.process) {
+            let Message { call, arguments: arguments @ [first, second, ..], bytes } = process.channel.receive()?;
+            let mut note = |note| self.notes.push((id, note));
+            match call {
+                Call::Print => {
+                    process.unprinted.extend(bytes);
+                    while let Some(end) = process.unprinted.iter().position(|byte| *byte == b'\n') {
+                        note(Note::Printed(String::from_utf8_lossy(&process.unprinted[..end]).into_owned()));
+                        process.unprinted.drain(..=end);
+                    }
+                }
+                Call::NewThread => {
+                    let thread = ThreadId { number: first as u16, ..id };
+                    note(Note::NewThread { thread, function: second });
+                    self.block(thread, Message { call: Call::Begin, arguments, bytes });
+                }
+                Call::Wake => self.wake(id.process, first, if second == 0 { 1 } else { usize::MAX }),
+                Call::Close => {
+                    process.descriptor(first).and_then(Option::take).into_iter().for_each(|it| self.files.close(it));
+                    self.take_notes_of_files(id);
+                }
+                Call::SendMore => {
+                    process.descriptor(first).into_iter().flatten().for_each(|it| _ = self.files.send(*it, &bytes));
+                    self.take_notes_of_files(id);
+                }
+                Call::ReadDisk => note(Note::Issued(self.disks.issue(arguments, None))),
+                Call::WriteDisk => note(Note::Issued(self.disks.issue(arguments, Some(bytes)))),
+                Call::Kill => note(Note::Signalled { process: first as i32, signal: second as i32 }),
+                Call::Execute => {
+                    let words = bytes.strip_suffix(&[0]).unwrap_or_default().split(|byte| *byte == 0);
+                    note(Note::Executed(words.map(<[u8]>::to_vec).collect()));
+                    self.end(id);
+                }
+                Call::Exit => {
+                    note(Note::Exited { status: first as i32 });
+                    self.end(id);
+                }
+                Call::EndThread => break,
+                _ => {
+                    match call {
+                        Call::Sleep => note(Note::Sleeps),
+                        Call::Wait => note(Note::Waits),
+                        Call::Poll => note(Note::Polls { until: self.now.saturating_add_signed(first) }),
+                        _ => {}
+                    }
+                    self.block(id, Message { call, arguments, bytes });
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn block(&mut self, id: ThreadId, message: Message) {
+        let [limit, shortest, ..] = message.arguments;
+        let end = |micros: i64| self.now.saturating_add_signed(micros);
+        let timer = match message.call {
+            Call::Sleep => Some((end(shortest), end(limit))),
+            Call::Wait | Call::Poll | Call::AwaitIo if limit != FOR_EVER => Some((end(limit), end(limit))),
+            _ => None,
+        };
+        self.threads.insert(id, Thread { message, timer, has_expired: timer.is_some() && limit == 0, is_woken: false });
+    }
+
+    fn wake(&mut self, process: i32, address: i64, most: usize) {
+        let own = self.threads.iter_mut().filter(|(id, _)| id.process == process).map(|(_, thread)| thread);
+        let waiting = own.filter(|it| it.message.call == Call::Wait && it.message.arguments[1] == address);
+        waiting.filter(|thread| !thread.is_woken).take(most).for_each(|thread| thread.is_woken = true);
+    }
+
+    /// Carries out the call of a thread. `None`: the thread has to wait.
+    fn answer(&mut self, id: ThreadId) -> Option<Reply> {
+        let thread = self.threads.get(&id)?;
+        let [first, second, ..] = thread.message.arguments;
+        let result = match thread.message.call {
+            Call::Begin => 0,
+            Call::Sleep | Call::Wait => (thread.is_woken || thread.has_expired).then_some(thread.is_woken.into())?,
+            Call::AwaitIo => return self.disks.collect(second).or(thread.has_expired.then(Reply::default)),
+            Call::DrainIo => self.disks.drain(first).then_some(0)?,
+            Call::Fork => i64::from(self.last_process) + 1,
+            Call::AwaitChild => {
+                let has_children = self.processes.values().any(|child| child.parent == id.process);
+                let ended = &mut self.processes.get_mut(&id.process)?.ended_children;
+                match ended.iter().position(|child| first < 0 || first == i64::from(*child)) {
+                    Some(index) => ended.remove(index).into(),
+                    None if has_children => (second != 0).then_some(0)?,
+                    None => ECHILD,
+                }
+            }
+            Call::Configuration => return Some((0, self.configuration.clone().into_bytes())),
+            _ => return answer_about_files(thread, id.process, self.processes.get_mut(&id.process)?, &mut self.files),
+        };
+        Some((result, Vec::new()))
+    }
+}
+
+fn answer_about_files(thread: &Thread, id: i32, process: &mut Process, files: &mut Files) -> Option<Reply> {
+    let Message { call, arguments: [first, second, third, ..], ref bytes } = thread.message;
+    let result = match (call, process.descriptor(first).and_then(|file| *file)) {
+        (Call::Poll, _) => return Some(poll(bytes, process, files)).filter(|it| it.0 > 0 || thread.has_expired),
+        (Call::Socket, _) => process.add(files.add(Kind::Socket, true)),
+        (Call::Counter, _) => process.add(files.add(Kind::Counter(0), first == 0)),
+        (Call::OpenWatchdog, _) => process.add(files.add(Kind::Watchdog { is_magic: false }, true)),
+        (Call::ControlWatchdog, _) => files.control_watchdog(first, second),
+        (Call::Pipe, _) => {
+            let [reader, writer] = files.pair(0, first == 0).map(|end| process.add(end));
+            reader | writer << 32
+        }
+        (Call::Duplicate, Some(file)) => process.add(files.share(file)),
+        (Call::SetNonBlocking, Some(file)) => {
+            files.set_blocking(file, second == 0);
+            0
+        }
+        (Call::Bind, Some(file)) => {
+            files.bind(file, bytes);
+            0
+        }
+        (Call::Connect, Some(file)) => {
+            let Some([client, server]) = files.connect(bytes, id) else { return Some((ECONNREFUSED, Vec::new())) };
+            *process.descriptor(first)? = Some(client);
+            files.close(file);
+            files.notes.push(Note::Connected(server));
+            0
+        }
+        (Call::Accept, Some(file)) => files.accept(file)?.map_or_else(|errno| errno, |new| process.add(new)),
+        (Call::Peer, Some(file)) => files.peer_process(file),
+        (Call::Send, Some(file)) => files.send(file, bytes),
+        (Call::Receive, Some(file)) => {
+            let reply = files.receive(file, second as usize, third)?;
+            files.notes.extend((process.program == Program::Wdmd).then(|| Note::Received(file, reply.1.clone())));
+            return Some(reply);
+        }
+        _ => EBADF,
+    };
+    Some((result, Vec::new()))
+}
+
+/// Fills in an array of `pollfd`, and counts those that are ready.
+fn poll(entries: &[u8], process: &mut Process, files: &Files) -> Reply {
+    let (mut ready, mut entries) = (0, entries.to_vec());
+    for [a, b, c, d, low, high, found @ ..] in entries.as_chunks_mut::<8>().0 {
+        let number = i32::from_ne_bytes([*a, *b, *c, *d]);
+        let events = match process.descriptor(number.into()) {
+            Some(Some(file)) => files.poll(*file, u16::from_ne_bytes([*low, *high])),
+            _ if number < FIRST_DESCRIPTOR => 0,
+            _ => POLLNVAL,
+        };
+        *found = events.to_ne_bytes();
+        ready += i64::from(events != 0);
+    }
+    (ready, entries)
+}

@@ -1,0 +1,15 @@
+//! Runs unmodified programs on a simulated kernel, in a sandbox.
+//!
+//! This folder knows nothing of leases and uses only the standard library, because each exported reproducer has a copy.
+
+pub(crate) mod call;
+mod channel;
+pub(crate) mod disks;
+pub(crate) mod files;
+pub(crate) mod kernel;
+mod linux;
+pub(crate) mod notes;
+mod passing;
+mod pinning;
+pub(crate) mod programs;
+pub(crate) mod sandbox;

@@ -1,0 +1,42 @@
+//! Passes a descriptor over a Unix socket. The preloaded library compiles this file, too.
+
+#![allow(unsafe_code)]
+
+/// `cmsghdr` with one descriptor.
+#[repr(C)]
+struct Rights {
+    length: usize,
+    level: i32,
+    kind: i32,
+    descriptor: i32,
+}
+
+unsafe extern "C" {
+    fn sendmsg(socket: i32, message: *mut [usize; 7], flags: i32) -> isize;
+    fn recvmsg(socket: i32, message: *mut [usize; 7], flags: i32) -> isize;
+}
+
+const MSG_NOSIGNAL: i32 = 0x4000;
+const MSG_CMSG_CLOEXEC: i32 = 0x4000_0000;
+
+/// Calls `transfer` with a `msghdr` of one byte and one descriptor. Returns the descriptor that it contains afterwards.
+fn with_message(descriptor: i32, transfer: impl FnOnce(*mut [usize; 7]) -> isize) -> Option<i32> {
+    let mut byte = 0_u8;
+    let mut vector = [&raw mut byte as usize, 1];
+    let mut rights = Rights { length: 20, level: 1, kind: 1, descriptor };
+    let mut message = [0, 0, &raw mut vector as usize, 1, &raw mut rights as usize, size_of::<Rights>(), 0];
+    (transfer(&raw mut message) == 1 && rights.descriptor >= 0).then_some(rights.descriptor)
+}
+
+/// Returns whether the descriptor was sent.
+pub(crate) fn send(socket: i32, descriptor: i32) -> bool {
+    // SAFETY: the message and all that it points to live until the call returns.
+    with_message(descriptor, |message| unsafe { sendmsg(socket, message, MSG_NOSIGNAL) }).is_some()
+}
+
+/// Returns a new descriptor, which the caller owns. `None`: the sender is gone.
+#[allow(dead_code, reason = "the library only sends")]
+pub(crate) fn receive(socket: i32) -> Option<i32> {
+    // SAFETY: as above.
+    with_message(-1, |message| unsafe { recvmsg(socket, message, MSG_CMSG_CLOEXEC) })
+}

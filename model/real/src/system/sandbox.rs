@@ -1,0 +1,143 @@
+//! The namespaces in which the programs run.
+//!
+//! If the loader cannot preload the library, it goes on without it. A daemon would then use the machine's sockets and
+//! its watchdog. So nothing here depends on the library: the programs see a read-only root with their own files and the
+//! machine's programs and libraries, and no device, socket, network or other process.
+//!
+//! The first process of the sandbox starts the others. It ends when its socket closes, however the simulator ends. Linux
+//! then kills the others, and frees all that they had.
+
+use super::call::DISKS;
+use super::linux;
+use super::programs::{Build, Program, SYSTEM};
+use std::fs;
+use std::io::{self, Read as _, Write as _};
+use std::net::Shutdown;
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
+use std::path::Path;
+use std::process::Command;
+use std::sync::{Mutex, PoisonError};
+
+const ENVIRONMENT: [(&str, &str); 7] = [
+    ("PATH", "/usr/sbin:/usr/bin:/sbin:/bin"),
+    ("TZ", "UTC0"),
+    ("LD_LIBRARY_PATH", "/build"),
+    // Before version 2.34, the C library has `dlsym` in a file of its own.
+    ("LD_PRELOAD", "/preload.so libdl.so.2"),
+    ("SANLOCK_PRIVILEGED", "0"),
+    // sanlock allocates a whole area for each read. With these, it gets the same pages again.
+    ("MALLOC_MMAP_THRESHOLD_", "33554432"),
+    ("MALLOC_TRIM_THRESHOLD_", "1073741824"),
+];
+
+const READY: &str = "ready";
+
+#[derive(Debug)]
+pub(crate) struct Sandbox {
+    control: Mutex<UnixStream>,
+    /// The process that waits for the end of the sandbox.
+    child: i32,
+}
+
+impl Sandbox {
+    /// `library`: the bytes of the preloaded library. The error is one line for the user.
+    pub(crate) fn new(build: &Build, library: &[u8]) -> Result<Sandbox, String> {
+        Sandbox::create(build, library).map_err(|why| {
+            format!(
+                "sanlock runs only in namespaces of its own (user, mount, PID, IPC, network), and this machine \
+                 refuses them: {why}"
+            )
+        })
+    }
+
+    fn create(build: &Build, library: &[u8]) -> io::Result<Sandbox> {
+        let (control, inside) = UnixStream::pair()?;
+        let first = |socket: UnixStream| match make_root(build, library).and_then(|()| linux::restrict()) {
+            Ok(()) => _ = write_text(&socket, READY).and_then(|()| serve(&socket, build)),
+            Err(error) => _ = write_text(&socket, &error.to_string()),
+        };
+        let child = linux::fork(&inside, |socket| {
+            match linux::enter_namespaces().and_then(|()| linux::fork(&socket, first)) {
+                Ok(id) => linux::await_end(id),
+                Err(error) => _ = write_text(&socket, &error.to_string()),
+            }
+        })?;
+        drop(inside);
+        let answer = read_text(&control);
+        let sandbox = Sandbox { control: Mutex::new(control), child };
+        answer.and_then(|answer| if answer == READY { Ok(sandbox) } else { Err(io::Error::other(answer)) })
+    }
+
+    /// Starts a program. Returns the other ends of its standard input and of its real output.
+    pub(crate) fn start(&self, program: Program, words: &[&str], processor: usize) -> io::Result<[UnixStream; 2]> {
+        let (input, output) = (UnixStream::pair()?, UnixStream::pair()?);
+        output.1.set_nonblocking(true)?;
+        let control = self.control.lock().unwrap_or_else(PoisonError::into_inner);
+        linux::send_socket(&control, &input.1)?;
+        linux::send_socket(&control, &output.1)?;
+        write_text(&control, &[&[&processor.to_string(), program.name()], words].concat().join("\0"))?;
+        Ok([input.0, output.0])
+    }
+}
+
+impl Drop for Sandbox {
+    fn drop(&mut self) {
+        let _ = self.control.get_mut().unwrap_or_else(PoisonError::into_inner).shutdown(Shutdown::Both);
+        linux::await_end(self.child);
+    }
+}
+
+fn make_root(build: &Build, library: &[u8]) -> io::Result<()> {
+    // Any folder will do that exists and contains no file of the build.
+    linux::mount_empty(Path::new("/proc"))?;
+    std::env::set_current_dir("/proc")?;
+    for folder in ["build", "dev", "etc/sanlock", "run", "var", &DISKS[1..]] {
+        fs::create_dir_all(folder)?;
+    }
+    for folder in SYSTEM.into_iter().filter(|folder| Path::new(folder).is_dir()) {
+        fs::create_dir_all(&folder[1..])?;
+        linux::bind_read_only(Path::new(folder), Path::new(&folder[1..]))?;
+    }
+    for (name, file) in build {
+        fs::copy(file, Path::new("build").join(name))?;
+    }
+    // Without its cache, the loader searches the usual folders.
+    let _ = fs::copy("/etc/ld.so.cache", "etc/ld.so.cache");
+    fs::write("preload.so", library)?;
+    // The programs check that these exist.
+    let disks = (0..=u8::MAX).map(|disk| format!(".{DISKS}{disk}"));
+    for file in disks.chain(["dev/watchdog", "etc/sanlock/sanlock.conf"].map(String::from)) {
+        fs::write(file, "")?;
+    }
+    linux::change_root()
+}
+
+/// Starts programs until the socket closes.
+fn serve(socket: &UnixStream, build: &Build) -> io::Result<()> {
+    // A build with a C library of its own needs the loader of that.
+    let loader = build.keys().map(String::as_str).find(|name| name.starts_with("ld-linux"));
+    loop {
+        let (input, mut output) = (linux::receive_socket(socket)?, linux::receive_socket(socket)?);
+        let text = read_text(socket)?;
+        let mut words = text.split('\0');
+        linux::run_on(&linux::only(words.next().and_then(|word| word.parse().ok()).unwrap_or(0)));
+        let mut files = loader.into_iter().chain(words.next()).map(|name| format!("/build/{name}"));
+        let mut command = Command::new(files.next().unwrap_or_default());
+        command.args(files).args(words).env_clear().envs(ENVIRONMENT).stdin(OwnedFd::from(input));
+        command.stdout(OwnedFd::from(output.try_clone()?)).stderr(OwnedFd::from(output.try_clone()?));
+        if let Err(error) = command.spawn() {
+            let _ = write!(output, "{error}");
+        }
+    }
+}
+
+fn write_text(mut socket: &UnixStream, text: &str) -> io::Result<()> {
+    socket.write_all(&[&text.len().to_ne_bytes(), text.as_bytes()].concat())
+}
+
+fn read_text(mut socket: &UnixStream) -> io::Result<String> {
+    let mut length = [0; size_of::<usize>()];
+    socket.read_exact(&mut length)?;
+    io::read_to_string(socket.take(usize::from_ne_bytes(length) as u64))
+}

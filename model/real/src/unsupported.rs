@@ -1,0 +1,30 @@
+//! The same interface on systems that cannot run the programs.
+
+use model::external::{External, ExternalSetup};
+use model::{Action, Instant, World};
+use std::path::Path;
+
+/// There is no build that could run here.
+#[derive(Clone, Debug)]
+pub enum Sanlock {}
+
+#[allow(missing_docs)]
+impl Sanlock {
+    pub fn open(_: &Path, _: Option<&Path>) -> Result<Sanlock, String> {
+        Err("a real sanlock runs only on Linux, on x86-64 or AArch64".to_owned())
+    }
+
+    pub fn external(&self) -> External {
+        match *self {}
+    }
+
+    pub fn reproducer<'a>(
+        &self,
+        _: World,
+        _: ExternalSetup,
+        _: impl Iterator<Item = (Instant, &'a Action)>,
+        _: &[String],
+    ) -> Result<Vec<(&'static str, String)>, String> {
+        match *self {}
+    }
+}

@@ -1,0 +1,87 @@
+//! Follows what a real wdmd receives and tests. That is only for summaries: the device alone decides about a reset.
+
+use crate::journal::Journalled;
+use crate::protocol::{long_at, word_at};
+use crate::system::notes::{Failure, FileId, Note};
+use crate::system::programs::Program;
+use lease_core::api::{LsId, Task, WatchdogMessage};
+use lease_core::numbers::{Second, Span, Time};
+use model::external::Effect;
+use std::collections::BTreeMap;
+
+const TEST_LIVE: u32 = 4;
+
+#[derive(Default)]
+pub(crate) struct Wdmd {
+    pub(crate) process: i32,
+    /// The lockspace of each connection, and whether it is armed.
+    connections: BTreeMap<FileId, (LsId, bool)>,
+    /// During a test: the expiries of the clients that fail.
+    test: Option<Vec<Second>>,
+    /// The end of the timer that the world knows.
+    due: Option<Time>,
+    last_line: String,
+}
+
+impl Wdmd {
+    pub(crate) fn start(kernel: &mut Journalled) -> Result<Wdmd, Failure> {
+        let process = kernel.start(Program::Wdmd, &["-D", "-H", "0", "-S", "0"])?;
+        Ok(Wdmd { process, ..Wdmd::default() })
+    }
+
+    pub(crate) fn wake(&mut self, kernel: &mut Journalled) {
+        self.due = None;
+        kernel.expire(|id| id.process == self.process);
+    }
+
+    pub(crate) fn connected(&mut self, file: FileId, task: Task, effects: &mut Vec<Effect>) {
+        if let Task::Lockspace(lockspace) = task {
+            self.connections.insert(file, (lockspace, false));
+            effects.push(Effect::WdmdReceived { lockspace, message: WatchdogMessage::Connect });
+        }
+    }
+
+    pub(crate) fn hear(&mut self, note: Note, effects: &mut Vec<Effect>) -> Result<(), Failure> {
+        match note {
+            Note::Received(file, bytes) if word_at(&bytes, 4) == TEST_LIVE => {
+                let Some((lockspace, is_armed)) = self.connections.get_mut(&file) else { return Ok(()) };
+                let [renewal, expire] = [32, 40].map(|at| Second(long_at(&bytes, at)));
+                let message = match std::mem::replace(is_armed, true) {
+                    _ if expire == Second::NEVER => WatchdogMessage::Disarm,
+                    true => WatchdogMessage::TestLive { renewal, expire },
+                    false => WatchdogMessage::Arm { renewal, expire },
+                };
+                effects.push(Effect::WdmdReceived { lockspace: *lockspace, message });
+            }
+            Note::Printed(line) => {
+                let mut words = line.split(' ').skip(1);
+                match (words.next(), &mut self.test) {
+                    (Some("test_time"), test) => *test = Some(Vec::new()),
+                    (Some("test"), Some(failing)) => {
+                        let expire = words.skip_while(|word| *word != "expire").nth(1);
+                        failing.extend(expire.and_then(|word| word.parse().ok()).map(Second));
+                    }
+                    _ => {}
+                }
+                self.last_line = line;
+            }
+            Note::Exited { .. } => return Err(Failure(Program::Wdmd, format!("it has ended: {}", self.last_line))),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    pub(crate) fn end_test(&mut self, effects: &mut Vec<Effect>) {
+        effects.extend(self.test.take().map(|failing| Effect::Tested { failing: failing.into_iter().min() }));
+    }
+
+    pub(crate) fn report_timer(&mut self, now: Time, kernel: &Journalled, effects: &mut Vec<Effect>) {
+        self.end_test(effects);
+        let timer = kernel.timers().find(|(id, _)| id.process == self.process);
+        // The world needs a time. To wake a program that has no timer does nothing.
+        let due = timer.map_or(now.after(Span::from_secs(3_600)), |(_, (_, latest))| Time::from_micros(latest));
+        if self.due.replace(due) != Some(due) {
+            effects.push(Effect::WdmdWaits(due.max(now)));
+        }
+    }
+}

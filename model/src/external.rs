@@ -1,0 +1,128 @@
+//! Programs outside this process that take the place of the engine and of wdmd: a real sanlock.
+//!
+//! Their state cannot be copied or compared. So the simulator, a replay and the shrinker can use them, but no search.
+
+use crate::action::Part;
+use crate::event::Ping;
+use crate::setup::{Host, HostSet, HostSetup};
+use lease_core::api::{ClientId, Holding, Input, LsId, Output, WatchdogMessage};
+use lease_core::numbers::{Second, Time};
+use lease_core::profile::Config;
+use std::fmt;
+use std::sync::Arc;
+
+/// A build of sanlock and wdmd.
+pub trait Programs: Send + Sync {
+    /// The version and a checksum, as a trace states them.
+    fn name(&self) -> &str;
+
+    /// Says what a host needs that these programs cannot do.
+    fn lacks(&self, host: &HostSetup) -> Option<String>;
+
+    /// Returns a host on which nothing runs yet.
+    fn boot(&self, host: Host, seed: u64) -> Box<dyn ExternalHost>;
+}
+
+/// A reference to [`Programs`]. Two are equal if their names are.
+#[derive(Clone)]
+pub struct External(pub Arc<dyn Programs>);
+
+impl External {
+    /// Returns programs of which only the name is known, as after reading a trace. A world cannot boot them.
+    pub fn named(name: &str) -> External {
+        External(Arc::new(Named(name.to_owned())))
+    }
+
+    pub fn version(&self) -> &str {
+        self.0.name().split(' ').next().unwrap_or_default()
+    }
+}
+
+struct Named(String);
+
+impl Programs for Named {
+    fn name(&self) -> &str {
+        &self.0
+    }
+
+    fn lacks(&self, _: &HostSetup) -> Option<String> {
+        Some(format!("sanlock {} was not given", self.0))
+    }
+
+    fn boot(&self, _: Host, _: u64) -> Box<dyn ExternalHost> {
+        panic!("sanlock {} was not given", self.0)
+    }
+}
+
+impl PartialEq for External {
+    fn eq(&self, other: &External) -> bool {
+        self.0.name() == other.0.name()
+    }
+}
+
+impl Eq for External {}
+
+impl fmt::Debug for External {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.0.name())
+    }
+}
+
+/// The hosts of a world that run external programs.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ExternalSetup {
+    pub programs: External,
+    pub hosts: HostSet,
+    pub seed: u64,
+}
+
+/// The programs of one host, from its boot until it goes down.
+pub trait ExternalHost: Send {
+    /// Lets all that is not stalled run until it has to wait, and returns the effects in order.
+    ///
+    /// # Panics
+    ///
+    /// If a program crashes or hangs. That becomes a verdict, like a failed assertion of the engine.
+    fn handle(&mut self, now: Time, stimulus: Stimulus, stalled: &[Part]) -> Vec<Effect>;
+
+    /// Runs `sanlock` with these arguments. Returns its exit status and output. `None`: it gets no answer.
+    fn run_client(&mut self, now: Time, arguments: &[&str]) -> Option<(i32, String)>;
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Stimulus {
+    StartWdmd,
+    KillWdmd,
+    /// The timer of wdmd ends.
+    WakeWdmd,
+    StartDaemon(Config),
+    KillDaemon,
+    Input(Input),
+    StepWallClock,
+    /// A part is no longer stalled.
+    Resume,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Effect {
+    Output(Output),
+    /// What the daemon says that its clients hold, after one of its tasks has written to a disk and is idle again.
+    Holdings(Vec<(ClientId, Holding)>),
+    WdmdReceived {
+        lockspace: LsId,
+        message: WatchdogMessage,
+    },
+    /// `failing`: the earliest expiry of a client that fails the test.
+    Tested {
+        failing: Option<Second>,
+    },
+    /// The timer of wdmd ends then.
+    WdmdWaits(Time),
+    /// The watchdog device counts this many seconds from now.
+    Pinged {
+        by: Ping,
+        seconds: u64,
+    },
+    /// The watchdog device no longer counts.
+    Disarmed,
+}

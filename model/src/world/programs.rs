@@ -1,0 +1,99 @@
+//! Hosts with external programs: passes stimuli to them, and carries out their effects.
+
+use super::World;
+use super::device::Watchdog;
+use super::host::RunningPrograms;
+use crate::event::{Event, Sink};
+use crate::external::{Effect, ExternalSetup, Stimulus};
+use crate::history::Facts;
+use crate::instant::Instant;
+use crate::notice::Notice;
+use crate::setup::Host;
+use lease_core::api::{ClientId, Holding, Output};
+use lease_core::format::{SectorKind, trimmed};
+
+/// The fields of a host block. Between them, sanlock writes whatever its memory contains, which may be an address.
+const FIELDS: [std::ops::Range<usize>; 3] = [0..56, 128..132, 136..144];
+
+impl World {
+    /// Lets some hosts run external programs from their next boot on. A clone of such a world shares the programs, so
+    /// only one of the two may go on.
+    pub fn with_external(mut self, external: Option<ExternalSetup>) -> World {
+        self.history.set_external(external.is_some());
+        World { external, ..self }
+    }
+
+    /// Runs `sanlock` with these arguments on a host with external programs: see
+    /// [`ExternalHost::run_client`](crate::external::ExternalHost::run_client).
+    pub fn run_client(&self, host: Host, at: Instant, arguments: &[&str]) -> Option<(i32, String)> {
+        let state = Some(self.host(host)).filter(|state| state.task_runs(lease_core::api::Task::Main))?;
+        state.programs.as_ref()?.lock().run_client(self.clocks[usize::from(host.0)].at(at), arguments)
+    }
+
+    pub(super) fn boot_programs(&self, host: Host) -> Option<Box<RunningPrograms>> {
+        let external = self.external.as_ref().filter(|external| external.hosts.contains(host))?;
+        Some(Box::new(RunningPrograms::new(external.programs.0.boot(host, external.seed))))
+    }
+
+    /// Does nothing on a host with the engine.
+    #[inline(never)]
+    pub(super) fn stimulate(&mut self, host: Host, stimulus: Stimulus, sink: &mut dyn Sink) {
+        let (now, state) = (self.clock(host), self.host_mut(host));
+        let Some(programs) = &mut state.programs else { return };
+        match stimulus {
+            Stimulus::StartDaemon(_) => programs.has_daemon = true,
+            Stimulus::KillWdmd => programs.wdmd_due = None,
+            _ => {}
+        }
+        let stalled: Vec<_> = state.stalled.iter().map(|(part, _)| *part).collect();
+        let effects = programs.lock().handle(now, stimulus, &stalled);
+        for effect in effects {
+            self.take_effect(host, effect, sink);
+        }
+        if std::mem::take(&mut self.exits) {
+            self.feedback.clear();
+            self.kill_daemon(host, sink);
+        }
+    }
+
+    fn take_effect(&mut self, host: Host, effect: Effect, sink: &mut dyn Sink) {
+        match effect {
+            Effect::Output(_) | Effect::Holdings(_) if !self.daemon_up(host) => {}
+            Effect::Output(output) => self.execute_outputs(host, &mut vec![self.without_padding(output)], sink),
+            Effect::Holdings(holdings) => self.compare_external_holdings(host, &holdings),
+            Effect::WdmdReceived { lockspace, message } => {
+                self.emit(&Event::Watchdog { host, lockspace, message }, sink);
+            }
+            Effect::Tested { failing } => self.emit(&Event::Tested { host, failing }, sink),
+            Effect::WdmdWaits(due) => {
+                self.host_mut(host).programs.iter_mut().for_each(|programs| programs.wdmd_due = Some((due, due)));
+                self.notice_test(host, sink);
+            }
+            Effect::Pinged { by, seconds } => self.ping_for(host, by, seconds, sink),
+            Effect::Disarmed => {
+                self.host_mut(host).device = Watchdog::default();
+                sink.notice(Notice::FireDue { host, at: Instant::NEVER });
+            }
+        }
+    }
+
+    fn without_padding(&self, mut output: Output) -> Output {
+        if let Output::Write { disk, offset, bytes, .. } = &mut output
+            && let Some((_, SectorKind::HostBlock(_))) = self.setup.record_at(*disk, *offset)
+        {
+            let kept =
+                bytes.iter().enumerate().map(|(at, byte)| byte * u8::from(FIELDS.iter().any(|it| it.contains(&at))));
+            *bytes = trimmed(&kept.collect::<Vec<_>>());
+        }
+        output
+    }
+
+    fn compare_external_holdings(&mut self, host: Host, holdings: &[(ClientId, Holding)]) {
+        let Some(programs) = &self.hosts[usize::from(host.0)].programs else { return };
+        let facts =
+            Facts { setup: &self.setup, limits: &self.limits, disks: self.storage.disks(), clocks: &self.clocks };
+        if !programs.is_catching_up {
+            self.history.compare_holdings(self.now, host, holdings.iter().copied(), &facts);
+        }
+    }
+}

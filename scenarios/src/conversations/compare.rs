@@ -1,0 +1,113 @@
+//! Holds one random conversation with the engine and with a real sanlock, and shrinks it if they differ.
+
+use super::command::{Areas, Line, MIB};
+use super::drawn::Subject;
+use super::engines::Engines;
+use crate::file::profile::ProfileName;
+use crate::run::panics::quietly;
+use model::external::External;
+
+/// A conversation in whose last line the engine and a real sanlock differ. It needs all of its lines for that.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Disagreement {
+    pub seed: u64,
+    /// With the answers, except for the last line.
+    pub lines: Vec<String>,
+    pub engine: String,
+    pub real: String,
+    /// Why the engine differs on purpose.
+    pub reason: Option<&'static str>,
+}
+
+/// The differences that the profile leaves out: whether one is meant, and its reason.
+type Known = (fn(&Disagreement) -> bool, &'static str);
+const KNOWN: &[Known] = &[
+    (
+        |it| it.is_crash() && it.has(" hangs ") && (it.has(" index ") || it.has(" lvb")),
+        "sanlock corrupts its heap if an I/O of an index or of an LVB completes after its time-out",
+    ),
+    (
+        |it| (it.has("spoil index 0 8") || it.has("spoil index 0 12")) && (it.is_crash() || it.real.starts_with("-2")),
+        "If the sizes in the header of an index are damaged, sanlock uses them unchecked, and may crash",
+    ),
+    (
+        |it| {
+            it.has("convert")
+                && it.count(&[" fails ", " errs ", " hangs "]) > 1
+                && (&*it.engine, &*it.real) == ("0", "-5")
+        },
+        "After a failed conversion, sanlock reports an error of the release's block, which the engine ignores",
+    ),
+    (
+        |it| it.has("persistent") && it.has(" exit") && it.has(" release") && it.count(&[" shared"]) > 1,
+        "If a client shares a lease twice, once persistently, its earlier releases decide whether sanlock keeps an orphan",
+    ),
+    (
+        |it| it.has(" request ") && it.has(" convert ") && it.has("wait"),
+        "For a request, sanlock signals by the mode of the acquire, and the engine by the mode after a conversion",
+    ),
+];
+
+impl Disagreement {
+    fn has(&self, words: &str) -> bool {
+        self.count(&[words]) > 0
+    }
+
+    fn count(&self, any: &[&str]) -> usize {
+        self.lines.iter().filter(|line| any.iter().any(|words| line.contains(words))).count()
+    }
+
+    fn is_crash(&self) -> bool {
+        self.real.starts_with("sanlock has failed")
+    }
+}
+
+/// Draws the conversation of a seed, and compares all answers and the disk at its end.
+pub fn compare(seed: u64, real: &External) -> Option<Disagreement> {
+    let mut lines = Subject::of(seed).drawn(seed);
+    lines.push("disk all =".to_owned());
+    let mut found = first_disagreement(seed, &lines, real)?;
+    lines.truncate(found.lines.len());
+    // Without its waits, a conversation would depend on the moments at which threads wake.
+    for index in (0..lines.len() - 1).rev() {
+        let seconds = |index: usize| lines[index].strip_prefix("wait ").and_then(|it| it.parse::<u64>().ok());
+        let fewer = [&lines[..index], &lines[index + 1..]].concat();
+        if seconds(index) <= seconds(index + 1)
+            && let Some(other) = first_disagreement(seed, &fewer, real)
+            && other.lines.len() == fewer.len()
+            && (other.lines[fewer.len() - 1].starts_with("disk")
+                || (&other.engine, &other.real) == (&found.engine, &found.real))
+        {
+            (lines, found) = (fewer, other);
+        }
+    }
+    found.reason = KNOWN.iter().find(|(is_meant, _)| is_meant(&found)).map(|(_, reason)| *reason);
+    Some(found)
+}
+
+fn first_disagreement(seed: u64, drawn: &[String], real: &External) -> Option<Disagreement> {
+    let mut lines = Vec::new();
+    let both = answers(drawn, ProfileName::Sanlock385, None).zip(answers(drawn, ProfileName::Sanlock385, Some(real)));
+    for (line, (engine, real)) in drawn.iter().zip(both) {
+        if engine != real {
+            lines.push(line.trim_end_matches(" =").to_owned());
+            // Of a whole disk, only the first sector that differs is of interest.
+            let parts = |text: &str| text.split("; ").chain(["nothing more"]).map(str::to_owned).collect::<Vec<_>>();
+            let (engine, real) = parts(&engine).into_iter().zip(parts(&real)).find(|(engine, real)| engine != real)?;
+            return Some(Disagreement { seed, lines, engine, real, reason: None });
+        }
+        lines.push(format!("{line} {real}").trim_end().to_owned());
+    }
+    None
+}
+
+/// Returns the answer to each line that [`Subject::drawn`] has returned. After a crash, that is its message.
+pub fn answers(drawn: &[String], profile: ProfileName, real: Option<&External>) -> impl Iterator<Item = String> {
+    let areas = Areas { offset: MIB, ..Areas::default() };
+    let mut engines = quietly(|| Engines::with(profile, real, areas.clone()));
+    drawn.iter().map(move |text| {
+        let line = Line::read(&text.replace(" =", " = ?"), &areas).unwrap_or_else(|error| panic!("{error}"));
+        let answer = engines.as_mut().map_err(|why| why.clone()).and_then(|it| quietly(|| it.carry_out(&line)));
+        answer.unwrap_or_else(|why| why)
+    })
+}

@@ -1,0 +1,188 @@
+//! Finds out whether a real sanlock does what the engine did in a run, or the other way round.
+
+use crate::conversations::{answer_in_words, sector_text};
+use crate::run::case::Case;
+use crate::run::simulate::{Verdict, run_case};
+use crate::trace::record::record;
+use crate::trace::replay::Player;
+use crate::trace::transfer::transfer;
+use crate::trace::{Claim, Trace};
+use lease_core::api::DiskId;
+use lease_core::format::SectorKind;
+use model::external::External;
+use model::setup::{Host, Process, Setup};
+use model::{Action, Event, Instant, Sink};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A violation is refuted only if this many different runs with it were repeated in vain.
+const RUNS: usize = 20;
+/// The engine looks for them in this many seeds for each seed of the real sanlock, which is that much slower.
+const SEEDS_OF_ENGINE: u64 = 50;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Conclusion {
+    Confirmed,
+    Refuted,
+    NotReproduced,
+}
+
+impl Conclusion {
+    pub const fn words(self) -> &'static str {
+        match self {
+            Conclusion::Confirmed => "confirmed",
+            Conclusion::Refuted => "refuted",
+            Conclusion::NotReproduced => "not reproduced",
+        }
+    }
+}
+
+pub struct Confirmation {
+    pub conclusion: Conclusion,
+    /// The runs of the engine and of the real sanlock, with the same choices.
+    pub runs: [Trace; 2],
+    /// How many runs were repeated.
+    pub repeated: usize,
+    /// How many seeds were searched after that.
+    pub seeds: u64,
+}
+
+/// Repeats a run with the other daemon. If the real sanlock does not show the engine's violation, tries other runs with
+/// it, and then searches this many seeds, while `go_on` returns true.
+pub fn confirm(trace: &Trace, real: &External, seeds: u64, go_on: &dyn Fn() -> bool) -> Confirmation {
+    let with_real = |trace: Trace| {
+        let other = transfer(&trace, Some(real.clone()));
+        [trace, other]
+    };
+    let is_real = trace.scenario.external.is_some();
+    let runs = if is_real { [transfer(trace, None), trace.clone()] } else { with_real(trace.clone()) };
+    let mut result = Confirmation { conclusion: Conclusion::Confirmed, runs, repeated: 1, seeds: 0 };
+    let is_same = |runs: &[Trace; 2]| runs.iter().all(|run| run.verdict == trace.verdict);
+    let (Claim::Violated(property), false) = (trace.verdict, is_real || is_same(&result.runs)) else {
+        if !is_same(&result.runs) {
+            result.conclusion =
+                if trace.verdict == Claim::Holds { Conclusion::Refuted } else { Conclusion::NotReproduced };
+        } else if trace.verdict == Claim::Holds && SideBySide::of(&result.runs).first_difference().is_some() {
+            result.conclusion = Conclusion::NotReproduced;
+        }
+        return result;
+    };
+    let case = |scenario, seed| Case { wanted: Some(property), ..Case::new(scenario, trace.profile, seed) };
+    let shows = |case: &Case<'_>| Claim::of(&run_case(case, &mut ()).verdict) == trace.verdict;
+    // The seeds of a small world do nothing.
+    let has_seeds = || trace.scenario.check.is_none() && go_on();
+    let others =
+        (0..seeds.saturating_mul(SEEDS_OF_ENGINE)).filter(|seed| *seed != trace.seed).take_while(|_| has_seeds());
+    for other in others.map(|seed| case(&trace.scenario, seed)).filter(shows).take(RUNS - 1) {
+        let runs = with_real(record(&other).1);
+        result.repeated += 1;
+        if is_same(&runs) {
+            return Confirmation { runs, ..result };
+        }
+    }
+    let scenario = result.runs[1].scenario.clone();
+    for case in (0..seeds).take_while(|_| has_seeds()).map(|seed| case(&scenario, seed)) {
+        result.seeds += 1;
+        if shows(&case) {
+            let found = record(&case).1;
+            return Confirmation { runs: [transfer(&found, None), found], ..result };
+        }
+    }
+    let is_refuted = result.repeated == RUNS && go_on() && SideBySide::of(&result.runs).first_difference().is_some();
+    Confirmation { conclusion: if is_refuted { Conclusion::Refuted } else { Conclusion::NotReproduced }, ..result }
+}
+
+/// A request or a sector, and what each of two runs has for it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Row {
+    /// When the request was answered in the first run that has an answer. `None` for a sector.
+    pub at: Option<Instant>,
+    pub subject: String,
+    pub found: [String; 2],
+}
+
+impl Row {
+    pub fn differs(&self) -> bool {
+        self.found[0] != self.found[1]
+    }
+}
+
+/// Two runs of one scenario, without their times and stamps.
+pub struct SideBySide {
+    pub verdicts: [Verdict; 2],
+    pub answers: Vec<Row>,
+    /// The sectors that either run has written to.
+    pub sectors: Vec<Row>,
+}
+
+impl SideBySide {
+    pub fn of(runs: &[Trace; 2]) -> SideBySide {
+        let setup = runs[0].case().setup;
+        let [first, second] = runs.each_ref().map(|run| {
+            let mut seen = Seen::default();
+            let mut player = Player::new(&run.case(), &mut seen);
+            run.binding().all(|line| player.goes_on(line, Instant::NEVER));
+            let disks = player.world().disks().to_vec();
+            (player.finish().0.verdict, disks, seen)
+        });
+        let mut answers = BTreeMap::new();
+        for (side, seen) in [&first.2, &second.2].into_iter().enumerate() {
+            for (key @ (host, process, request), all) in &seen.answers {
+                let subject = Action::Ask { host: *host, process: *process, request: request.clone() }.text(&setup);
+                for (nth, (at, answer)) in all.iter().enumerate() {
+                    let row =
+                        Row { at: Some(*at), subject: subject.to_string(), found: ["no answer"; 2].map(String::from) };
+                    answers.entry((key, nth)).or_insert(row).found[side].clone_from(answer);
+                }
+            }
+        }
+        let mut answers: Vec<Row> = answers.into_values().collect();
+        answers.sort_by_key(|row| row.at);
+        let sector = |&(disk, offset): &(DiskId, u64)| {
+            let (subject, kind) = place_text(&setup, disk, offset);
+            let disks = [&first.1, &second.1].map(|disks| &disks[usize::from(disk.0)]);
+            let found =
+                disks.map(|disk| sector_text(kind, disk.platter().sector(offset / u64::from(disk.sector_size()))));
+            Row { at: None, subject, found }
+        };
+        let sectors = first.2.written.union(&second.2.written).map(sector).collect();
+        SideBySide { verdicts: [first.0, second.0], answers, sectors }
+    }
+
+    pub fn first_difference(&self) -> Option<&Row> {
+        self.answers.iter().chain(&self.sectors).find(|row| row.differs())
+    }
+}
+
+fn place_text(setup: &Setup, disk: DiskId, offset: u64) -> (String, SectorKind) {
+    let Some((area, kind)) = setup.record_at(disk, offset) else {
+        return (format!("byte {offset} of disk {}", disk.0), SectorKind::Unused);
+    };
+    let part = match kind {
+        SectorKind::Delta(id) => format!("host id {id}"),
+        SectorKind::HostBlock(id) => format!("block {id}"),
+        SectorKind::Leader => "leader".to_owned(),
+        SectorKind::Request => "request".to_owned(),
+        _ => format!("byte {offset}"),
+    };
+    (format!("{}, {part}", setup.area_text(area)), kind)
+}
+
+type Asked = (Host, Option<Process>, lease_core::api::Request);
+
+#[derive(Default)]
+struct Seen {
+    answers: BTreeMap<Asked, Vec<(Instant, String)>>,
+    written: BTreeSet<(DiskId, u64)>,
+}
+
+impl Sink for Seen {
+    fn event(&mut self, at: Instant, event: &Event) {
+        match event {
+            Event::Told { host, process, request, result } => {
+                self.answers.entry((*host, *process, request.clone())).or_default().push((at, answer_in_words(result)));
+            }
+            Event::Landed { disk, offset, .. } => _ = self.written.insert((*disk, *offset)),
+            _ => {}
+        }
+    }
+}

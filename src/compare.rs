@@ -1,0 +1,75 @@
+//! `compare`: gives the same random commands and faults to the engine and to a real sanlock.
+
+use crate::arguments::{Detail, Jobs, seeds};
+use crate::misuse::Misuse;
+use crate::progress::Progress;
+use crate::sanlock::{self, RealPrograms};
+use crate::screen::{Destination, Screen};
+use crate::{interrupt, parallel};
+use clap::Args;
+use reports::account::counted;
+use scenarios::conversations::{Disagreement, compare};
+use serde_json::json;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::path::PathBuf;
+
+/// How many differences are shown without `--verbose`, the shortest first.
+const SHOWN: usize = 3;
+
+#[derive(Args, Debug)]
+pub(crate) struct Arguments {
+    /// The seeds of the conversations, without B
+    #[arg(long, value_name = "A..B", value_parser = seeds, default_value = "0..200")]
+    seeds: Range<u64>,
+    #[command(flatten)]
+    real: RealPrograms,
+    #[command(flatten)]
+    jobs: Jobs,
+    /// Write all differences as JSON
+    #[arg(long, value_name = "FILE")]
+    json: Option<PathBuf>,
+    #[command(flatten)]
+    detail: Detail,
+}
+
+pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
+    let file = arguments.json.as_deref().map(Destination::new).transpose()?;
+    let real = arguments.real.open_or_installed()?.external();
+    let progress = Progress::new("seeds", Some(arguments.seeds.end - arguments.seeds.start));
+    let results = parallel::map(arguments.seeds.clone(), arguments.jobs.number(), |seed| {
+        progress.add(1);
+        compare(seed, &real)
+    });
+    drop(progress);
+    let mut found: Vec<&Disagreement> = results.iter().flatten().collect();
+    found.sort_by_key(|it| (it.reason.is_some(), it.lines.len()));
+    let unexplained = found.iter().filter(|it| it.reason.is_none()).count();
+    let (name, all) = (sanlock::title(&real), counted(results.len() as u64, "conversation"));
+    screen.say(if interrupt::interrupted() { "Up to the interrupt:\n" } else { "" })?;
+    screen.prose(&match (unexplained, found.len()) {
+        (0, 0) => format!("The engine and {name} agree in {all}: same answers, same disk.\n"),
+        (0, known) => format!("The engine and {name} agree in {all}, except for {known} with a known reason.\n"),
+        _ => format!("The engine and {name} differ in {unexplained} of {all} without a known reason.\n"),
+    })?;
+    let mut reasons = BTreeMap::new();
+    for (reason, seed) in found.iter().filter_map(|it| Some((it.reason?, it.seed))) {
+        reasons.entry(reason).or_insert((0, seed)).0 += 1;
+    }
+    for (reason, (count, seed)) in reasons {
+        screen.prose(&format!("{count:>5}  {reason} (seed {seed})\n"))?;
+    }
+    for it in found.iter().take(if arguments.detail.verbose { found.len() } else { unexplained.min(SHOWN) }) {
+        let Disagreement { seed, lines, engine, real, .. } = it;
+        screen.lines(&format!("\n  {}\n    engine:  {engine}\n    sanlock: {real}\n", lines.join("\n  ")))?;
+        screen.lines(&format!("Again: leaselab compare --seeds {seed}..{}{} -v\n", seed + 1, sanlock::given()))?;
+    }
+    if let Some(file) = file {
+        let one = |Disagreement { seed, lines, engine, real, reason }: &Disagreement| json!({"seed": seed, "lines": lines, "engine": engine, "sanlock": real, "reason": reason});
+        let differences: Vec<_> = results.iter().flatten().map(one).collect();
+        let all = json!({"format": "leaselab-compare", "version": 1, "sanlock": real.0.name(),
+            "conversations": results.len(), "differences": differences});
+        file.write_text(&format!("{all:#}\n"))?;
+    }
+    Ok(if unexplained > 0 { 1 } else { 3 * u8::from(interrupt::interrupted()) })
+}

@@ -1,0 +1,189 @@
+//! `confirm`: does a real sanlock do what the engine did?
+
+mod text;
+
+use crate::arguments::{Detail, Jobs};
+use crate::misuse::Misuse;
+use crate::progress::Progress;
+use crate::report::{About, page_of};
+use crate::sanlock::{self, PROFILE, RealPrograms};
+use crate::screen::{Destination, Screen};
+use crate::selection::{self, Kind};
+use crate::telling::refresh_story;
+use crate::{interrupt, parallel, traces};
+use clap::Args;
+use model::history::Property;
+use real::Sanlock;
+use scenarios::{
+    Case, Claim, Conclusion, Confirmation, SEARCHED, Scenario, SideBySide, Trace, confirm, record, run_case,
+};
+use std::path::{Path, PathBuf};
+
+#[derive(Args, Debug)]
+#[command(after_help = "Exit status: 0 confirmed, 1 refuted, 2 misuse, 3 not reproduced.")]
+pub(crate) struct Arguments {
+    /// Traces, scenario files, folders or names of the catalogue; by default all scenarios of the catalogue that
+    /// expect two owners, or a violation of --property
+    #[arg(value_name = "TRACE|SCENARIO")]
+    subjects: Vec<String>,
+    /// The violation of a scenario to confirm; by default the first one that it expects
+    #[arg(long, value_name = "PROPERTY", value_parser = crate::simulate::property)]
+    property: Option<Property>,
+    /// Confirm each violation that the scenarios expect
+    #[arg(long, conflicts_with_all = ["property", "seed"])]
+    all: bool,
+    /// Begin with this seed of a scenario
+    #[arg(long, value_name = "S")]
+    seed: Option<u64>,
+    /// How many seeds the real sanlock runs before the search is given up
+    #[arg(long, value_name = "N", default_value_t = 100)]
+    search: u64,
+    #[command(flatten)]
+    real: RealPrograms,
+    /// Write a reproducer into this new folder. It runs without leaselab
+    #[arg(long, value_name = "DIR")]
+    export: Option<PathBuf>,
+    /// Write the trace of the real sanlock
+    #[arg(long, value_name = "FILE")]
+    trace: Option<PathBuf>,
+    /// Write a page about the run of the real sanlock
+    #[arg(long, value_name = "FILE")]
+    report: Option<PathBuf>,
+    /// Write the conclusions as JSON
+    #[arg(long, value_name = "FILE")]
+    json: Option<PathBuf>,
+    #[command(flatten)]
+    jobs: Jobs,
+    #[command(flatten)]
+    detail: Detail,
+}
+
+/// What was asked, and what was found.
+struct Finding {
+    /// The argument that selects it.
+    word: String,
+    original: Trace,
+    /// `Err`: why the real sanlock cannot run it.
+    result: Result<(Confirmation, SideBySide), String>,
+}
+
+impl Finding {
+    fn conclusion(&self) -> Conclusion {
+        self.result.as_ref().map_or(Conclusion::NotReproduced, |(it, _)| it.conclusion)
+    }
+}
+
+pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
+    let sanlock = arguments.real.open_or_installed()?;
+    let (real, originals) = (sanlock.external(), originals(arguments, &sanlock)?);
+    if originals.is_empty() {
+        return Err(Misuse::new("expected a scenario that expects such a violation, found none"));
+    }
+    let Arguments { export, trace, report, json, .. } = arguments;
+    if originals.len() > 1 && [export, trace, report].iter().any(|it| it.is_some()) {
+        return Err(Misuse::new("--export, --trace and --report: expected one trace or scenario, found several"));
+    }
+    if let Some(folder) = export.as_ref().filter(|it| it.read_dir().map_or(it.exists(), |mut all| all.next().is_some()))
+    {
+        return Err(Misuse::new(format_args!("{}: expected a new or empty folder, found files", folder.display())));
+    }
+    let [trace, report, json] = [trace, report, json].map(|path| path.as_deref().map(Destination::new).transpose());
+    let (trace, report, json) = (trace?, report?, json?);
+    let progress = Progress::new("findings", Some(originals.len() as u64));
+    let findings = parallel::map(originals.into_iter(), arguments.jobs.number(), |(word, original)| {
+        progress.now(word.clone());
+        let result = sanlock::can_run(&original, &sanlock).map(|()| {
+            let confirmation = confirm(&original, &real, arguments.search, &|| !interrupt::interrupted());
+            let sides = SideBySide::of(&confirmation.runs);
+            (confirmation, sides)
+        });
+        progress.add(1);
+        Finding { word, original, result }
+    });
+    drop(progress);
+    text::print(&findings, &real, arguments.detail, screen)?;
+    json.map_or(Ok(()), |file| file.write_text(&text::json(&findings, &real)))?;
+    if let [Finding { result: Ok((confirmation, _)), .. }] = &findings[..] {
+        let mut run = confirmation.runs[1].clone();
+        refresh_story(&mut run);
+        if let Some(file) = trace {
+            file.write_text(&run.to_string())?;
+            screen.lines(&format!("Trace: {}\n", file.path().display()))?;
+        }
+        if let Some(file) = report {
+            file.write_text(&page_of(&run, &About::new(&selection::command_line()))?)?;
+            screen.lines(&format!("Page: {}\n", file.path().display()))?;
+        }
+        if let Some(folder) = export {
+            write_reproducer(&run, &sanlock, folder)?;
+            screen.lines(&format!("Reproducer: {}\n", folder.join("README.md").display()))?;
+        }
+    }
+    let any = |conclusion| findings.iter().any(|it| it.conclusion() == conclusion);
+    let is_open = any(Conclusion::NotReproduced) || interrupt::interrupted();
+    Ok(if any(Conclusion::Refuted) { 1 } else { 3 * u8::from(is_open) })
+}
+
+/// Returns the runs to confirm, each with the argument that selects it.
+fn originals(arguments: &Arguments, sanlock: &Sanlock) -> Result<Vec<(String, Trace)>, Misuse> {
+    let of =
+        |scenario: &Scenario, property| Ok((selection::word(scenario), witness(scenario, property, arguments.seed)?));
+    if arguments.all {
+        let scenarios = selection::scenarios(&arguments.subjects, Kind::Stories)?;
+        let all = scenarios
+            .iter()
+            .flat_map(|it| it.expected(PROFILE).witnesses().iter().map(|one| of(it, Some(one.property))));
+        return all.collect();
+    }
+    if arguments.subjects.is_empty() {
+        let property = arguments.property.unwrap_or(Property::Exclusion);
+        let all = scenarios::catalogue().into_iter().filter(|it| it.expected(PROFILE).names(property.id()));
+        return all.map(|scenario| of(&scenario, Some(property))).collect();
+    }
+    let mut all = Vec::new();
+    for word in &arguments.subjects {
+        let path = Path::new(word);
+        if word == "-" || word.ends_with(".trace") || path.is_file() && !word.ends_with(".toml") {
+            all.push((selection::quoted(word), traces::read_as_recorded(path, Some(sanlock))?));
+            continue;
+        }
+        for scenario in selection::scenarios(std::slice::from_ref(word), Kind::Stories)? {
+            all.push(of(&scenario, arguments.property)?);
+        }
+    }
+    Ok(all)
+}
+
+/// Returns a run of the engine with the violation. If none is named or expected, returns that of the first seed.
+fn witness(scenario: &Scenario, property: Option<Property>, seed: Option<u64>) -> Result<Trace, Misuse> {
+    let expected = scenario.expected(PROFILE).witnesses().iter().find(|it| property.is_none_or(|is| is == it.property));
+    let case = |seed, wanted| Case { wanted, ..Case::new(scenario, PROFILE, seed) };
+    let (None, Some(wanted)) = (seed, property.or(expected.map(|it| it.property))) else {
+        return Ok(record(&case(seed.unwrap_or(0), property)).1);
+    };
+    let mut cases = expected.and_then(|it| it.seed).into_iter().chain(SEARCHED).map(|seed| case(seed, Some(wanted)));
+    let found = cases.find(|case| Claim::of(&run_case(case, &mut ()).verdict) == Claim::Violated(wanted));
+    found.map(|case| record(&case).1).ok_or_else(|| {
+        let (file, seeds) = (&scenario.file, SEARCHED.end);
+        Misuse::new(format_args!(
+            "{file}: expected a run of the engine that violates {wanted}, found none in {seeds} seeds"
+        ))
+    })
+}
+
+fn write_reproducer(run: &Trace, sanlock: &Sanlock, folder: &Path) -> Result<(), Misuse> {
+    let case = run.case();
+    let choices = run.binding().filter_map(|line| match line {
+        scenarios::Line::Choice { at, action } => Some((*at, action)),
+        _ => None,
+    });
+    let external = case.external().expect("it is a run of the real sanlock");
+    let files = scenarios::all_quietly(|| sanlock.reproducer(case.world(), external, choices, &run.story));
+    for (name, text) in files.map_err(Misuse::new)? {
+        let path = folder.join(name);
+        let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
+        made.map_err(|error| Misuse::new(format_args!("{}: {}", path.display(), crate::misuse::plain(&error))))?;
+        Destination::new(&path)?.write_text(&text)?;
+    }
+    Ok(())
+}

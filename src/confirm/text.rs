@@ -1,0 +1,126 @@
+//! The output of `confirm`.
+
+use super::Finding;
+use crate::arguments::Detail;
+use crate::misuse::Misuse;
+use crate::sanlock;
+use crate::screen::Screen;
+use lease_core::printable::shown;
+use model::external::External;
+use reports::account::{counted, rule};
+use scenarios::{Claim, Conclusion, Confirmation, Row, SideBySide};
+use serde_json::json;
+
+/// How many rows a table has without `--verbose`.
+const ROWS: usize = 10;
+
+pub(super) fn print(findings: &[Finding], real: &External, detail: Detail, screen: &mut Screen) -> Result<(), Misuse> {
+    let name = sanlock::title(real);
+    if let [finding @ Finding { result: Ok((confirmation, sides)), .. }] = findings {
+        screen.prose(&format!("{}.\n{}.\n", headline(finding, &name), capital(&evidence(finding))))?;
+        return print_sides(confirmation, sides, detail, screen);
+    }
+    let count =
+        |it: Conclusion| format!("{} {}", findings.iter().filter(|one| one.conclusion() == it).count(), it.words());
+    let counts = [Conclusion::Confirmed, Conclusion::Refuted, Conclusion::NotReproduced].map(count).join(", ");
+    screen.prose(&format!("With {name}: {counts}.\n\n"))?;
+    findings.iter().try_for_each(|it| {
+        screen.prose(&format!("{} ({}): {}, {}\n", it.word, claim(it), it.conclusion().words(), evidence(it)))
+    })
+}
+
+fn capital(text: &str) -> String {
+    text[..1].to_uppercase() + &text[1..]
+}
+
+fn claim(finding: &Finding) -> &'static str {
+    match finding.original.verdict {
+        Claim::Holds => "no violation",
+        Claim::Violated(property) => rule(property).short,
+        Claim::Asserted => "a crash",
+    }
+}
+
+fn headline(finding: &Finding, real: &str) -> String {
+    let is_real = finding.original.scenario.external.is_some();
+    let (first, other) = if is_real { (real, "the engine") } else { ("the engine", real) };
+    let link = if finding.conclusion() == Conclusion::Confirmed { "and" } else { "but not the same" };
+    format!("{}: {} with {first}, {link} with {other}", capital(finding.conclusion().words()), claim(finding))
+}
+
+fn evidence(finding: &Finding) -> String {
+    let (Confirmation { conclusion, runs, repeated, seeds }, sides) = match &finding.result {
+        Ok(found) => found,
+        Err(why) => return why.clone(),
+    };
+    match (conclusion, seeds) {
+        (Conclusion::Confirmed, 0) if *repeated == 1 => format!("with the same choices (seed {})", runs[1].seed),
+        (Conclusion::Confirmed, 0) => format!("with the choices of another run (seed {})", runs[1].seed),
+        (Conclusion::Confirmed, _) => format!("found by a search (seed {})", runs[1].seed),
+        _ => {
+            let first = sides.first_difference().map(|row| format!("; first difference: {}", difference(row)));
+            let runs = counted(*repeated as u64, "repeated run");
+            format!("after {runs} and {}{}", counted(*seeds, "seed"), first.unwrap_or_default())
+        }
+    }
+}
+
+fn difference(Row { at, subject, found: [engine, real] }: &Row) -> String {
+    let when = at.map_or("at the end".to_owned(), |at| format!("at {} s", at.0 / 1_000_000));
+    shown(&format!("{subject} {when}: the engine has \"{engine}\", sanlock \"{real}\"")).to_string()
+}
+
+fn print_sides(found: &Confirmation, sides: &SideBySide, detail: Detail, screen: &mut Screen) -> Result<(), Misuse> {
+    for (side, verdict) in ["Engine", "sanlock"].into_iter().zip(&sides.verdicts) {
+        screen.prose(&format!("{side}: {}\n", shown(&verdict.to_string())))?;
+    }
+    let most = if detail.verbose { usize::MAX } else { ROWS };
+    // The answers that lead to the violation, or to the first difference.
+    let first = sides.answers.iter().position(Row::differs).filter(|_| found.conclusion != Conclusion::Confirmed);
+    let end = first.filter(|_| !detail.verbose).map_or(sides.answers.len(), |first| first + 1);
+    let mut answers: Vec<&Row> = sides.answers[..end].iter().collect();
+    answers
+        .dedup_by(|later, first| !detail.verbose && (&later.subject, &later.found) == (&first.subject, &first.found));
+    let equal = |rows: &[Row]| format!("{} of {}", rows.iter().filter(|row| !row.differs()).count(), rows.len());
+    screen.prose(&format!("\n{} answers are equal.\n", equal(&sides.answers)))?;
+    screen.lines(&table("request", &answers[answers.len().saturating_sub(most)..]))?;
+    screen.prose(&format!("\nAt the end, {} written sectors are equal, apart from times.\n", equal(&sides.sectors)))?;
+    let sectors = sides.sectors.iter().filter(|row| detail.verbose || row.differs());
+    screen.lines(&table("sector", &sectors.take(most).collect::<Vec<_>>()))
+}
+
+/// Marks the rows that differ with `!`.
+fn table(title: &str, rows: &[&Row]) -> String {
+    let cells = |row: &&Row| {
+        let second = row.at.map(|at| format!("{:>4} s", at.0 / 1_000_000)).unwrap_or_default();
+        let first = format!("{}{second}", if row.differs() { '!' } else { ' ' });
+        [&first, &row.subject, &row.found[0], &row.found[1]].map(|cell| shown(cell).to_string())
+    };
+    let head = rows.first().map(|_| ["", title, "engine", "sanlock"].map(String::from));
+    let all: Vec<[String; 4]> = head.into_iter().chain(rows.iter().map(cells)).collect();
+    let [a, b, c] = [0, 1, 2].map(|column| all.iter().map(|row| row[column].chars().count()).max().unwrap_or(0));
+    all.iter()
+        .map(|[first, subject, engine, real]| format!("{first:a$}  {subject:b$}  {engine:c$}  {real}\n"))
+        .collect()
+}
+
+pub(super) fn json(findings: &[Finding], real: &External) -> String {
+    let one = |finding: &Finding| {
+        let found = finding.result.as_ref().ok();
+        let property =
+            if let Claim::Violated(property) = finding.original.verdict { Some(property.id()) } else { None };
+        json!({
+            "scenario": finding.original.scenario.name,
+            "property": property,
+            "conclusion": finding.conclusion().words(),
+            "evidence": evidence(finding),
+            "digest": found.map(|(it, _)| format!("{:016x}", it.runs[1].digest)),
+            "first_difference": found.and_then(|(_, sides)| sides.first_difference()).map(difference),
+        })
+    };
+    let findings: Vec<_> = findings.iter().map(one).collect();
+    format!(
+        "{:#}\n",
+        json!({"format": "leaselab-confirm", "version": 1, "sanlock": real.0.name(), "findings": findings})
+    )
+}

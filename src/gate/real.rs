@@ -1,0 +1,130 @@
+//! The gate for a real sanlock. It is red if the build does something wrong that 3.8.5 is not known to do.
+//!
+//! A violation is known if its scenario expects it, or if the engine shows it with the same choices. With a baseline, it
+//! is known only if the baseline shows it. An expected violation need not show: the build may have fixed it.
+
+use super::minimum::{Checked, GateOptions};
+use crate::campaigns::{self, CampaignOptions, Seeds, Subject};
+use crate::progress::Progress;
+use crate::sanlock::{self, PROFILE};
+use crate::stopwatch::Stopwatch;
+use crate::{interrupt, parallel};
+use model::external::External;
+use model::history::Property;
+use reports::account::counted;
+use reports::results::{CampaignVerdict, Expectation, Judged};
+use scenarios::conversations::{Conversation, Different};
+use scenarios::{Case, Scenario, record, run_case, transfer};
+use std::ops::Range;
+use std::time::Duration;
+
+/// The seeds of each scenario.
+const SEEDS: Range<u64> = 1..4;
+/// In how many seeds the baseline may show a violation that the scenario expects.
+const SEEDS_OF_BASELINE: u64 = 50;
+
+pub(super) struct RealGate {
+    pub(super) programs: External,
+    pub(super) baseline: Option<External>,
+    pub(super) conversations: Vec<Conversation>,
+    pub(super) options: GateOptions,
+}
+
+impl RealGate {
+    /// Returns the answers that differ from those of the baseline, or without one from those that 3.8.5 has given.
+    pub(super) fn answered_otherwise(&self) -> Vec<Different> {
+        let all = &self.conversations;
+        let progress = Progress::new("conversations", Some(all.len() as u64));
+        let results = parallel::map(all.iter(), self.options.jobs, |conversation| {
+            progress.add(1);
+            conversation.ask_real(&self.programs, self.baseline.as_ref()).err()
+        });
+        results.into_iter().flatten().map(|different| *different).collect()
+    }
+
+    pub(super) fn run<'a>(&self, scenarios: &'a [Scenario], canary: &'a Scenario) -> Vec<Checked<'a>> {
+        let progress = Progress::new("seeds", Some(scenarios.len() as u64 * (SEEDS.end - SEEDS.start)));
+        let mut self_test = self.check(canary, SEEDS, &progress);
+        if self_test.judged.property.is_none() {
+            self_test.judged.standing = Expectation::Unexpected;
+            self_test.judged.why = "the self-test failed: the checks missed a deliberately broken run".to_owned();
+        }
+        let mut checked = vec![self_test];
+        for some in scenarios.chunks(if self.options.fail_fast { 4 * self.options.jobs } else { usize::MAX }) {
+            if self.options.fail_fast && checked.iter().any(Checked::is_wrong) {
+                break;
+            }
+            checked.extend(parallel::map(some.iter(), self.options.jobs, |it| self.check(it, SEEDS, &progress)));
+        }
+        checked
+    }
+
+    pub(super) fn more_seeds<'a>(&self, scenarios: &'a [Scenario], budget: Duration) -> Vec<Checked<'a>> {
+        let (watch, progress) = (Stopwatch::start(), Progress::new("seeds", None));
+        let all = (SEEDS.end..).flat_map(|seed| scenarios.iter().map(move |scenario| (scenario, seed..seed + 1)));
+        let in_time = all.take_while(|_| watch.elapsed() < budget);
+        parallel::map(in_time, self.options.jobs, |(scenario, seeds)| self.check(scenario, seeds, &progress))
+    }
+
+    fn check<'a>(&self, scenario: &'a Scenario, seeds: Range<u64>, progress: &Progress) -> Checked<'a> {
+        let run = |seeds| {
+            let (blind, usual) = (self.options.blind, CampaignOptions::new(seeds, 1));
+            let options = CampaignOptions { count: true, each_seed: true, together: true, blind, ..usual };
+            campaigns::run_with(&[Subject { scenario, profile: PROFILE }], &options, progress).remove(0)
+        };
+        let mut judged = run(Seeds::Range(seeds));
+        let each_seed = std::mem::take(&mut judged.counts.each_seed);
+        let is_new = |seed, property| !self.is_known(scenario, seed, property);
+        match each_seed.iter().find(|it| it.property.as_deref().is_some_and(|property| is_new(it.seed, property))) {
+            Some(finding) => {
+                judged = Judged { standing: Expectation::Unexpected, ..run(Seeds::One(finding.seed)) };
+                judged.expected_properties.retain(|it| Some(*it) != finding.property.as_deref());
+            }
+            None if judged.unrepeatable.is_none() && !interrupt::interrupted() => accept(&mut judged),
+            None => {}
+        }
+        Checked { scenario, profile: PROFILE, judged, answer: None, interrupted: interrupt::interrupted() }
+    }
+
+    fn is_known(&self, scenario: &Scenario, seed: u64, property: &str) -> bool {
+        let is_expected = scenario.expected(PROFILE).names(property);
+        let has_same_choices = || {
+            let (_, trace) = record(&Case::new(scenario, PROFILE, seed));
+            transfer(&trace, self.baseline.clone()).verdict == trace.verdict
+        };
+        if self.baseline.is_none() {
+            return is_expected || has_same_choices();
+        }
+        let before = Scenario { external: self.baseline.clone(), ..scenario.clone() };
+        let shows = |seed| {
+            let case = Case { wanted: Property::from_id(property), ..Case::new(&before, PROFILE, seed) };
+            run_case(&case, &mut ()).verdict.property() == Some(property)
+        };
+        shows(seed) || has_same_choices() || is_expected && (0..SEEDS_OF_BASELINE).any(shows)
+    }
+
+    pub(super) fn green(&self, checked: &[Checked<'_>], more: u64, seconds: u64) -> String {
+        let name = sanlock::title(&self.programs);
+        let runs = counted(checked.iter().map(|it| it.judged.counts.seeds).sum::<u64>() + more, "run");
+        let known = checked.iter().skip(1).filter(|it| it.judged.property.is_some()).count();
+        let reference = if self.baseline.is_some() { "the baseline" } else { "3.8.5" };
+        format!(
+            "GREEN after {seconds} s: {name} did nothing wrong that is new.\n\
+             It made {runs} of {}, and showed known weak points in {known} of them.\n\
+             It answered {} conversations as {reference} did.\n",
+            counted(checked.len() as u64 - 1, "scenario"),
+            self.conversations.len()
+        )
+    }
+}
+
+fn accept(judged: &mut Judged) {
+    match (&judged.property, judged.standing) {
+        (Some(property), Expectation::Unexpected) => {
+            judged.why = format!("{property} is violated, as by the engine or the baseline");
+        }
+        (None, _) if judged.verdict == CampaignVerdict::Undecided => judged.verdict = CampaignVerdict::Holds,
+        _ => {}
+    }
+    judged.standing = Expectation::Expected;
+}

@@ -1,0 +1,42 @@
+/* Preloaded before leaselab's library, this gives sanlock the mistake that MISTAKE names. */
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <linux/aio_abi.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define NEXT(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
+
+static int is(const char *mistake) { return !strcmp(getenv("MISTAKE"), mistake); }
+
+/* The thread that has written first. */
+static pid_t joiner;
+
+int io_submit(aio_context_t context, long count, struct iocb **blocks) {
+    static int leaders;
+    struct iocb *block = blocks[0];
+    if (block->aio_lio_opcode == IOCB_CMD_PWRITE && !joiner) joiner = gettid();
+    if (block->aio_lio_opcode == IOCB_CMD_PWRITE && *(uint32_t *)block->aio_buf == 0x06152010 && ++leaders == 1) {
+        /* The first leader is read instead of written. */
+        if (is("write")) block->aio_lio_opcode = IOCB_CMD_PREAD;
+        if (is("crash")) abort();
+        while (is("loop")) {}
+    }
+    return NEXT(io_submit)(context, count, blocks);
+}
+
+/* The first join does not wait before it confirms its write. */
+unsigned sleep(unsigned seconds) {
+    static int sleeps;
+    return is("wait") && gettid() == joiner && ++sleeps <= 20 ? 0 : NEXT(sleep)(seconds);
+}
+
+/* The first "owner alive" becomes a success. */
+ssize_t send(int socket, const void *bytes, size_t length, int flags) {
+    static int refusals;
+    int32_t *head = (int32_t *)bytes;
+    if (is("answer") && length == 32 && head[6] == -243 && ++refusals == 1) head[6] = 0;
+    return NEXT(send)(socket, bytes, length, flags);
+}
