@@ -1,4 +1,7 @@
-//! `image show`, `image make` and `image index`: work on raw disk images, with the terms of `sanlock direct`.
+//! `image`: works on raw disk images, with the terms of `sanlock direct`.
+
+mod domain;
+mod xleases;
 
 use crate::misuse::Misuse;
 use crate::screen::Screen;
@@ -6,21 +9,29 @@ use clap::{Args, Subcommand, ValueEnum};
 use images::index::{self, Index, Printed};
 use images::{Fresh, Make, Show, Target, make, show_file};
 use lease_core::api::{IndexChange, IndexOperation};
-use lease_core::format::Name;
+use lease_core::format::{Geometry, Name};
 use lease_core::profile::Profile;
 use scenarios::ProfileName;
 use std::io::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Arguments {
-    /// Show the content of an image, as `sanlock direct dump` prints it
+    /// Show the content of an image, as `sanlock direct dump` prints it, or the leases of a storage domain
     Show(ShowArguments),
     /// Format areas of an image, as `sanlock direct init` does
     Make(MakeArguments),
     /// Change or read a resource index, as `sanlock direct` does. No other program may use the image meanwhile
     #[command(after_help = "Exit status: 0 done, 1 refused by the engine, 2 misuse.")]
     Index(IndexArguments),
+    /// Make a storage domain of oVirt in a new folder
+    Domain(domain::Arguments),
+    /// Change or read the leases of oVirt's machines. No host may use the volume meanwhile
+    #[command(after_help = "Exit status: 0 done, 1 refused, 2 misuse.")]
+    Xleases(xleases::Arguments),
+    /// Check the operations of `image xleases` with a crash between any two sector writes
+    #[command(after_help = "Exit status: 0 I-XLEASE holds, 1 it is violated, 2 misuse.")]
+    Crashes(xleases::How),
 }
 
 /// The operations on an index.
@@ -160,6 +171,25 @@ struct Sizes {
     align: Option<u64>,
 }
 
+impl Sizes {
+    fn geometry(&self, file: &Path) -> Result<Option<Geometry>, Misuse> {
+        let is_given = self.sector.is_some() || self.align.is_some();
+        Ok(is_given.then(|| index::sizes(file, self.sector, self.align)).transpose()?)
+    }
+}
+
+#[derive(Args, Debug)]
+struct Time {
+    /// The time for the header of an xleases index, in seconds since 1970
+    #[arg(long, value_name = "SECONDS", default_value_t = 0)]
+    time: u32,
+}
+
+fn name(text: &str) -> Result<Name, String> {
+    let name = Name::from_text(text).filter(|name| !name.is_empty() && text.is_ascii());
+    name.ok_or_else(|| "expected 1 to 48 ASCII characters".to_owned())
+}
+
 fn sector(text: &str) -> Result<u32, String> {
     match text {
         "512" => Ok(512),
@@ -176,6 +206,12 @@ fn align(text: &str) -> Result<u64, String> {
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     match arguments {
         Arguments::Index(arguments) => return arguments.run(screen),
+        Arguments::Xleases(arguments) => return xleases::operate(arguments, screen),
+        Arguments::Crashes(how) => return xleases::crashes(how, screen),
+        Arguments::Domain(arguments) => domain::make(arguments, screen)?,
+        Arguments::Show(ShowArguments { target, .. }) if Path::new(target).is_dir() => {
+            domain::show(Path::new(target), screen)?
+        }
         Arguments::Show(ShowArguments { target, detail, sizes }) => {
             let how = Show { detail: *detail, sector: sizes.sector, align: sizes.align, escaped: true };
             show_file(&Target::parse(target)?, how, screen)?;

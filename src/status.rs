@@ -8,6 +8,7 @@ use crate::traces;
 use clap::{Args, ValueEnum};
 use lease_core::format::Name;
 use model::Instant;
+use reports::libvirt::dumpxml;
 use reports::status::{self, text, virsh_list};
 use scenarios::Run;
 use scenarios::status::{NoStatus, client_at, host_at, machines_at};
@@ -57,6 +58,8 @@ enum StatusQuery {
     Inquire,
     /// The virtual machines, as `virsh list` prints them
     Machines,
+    /// Their definitions for libvirt, with their leases
+    Dumpxml,
 }
 
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
@@ -85,9 +88,12 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         StatusQuery::Renewal => status::StatusQuery::Renewal,
         StatusQuery::Gets => status::StatusQuery::Gets,
         StatusQuery::Inquire => status::StatusQuery::Inquire,
-        StatusQuery::Machines => {
+        StatusQuery::Machines | StatusQuery::Dumpxml => {
             let machines = machines_at(&trace, &case, &arguments.host, arguments.at);
             let machines = machines.map_err(|why| Misuse::new(format_args!("{file}: {why}")))?;
+            if arguments.what == StatusQuery::Dumpxml {
+                return machines.iter().try_for_each(|it| screen.say(&dumpxml(&case.setup, it.process))).map(|()| 0);
+            }
             return screen.say(&virsh_list(&machines)).map(|()| 0);
         }
     };

@@ -49,7 +49,7 @@ fn case(xml: &mut String, judged: &Judged) -> std::fmt::Result {
 }
 
 /// Escapes text for an element or an attribute. Characters that XML does not allow become U+FFFD.
-fn escaped(text: &str) -> String {
+pub(crate) fn escaped(text: &str) -> String {
     let mut xml = String::with_capacity(text.len());
     for char in text.chars() {
         match char {

@@ -15,6 +15,7 @@ pub mod confirmed;
 pub mod documents;
 pub mod json;
 pub mod junit;
+pub mod libvirt;
 #[doc(hidden)]
 pub mod markdown;
 #[doc(hidden)]

@@ -111,16 +111,16 @@ impl XleasesHeader {
 
 impl XleasesRecord {
     fn read(bytes: &[u8]) -> XleasesRecord {
+        // vdsm uses a slot for a new lease only if its record looks exactly like this.
+        if bytes.strip_suffix(b"00000000000\0--\n") == Some(&[0; 49]) {
+            return XleasesRecord::Free;
+        }
         let field = |from: usize, to: usize| bytes.get(from..to).unwrap_or_default();
         let (Some(name), Some(offset)) = (ascii(field(0, 48)), number(field(49, 60))) else {
             return XleasesRecord::Damaged;
         };
         match name.is_empty() {
             false => XleasesRecord::Lease { name, offset, updating: field(61, 62) == b"u" },
-            // vdsm uses a slot for a new lease only if its record looks exactly like this.
-            true if name == Name::EMPTY && offset == 0 && is_framed(bytes) && field(61, 62) == b"-" => {
-                XleasesRecord::Free
-            }
             true => XleasesRecord::Damaged,
         }
     }

@@ -1,0 +1,189 @@
+//! Searches all states of a small `xleases` volume for violations of I-XLEASE.
+//!
+//! The volume begins with nine leases, so that their records fill more than a sector of 512 bytes. The first and the
+//! last are removed and added, and so is the lease of a job. The first machine starts and stops between operations. Each
+//! operation may crash with any subset of a write's sectors on disk. Then a rebuild follows, which may crash, too.
+
+mod invariant;
+
+pub use invariant::Violation;
+
+use crate::volume::{Memory, Sectors, Shape, Write};
+use crate::xleases::{Behaviour, Operation, Plan, plan};
+use lease_core::format::{Geometry, HostBlock, Leader, Name};
+use lease_core::numbers::{HostId, Lver, Stamp};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+const NAMES: [&str; 10] = ["vm1", "vm2", "vm3", "vm4", "vm5", "vm6", "vm7", "vm8", "vm9", "job"];
+/// Indices into `NAMES`.
+const MACHINE: usize = 0;
+const JOB: usize = 9;
+const CHANGING: [usize; 3] = [MACHINE, 8, JOB];
+
+/// The result of a complete search.
+#[derive(Debug, Default)]
+pub struct Searched {
+    /// How many states there are.
+    pub states: usize,
+    /// The shortest way to each kind of violation.
+    pub violations: BTreeMap<Violation, Vec<String>>,
+}
+
+/// What the users of the volume believe.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+struct Beliefs {
+    /// The offset of each lease whose creation was answered, and whose removal has not begun.
+    promised: [Option<u64>; NAMES.len()],
+    /// The offset in the machine's definition, which outlives its lease.
+    defined: u64,
+    /// The offset of the lease with which the machine runs.
+    running: Option<u64>,
+    needs_rebuild: bool,
+}
+
+#[derive(Clone)]
+struct State {
+    volume: Memory,
+    beliefs: Beliefs,
+}
+
+/// Does an operation. Tests put mistakes into it.
+pub type Planner<'a> = &'a dyn Fn(&Memory, Operation<'_>) -> Plan;
+
+/// Searches breadth first.
+pub fn search(geometry: Geometry, planner: Planner<'_>) -> Searched {
+    let first = State::first(geometry);
+    // Most of the index never changes.
+    let key = |state: &State| {
+        let changing = state.volume.sectors.iter().filter(|(_, sector)| !is_free_records(sector));
+        (changing.map(|(at, it)| (*at, it.clone())).collect::<Vec<_>>(), state.volume.sectors.len(), state.beliefs)
+    };
+    let mut seen = BTreeSet::from([key(&first)]);
+    let (mut queue, mut violations) = (VecDeque::from([(first, Vec::new())]), BTreeMap::new());
+    while let Some((state, way)) = queue.pop_front() {
+        let found = invariant::check(&state, planner);
+        found.iter().for_each(|violation| _ = violations.entry(*violation).or_insert_with(|| way.clone()));
+        if found.iter().any(|it| it.is_lasting()) {
+            continue;
+        }
+        // After a violation only its consequences are of interest, not further crashes.
+        let may_crash = found.is_empty() && !state.is_doomed(planner);
+        state.steps(planner, &mut |step, next| {
+            if (may_crash || !next.beliefs.needs_rebuild) && seen.insert(key(&next)) {
+                queue.push_back((next, [&way[..], &[step]].concat()));
+            }
+        });
+    }
+    Searched { states: seen.len(), violations }
+}
+
+fn is_free_records(sector: &[u8]) -> bool {
+    sector.ends_with(b"--\n") && sector[0] == 0 && sector.get(64..) == sector.get(..sector.len().saturating_sub(64))
+}
+
+fn name(text: &str) -> Name {
+    Name::from_text(text).expect("it is short")
+}
+
+impl State {
+    fn first(geometry: Geometry) -> State {
+        let shape = Shape { geometry, size: (3 + NAMES.len() as u64) * geometry.align(), grows: false };
+        let mut volume = Memory { shape, sectors: Sectors::new() };
+        let mut operate = |operation| {
+            let Plan { writes, result } = plan(&volume, operation, Behaviour::Vdsm);
+            writes.iter().for_each(|write| volume.write(write));
+            result.expect("there is room")
+        };
+        operate(Operation::Format(name("domain"), 0));
+        let promised = NAMES.map(|it| if it == NAMES[JOB] { None } else { operate(Operation::Add(name(it), None)) });
+        State { volume, beliefs: Beliefs { promised, defined: promised[MACHINE].unwrap_or(0), ..Beliefs::default() } }
+    }
+
+    /// Whether the rebuild that is due ends with a violation.
+    fn is_doomed(&self, planner: Planner<'_>) -> bool {
+        if !self.beliefs.needs_rebuild {
+            return false;
+        }
+        let mut rebuilt = self.clone();
+        planner(&self.volume, Operation::Rebuild(0)).writes.iter().for_each(|write| rebuilt.volume.write(write));
+        rebuilt.beliefs.needs_rebuild = false;
+        !invariant::check(&rebuilt, planner).is_empty()
+    }
+
+    fn steps(&self, planner: Planner<'_>, visit: &mut dyn FnMut(String, State)) {
+        self.start_or_stop(visit);
+        let mut operate = |words: String, operation, lease: Option<usize>| {
+            let Plan { writes, result } = planner(&self.volume, operation);
+            if writes.is_empty() {
+                return;
+            }
+            let mut next = self.clone();
+            lease.into_iter().for_each(|lease| next.beliefs.promised[lease] = None);
+            for write in &writes {
+                next.crashes(&words, write, visit);
+                next.volume.write(write);
+            }
+            let unanswered = State { beliefs: Beliefs { needs_rebuild: true, ..next.beliefs }, ..next.clone() };
+            match (operation, result, lease) {
+                // Who finishes a format wants to lose all leases.
+                (Operation::Format(..), ..) | (_, Err(_), _) => return,
+                (Operation::Add(..), Ok(offset), Some(lease)) => next.beliefs.promised[lease] = offset,
+                _ => next.beliefs.needs_rebuild = false,
+            }
+            next.beliefs.defined = next.beliefs.promised[MACHINE].unwrap_or(next.beliefs.defined);
+            visit(format!("{words}."), next);
+            visit(format!("{words}. The host crashes before it answers."), unanswered);
+        };
+        operate("Rebuild the index".to_owned(), Operation::Rebuild(0), None);
+        if self.beliefs.needs_rebuild {
+            return;
+        }
+        operate("Format the index".to_owned(), Operation::Format(name("domain"), 0), None);
+        for lease in CHANGING {
+            let (text, data) = (NAMES[lease], (lease == JOB).then_some(&br#"{"type": "JOB", "generation": 0}"#[..]));
+            operate(format!("Remove the lease of {text}"), Operation::Remove(name(text)), Some(lease));
+            operate(format!("Add the lease of {text}"), Operation::Add(name(text), data), Some(lease));
+        }
+    }
+
+    /// Visits each state in which the write has not landed completely. Sectors that it leaves equal make no difference.
+    fn crashes(&self, words: &str, write: &Write, visit: &mut dyn FnMut(String, State)) {
+        let changed = self.volume.changed_by(write);
+        for subset in 0..(1u32 << changed.len()) - 1 {
+            let mut next = self.clone();
+            let landed = changed.iter().enumerate().filter(|(bit, _)| subset >> bit & 1 == 1);
+            landed.for_each(|(_, offset)| next.volume.land(write, *offset));
+            next.beliefs.needs_rebuild = true;
+            let when = if subset == 0 { "before" } else { "while" };
+            visit(format!("{words}. The host crashes {when} it writes {}.", write.subject), next);
+        }
+    }
+
+    /// Writes what sanlock leaves of an acquire or a release. The version stays 1, so that the search ends.
+    fn start_or_stop(&self, visit: &mut dyn FnMut(String, State)) {
+        let (offset, starts) = (self.beliefs.running.unwrap_or(self.beliefs.defined), self.beliefs.running.is_none());
+        let own = self
+            .leader(offset)
+            .filter(|it| it.resource_name == name(NAMES[MACHINE]) && it.timestamp.is_free() == starts);
+        if starts && own.is_none() {
+            return;
+        }
+        let (mut next, owner_id, lver) = (self.clone(), HostId(1), Lver(1));
+        // A release writes its block before it looks at the leader.
+        let block = HostBlock {
+            inp: owner_id,
+            lver,
+            flags: if starts { 0 } else { HostBlock::RELEASED },
+            ..HostBlock::default()
+        };
+        next.volume.sectors.insert(offset + self.volume.shape.geometry.block_offset(owner_id), block.sector());
+        let timestamp = Stamp(u64::from(starts));
+        next.volume.sectors.extend(own.map(|leader| (offset, Leader { owner_id, lver, timestamp, ..leader }.sector())));
+        next.beliefs.running = starts.then_some(offset);
+        visit(format!("{} {}.", if starts { "Start" } else { "Stop" }, NAMES[MACHINE]), next);
+    }
+
+    fn leader(&self, offset: u64) -> Option<Leader> {
+        self.volume.sectors.get(&offset).map(|sector| Leader::peek(sector).1).filter(|it| !it.resource_name.is_empty())
+    }
+}

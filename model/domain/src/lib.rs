@@ -1,0 +1,8 @@
+//! Storage domains of oVirt: their layout, the leases of machines, and crashes while these change.
+
+pub mod crashes;
+pub mod file;
+pub mod layout;
+pub mod listing;
+pub mod volume;
+pub mod xleases;

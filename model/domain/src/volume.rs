@@ -1,0 +1,107 @@
+//! What operations know of a volume, and a volume in memory.
+
+use lease_core::format::Geometry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::ops::Range;
+use std::sync::Arc;
+
+static ZEROS: [u8; 4096] = [0; 4096];
+
+/// Sectors by their byte offset, without the zeros at their end. Those that are missing are zero.
+pub type Sectors = BTreeMap<u64, Arc<[u8]>>;
+
+/// The sizes of a volume.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Shape {
+    /// The sizes of a sector and of a slot.
+    pub geometry: Geometry,
+    /// In bytes.
+    pub size: u64,
+    /// Whether a write beyond the end extends it: true of a file, but not of a device.
+    pub grows: bool,
+}
+
+/// A volume that can be read.
+pub trait Volume {
+    /// Returns its sizes.
+    fn shape(&self) -> Shape;
+
+    /// Returns the sectors of a range that are not zero.
+    ///
+    /// # Errors
+    ///
+    /// Those of the storage.
+    fn read(&self, range: Range<u64>) -> io::Result<Sectors>;
+}
+
+/// One write. Each sector lands whole or not at all, in any order.
+#[derive(Clone, Debug)]
+pub struct Write {
+    /// What it writes, such as "the record".
+    pub subject: &'static str,
+    /// The bytes that it replaces.
+    pub range: Range<u64>,
+    /// Their new content.
+    pub sectors: Sectors,
+}
+
+impl Write {
+    /// Returns a write of these bytes, which zeros fill up to whole sectors.
+    pub fn new(subject: &'static str, geometry: Geometry, offset: u64, bytes: &[u8]) -> Write {
+        let size = geometry.sector() as usize;
+        let sectors = (offset..).step_by(size).zip(bytes.chunks(size)).filter_map(|(offset, sector)| {
+            let last = if ZEROS.starts_with(sector) { None } else { sector.iter().rposition(|byte| *byte != 0) };
+            last.map(|last| (offset, Arc::from(&sector[..=last])))
+        });
+        Write { subject, range: offset..offset + bytes.len().next_multiple_of(size) as u64, sectors: sectors.collect() }
+    }
+}
+
+pub(crate) fn bytes_of(range: &Range<u64>, sectors: &Sectors) -> Vec<u8> {
+    let mut bytes = vec![0; (range.end - range.start) as usize];
+    for (offset, sector) in sectors {
+        bytes[(offset - range.start) as usize..][..sector.len()].copy_from_slice(sector);
+    }
+    bytes
+}
+
+/// A volume in memory.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Memory {
+    /// Its sizes.
+    pub shape: Shape,
+    /// Its content.
+    pub sectors: Sectors,
+}
+
+impl Memory {
+    /// Lets the whole write land.
+    pub fn write(&mut self, write: &Write) {
+        self.changed_by(write).into_iter().for_each(|offset| self.land(write, offset));
+        self.shape.size = self.shape.size.max(write.range.end);
+    }
+
+    /// Returns the offsets of the sectors that a write would change.
+    pub(crate) fn changed_by(&self, write: &Write) -> BTreeSet<u64> {
+        let offsets = self.sectors.range(write.range.clone()).chain(&write.sectors).map(|(offset, _)| *offset);
+        offsets.filter(|offset| self.sectors.get(offset) != write.sectors.get(offset)).collect()
+    }
+
+    pub(crate) fn land(&mut self, write: &Write, offset: u64) {
+        match write.sectors.get(&offset) {
+            Some(sector) => self.sectors.insert(offset, Arc::clone(sector)),
+            None => self.sectors.remove(&offset),
+        };
+    }
+}
+
+impl Volume for Memory {
+    fn shape(&self) -> Shape {
+        self.shape
+    }
+
+    fn read(&self, range: Range<u64>) -> io::Result<Sectors> {
+        Ok(self.sectors.range(range).map(|(offset, sector)| (*offset, Arc::clone(sector))).collect())
+    }
+}

@@ -1,0 +1,140 @@
+//! The reads and writes of which operations consist. A slot has the number of its record.
+
+use super::Refused;
+use crate::volume::{Shape, Volume, Write, bytes_of};
+use lease_core::format::{
+    Leader, ModeBlock, Name, RequestRecord, XleasesHeader, XleasesIndex, XleasesRecord as Record, magic,
+};
+use lease_core::numbers::HostId;
+
+const HEADER: usize = 512;
+const RECORD: usize = 64;
+
+/// An operation's copy of the index, and its writes so far. Reads do not see these writes.
+pub(super) struct Draft<'a> {
+    pub(super) volume: &'a dyn Volume,
+    pub(super) shape: Shape,
+    pub(super) header: Option<XleasesHeader>,
+    /// Empty if there is no index.
+    pub(super) records: Vec<Record>,
+    bytes: Vec<u8>,
+    writes: &'a mut Vec<Write>,
+}
+
+impl<'a> Draft<'a> {
+    pub(super) fn new(volume: &'a dyn Volume, writes: &'a mut Vec<Write>) -> Result<Draft<'a>, Refused> {
+        let shape = volume.shape();
+        let range = shape.geometry.align()..shape.geometry.align() + XleasesIndex::LENGTH as u64;
+        let bytes = bytes_of(&range, &volume.read(range.clone())?);
+        let index = XleasesIndex::read(&bytes).filter(|_| range.end <= shape.size);
+        let (header, records) = index.map(|index| (index.header.ok(), index.records)).unwrap_or_default();
+        Ok(Draft { volume, shape, header, records, bytes, writes })
+    }
+
+    /// Returns the lockspace, if the index may be used.
+    pub(super) fn lockspace(&self) -> Result<Name, Refused> {
+        let header = self.header.ok_or(Refused::NoIndex)?;
+        if header.updating { Err(Refused::Unfinished) } else { Ok(header.lockspace) }
+    }
+
+    pub(super) fn offset(&self, slot: usize) -> u64 {
+        XleasesIndex::lease_offset(self.shape.geometry, slot)
+    }
+
+    /// Returns how many slots lie within the volume.
+    pub(super) fn slots(&self) -> usize {
+        (self.shape.size / self.shape.geometry.align()).saturating_sub(3).min(XleasesIndex::RECORDS as u64) as usize
+    }
+
+    pub(super) fn free_slots(&self) -> impl Iterator<Item = usize> {
+        (0..if self.shape.grows { XleasesIndex::RECORDS } else { self.slots() })
+            .filter(|slot| self.records[*slot] == Record::Free)
+    }
+
+    /// Returns the slot of a name, and whether its record is unfinished.
+    pub(super) fn find(&self, wanted: Name) -> Option<(usize, bool)> {
+        self.records.iter().enumerate().find_map(|(slot, record)| match *record {
+            Record::Lease { name, updating, .. } if name == wanted => Some((slot, updating)),
+            _ => None,
+        })
+    }
+
+    pub(super) fn lease(&self, slot: usize) -> Result<Option<Leader>, Refused> {
+        let (offset, size) = (self.offset(slot), self.shape.geometry.sector());
+        let sector = self.volume.read(offset..offset + u64::from(size))?.remove(&offset).unwrap_or_default();
+        let (magic::LEADER, seen) = Leader::peek(&sector) else { return Ok(None) };
+        match Leader::read(&sector, &seen.space_name, &seen.resource_name, HostId(1)) {
+            Ok(leader) if leader.sector_size == size => Ok(Some(leader).filter(|it| !it.resource_name.is_empty())),
+            _ => Err(Refused::Damaged(offset)),
+        }
+    }
+
+    /// Whether the lease has an owner or is shared, even if by a dead host.
+    pub(super) fn is_held(&self, slot: usize) -> Result<bool, Refused> {
+        let Some(leader) = self.lease(slot)? else { return Ok(false) };
+        let geometry = self.shape.geometry;
+        let block = |host| self.offset(slot) + geometry.block_offset(HostId(host));
+        let blocks = self.volume.read(block(1)..block(geometry.max_hosts()) + u64::from(geometry.sector()))?;
+        Ok(!leader.timestamp.is_free()
+            || blocks.values().any(|block| ModeBlock::of_sector(block).flags == ModeBlock::SHARED))
+    }
+
+    pub(super) fn set_header(&mut self, lockspace: Name, time: u32, updating: bool) {
+        let rest = format!("\0{time:010}\0{}", flag(updating));
+        let fields: [&[u8]; 6] = [b"\x12\x15\x20\x16\0", b"0001\0", lockspace.raw(), rest.as_bytes(), &[0; 440], b"\n"];
+        self.bytes[..HEADER].copy_from_slice(&fields.concat());
+    }
+
+    /// An empty name frees the record.
+    pub(super) fn set_record(&mut self, slot: usize, name: Name, updating: bool) {
+        let offset = if name.is_empty() { 0 } else { self.offset(slot) };
+        let record = if name.is_empty() { Record::Free } else { Record::Lease { name, offset, updating } };
+        self.records.resize(XleasesIndex::RECORDS, Record::Damaged);
+        if std::mem::replace(&mut self.records[slot], record) != record {
+            let rest = format!("\0{offset:011}\0{}-\n", flag(updating));
+            self.bytes[HEADER + slot * RECORD..][..RECORD].copy_from_slice(&[name.raw(), rest.as_bytes()].concat());
+        }
+    }
+
+    pub(super) fn write_index(&mut self) {
+        self.writes.push(Write::new("the index", self.shape.geometry, self.shape.geometry.align(), &self.bytes));
+    }
+
+    pub(super) fn write_header(&mut self, lockspace: Name, time: u32) {
+        self.set_header(lockspace, time, false);
+        self.write_sector("the header", 0);
+    }
+
+    pub(super) fn write_record(&mut self, slot: usize, name: Name, updating: bool) {
+        self.set_record(slot, name, updating);
+        self.write_sector("the record", HEADER + slot * RECORD);
+    }
+
+    fn write_sector(&mut self, subject: &'static str, byte: usize) {
+        let (geometry, size) = (self.shape.geometry, self.shape.geometry.sector() as usize);
+        let start = byte - byte % size;
+        self.writes.push(Write::new(subject, geometry, geometry.align() + start as u64, &self.bytes[start..][..size]));
+    }
+
+    pub(super) fn write_lease(&mut self, slot: usize, lockspace: Name, name: Name) {
+        let (geometry, offset) = (self.shape.geometry, self.offset(slot));
+        let leader = (offset, Leader::fresh(geometry, lockspace, name, 0).sector());
+        let sectors = [leader, (offset + geometry.request_offset(), RequestRecord::FRESH.sector())].into();
+        self.writes.push(Write { subject: "the lease", range: offset..offset + geometry.align(), sectors });
+    }
+
+    /// A removed lease is a resource without names.
+    pub(super) fn clear_lease(&mut self, slot: usize) {
+        self.write_lease(slot, Name::EMPTY, Name::EMPTY);
+    }
+
+    pub(super) fn write_data(&mut self, slot: usize, data: Option<&[u8]>) {
+        let (geometry, offset) = (self.shape.geometry, self.offset(slot) + self.shape.geometry.lvb_offset());
+        let data = data.filter(|_| self.shape.grows || offset < self.shape.size);
+        self.writes.extend(data.map(|data| Write::new("the job's data", geometry, offset, data)));
+    }
+}
+
+fn flag(updating: bool) -> char {
+    if updating { 'u' } else { '-' }
+}

@@ -1,0 +1,42 @@
+//! The complete search.
+
+use domain::crashes::Violation::{self, *};
+use domain::crashes::{Planner, search};
+use domain::xleases::Behaviour::{Safe, Vdsm};
+use domain::xleases::{Operation, plan};
+use lease_core::format::Geometry;
+
+/// Returns each violation with the length of the way to it.
+fn violations(sector: u32, planner: Planner<'_>) -> Vec<(Violation, usize)> {
+    let searched = search(Geometry::from_sizes(sector, 1 << 20).unwrap(), planner);
+    println!("{searched:?}");
+    searched.violations.into_iter().map(|(violation, way)| (violation, way.len())).collect()
+}
+
+#[test]
+fn the_safe_behaviour_holds() {
+    for sector in [512, 4096] {
+        assert_eq!(violations(sector, &|volume, operation| plan(volume, operation, Safe)), []);
+    }
+}
+
+/// The recorded states f512-05, -06, -23, f4k1-04 and f512-07 show all but the first.
+#[test]
+fn the_mistakes_of_vdsm_are_found() {
+    let expected = [(SecondStart, 3), (RemovedInUse, 2), (SlotTaken, 3), (Lost, 2), (Damaged, 2), (OldVote, 4)];
+    assert_eq!(violations(4096, &|volume, operation| plan(volume, operation, Vdsm)), expected);
+}
+
+#[test]
+fn a_write_that_is_left_out_is_found() {
+    for (omitted, expected) in [(2, Missing), (3, Unusable)] {
+        let found = violations(4096, &|volume, operation| {
+            let mut plan = plan(volume, operation, Safe);
+            if matches!(operation, Operation::Add(..)) && plan.result.is_ok() {
+                plan.writes.remove(omitted);
+            }
+            plan
+        });
+        assert!(found.iter().any(|(violation, _)| *violation == expected), "{omitted}: {found:?}");
+    }
+}

@@ -1,0 +1,6 @@
+//! Compares with volumes that vdsm has written (`tests/data/README.md`), and searches for crashes.
+
+mod crashes;
+mod recorded;
+mod safe;
+mod vdsm;

@@ -1,0 +1,58 @@
+//! `image domain`, and `image show` of a folder: a whole storage domain of oVirt.
+
+use super::{Sizes, Time, name};
+use crate::misuse::Misuse;
+use crate::screen::Screen;
+use clap::Args;
+use domain::layout::Domain;
+use domain::listing::{Lease, leases};
+use lease_core::format::{Geometry, Name};
+use std::path::{Path, PathBuf};
+
+#[derive(Args, Debug)]
+pub(crate) struct Arguments {
+    /// The new folder
+    folder: PathBuf,
+    /// The UUID of the domain, which is the name of its lockspace
+    #[arg(long, value_name = "UUID", value_parser = name)]
+    uuid: Name,
+    /// Create a lease for this machine; can be repeated
+    #[arg(long = "vm", value_name = "UUID", value_parser = name)]
+    machines: Vec<Name>,
+    /// The name of the domain
+    #[arg(long, value_name = "TEXT", default_value = "data")]
+    description: String,
+    /// From where hosts mount the domain
+    #[arg(long, value_name = "SERVER:PATH", default_value = "localhost:/data")]
+    remote_path: String,
+    #[command(flatten)]
+    time: Time,
+    #[command(flatten)]
+    sizes: Sizes,
+}
+
+pub(super) fn make(arguments: &Arguments, screen: &mut Screen) -> Result<(), Misuse> {
+    let domain = Domain {
+        uuid: arguments.uuid,
+        description: arguments.description.clone(),
+        remote_path: arguments.remote_path.clone(),
+        geometry: arguments.sizes.geometry(&arguments.folder)?.unwrap_or(Geometry::S512A1M),
+        time: arguments.time.time,
+        machines: arguments.machines.clone(),
+    };
+    domain.make(&arguments.folder)?;
+    show(&arguments.folder, screen)
+}
+
+pub(super) fn show(folder: &Path, screen: &mut Screen) -> Result<(), Misuse> {
+    for Lease { role, path, offset, leader } in leases(folder)? {
+        let owner = if leader.timestamp.is_free() {
+            "no owner".to_owned()
+        } else {
+            format!("owned by host id {}", leader.owner_id)
+        };
+        let (name, path) = (leader.resource_name.shown(), path.strip_prefix(folder).unwrap_or(&path).display());
+        screen.say(&format!("{role} {name}\n  {owner}, version {}, at {path}:{offset}\n", leader.lver))?;
+    }
+    Ok(())
+}

@@ -1,0 +1,103 @@
+//! `image xleases` and `image crashes`: the volume with the leases of oVirt's machines.
+
+use super::{Sizes, Time, name};
+use crate::misuse::Misuse;
+use crate::screen::Screen;
+use clap::{Args, ValueEnum};
+use domain::crashes::{Searched, search};
+use domain::file::FileVolume;
+use domain::xleases::{Behaviour, Operation, Plan, Refused, plan};
+use lease_core::format::{Geometry, Name};
+use reports::account::counted;
+use std::path::{Path, PathBuf};
+
+#[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
+enum Verb {
+    /// Write an empty index
+    Format,
+    /// Create a lease in the first free slot
+    Add,
+    /// Remove a lease
+    Remove,
+    /// Print the offset of a lease
+    Lookup,
+    /// Make index and leases agree, after a crash or damage
+    Rebuild,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Arguments {
+    /// The operation
+    operation: Verb,
+    /// The volume
+    file: PathBuf,
+    /// The UUID of the machine; for format, that of the domain
+    #[arg(value_parser = name)]
+    name: Option<Name>,
+    /// List the writes, and do not make them
+    #[arg(long)]
+    dry_run: bool,
+    #[command(flatten)]
+    time: Time,
+    #[command(flatten)]
+    how: How,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct How {
+    /// Do it as vdsm does, which can lose leases and free those that are held
+    #[arg(long)]
+    as_vdsm: bool,
+    #[command(flatten)]
+    sizes: Sizes,
+}
+
+impl How {
+    fn behaviour(&self) -> Behaviour {
+        if self.as_vdsm { Behaviour::Vdsm } else { Behaviour::Safe }
+    }
+}
+
+pub(super) fn operate(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
+    let Arguments { operation, file, name, dry_run, time: Time { time }, how } = arguments;
+    let operation = match (operation, *name) {
+        (Verb::Format, Some(name)) => Operation::Format(name, *time),
+        (Verb::Add, Some(name)) => Operation::Add(name, None),
+        (Verb::Remove, Some(name)) => Operation::Remove(name),
+        (Verb::Lookup, Some(name)) => Operation::Lookup(name),
+        (Verb::Rebuild, None) => Operation::Rebuild(*time),
+        (Verb::Rebuild, Some(_)) => return Err(Misuse::new("rebuild: expected only a volume, found a name after it")),
+        (_, None) => return Err(Misuse::new("expected a UUID after the volume, found none")),
+    };
+    let volume = FileVolume::open(file, how.sizes.geometry(file)?)?;
+    let Plan { writes, result } = plan(&volume, operation, how.behaviour());
+    if *dry_run {
+        writes
+            .iter()
+            .try_for_each(|it| screen.say(&format!("Would write {} at byte {}.\n", it.subject, it.range.start)))?;
+    } else {
+        volume.apply(&writes)?;
+    }
+    match result {
+        Ok(offset) => offset.map_or(Ok(()), |offset| screen.say(&format!("{offset}\n"))).map(|()| 0),
+        Err(why @ (Refused::Name(_) | Refused::NoIndex | Refused::Io(_))) => {
+            Err(Misuse::new(format_args!("{}: {why}", file.display())))
+        }
+        Err(why) => screen.prose(&format!("Refused: {why}.\n")).map(|()| 1),
+    }
+}
+
+pub(super) fn crashes(how: &How, screen: &mut Screen) -> Result<u8, Misuse> {
+    let geometry = how.sizes.geometry(Path::new("image crashes"))?.unwrap_or(Geometry::S512A1M);
+    let Searched { states, violations } =
+        search(geometry, &|volume, operation| plan(volume, operation, how.behaviour()));
+    if violations.is_empty() {
+        return screen.say(&format!("I-XLEASE holds in all {}.\n", counted(states as u64, "state"))).map(|()| 0);
+    }
+    screen.say(&format!("I-XLEASE is violated in {}.\n", counted(violations.len() as u64, "way")))?;
+    for (violation, way) in violations {
+        screen.say(&format!("\n{violation}:\n"))?;
+        (1..).zip(way).try_for_each(|(number, step)| screen.say(&format!("  {number}. {step}\n")))?;
+    }
+    Ok(1)
+}
