@@ -84,3 +84,18 @@ fn the_catalogue_has_the_verdicts_of_the_profile() {
     println!("{run} of {} scenarios have run, and {different} verdicts differ", all.len());
     assert!(100 * run >= 95 * all.len() && 100 * different <= 5 * run);
 }
+
+/// The sum is for comparisons between builds, and with a busy machine.
+#[test]
+#[ignore = "long"]
+fn digests_of_many_seeds_repeat() {
+    let digests = || {
+        let scenario = with_real(Scenario::named("daemon-crash").unwrap());
+        (0..200)
+            .map(|seed| scenarios::run_case(&Case::new(&scenario, PROFILE, seed), &mut ()).digest)
+            .collect::<Vec<_>>()
+    };
+    let (other, own) = (std::thread::spawn(digests), digests());
+    assert_eq!(own, other.join().unwrap());
+    println!("sum of digests: {:016x}", own.into_iter().fold(0, u64::wrapping_add));
+}
