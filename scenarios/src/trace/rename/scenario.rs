@@ -97,7 +97,12 @@ impl File<'_> {
                 format!("[{}]", items.collect::<Vec<_>>().join(", "))
             }
             DeValue::Table(table) => {
-                let pair = |key: &str, value| format!("{} = {}", bare(key), self.value(section, key, offset, value));
+                // The keys of `ids` are names of lockspaces.
+                let name = |inner: &str| {
+                    if key == "ids" { self.text(section, "lockspace", 0, inner) } else { inner.to_owned() }
+                };
+                let pair =
+                    |key: &str, value| format!("{} = {}", bare(&name(key)), self.value(section, key, offset, value));
                 let pairs = in_order(table).into_iter().map(|(key, value)| pair(key, value.get_ref()));
                 format!("{{ {} }}", pairs.collect::<Vec<_>>().join(", "))
             }
