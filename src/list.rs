@@ -154,6 +154,7 @@ fn everything() -> Everything {
                 Plan::Leases(_) => "leases",
                 Plan::Machines(_) => "machines",
                 Plan::Cluster(_) => "cluster",
+                Plan::Pool(_) => "pool",
             },
             long: check.long,
             unique_states: check.unique(world.usual_profile()),

@@ -96,6 +96,9 @@ unknown = 1
 [workload]; style = '?'
 [faults]; mix = '?'
 [check]; world = '?'
+[check]; world = 'pool'; starts = '?'
+[[vm]]; [pool]; lease = 'R1'; unknown = 1
+[[vm]]; [hosted_engine]; vm = 'vm1'; unknown = 1
 [check]; world = 'ballots'; broken = '?'
 ";
 
@@ -155,7 +158,8 @@ fn the_references_name_everything_there_is() {
         let (event, more) = event.split_once(" [[").unwrap_or((event, "index]]"));
         format!("[[event]]; at = '1s'; host = 'A'; {event}; [[{more}; [expect]; beyond = true")
     });
-    let scenario_pages = ["scenario-files", "scenario-faults", "scenario-machines", "manager", "small-worlds"];
+    let scenario_pages =
+        ["scenario-files", "scenario-faults", "scenario-machines", "manager", "small-worlds", "pool", "hosted-engine"];
     let mut told = Vec::new();
     for part in WORDS.trim().lines().map(str::to_owned).chain(tables).chain(events) {
         let text = format!("# A story.\n{}\n", part.replace("; ", "\n"));
@@ -164,7 +168,7 @@ fn the_references_name_everything_there_is() {
     let trace = std::fs::read_to_string("tests/traces/daemon-crash.trace").expect("it is there");
     for subject in ["A", "A.0", "d0", "d0 io 1"] {
         let bent = trace.replacen("\n\n", &format!("\n\n0.000000 {subject} unknown\n"), 1);
-        told.push((&["traces"], asks(&folder.join("unknown.trace"), &bent, "replay")));
+        told.push((&["traces", "pool", "hosted-engine"], asks(&folder.join("unknown.trace"), &bent, "replay")));
     }
     let mut names = 0;
     for (pages, error) in told {

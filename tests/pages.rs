@@ -28,6 +28,9 @@ I-ONE     vm-false-confirmation without_leases 92 Two copies of db wrote to one 
 I-IMAGE   vm-migration-answer-lost without_leases 378 db went on from old memory after it had run elsewhere
 I-UP      vm-back-too-late hardened 0 db was down for 2 min 22 s, not for 60 seconds at most
 I-BELIEF  vm-believed-on-two-hosts hardened 0 The manager believed that one machine ran on two hosts
+I-SPM     pool-false-confirmation without_leases 0 Two hosts managed the same storage pool
+I-XLEASE  pool-torn-index sanlock_3_8_5 0 Host B lost the lease of a machine
+I-VOLUME  pool-job-fenced without_leases 0 Two storage jobs changed the same volume
 ";
 
 /// The same for the properties that only a mutant violates.

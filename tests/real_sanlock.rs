@@ -9,7 +9,7 @@ mod real_tool;
 mod sandbox;
 
 use real_tool::{SANLOCK, folder, output, sanlock_is_installed};
-use scenarios::conversations::{Subject, answers};
+use scenarios::conversations::{Subject, answers, broken_timelines_with};
 use scenarios::{Case, ProfileName, Scenario, run_case};
 use serde_json::Value;
 use std::path::Path;
@@ -36,6 +36,14 @@ fn read(file: &Path) -> String {
 
 fn json(file: &Path) -> Value {
     serde_json::from_str(&read(file)).expect("it is JSON")
+}
+
+#[test]
+fn pool_and_hosted_engine_have_the_same_outcomes() {
+    if sanlock_is_installed() {
+        let broken = broken_timelines_with(&real::Sanlock::open(Path::new(SANLOCK), None).unwrap().external());
+        assert_eq!(broken.iter().map(ToString::to_string).collect::<Vec<_>>(), [""; 0]);
+    }
 }
 
 #[test]

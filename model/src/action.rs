@@ -3,6 +3,8 @@
 #[doc(hidden)]
 pub use crate::released::action::*;
 
+use crate::hosted::AgentState;
+use crate::pool::PoolStep;
 use crate::setup::{Host, Process};
 use lease_core::api::{DiskId, Request, Task};
 use lease_core::format::Name;
@@ -44,11 +46,15 @@ pub enum HostReport {
     AnswersLost,
     /// A message to or from the host arrives a second time.
     Repeated,
+    /// The manager orders the host to become the pool manager.
+    Elected,
+    /// The manager refuses to deactivate a storage domain, because a machine on the host has its lease there.
+    DomainInUse,
 }
 
 impl HostReport {
     /// All values, with the words that traces use.
-    pub(crate) const ALL: [(&'static str, HostReport); 16] = [
+    pub(crate) const ALL: [(&'static str, HostReport); 18] = [
         ("unreachable", HostReport::Unreachable),
         ("reachable", HostReport::Reachable),
         ("off", HostReport::Off),
@@ -65,6 +71,8 @@ impl HostReport {
         ("delayed", HostReport::Delayed),
         ("answers-lost", HostReport::AnswersLost),
         ("repeated", HostReport::Repeated),
+        ("elected", HostReport::Elected),
+        ("domain-in-use", HostReport::DomainInUse),
     ];
 }
 
@@ -107,6 +115,10 @@ pub enum Action {
     Manager { host: Host, learns: HostReport },
     /// The manager accepts a report of the host that a machine runs there, or no longer does. The report may be old.
     Belief { host: Host, process: Process, runs: bool },
+    /// The agent of the hosted engine has another state or score. Nothing changes on the host.
+    Hosted { host: Host, state: AgentState, score: u64 },
+    /// A step of the pool manager or of a storage job.
+    Pool { host: Host, process: Process, step: PoolStep },
     /// The CPUs of a virtual machine start or resume in this process.
     RunCpus {
         host: Host,

@@ -4,6 +4,7 @@
 use crate::action::{Action, Part};
 use crate::instant::Instant;
 use crate::notice::Notice;
+use crate::pool::{PoolTask, Progress};
 use crate::setup::{Host, Process, ResourceIx};
 use lease_core::Refusal;
 use lease_core::api::{
@@ -229,6 +230,10 @@ pub enum Event {
     GuestTold { host: Host, process: Process, write: u64, failed: bool },
     /// A write of a guest is lost because its host went down.
     GuestLost { host: Host, write: u64 },
+    /// A task of the pool manager or a storage job has come further.
+    Pool { host: Host, process: Process, task: PoolTask, progress: Progress },
+    /// The pool manager has overwritten the area of a resource. Its versions begin again.
+    Overwritten { host: Host, resource: ResourceIx },
     /// The end of a run: the explorer has healed all faults, and the system is quiescent.
     AtRest,
 }
@@ -274,6 +279,8 @@ impl Event {
             | Event::GuestWrites { host, .. }
             | Event::GuestLanded { host, .. }
             | Event::GuestTold { host, .. }
+            | Event::Pool { host, .. }
+            | Event::Overwritten { host, .. }
             | Event::GuestLost { host, .. } => Some(host),
             Event::Sampled { .. } | Event::Vanished { .. } | Event::MediumChanged { .. } | Event::AtRest => None,
         }

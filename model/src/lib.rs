@@ -16,17 +16,20 @@ pub mod clock;
 pub mod event;
 pub mod external;
 pub mod history;
+pub mod hosted;
 pub mod illegal;
 pub mod instant;
 pub mod limits;
 pub mod manager;
 pub mod notice;
 pub mod outage;
+pub mod pool;
 mod released;
 pub mod setup;
 #[doc(hidden)]
 pub mod text;
 pub mod world;
+pub mod xleases;
 
 pub use action::Action;
 pub use clock::HostClock;

@@ -8,6 +8,7 @@ use lease_core::mutants::Mutant;
 use model::checker::ballots::Ballots;
 use model::checker::cluster::Cluster;
 use model::checker::plan::Plan;
+use model::checker::pool::Pool;
 use model::checker::search::{OnProgress, Options, Order, Outcome, Path, Progress, Stop};
 use model::checker::timed::Timed;
 use model::checker::{Finding, FollowError, Searched as Whole, Space};
@@ -103,6 +104,7 @@ pub(crate) fn search(subject: &Subject<'_>, manner: &SearchOptions) -> Result<An
         AnySpace::Ballots(space) => of_space(space, subject, case, manner),
         AnySpace::Timed(space) => of_space(space, subject, case, manner),
         AnySpace::Cluster(space) => of_space(space, subject, case, manner),
+        AnySpace::Pool(space) => of_space(space, subject, case, manner),
     })
 }
 
@@ -112,6 +114,7 @@ pub(crate) fn serve(subject: &Subject<'_>, address: SocketAddr) -> Result<io::Re
         AnySpace::Ballots(space) => space.serve(address),
         AnySpace::Timed(space) => space.serve(address),
         AnySpace::Cluster(space) => space.serve(address),
+        AnySpace::Pool(space) => space.serve(address),
     })
 }
 
@@ -119,6 +122,7 @@ enum AnySpace {
     Ballots(Arc<Ballots>),
     Timed(Arc<Timed>),
     Cluster(Arc<Cluster>),
+    Pool(Arc<Pool>),
 }
 
 fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &Case<'_>) -> R) -> Result<R, Misuse> {
@@ -141,6 +145,7 @@ fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &Case<'_>) -
                 let libvirt = scenario.behaviours.libvirt(*profile);
                 AnySpace::Timed(Arc::new(Timed::machines(setup, plan, libvirt)))
             }
+            Plan::Pool(plan) => AnySpace::Pool(Arc::new(Pool::new(setup, plan).map_err(bad)?)),
             Plan::Cluster(plan) => AnySpace::Cluster(Arc::new(Cluster::new(setup, plan))),
         };
         Ok(work(space, &case))

@@ -4,7 +4,7 @@ use super::{Sizes, Time, name};
 use crate::misuse::Misuse;
 use crate::screen::Screen;
 use clap::Args;
-use domain::layout::Domain;
+use domain::layout::{Domain, NewDisk};
 use domain::listing::{Lease, leases};
 use lease_core::format::{Geometry, Name};
 use std::path::{Path, PathBuf};
@@ -19,6 +19,15 @@ pub(crate) struct Arguments {
     /// Create a lease for this machine; can be repeated
     #[arg(long = "vm", value_name = "UUID", value_parser = name)]
     machines: Vec<Name>,
+    /// Create an empty disk of 128 MiB with its volume lease; can be repeated
+    #[arg(long = "disk", value_name = "ALIAS:IMAGE:VOLUME")]
+    disks: Vec<NewDisk>,
+    /// Make a block domain, with a sparse file for each logical volume
+    #[arg(long, conflicts_with_all = ["description", "remote_path"])]
+    block: bool,
+    /// The version of the domain. 3 has no leases of machines
+    #[arg(long, value_name = "3|4|5", default_value_t = 5, value_parser = clap::value_parser!(u8).range(3..=5))]
+    format: u8,
     /// The name of the domain
     #[arg(long, value_name = "TEXT", default_value = "data")]
     description: String,
@@ -34,6 +43,9 @@ pub(crate) struct Arguments {
 pub(super) fn make(arguments: &Arguments, screen: &mut Screen) -> Result<(), Misuse> {
     let domain = Domain {
         uuid: arguments.uuid,
+        version: arguments.format,
+        is_block: arguments.block,
+        disks: arguments.disks.clone(),
         description: arguments.description.clone(),
         remote_path: arguments.remote_path.clone(),
         geometry: arguments.sizes.geometry(&arguments.folder)?.unwrap_or(Geometry::S512A1M),

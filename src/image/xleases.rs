@@ -6,8 +6,8 @@ use crate::screen::Screen;
 use clap::{Args, ValueEnum};
 use domain::crashes::{Searched, search};
 use domain::file::FileVolume;
-use domain::xleases::{Behaviour, Operation, Plan, Refused, plan};
 use lease_core::format::{Geometry, Name};
+use model::xleases::{Behaviour, Operation, Plan, Refused, plan};
 use reports::account::counted;
 use std::path::{Path, PathBuf};
 

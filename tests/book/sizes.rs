@@ -41,7 +41,7 @@ const WORDS_MAX: &[(&str, usize)] = &[
     ("docs/trust.md", 650),
     ("docs/tutorial.md", 300),
     ("docs/virtual-machines.md", 1_200),
-    ("docs/vms.md", 3_700),
+    ("docs/vms.md", 4_250),
     ("docs/weak-points.md", 1_800),
 ];
 

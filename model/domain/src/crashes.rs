@@ -6,12 +6,13 @@
 
 mod invariant;
 
-pub use invariant::Violation;
+pub use model::xleases::invariant::Violation;
 
-use crate::volume::{Memory, Sectors, Shape, Write};
-use crate::xleases::{Behaviour, Operation, Plan, plan};
 use lease_core::format::{Geometry, HostBlock, Leader, Name};
 use lease_core::numbers::{HostId, Lver, Stamp};
+use model::xleases::invariant::leader_at;
+use model::xleases::volume::{Memory, Sectors, Shape, Write};
+use model::xleases::{Behaviour, Operation, Plan, plan};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 const NAMES: [&str; 10] = ["vm1", "vm2", "vm3", "vm4", "vm5", "vm6", "vm7", "vm8", "vm9", "job"];
@@ -63,7 +64,7 @@ pub fn search(geometry: Geometry, planner: Planner<'_>) -> Searched {
     while let Some((state, way)) = queue.pop_front() {
         let found = invariant::check(&state, planner);
         found.iter().for_each(|violation| _ = violations.entry(*violation).or_insert_with(|| way.clone()));
-        if found.iter().any(|it| it.is_lasting()) {
+        if found.iter().any(invariant::is_lasting) {
             continue;
         }
         // After a violation only its consequences are of interest, not further crashes.
@@ -184,6 +185,6 @@ impl State {
     }
 
     fn leader(&self, offset: u64) -> Option<Leader> {
-        self.volume.sectors.get(&offset).map(|sector| Leader::peek(sector).1).filter(|it| !it.resource_name.is_empty())
+        leader_at(&self.volume, offset)
     }
 }

@@ -1,8 +1,8 @@
 //! A volume in a file or on a device.
 
-use crate::volume::{Sectors, Shape, Volume, Write, bytes_of};
 use images::ImageError;
 use lease_core::format::{Geometry, Leader, magic};
+use model::xleases::volume::{Sectors, Shape, Volume, Write, bytes_of};
 use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
@@ -44,7 +44,9 @@ impl FileVolume {
         let geometry = stated.or(given).or_else(of_ids);
         let geometry = geometry.ok_or_else(|| wrong(path, "a lease, an ids volume beside it, or -Z and -A", "none"))?;
         let size = file.seek(SeekFrom::End(0)).map_err(unreadable)?;
-        Ok(FileVolume { path: path.to_owned(), file, shape: Shape { geometry, size, grows: path.is_file() } })
+        // A file of 1 GiB outside a file domain is the copy of a logical volume, and must fit into it again.
+        let grows = path.is_file() && (size != 1 << 30 || path.with_file_name("../dom_md").is_dir());
+        Ok(FileVolume { path: path.to_owned(), file, shape: Shape { geometry, size, grows } })
     }
 
     /// Makes the writes. Each is on the storage before the next begins.

@@ -1,29 +1,77 @@
-//! Makes a file domain of version 5, as vdsm lays it out.
+//! Makes a domain, as vdsm lays it out.
 
 use crate::file::{FileVolume, wrong};
-use crate::xleases::{Behaviour, Operation, Plan, plan};
+use crate::metadata::{Metadata, RESERVED_SLOTS, offset_of_slot};
 use images::{Fresh, ImageError, Make};
 use lease_core::format::{Geometry, Name};
+use model::xleases::{Behaviour, Operation, Plan, plan};
 use std::fs::File;
+use std::io::{Seek as _, SeekFrom, Write as _};
 use std::path::Path;
 
-const MAILBOX_SIZE: u64 = 16 << 20;
+const MIB: u64 = 1 << 20;
+/// The smallest logical volume of a block domain, and the size of each new disk.
+const EXTENT: u64 = 128 * MIB;
+const LEASES_SLOTS: u64 = 2048;
+
+/// The special volumes with their sizes before they are formatted. Version 3 lacks the first.
+const OF_FILES: [(&str, u64); 3] = [("xleases", 0), ("inbox", 16 * MIB), ("outbox", 16 * MIB)];
+const OF_BLOCKS: [(&str, u64); 6] = [
+    ("xleases", 1024 * MIB),
+    ("inbox", EXTENT),
+    ("outbox", EXTENT),
+    ("ids", EXTENT),
+    ("leases", LEASES_SLOTS * MIB),
+    ("metadata", EXTENT),
+];
 
 /// A domain that belongs to no pool yet.
 #[derive(Clone, Debug)]
 pub struct Domain {
     /// It is also the name of the lockspace.
     pub uuid: Name,
+    /// 3, 4 or 5.
+    pub version: u8,
+    /// Whether it is a block domain. Each logical volume becomes a sparse file. LVM's tags are not written.
+    pub is_block: bool,
     /// The name that people see.
     pub description: String,
     /// The server and folder from which hosts mount it.
     pub remote_path: String,
-    /// Sectors of 4096 bytes make it a Gluster domain, others an NFS domain.
+    /// Sectors of 4096 bytes make a file domain a Gluster domain, others an NFS domain.
     pub geometry: Geometry,
     /// Seconds since 1970.
     pub time: u32,
     /// The machines that get a lease.
     pub machines: Vec<Name>,
+    /// The empty disks. Each gets a volume lease.
+    pub disks: Vec<NewDisk>,
+}
+
+/// A disk with one raw volume.
+#[derive(Clone, Debug)]
+pub struct NewDisk {
+    image: String,
+    volume: String,
+    alias: String,
+}
+
+impl std::str::FromStr for NewDisk {
+    type Err = &'static str;
+
+    /// Reads `ALIAS:IMAGE:VOLUME`. The last two become names of files.
+    fn from_str(text: &str) -> Result<NewDisk, &'static str> {
+        let is_word = |part: &str| {
+            (1..=Name::LENGTH).contains(&part.len())
+                && part.chars().all(|it| it.is_ascii_alphanumeric() || "-_".contains(it))
+        };
+        match text.split(':').collect::<Vec<_>>()[..] {
+            [alias, image, volume] if text.split(':').all(is_word) => {
+                Ok(NewDisk { alias: alias.to_owned(), image: image.to_owned(), volume: volume.to_owned() })
+            }
+            _ => Err("expected ALIAS:IMAGE:VOLUME, each of 1 to 48 letters, digits, - and _"),
+        }
+    }
 }
 
 impl Domain {
@@ -31,38 +79,59 @@ impl Domain {
     ///
     /// # Errors
     ///
-    /// If the folder exists or cannot be written, or a name cannot be stored.
+    /// If the folder exists or cannot be written, or vdsm has no such domain.
     pub fn make(&self, folder: &Path) -> Result<(), ImageError> {
-        let texts = [&String::from_utf8_lossy(self.uuid.text()).into_owned(), &self.description, &self.remote_path];
-        if let Some(text) = texts.iter().find(|text| !text.bytes().all(|byte| (b' '..=b'~').contains(&byte))) {
-            return Err(wrong(folder, "printable ASCII characters", format_args!("{text:?}")));
-        }
+        self.check().map_err(|(expected, found)| wrong(folder, expected, found))?;
         std::fs::create_dir(folder).map_err(|error| wrong(folder, "the name of a new folder", error))?;
         self.fill(folder).inspect_err(|_| _ = std::fs::remove_dir_all(folder))
     }
 
+    fn check(&self) -> Result<(), (&'static str, String)> {
+        let texts = [&self.uuid_text(), &self.description, &self.remote_path];
+        let mut names =
+            OF_BLOCKS.iter().map(|(name, _)| *name).chain(["SDM"]).collect::<std::collections::BTreeSet<_>>();
+        if let Some(text) = texts.iter().find(|text| !text.bytes().all(|byte| (b' '..=b'~').contains(&byte))) {
+            Err(("printable ASCII characters", format!("{text:?}")))
+        } else if let Some(disk) = self.disks.iter().find(|disk| !names.insert(&disk.volume)) {
+            Err(("a name of its own for each volume", format!("{:?} again", disk.volume)))
+        } else if self.geometry != Geometry::S512A1M && (self.is_block || self.version < 5) {
+            Err(("sectors of 512 bytes, except in a file domain of version 5", self.geometry.sector().to_string()))
+        } else if self.version < 4 && !self.machines.is_empty() {
+            Err(("version 4 or 5 for the leases of machines", self.version.to_string()))
+        } else if self.is_block && RESERVED_SLOTS + self.first_slot() + self.disks.len() as u64 > LEASES_SLOTS {
+            Err(("a slot for each disk", format!("{} disks", self.disks.len())))
+        } else {
+            Ok(())
+        }
+    }
+
+    fn uuid_text(&self) -> String {
+        String::from_utf8_lossy(self.uuid.text()).into_owned()
+    }
+
+    /// The number of the first volume's metadata in a block domain.
+    fn first_slot(&self) -> u64 {
+        if self.version < 5 { 4 } else { 1 }
+    }
+
     fn fill(&self, folder: &Path) -> Result<(), ImageError> {
-        let (uuid, geometry, special) = (self.uuid, self.geometry, folder.join("dom_md"));
-        let create = || {
-            std::fs::create_dir(&special)?;
-            std::fs::create_dir(folder.join("images"))?;
-            for (name, size) in [("inbox", MAILBOX_SIZE), ("outbox", MAILBOX_SIZE), ("xleases", 0)] {
-                File::create(special.join(name))?.set_len(size)?;
-            }
-            std::fs::write(special.join("metadata"), self.metadata())
+        let (special, volumes) = match self.is_block {
+            true => (folder.to_owned(), &OF_BLOCKS[..]),
+            false => (folder.join("dom_md"), &OF_FILES[..]),
         };
-        create().map_err(|error| wrong(folder, "to be written", error))?;
-        let how = Make { io_timeout: 10, sector: Some(geometry.sector()), align: Some(geometry.align()) };
-        images::make(&special.join("ids"), &[Fresh::Lockspace { name: uuid, offset: 0 }], how)?;
-        let (resource, offset) = (Name::from_text("SDM").expect("it is short"), geometry.align());
-        images::make(
-            &special.join("leases"),
-            &[Fresh::Resource { lockspace: uuid, resource, offset, num_hosts: 0 }],
-            how,
-        )?;
-        let additions = self.machines.iter().map(|name| Operation::Add(*name, None));
-        for operation in std::iter::once(Operation::Format(uuid, self.time)).chain(additions) {
-            let volume = FileVolume::open(&special.join("xleases"), Some(geometry))?;
+        volumes[usize::from(self.version < 4)..]
+            .iter()
+            .try_for_each(|(name, size)| write(&special.join(name), *size, ""))?;
+        if !self.is_block {
+            write(&special.join("metadata"), 0, &self.metadata())?;
+            std::fs::create_dir(folder.join("images")).map_err(|error| wrong(folder, "to be written", error))?;
+        }
+        self.format(&special.join("ids"), Fresh::Lockspace { name: self.uuid, offset: 0 })?;
+        self.add_lease(&special.join("leases"), 1, "SDM")?;
+        (self.first_slot()..).zip(&self.disks).try_for_each(|(slot, disk)| self.add_disk(folder, slot, disk))?;
+        let format = (self.version >= 4).then_some(Operation::Format(self.uuid, self.time));
+        for operation in format.into_iter().chain(self.machines.iter().map(|name| Operation::Add(*name, None))) {
+            let volume = FileVolume::open(&special.join("xleases"), Some(self.geometry))?;
             let Plan { writes, result } = plan(&volume, operation, Behaviour::Vdsm);
             result.map_err(|why| wrong(folder, "a lease for each machine", format_args!("that {why}")))?;
             volume.apply(&writes)?;
@@ -70,16 +139,61 @@ impl Domain {
         Ok(())
     }
 
-    /// The checksum covers the sorted lines without their ends.
-    fn metadata(&self) -> String {
-        let Domain { description, remote_path, geometry, .. } = self;
-        let (align, sector, uuid) = (geometry.align(), geometry.sector(), String::from_utf8_lossy(self.uuid.text()));
-        let kind = if sector == 512 { "NFS" } else { "GLUSTERFS" };
-        let text = format!(
-            "ALIGNMENT={align}\nBLOCK_SIZE={sector}\nCLASS=Data\nDESCRIPTION={description}\nIOOPTIMEOUTSEC=10\n\
-             LEASERETRIES=3\nLEASETIMESEC=60\nLOCKPOLICY=\nLOCKRENEWALINTERVALSEC=5\nPOOL_UUID=\n\
-             REMOTE_PATH={remote_path}\nROLE=Regular\nSDUUID={uuid}\nTYPE={kind}\nVERSION=5\n"
-        );
-        format!("{text}_SHA_CKSUM={}\n", sha1_smol::Sha1::from(text.replace('\n', "")).digest())
+    fn add_disk(&self, folder: &Path, slot: u64, disk: &NewDisk) -> Result<(), ImageError> {
+        if self.is_block {
+            write(&folder.join(&disk.volume), EXTENT, "")?;
+            write(&folder.join("metadata"), offset_of_slot(self.version, slot), &self.metadata_of(disk))?;
+            return self.add_lease(&folder.join("leases"), RESERVED_SLOTS + slot, &disk.volume);
+        }
+        let volume = folder.join("images").join(&disk.image).join(&disk.volume);
+        write(&volume, EXTENT, "")?;
+        write(&volume.with_extension("meta"), 0, &self.metadata_of(disk))?;
+        self.add_lease(&volume.with_extension("lease"), 0, &disk.volume)
     }
+
+    fn add_lease(&self, path: &Path, slot: u64, name: &str) -> Result<(), ImageError> {
+        let (resource, offset) = (Name::from_text(name).expect("it was measured"), slot * self.geometry.align());
+        self.format(path, Fresh::Resource { lockspace: self.uuid, resource, offset, num_hosts: 0 })
+    }
+
+    fn format(&self, path: &Path, area: Fresh) -> Result<(), ImageError> {
+        let how = Make { io_timeout: 10, sector: Some(self.geometry.sector()), align: Some(self.geometry.align()) };
+        images::make(path, &[area], how).map(drop)
+    }
+
+    fn metadata(&self) -> String {
+        let Domain { description, remote_path, geometry, version, .. } = self;
+        let (align, sector, uuid) = (geometry.align(), geometry.sector(), self.uuid_text());
+        let kind = if sector == 512 { "NFS" } else { "GLUSTERFS" };
+        let sizes = if *version < 5 { String::new() } else { format!("ALIGNMENT={align}\nBLOCK_SIZE={sector}") };
+        let text = format!(
+            "CLASS=Data\nDESCRIPTION={description}\nIOOPTIMEOUTSEC=10\nLEASERETRIES=3\nLEASETIMESEC=60\nLOCKPOLICY=\n\
+             LOCKRENEWALINTERVALSEC=5\nPOOL_UUID=\nREMOTE_PATH={remote_path}\nROLE=Regular\nSDUUID={uuid}\nTYPE={kind}\n\
+             VERSION={version}\n{sizes}"
+        );
+        Metadata::read(&text).of_domain()
+    }
+
+    fn metadata_of(&self, NewDisk { image, alias, .. }: &NewDisk) -> String {
+        let (time, uuid, kind) = (self.time, self.uuid_text(), if self.is_block { "PREALLOCATED" } else { "SPARSE" });
+        let size =
+            if self.version < 5 { format!("MTIME=0\nSIZE={}", EXTENT / 512) } else { format!("SEQ=0\nCAP={EXTENT}") };
+        let text = format!(
+            "CTIME={time}\nDESCRIPTION={{\"DiskAlias\":\"{alias}\"}}\nDISKTYPE=DATA\nDOMAIN={uuid}\nFORMAT=RAW\nGEN=0\n\
+             IMAGE={image}\nLEGALITY=LEGAL\nPUUID=00000000-0000-0000-0000-000000000000\nTYPE={kind}\nVOLTYPE=LEAF\n{size}"
+        );
+        Metadata::read(&text).of_volume()
+    }
+}
+
+/// Creates a file that reaches at least to the offset, and writes the text there.
+fn write(path: &Path, offset: u64, text: &str) -> Result<(), ImageError> {
+    let write = || {
+        path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
+        let mut file = File::options().write(true).create(true).truncate(false).open(path)?;
+        file.set_len(file.metadata()?.len().max(offset))?;
+        file.seek(SeekFrom::Start(offset))?;
+        file.write_all(text.as_bytes())
+    };
+    write().map_err(|error| wrong(path, "to be written", error))
 }

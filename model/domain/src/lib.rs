@@ -2,7 +2,7 @@
 
 pub mod crashes;
 pub mod file;
+pub mod hosted;
 pub mod layout;
 pub mod listing;
-pub mod volume;
-pub mod xleases;
+pub mod metadata;

@@ -1,9 +1,9 @@
 //! Lists the leases of a domain.
 
 use crate::file::{FileVolume, wrong};
-use crate::volume::Volume as _;
 use images::ImageError;
 use lease_core::format::{Leader, magic};
+use model::xleases::volume::Volume as _;
 use std::path::{Path, PathBuf};
 
 /// A lease of a domain.

@@ -16,6 +16,8 @@ pub enum Plan {
     Machines(TimedPlan),
     /// One virtual machine without a lease, and the manager that starts it.
     Cluster(ClusterPlan),
+    /// The pool manager, which adds and removes the leases of machines.
+    Pool(PoolPlan),
 }
 
 impl Plan {
@@ -24,8 +26,8 @@ impl Plan {
         let reductions = match self {
             Plan::Ballots(plan) => &mut plan.reductions,
             Plan::HostIds(plan) | Plan::Leases(plan) | Plan::Machines(plan) => &mut plan.reductions,
-            // This kind has no reductions, but accepts their names.
-            Plan::Cluster(_) => return Reductions::ALL.without(name).is_some(),
+            // These kinds have no reductions, but accept their names.
+            Plan::Cluster(_) | Plan::Pool(_) => return Reductions::ALL.without(name).is_some(),
         };
         reductions.without(name).map(|fewer| *reductions = fewer).is_some()
     }
@@ -116,6 +118,23 @@ pub struct ClusterPlan {
     /// Whether the machine may migrate to the other host while it runs. The last answer of a migration may be lost.
     /// Then the source host considers the migration failed.
     pub migrations: bool,
+}
+
+/// The plan of a pool.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct PoolPlan {
+    /// Whether an administrator may confirm that a host was rebooted although it still is the pool manager.
+    pub false_confirmations: bool,
+    pub starts: Starts,
+}
+
+/// When the machine of a pool may start.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Starts {
+    Never,
+    /// Unless a task is about to overwrite its lease.
+    Guarded,
+    Always,
 }
 
 /// How libvirt handles the lease of a virtual machine.

@@ -55,6 +55,14 @@ impl Agreement {
         Agreement(vec![commits; setup.resources.len()])
     }
 
+    /// A lease that was removed and added begins with version 0 again.
+    pub(super) fn overwritten(&mut self, event: &Event) {
+        if let Event::Overwritten { resource, .. } = event {
+            let commits = &mut self.0[usize::from(resource.0)];
+            *commits = Commits { by_host: vec![Lver(0); commits.by_host.len()], ..Commits::default() };
+        }
+    }
+
     pub(super) fn written(&mut self, at: Instant, written: &Written, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
         let Some(spot) = written.spot else { return Ok(()) };
         let Area::Resource(resource) = spot.area else { return Ok(()) };

@@ -230,6 +230,7 @@ mod tests {
                 lockspaces: vec![space],
                 resources: vec![index.lease()],
                 indices: vec![index],
+                pool: None,
                 vms: Vec::new(),
                 written: Vec::new(),
                 finder: Default::default(),

@@ -3,6 +3,7 @@
 use super::causes::damages;
 use crate::action::Action;
 use crate::event::Event;
+use crate::pool::PoolStep;
 
 macro_rules! kinds {
     ($( $name:ident )*) => {
@@ -14,6 +15,8 @@ macro_rules! kinds {
             Renamed,
             /// The event damages or replaces a medium, or falsifies what is read from it.
             Damage,
+            /// A process takes itself for the pool manager.
+            RoleTaken,
         }
 
         impl Kind {
@@ -21,6 +24,7 @@ macro_rules! kinds {
             pub(super) fn of(event: &Event) -> Kind {
                 match event {
                     Event::Chosen(Action::Rename { .. }) => Kind::Renamed,
+                    Event::Chosen(Action::Pool { step: PoolStep::TakeRole, .. }) => Kind::RoleTaken,
                     event if damages(event) => Kind::Damage,
                     $( Event::$name { .. } => Kind::$name, )*
                 }
@@ -38,6 +42,7 @@ kinds! {
     Down Up DaemonUp DaemonDown WdmdDown Stalled Resumed
     PathChanged ClockChanged MediumChanged
     CpusRun CpusStop MemoryReceived GuestWrites GuestLanded GuestTold GuestLost
+    Pool Overwritten
     AtRest
 }
 

@@ -41,6 +41,7 @@ mod life;
 mod outbid;
 mod own_block;
 mod pace;
+mod pool;
 mod progress;
 mod property;
 mod residue;
@@ -89,6 +90,7 @@ pub struct History {
     declared: declared::Declared,
     copies: copies::Copies,
     beliefs: beliefs::Beliefs,
+    pool: pool::Pool,
     vm_downtime: vm_downtime::VmDowntime,
     counter: counts::Counter,
     violations: Violations,
@@ -120,6 +122,7 @@ impl History {
             declared: declared::Declared::default(),
             copies: copies::Copies::default(),
             beliefs: beliefs::Beliefs::default(),
+            pool: pool::Pool::new(setup),
             vm_downtime: vm_downtime::VmDowntime::new(setup),
             counter: counts::Counter::new(setup),
             violations: Violations::default(),
@@ -405,6 +408,12 @@ listeners! { |h, e|
     index::EVENTS => h.indices.on_event(e.at, e.event, e.facts),
     copies::EVENTS => h.copies.on_event(e.at, e.event, e.facts),
     beliefs::EVENTS => h.beliefs.on_event(e.at, e.event, e.facts),
+    pool::EVENTS => h.pool.one_manager(e.at, e.event, e.facts),
+    pool::EVENTS => h.pool.on_event(e.at, e.event, &h.ledger, e.facts),
+    const { Kinds::of(&[Kind::Overwritten]) } => {
+        h.agreement.overwritten(e.event);
+        Ok(())
+    },
     vm_downtime::EVENTS => h.vm_downtime.on_event(e.at, e.event, e.facts),
     pace::EVENTS => pace::begins(e.at, e.event, &h.ledger, e.facts),
     events::EVENTS => h.events.on_event(e, &h.ledger),

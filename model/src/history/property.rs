@@ -80,6 +80,12 @@ properties! {
         "A virtual machine that lost its host runs again within the time that its scenario states, neither later nor earlier."
     Belief "I-BELIEF"
         "The manager never believes that a virtual machine runs on two hosts while only one copy has run at a time."
+    PoolManager "I-SPM"
+        "Only the host that became the pool manager last changes the pool's metadata."
+    Xlease "I-XLEASE"
+        "The lease of a virtual machine is where the index says, and no other lease is there."
+    Volume "I-VOLUME"
+        "A storage job changes a volume only as long as the volume has the generation for which the job was ordered."
 }
 
 impl fmt::Display for Property {

@@ -12,6 +12,8 @@ use super::reader::{Words, disk, expected};
 use super::request::{OfHost, REQUESTS, request_after, spell_out};
 use super::words::{EndingWords, EscapedName, Hex, Label, PartWords, PathWords, RequestWords, TaskWords, label};
 use crate::action::{Action, HostReport, Part};
+use crate::hosted::AgentState;
+use crate::pool::{PoolStep, PoolTask};
 use crate::setup::{Host, Process, Setup};
 use lease_core::api::{DiskId, Task};
 use lease_core::format::Name;
@@ -138,6 +140,7 @@ verbs! {
         "step-wall-clock" StepWallClock {}
         "split" SplitOff { disk }
         "manager" Manager { learns }
+        "hosted-engine" Hosted { state, score }
         "guest-lands" GuestLands { write }
         "guest-done" GuestDone { write }
         "guest-fails" GuestFails { write }
@@ -150,6 +153,7 @@ verbs! {
         "hang-up" HangUp {}
         "garbage" Garble {}
         "believed-running" Belief { runs }
+        "pool" Pool { step }
         "run-cpus" RunCpus {}
         "receive-memory" ReceiveMemory { from }
         "stop-cpus" StopCpus {}
@@ -238,11 +242,8 @@ fields! {
         "gone" => PathState::Gone,
         other => return Err(expected("open, hung, errno N or gone", other)),
     });
-    HostReport: |learns| HostReport::ALL.iter().find(|(_, known)| known == learns).expect("all are there").0, |words, _setup| {
-        let known = HostReport::ALL.map(|(word, _)| word).join(", ");
-        let word = words.word(&known)?;
-        HostReport::ALL.into_iter().find(|(known, _)| *known == word).map(|(_, learns)| learns).ok_or_else(|| expected(&known, word))
-    };
+    HostReport: |learns| HostReport::ALL.iter().find(|(_, known)| known == learns).expect("all are there").0, |words, _setup| one_of(words, &HostReport::ALL);
+    AgentState: |state| state.name(), |words, _setup| one_of(words, &AgentState::ALL);
     bool: |is| if *is { "yes" } else { "no" }, |words, _setup| match words.word("yes or no")? {
         "yes" => Ok(true),
         "no" => Ok(false),
@@ -251,6 +252,51 @@ fields! {
     u64: |number| number, |words, _setup| words.number("a number");
     i32: |number| number, |words, _setup| words.number("a number");
     Arc<[u8]>: |bytes| Hex(bytes), |words, _setup| words.hex();
+}
+
+fn one_of<T: Copy>(words: &mut Words<'_>, all: &[(&str, T)]) -> Result<T, String> {
+    let known = all.iter().map(|(word, _)| *word).collect::<Vec<_>>().join(", ");
+    let word = words.word(&known)?;
+    all.iter().find(|(known, _)| *known == word).map(|(_, value)| *value).ok_or_else(|| expected(&known, word))
+}
+
+impl Field for PoolStep {
+    fn put(&self, line: &mut String, setup: &Setup) {
+        match *self {
+            PoolStep::TakeRole => put(line, "take-role"),
+            PoolStep::Write => put(line, "write"),
+            PoolStep::Tear => put(line, "tear"),
+            PoolStep::Begin(PoolTask::AddLease(name)) => put(line, format_args!("add {}", EscapedName(name))),
+            PoolStep::Begin(PoolTask::RemoveLease(name)) => put(line, format_args!("remove {}", EscapedName(name))),
+            PoolStep::Begin(PoolTask::Rebuild) => put(line, "rebuild"),
+            PoolStep::Begin(PoolTask::Format) => put(line, "format"),
+            PoolStep::Begin(PoolTask::Extend) => put(line, "extend"),
+            PoolStep::Begin(PoolTask::Job { volume, generation }) => {
+                let (lockspace, name) = setup.names(volume);
+                put(line, format_args!("job {} {} {generation}", EscapedName(lockspace), EscapedName(name)));
+            }
+        }
+    }
+    fn take(words: &mut Words<'_>, setup: &Setup) -> Result<Self, String> {
+        let known = "take-role, write, tear, add, remove, rebuild, format, extend or job";
+        Ok(PoolStep::Begin(match words.word(known)? {
+            "take-role" => return Ok(PoolStep::TakeRole),
+            "write" => return Ok(PoolStep::Write),
+            "tear" => return Ok(PoolStep::Tear),
+            "add" => PoolTask::AddLease(words.name("a lease")?),
+            "remove" => PoolTask::RemoveLease(words.name("a lease")?),
+            "rebuild" => PoolTask::Rebuild,
+            "format" => PoolTask::Format,
+            "extend" => PoolTask::Extend,
+            "job" => {
+                let (lockspace, name) = (words.name("a lockspace")?, words.name("a resource")?);
+                let unknown = || expected("a resource of this setup", &name.shown().to_string());
+                let volume = setup.resource_named(&lockspace, &name).ok_or_else(unknown)?;
+                PoolTask::Job { volume, generation: words.number("a generation")? }
+            }
+            other => return Err(expected(known, other)),
+        }))
+    }
 }
 
 impl Field for Host {

@@ -3,6 +3,7 @@
 use super::words::{EndingWords, EscapedName, Hex, PartWords, PathWords, RequestWords, TaskWords};
 use crate::action::Part;
 use crate::event::{Event, Ping};
+use crate::pool::Progress;
 use crate::setup::{Area, Host, Process, ResourceIx, Setup};
 use lease_core::api::{
     Answer, DiskId, EngineEvent, Mode, PreviousRun, ReceivedEvent, Signal, TakeoverReason, WatchdogMessage,
@@ -202,6 +203,18 @@ impl fmt::Display for Line<'_> {
             Event::GuestTold { host, process, write, failed } => {
                 let how = if *failed { "has failed" } else { "is done" };
                 write!(f, "{} hears that write {write} {how}", self.who(*host, Some(*process)))
+            }
+            Event::Pool { host, process, task, progress } => {
+                let (who, task) = (setup.process_name(*host, *process), task.words(setup));
+                match progress {
+                    Progress::Wrote(subject) => write!(f, "{who} writes {subject} to {task}"),
+                    Progress::Done(None) => write!(f, "{who} is done: {task}"),
+                    Progress::Done(Some(offset)) => write!(f, "{who} is done: {task}, at byte {offset}"),
+                    Progress::Refused(why) => write!(f, "{who} cannot {task}: {why}"),
+                }
+            }
+            Event::Overwritten { host, resource } => {
+                write!(f, "{} overwrites {}", label(*host), setup.resource_text(*resource))
             }
             Event::GuestLost { host, write } => write!(f, "write {write} of a guest on {} is lost", label(*host)),
             Event::AtRest => f.write_str("everything is at rest"),

@@ -56,6 +56,7 @@ fn setup() -> Setup {
         disks: vec![DiskSetup { sector_size: 512, sectors: 6 * 2048 }; 2],
         lockspaces: vec![space("LS", 0), space("my space", MIB)],
         indices: Vec::new(),
+        pool: None,
         vms: Vec::new(),
         written: Vec::new(),
         finder: Default::default(),

@@ -97,6 +97,8 @@ impl World {
                 Some(host)
             }
             Action::Spawn { host, process } => {
+                // The last process with this number may have left a task.
+                self.pool_work.remove(&(host, process));
                 self.spawn(host, process, sink);
                 None
             }

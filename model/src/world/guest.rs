@@ -63,7 +63,7 @@ impl World {
     /// Checks whether an action is possible, and returns its cost.
     pub(super) fn may_guest(&self, at: Instant, action: &Action) -> Result<Cost, Illegal> {
         match *action {
-            Action::Manager { host, .. } => self.known(host).map(|_| FREE),
+            Action::Manager { host, .. } | Action::Hosted { host, .. } => self.known(host).map(|_| FREE),
             Action::Belief { host, process, .. } => self.machine(host, process).map(|_| FREE),
             Action::RunCpus { host, process } => {
                 self.machine(host, process)?;
@@ -133,7 +133,7 @@ impl World {
     /// Carries out an action. Returns `None`, because no deadline depends on virtual machines.
     pub(super) fn do_guest(&mut self, action: &Action, sink: &mut dyn Sink) -> Option<Host> {
         let event = match *action {
-            Action::Manager { .. } | Action::Belief { .. } => return None,
+            Action::Manager { .. } | Action::Hosted { .. } | Action::Belief { .. } => return None,
             Action::RunCpus { host, process } => {
                 let vm = usize::from(process.0);
                 if self.guests.starts.len() <= vm {

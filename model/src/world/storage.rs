@@ -8,7 +8,9 @@ use crate::illegal::Illegal;
 use crate::instant::Instant;
 use crate::limits::{Budget, Limits};
 use crate::notice::Notice;
+use crate::pool::first_volume;
 use crate::setup::{Host, Setup};
+use crate::xleases::volume::Write;
 use lease_core::api::{DiskId, Input, IoResult, Output, Place, ReadData, Slot, Task};
 use lease_core::format::{Geometry, init};
 use lease_core::numbers::Time;
@@ -555,6 +557,11 @@ fn cut(count: u32, bytes: &Bytes, length: u64, size: u64) -> Vec<Run> {
 fn formatted(setup: &Setup) -> Vec<Platter> {
     let fresh = |disk: &crate::setup::DiskSetup| Platter::new(disk.sector_size, disk.sectors);
     let mut platters: Vec<Platter> = setup.disks.iter().map(fresh).collect();
+    if let Some(pool) = &setup.pool {
+        let (align, sectors) = (pool.shape.geometry.align(), first_volume(pool, setup).sectors);
+        let index = Write { subject: "the index", range: align..2 * align, sectors };
+        crate::pool::storage::land(pool, &mut platters[usize::from(pool.xleases.disk.0)], &index);
+    }
     let mut write = |disk: DiskId, offset: u64, geometry: Geometry, runs: &[(u32, Bytes)]| {
         let platter = &mut platters[usize::from(disk.0)];
         let size = u64::from(platter.sector_size());

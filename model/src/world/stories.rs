@@ -54,6 +54,7 @@ fn two_hosts() -> Setup {
             io_timeout: 10,
         }],
         indices: Vec::new(),
+        pool: None,
         vms: Vec::new(),
         written: Vec::new(),
         finder: Default::default(),

@@ -4,6 +4,8 @@ use super::spans::{Spans, State};
 use super::{Names, SECOND, capital, length};
 use lease_core::api::{DiskId, EngineEvent, Mode, Request, Signal, TakeoverReason};
 use model::action::{HostReport, Part};
+use model::hosted::AgentState;
+use model::pool::{PoolStep, PoolTask};
 use model::setup::{Host, Process, ResourceIx};
 use model::{Action, Event, Instant};
 use scenarios::Case;
@@ -57,6 +59,8 @@ pub(super) enum Kind {
     /// An event or a request for another host.
     Message,
     Command,
+    /// A host took the role of the pool manager, or began a task.
+    Pool,
     Asked,
     Refused,
 }
@@ -190,6 +194,19 @@ impl<'a> Narrator<'a> {
             Action::SplitOff { .. } => fault(format!("the storage split: {} got its own copy of the disk", who())),
             Action::Rollback { .. } => fault("the disk was rolled back to a snapshot".to_owned()),
             Action::Edit { .. } => fault("a sector of the lease disk was overwritten from outside".to_owned()),
+            Action::Pool { step: PoolStep::TakeRole, .. } => {
+                Fact::new(Kind::Pool, format!("{} became the pool manager", who()))
+            }
+            Action::Pool { step: PoolStep::Begin(task), .. } if *task != PoolTask::Extend => {
+                let kind = if *task == PoolTask::Rebuild { Kind::Command } else { Kind::Pool };
+                Fact::new(kind, format!("{} began to {}", who(), task.words(self.names.0)))
+            }
+            Action::Pool { step: PoolStep::Tear, .. } => {
+                fault(format!("the pool manager on {} crashed within a write", who()))
+            }
+            Action::Hosted { state: AgentState::Starting, .. } => {
+                Fact::new(Kind::Manager, format!("{} began to bring up the hosted engine", who()))
+            }
             Action::Manager { learns, .. } => {
                 let (kind, did) = match learns {
                     HostReport::Unreachable => (Kind::Manager, format!("lost contact with {}", who())),
@@ -216,6 +233,10 @@ impl<'a> Narrator<'a> {
                     HostReport::AnswersLost => (Kind::Manager, format!("began to lose the answers of {}", who())),
                     HostReport::Repeated => {
                         (Kind::Concluded, format!("exchanged an old message with {} a second time", who()))
+                    }
+                    HostReport::Elected => (Kind::Command, format!("chose {} as the pool manager", who())),
+                    HostReport::DomainInUse => {
+                        (Kind::Manager, format!("kept a storage domain active for a machine on {}", who()))
                     }
                     HostReport::Restarted => (Kind::Manager, "was restarted".to_owned()),
                 };

@@ -60,6 +60,7 @@ fn points(fact: &Fact, focus: &Focus<'_>) -> i64 {
     use Property::{Agreement, Answers, Calm, Events, Generations, HostId, Index, Residue, Status, Value, Zombie};
     let of_kind = match (fact.kind, focus.property) {
         (Kind::Won(_) | Kind::Ballot(_), Some(Agreement))
+        | (Kind::Pool, Some(Property::PoolManager | Property::Xlease | Property::Volume))
         | (Kind::Command, Some(Value | Index))
         | (Kind::Message, Some(Events | Calm))
         | (Kind::FailedIo, Some(Value | Zombie | Status))
@@ -72,7 +73,7 @@ fn points(fact: &Fact, focus: &Focus<'_>) -> i64 {
         (Kind::Reset | Kind::LateIo | Kind::DaemonStarted | Kind::LeasesLost | Kind::Leaves, _) => 9,
         (Kind::Granted | Kind::MachineRuns | Kind::MachinePaused | Kind::MachineKilled | Kind::Manager, _) => 8,
         (Kind::FailedIo | Kind::Rejoined | Kind::MachineEnded, _) => 7,
-        (Kind::Repaired | Kind::Command, _) => 6,
+        (Kind::Repaired | Kind::Command | Kind::Pool, _) => 6,
         (Kind::Released | Kind::Message | Kind::Signalled, _) => 4,
         (Kind::Asked | Kind::Refused, _) => 3,
         (Kind::Won(_) | Kind::Ballot(_), _) => 0,

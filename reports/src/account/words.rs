@@ -123,9 +123,11 @@ impl Names<'_> {
         }
     }
 
-    /// The name of the virtual machine in a process, or `a program`.
+    /// The name of the virtual machine in a process, its role in the pool, or `a program`.
     pub fn program(self, process: Process) -> String {
-        let Some(vm) = self.0.vms.get(usize::from(process.0)) else { return "a program".to_owned() };
+        let Some(vm) = self.0.vms.get(usize::from(process.0)) else {
+            return self.0.pool_program(process).unwrap_or("a program").to_owned();
+        };
         machine(vm)
     }
 

@@ -7,6 +7,7 @@ use lease_core::api::{DiskId, EngineEvent, Mode, Signal, TakeoverReason, Watchdo
 use lease_core::format::HostEvent;
 use model::action::HostReport;
 use model::event::Ping;
+use model::pool::{PoolStep, PoolTask};
 use model::setup::{Host, Process, ResourceIx};
 use model::{Action, Event, Instant};
 use sim_disk::{Completion, IoId, PathState};
@@ -93,6 +94,9 @@ impl Story {
             Event::Ended { host, process } if usize::from(process.0) < self.setup.vms.len() => {
                 let text = format!("the process of {} ends", self.setup.process_name(*host, *process));
                 self.tell(at, *host, weight::CONSEQUENCE, None, text);
+            }
+            Event::Pool { host, task, .. } if *task != PoolTask::Extend => {
+                self.tell(at, *host, weight::CONSEQUENCE, None, event.text(&self.setup));
             }
             Event::SelfSignalled { host } => {
                 let text = format!("{}'s daemon kills itself with a signal that was for a holder", self.label(*host));
@@ -200,9 +204,27 @@ impl Story {
                     HostReport::Delayed => format!("messages between the manager and {label} begin to be late"),
                     HostReport::AnswersLost => format!("the answers of {label} to the manager begin to be lost"),
                     HostReport::Repeated => format!("an old message between the manager and {label} arrives again"),
+                    HostReport::Elected => format!("the manager chooses {label} as the pool manager"),
+                    HostReport::DomainInUse => {
+                        format!("the manager keeps a storage domain active for a machine on {label}")
+                    }
                     HostReport::Restarted => "the manager starts again".to_owned(),
                 };
                 return self.tell(at, *host, weight::CRUCIAL, None, text);
+            }
+            Action::Pool { host, step: PoolStep::TakeRole, .. } => {
+                return self.tell(
+                    at,
+                    *host,
+                    weight::CRUCIAL,
+                    None,
+                    format!("{} is the pool manager", self.label(*host)),
+                );
+            }
+            Action::Hosted { host, state, score } => {
+                let text =
+                    format!("{}'s agent of the hosted engine: {}, score {score}", self.label(*host), state.name());
+                return self.tell(at, *host, weight::CONSEQUENCE, None, text);
             }
             Action::StopClock { host } => (*host, "'s clock stands still".to_owned()),
             Action::JumpClock { host, micros } => (*host, format!("'s clock jumps forward by {} s", Seconds(*micros))),

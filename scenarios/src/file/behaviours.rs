@@ -27,7 +27,7 @@ pub struct Behaviours {
 #[error("expected a behaviour ({known}), found {0:?}", known = Behaviours::names().collect::<Vec<_>>().join(", "))]
 pub struct UnknownBehaviour(pub String);
 
-/// The only behaviour of wdmd. All others belong to the engine or to libvirt.
+/// The only behaviour of wdmd. All others belong to the engine, to libvirt or to vdsm.
 const LATE_CLOSE: &str = "late_close";
 
 /// When a virtual machine resumes after a stop or a migration, libvirt acquires its lease only in the version that the
@@ -38,10 +38,13 @@ pub(crate) const RESUMED_VERSION: &str = "resumed_version";
 /// ended. The real libvirt releases the lease as soon as it learns of the error.
 pub(crate) const DRAINED_RELEASE: &str = "drained_release";
 
+/// The pool manager changes the leases of machines in the safe way, and rebuilds their index when it starts.
+pub(crate) const SAFE_XLEASES: &str = "safe_xleases";
+
 impl Behaviours {
-    /// Returns the names of all behaviours: first those of the engine, then those of wdmd and libvirt.
+    /// Returns the names of all behaviours: first those of the engine, then those of wdmd, vdsm and libvirt.
     pub fn names() -> impl Iterator<Item = &'static str> {
-        Profile::BEHAVIOURS.iter().copied().chain([LATE_CLOSE, RESUMED_VERSION, DRAINED_RELEASE])
+        Profile::BEHAVIOURS.iter().copied().chain([LATE_CLOSE, SAFE_XLEASES, RESUMED_VERSION, DRAINED_RELEASE])
     }
 
     /// Returns an error if there is no behaviour of this name.
@@ -57,7 +60,7 @@ impl Behaviours {
         }
     }
 
-    /// Whether a behaviour of libvirt is the safe one under this profile.
+    /// Whether a behaviour of libvirt or vdsm is the safe one under this profile.
     pub(crate) fn is_safe(&self, behaviour: &str, profile: ProfileName) -> bool {
         let safe = profile != ProfileName::Sanlock385;
         self.of(profile).iter().any(|name| name == behaviour) != safe
@@ -74,8 +77,8 @@ impl Behaviours {
     /// The behaviours of the engine and of wdmd under this profile.
     pub(crate) fn profiles(&self, profile: ProfileName) -> (Profile, WdmdProfile) {
         let known = "names of behaviours are looked at when they are read";
-        let libvirt = [RESUMED_VERSION, DRAINED_RELEASE];
-        let engine = self.of(profile).iter().filter(|name| !libvirt.contains(&name.as_str()));
+        let others = [SAFE_XLEASES, RESUMED_VERSION, DRAINED_RELEASE];
+        let engine = self.of(profile).iter().filter(|name| !others.contains(&name.as_str()));
         match profile {
             ProfileName::Sanlock385 => {
                 engine.fold((Profile::SANLOCK_3_8_5, WdmdProfile::SANLOCK_3_8_5), |(engine, wdmd), name| {

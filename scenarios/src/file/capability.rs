@@ -126,6 +126,7 @@ impl Capability {
             None => false,
             Some(Plan::Ballots(plan)) => self.by_ballots(plan, any(plan.crashes), any(plan.late_writes)),
             Some(Plan::HostIds(plan) | Plan::Leases(plan) | Plan::Machines(plan)) => self.by_time(plan),
+            Some(Plan::Pool(_)) => self.0 == 13,
             Some(Plan::Cluster(_)) => matches!(self.0, 4 | 12),
         }
     }

@@ -3,7 +3,7 @@
 //!
 //! ```toml
 //! [check]
-//! world = "ballots"          # or "host-ids", "leases", "machines", "cluster": see model::checker
+//! world = "ballots"          # or "host-ids", "leases", "machines", "cluster", "pool": see model::checker
 //! crashes = "unlimited"      # or a number; each key has a default
 //! without = ["memory"]       # reductions to switch off; the default is none
 //! unique = { hardened = 499_429 }  # the number of states
@@ -18,7 +18,7 @@ use crate::file::cluster::{HostPlan, ResourcePlan};
 use crate::file::profile::ProfileName;
 use crate::file::vms::VmPlan;
 use model::Limits;
-use model::checker::plan::{BallotPlan, BrokenDisk, ClusterPlan, Plan, TimedPlan};
+use model::checker::plan::{BallotPlan, BrokenDisk, ClusterPlan, Plan, PoolPlan, Starts, TimedPlan};
 use model::manager::{PowerManagement, Unanswered};
 use model::setup::{HostSetup, Setup};
 
@@ -52,7 +52,7 @@ impl CheckPlan {
     }
 
     pub(crate) fn is_about_machines(&self) -> bool {
-        matches!(self.plan, Plan::Machines(_) | Plan::Cluster(_))
+        matches!(self.plan, Plan::Machines(_) | Plan::Cluster(_) | Plan::Pool(_))
     }
 
     /// The profiles under which the state space can be searched.
@@ -85,7 +85,7 @@ impl CheckPlan {
         if !(fewest..=3).contains(&count) {
             return Err((format!("{lockspaces} hosts in such a world"), count.to_string()));
         }
-        if resources.len() != 1 {
+        if resources.len() != 1 && !matches!(self.plan, Plan::Pool(_)) {
             return Err(("one resource at most".to_owned(), resources.len().to_string()));
         }
         let room = resources[0].num_hosts;
@@ -142,6 +142,7 @@ impl CheckPlan {
                 clock_faults: any(plan.pauses_with_clock || plan.lost_ticks > 0),
                 ..calm
             },
+            Plan::Pool(_) => calm,
             Plan::Cluster(_) => Limits { crashes: u32::MAX, cuts: u32::MAX, ..calm },
         }
     }
@@ -168,6 +169,10 @@ impl CheckPlan {
                     timed_faults(plan)
                 ),
                 self.tick_words(setup),
+            ],
+            Plan::Pool(plan) => vec![
+                format!("world: a pool with ideal leases; hosts {hosts}; {}", pool_faults(*plan)),
+                "tick: none, everything takes any time".to_owned(),
             ],
             Plan::Cluster(plan) => vec![
                 format!("world: a virtual machine without a lease; hosts {hosts}; {}", cluster_faults(plan)),
@@ -207,6 +212,8 @@ impl CheckPlan {
 
 const fn profiles(plan: &Plan) -> &'static [ProfileName] {
     match plan {
+        Plan::Pool(PoolPlan { starts: Starts::Never, .. }) => &ProfileName::ALL,
+        Plan::Pool(_) => &ProfileName::ENGINES,
         Plan::Cluster(_) => &[ProfileName::WithoutLeases],
         Plan::Ballots(_) | Plan::HostIds(_) | Plan::Leases(_) | Plan::Machines(_) => &ProfileName::ENGINES,
     }
@@ -244,6 +251,16 @@ fn ballot_faults(plan: &BallotPlan) -> String {
         Some(BrokenDisk::Initialised) => "; somebody initialises the resource, the leader first",
     };
     format!("{acquires}; {crashes}; {late}{broken}")
+}
+
+fn pool_faults(plan: PoolPlan) -> String {
+    let starts = match plan.starts {
+        Starts::Never => "",
+        Starts::Guarded => "; a machine starts at any time, unless a task is about to overwrite its lease",
+        Starts::Always => "; a machine starts at any time",
+    };
+    let people = if plan.false_confirmations { "; people say that a host was rebooted, and it was not" } else { "" };
+    format!("the pool manager adds and removes two leases, and ends between any two writes{starts}{people}")
 }
 
 fn cluster_faults(plan: &ClusterPlan) -> String {

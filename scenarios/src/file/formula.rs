@@ -26,6 +26,7 @@ timers! {
     FailsAfter "fails_after" Check "check" Destroy "destroy" AgentStart "agent_start"
     Poll "poll" NoRoute "no_route" NoAnswer "no_answer" Start "start" Fence "fence"
     ShortPause "short_pause" AllPauses "all_pauses" Blocked "blocked" Quiet "quiet" Reboot "reboot" Spared "spared"
+    StaleBlock "stale_block"
 }
 
 /// A time that the manager counts in failed polls.

@@ -14,6 +14,7 @@ pub(crate) mod incident;
 pub(crate) mod known;
 pub(crate) mod nearest;
 pub(crate) mod parse;
+pub(crate) mod pool;
 pub(crate) mod profile;
 pub(crate) mod reader;
 pub(crate) mod released;

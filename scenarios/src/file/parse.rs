@@ -39,6 +39,7 @@ mod cast;
 mod events;
 mod hosts;
 mod keys;
+mod pool;
 mod requests;
 mod script;
 
@@ -57,6 +58,7 @@ use crate::file::vms;
 use crate::file::{released, typography};
 use cast::{Cast, Plans};
 pub(crate) use events::hex;
+use lease_core::format::XleasesIndex;
 use model::history::Property;
 use model::limits::Budget;
 use model::setup::{Host, HostSet};
@@ -140,7 +142,7 @@ fn read(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, story: Stri
     let storages = vms::storages(reader)?;
     let lockspaces = areas::lockspaces(reader, geometry, &storages)?;
     let hosts = hosts::hosts(reader, allowed, geometry.max_hosts(), &lockspaces)?;
-    let resources = areas::resources(reader, geometry, &lockspaces, &hosts, beyond)?;
+    let mut resources = areas::resources(reader, geometry, &lockspaces, &hosts, beyond)?;
     let indices = areas::indices(reader, geometry, &lockspaces, &resources)?;
     if small && !indices.is_empty() {
         return Err(reader.bad(0, "[[index]]", "none in a world that is decided completely", "one"));
@@ -150,7 +152,7 @@ fn read(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, story: Stri
         let expected = "neither [[vm]] nor several [[storage]] in a world that is decided completely";
         return Err(reader.bad(0, "[check]", expected, "them"));
     }
-    let vms = vms::vms(reader, &hosts, &storages, &areas::resource_names(&lockspaces, &resources))?;
+    let mut vms = vms::vms(reader, &hosts, &storages, &areas::resource_names(&lockspaces, &resources))?;
     let workload = reader.table("workload", |table| workload(table, machines))?;
     let (latency, mix, faults) = reader.table("faults", |table| faults(table, beyond, &hosts, machines))?;
     let plans = Plans {
@@ -160,6 +162,27 @@ fn read(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, story: Stri
         indices: &indices,
         storages: &storages,
         vms: &vms,
+        pool: None,
+        hosted: None,
+    };
+    let cast = || Cast::new(plans, geometry.sector(), beyond);
+    let hosted = reader.optional("hosted_engine", |table| cast().hosted(table))?;
+    let pool = reader.optional("pool", |table| cast().pool(table, geometry, hosted))?;
+    if let Some(pool) = pool {
+        for (slot, lease) in pool::indexed(pool.lease, &resources, &vms, hosted).into_iter().enumerate() {
+            resources[lease].offset = pool.offset + XleasesIndex::lease_offset(geometry, slot);
+        }
+    }
+    hosted.into_iter().for_each(|hosted| vms[usize::from(hosted.vm)].is_external = true);
+    let plans = Plans {
+        hosts: &hosts,
+        lockspaces: &lockspaces,
+        resources: &resources,
+        indices: &indices,
+        storages: &storages,
+        vms: &vms,
+        pool,
+        hosted,
     };
     let script = Cast::new(plans, geometry.sector(), beyond).script(reader)?;
     let is_incident = reader.has("incident");
@@ -203,6 +226,8 @@ fn read(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, story: Stri
         storages,
         manager,
         vms,
+        pool,
+        hosted,
         workload,
         latency,
         mix,

@@ -216,6 +216,16 @@ impl<'a> Reader<'a> {
         Ok(result)
     }
 
+    /// Reads a sub-table with `read`, if it is there.
+    pub(crate) fn optional<T>(
+        &mut self,
+        key: &'static str,
+        read: impl FnOnce(&mut Reader<'a>) -> Read<T>,
+    ) -> Read<Option<T>> {
+        let is_there = self.has(key);
+        self.table(key, |table| is_there.then(|| read(table)).transpose())
+    }
+
     /// Returns all sub-tables that were not read yet, with their names.
     pub(crate) fn tables(&mut self) -> Read<Vec<(Found<String>, Reader<'a>)>> {
         let mut tables = Vec::new();

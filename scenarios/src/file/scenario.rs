@@ -10,6 +10,7 @@ use crate::file::commands::{AdminCommand, ClientCommand};
 use crate::file::dice::{Range, Signed};
 use crate::file::faults::{Fault, FaultWish, Mix, PerFault};
 use crate::file::incident::IncidentClock;
+use crate::file::pool::{HostedCommand, HostedPlan, PoolCommand, PoolPlan};
 use crate::file::profile::ProfileName;
 use crate::file::reader::BadScenario;
 use crate::file::vms::{ManagerPlan, StoragePlan, VmCommand, VmPlan};
@@ -92,6 +93,8 @@ pub struct Scenario {
     pub storages: Vec<StoragePlan>,
     pub manager: ManagerPlan,
     pub vms: Vec<VmPlan>,
+    pub pool: Option<PoolPlan>,
+    pub hosted: Option<HostedPlan>,
     pub workload: Workload,
     /// How long an I/O without a fault takes, in microseconds.
     pub latency: Range,
@@ -257,11 +260,13 @@ pub enum Moment {
     Up,
     /// The CPUs of a virtual machine have started.
     VmUp,
+    /// The pool manager has made a write of a task, and another one follows.
+    SpmWrite,
 }
 
 impl Moment {
     /// All values, with their names in scenario files.
-    pub const ALL: [(&'static str, Moment); 14] = [
+    pub const ALL: [(&'static str, Moment); 15] = [
         ("join", Moment::Join),
         ("renewal", Moment::Renewal),
         ("grant", Moment::Grant),
@@ -276,6 +281,7 @@ impl Moment {
         ("down", Moment::Down),
         ("up", Moment::Up),
         ("vm-up", Moment::VmUp),
+        ("spm-write", Moment::SpmWrite),
     ];
 }
 
@@ -346,6 +352,8 @@ pub enum Command {
     Admin(AdminCommand),
     /// A command about virtual machines.
     Vm(VmCommand),
+    Pool(PoolCommand),
+    Hosted(HostedCommand),
     /// The agent requests an operation on a resource index.
     Index(u8, IndexOperation),
     /// The agent requests a resource that another host holds.
@@ -359,7 +367,12 @@ pub enum Command {
     /// The agent asks the daemon to read the request records of a lockspace.
     Examine(u8),
     /// The agent sends an event to another host.
-    SetEvent { lockspace: u8, to: u8, event: HostEvent, terms: EventTerms },
+    SetEvent {
+        lockspace: u8,
+        to: u8,
+        event: HostEvent,
+        terms: EventTerms,
+    },
     /// A process registers for the events that other hosts send in a lockspace.
     Listen(u16, u8),
     /// A request of a process or of the agent that has no command of its own.
@@ -426,7 +439,7 @@ impl Command {
             Command::SplitOff => Fault::SplitDisk,
             Command::Edit(..) => Fault::Edit,
             Command::Leave(_) => Fault::Leave,
-            Command::HangUp(_) => Fault::HangUp,
+            Command::HangUp(_) | Command::Pool(PoolCommand::Disconnect) => Fault::HangUp,
             Command::Garbage(_) => Fault::Garbage,
             Command::Refuse { write: false } => Fault::ReadsFail,
             Command::Refuse { write: true } => Fault::WritesFail,

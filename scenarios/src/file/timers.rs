@@ -15,3 +15,7 @@ pub(crate) const AGENT_START: Range = Range::secs(1, 30);
 pub(crate) const GRACE_PER_VM: u64 = SECOND / 2;
 /// After this many more failed polls, the manager tries again to start the machines of a silent host elsewhere.
 pub(crate) const NEXT_TRY: u64 = 101;
+/// DelayResetForSpmInSeconds: how much longer the host of the pool manager may be silent.
+pub(crate) const GRACE_OF_SPM: u64 = 20 * SECOND;
+/// The score of a host of the hosted engine on which nothing is wrong.
+pub(crate) const BASE_SCORE: u64 = 3_400;

@@ -127,7 +127,7 @@ pub struct ManagerPlan {
     pub detects_dumps: bool,
 }
 
-/// A virtual machine. All of them are highly available.
+/// A virtual machine.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct VmPlan {
     pub name: String,
@@ -145,6 +145,8 @@ pub struct VmPlan {
     /// In place of `back`: how that time follows from the timers.
     pub formula: Option<Formula>,
     pub resume: Resume,
+    /// Whether the manager only watches it. All other machines are highly available.
+    pub is_external: bool,
 }
 
 /// What the host agent does with a machine that an I/O error has stopped.
@@ -210,6 +212,10 @@ pub enum VmCommand {
     Run(u16),
     /// The guest suspends itself to memory. `lasts`: until it wakes.
     Sleep(u16),
+    /// The wall clock of the manager is stepped by so many microseconds.
+    StepManagerClock { by: Range, back: bool },
+    /// A person asks the manager to have all hosts leave a lockspace for good.
+    DeactivateDomain { lockspace: u8, force: bool },
 }
 
 impl VmCommand {
@@ -233,13 +239,15 @@ impl VmCommand {
             | VmCommand::SwitchOn
             | VmCommand::MarkUnhealthy
             | VmCommand::Run(_)
+            | VmCommand::StepManagerClock { .. }
+            | VmCommand::DeactivateDomain { .. }
             | VmCommand::Sleep(_) => None,
         }
     }
 }
 
 /// The names of these commands in scenario files.
-pub(crate) const VERBS: [&str; 20] = [
+pub(crate) const VERBS: [&str; 22] = [
     "cut-link",
     "confirm-rebooted",
     "report-down",
@@ -260,6 +268,8 @@ pub(crate) const VERBS: [&str; 20] = [
     "mark-unhealthy",
     "run-vm",
     "sleep-vm",
+    "step-manager-clock",
+    "deactivate-domain",
 ];
 
 /// Reads all storage. The default is one disk.
@@ -336,6 +346,7 @@ pub(crate) fn vms(
             priority: table.number("priority", Range::new(1, 100))?.map_or(1, |found| found.value as u8),
             back,
             formula,
+            is_external: table.yes("external", false)?,
             resume: resume.map_or(Resume::Auto, |found| found.value),
         })
     })
@@ -353,7 +364,13 @@ fn downtime(table: &mut Reader<'_>) -> Read<(Option<Range>, Option<Formula>)> {
 }
 
 /// Reads the rest of an event.
-pub(crate) fn read(word: &str, table: &mut Reader<'_>, vms: &Names<'_>, to: Option<u8>) -> Read<VmCommand> {
+pub(crate) fn read(
+    word: &str,
+    table: &mut Reader<'_>,
+    vms: &Names<'_>,
+    lockspaces: &Names<'_>,
+    to: Option<u8>,
+) -> Read<VmCommand> {
     if vms.len() == 0 {
         return Err(table.bad(table.at(), "do", "a [[vm]] in the file for this", "none"));
     }
@@ -378,6 +395,14 @@ pub(crate) fn read(word: &str, table: &mut Reader<'_>, vms: &Names<'_>, to: Opti
         "restart-manager" => VmCommand::RestartManager,
         "reboot-host" => VmCommand::Reboot,
         "kill-agent" => VmCommand::KillAgent,
+        "step-manager-clock" => {
+            let by = table.durations("by")?.ok_or_else(|| table.bad(table.at(), "by", "a duration", "nothing"))?;
+            VmCommand::StepManagerClock { by: by.value, back: table.yes("backwards", false)? }
+        }
+        "deactivate-domain" => {
+            let lockspace = table.named("lockspace", lockspaces)?.map_or(0, |found| found.value as u8);
+            VmCommand::DeactivateDomain { lockspace, force: table.yes("force", false)? }
+        }
         "migrate-vm" => {
             let vm = vm()?;
             let Some(to) = to else { return Err(table.bad(table.at(), "to", "the other host", "nothing")) };

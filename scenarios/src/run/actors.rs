@@ -6,15 +6,17 @@ use crate::run::case::Case;
 use crate::run::clients::state::{Clients, HasClients};
 use crate::run::clients::{agents, killpath, processes};
 use crate::run::context::{Actors, Context, Phase, RandomStreams};
+use crate::run::hosted::{self, HasHosted, Hosted};
 use crate::run::io_outcomes::{self, HasIos, Ios};
 use crate::run::machines::copies::{HasMachines, Machines};
 use crate::run::machines::{agent, copies, guest, libvirt, schedule};
 use crate::run::network::{HasNetwork, Network};
+use crate::run::pool::{self, HasPool, Pool};
 use crate::run::queue::{Entry, EventQueue};
 use crate::run::steps::QueuedStep;
 use crate::run::tape::{StepOutput, moment_of};
 use lease_core::api::EngineEvent;
-use model::setup::Host;
+use model::setup::{Host, Process};
 use model::{Event, Instant, Notice};
 
 /// A run as its loop, its faults and its script see it.
@@ -25,6 +27,8 @@ pub(crate) struct AllActors {
     pub(crate) clients: Clients,
     pub(crate) machines: Machines,
     pub(crate) network: Network,
+    pool: Pool,
+    pub(crate) hosted: Hosted,
     /// The next occurrence of each timed fault.
     pub(crate) injection: Vec<Entry>,
     pub(crate) healed_at: Instant,
@@ -44,6 +48,8 @@ impl AllActors {
             clients: Clients::new(case, queue, &mut dice.clients),
             machines: Machines::new(case, queue, &mut dice.vms),
             network: Network::new(case, queue),
+            pool: Pool::new(case, queue),
+            hosted: Hosted::default(),
             injection: Vec::new(),
             healed_at: Instant::NEVER,
             bound_passed: false,
@@ -95,6 +101,22 @@ impl HasNetwork for AllActors {
     }
 }
 
+impl HasPool for AllActors {
+    fn pool_mut(&mut self) -> &mut Pool {
+        &mut self.pool
+    }
+}
+
+impl HasHosted for AllActors {
+    fn hosted_mut(&mut self) -> &mut Hosted {
+        &mut self.hosted
+    }
+}
+
+fn is_of_pool(cx: &Simulation<'_>, process: Process) -> bool {
+    cx.case.setup.pool_program(process).is_some()
+}
+
 /// Reacts to everything that the last step has caused.
 fn learn(cx: &mut Simulation<'_>) {
     while let Some((disk, io)) = cx.tape.vanished.pop() {
@@ -137,21 +159,27 @@ fn on_notice(cx: &mut Simulation<'_>, notice: Notice) {
         Notice::Ghost { disk, io, write, latest } => io_outcomes::ghost(cx, disk, io, write, latest),
         // QEMU ignores the state of its connection.
         Notice::Disconnected { process, .. } if copies::is_vm(cx, process) => {}
+        Notice::Disconnected { host, process } if is_of_pool(cx, process) => pool::disconnected(cx, host, process),
         Notice::Disconnected { host, process } => processes::disconnected(cx, host, process),
         Notice::GuestGhost { host, write } => guest::ghost(cx, host, write),
     }
 }
 
 fn on_event(cx: &mut Simulation<'_>, event: Event) {
+    if let Some(plan) = cx.case.scenario.hosted {
+        hosted::on_event(cx, plan, &event);
+    }
     match event {
         Event::Told { host, process, request, result } => match process {
             Some(process) if copies::is_vm(cx, process) => libvirt::answered(cx, host, process, &request, &result),
+            Some(process) if is_of_pool(cx, process) => pool::answered(cx, host, process, &result),
             Some(process) => processes::answered(cx, host, process, &request, &result),
             None => agents::answered(cx, host, &request, &result),
         },
         Event::Signalled { host, process, signal } if copies::is_vm(cx, process) => {
             libvirt::signalled(cx, host, process, signal);
         }
+        Event::Signalled { host, process, .. } if is_of_pool(cx, process) => pool::crash(cx, host, process),
         Event::Signalled { host, process, signal } => processes::signalled(cx, host, process, signal),
         Event::GuestWrites { host, process, write } => guest::write_issued(cx, host, process, write),
         Event::KillpathRun { host, process, .. } => killpath::killpath_run(cx, host, process),
@@ -207,6 +235,7 @@ fn host_gone(cx: &mut Simulation<'_>, host: Host) {
     daemon_gone(cx, host);
     schedule::host_gone(cx, host);
     cx.actors.network.host_gone(host);
+    cx.actors.pool.host_gone(host);
     processes::end_all(cx, host);
     let state = &mut cx.hosts[usize::from(host.0)];
     state.parked.clear();

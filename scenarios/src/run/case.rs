@@ -1,5 +1,6 @@
 //! A case: a scenario, a profile and a seed, and the world that follows from them.
 
+use crate::file::behaviours::SAFE_XLEASES;
 use crate::file::cluster::HostPlan;
 use crate::file::dice::{RandomStream, Range, Signed};
 use crate::file::faults::{Fault, FaultPlan, Trigger};
@@ -14,9 +15,11 @@ use lease_core::profile::{Config, Parameters};
 use model::external::ExternalSetup;
 use model::history::Property;
 use model::setup::{
-    DiskSetup, Finder, Host, HostSet, HostSetup, IndexSetup, LockspaceIx, LockspaceSetup, Membership, ResourceIx,
-    ResourceSetup, Setup, VmSetup,
+    DiskSetup, Finder, Host, HostSet, HostSetup, IndexSetup, LockspaceIx, LockspaceSetup, Membership, PoolSetup,
+    ResourceIx, ResourceSetup, Setup, VmSetup,
 };
+use model::xleases::Behaviour;
+use model::xleases::volume::Shape;
 use model::{Instant, Limits, World};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -135,8 +138,21 @@ impl<'a> Case<'a> {
         let indices: Vec<IndexSetup> = indices.collect();
         let end = indices.iter().map(|index| index.place.offset + index.length()).max().unwrap_or(0).max(end);
         let least = hosts.iter().flat_map(|host| &host.memberships).map(|member| member.io_timeout).min().unwrap_or(10);
-        // The sectors that guests write to are behind all areas.
         let leased = profile != ProfileName::WithoutLeases;
+        let pool = scenario.pool.map(|plan| PoolSetup {
+            lease: ResourceIx(plan.lease),
+            uses_leases: leased,
+            xleases: Place { disk: disk(scenario.resources[usize::from(plan.lease)].lockspace), offset: plan.offset },
+            shape: Shape { geometry, size: plan.size, grows: false },
+            behaviour: if scenario.behaviours.is_safe(SAFE_XLEASES, profile) {
+                Behaviour::Safe
+            } else {
+                Behaviour::Vdsm
+            },
+        });
+        let metadata = (1 + scenario.resources.len() + indices.len()) as u64 * u64::from(geometry.sector());
+        let end = scenario.pool.map_or(0, |plan| plan.offset + plan.size + metadata).max(end);
+        // The sectors that guests write to are behind all areas.
         let vms = scenario.vms.iter().enumerate().map(|(index, vm)| VmSetup {
             name: name(&vm.name),
             place: Place { disk: DiskId(vm.storage), offset: end + index as u64 * u64::from(geometry.sector()) },
@@ -171,6 +187,7 @@ impl<'a> Case<'a> {
                 .collect(),
             indices,
             vms,
+            pool,
             written: written(scenario),
             finder: Finder::default(),
             hosts,

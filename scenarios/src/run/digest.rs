@@ -8,6 +8,7 @@
 use lease_core::Refusal;
 use lease_core::api::{Answer, HostState, HostStatus, Mode, ReceivedEvent, Signal, Task, WatchdogMessage};
 use model::action::Part;
+use model::pool::Progress;
 use model::setup::Process;
 use model::{Event, Instant};
 use sim_disk::{Completion, PathState};
@@ -128,6 +129,15 @@ impl Digest {
             Event::GuestTold { host, process, write, failed } => {
                 self.all([40, host.0.into(), process.0.into(), *write, (*failed).into()]);
             }
+            Event::Pool { host, process, progress, .. } => {
+                self.all([50, host.0.into(), process.0.into()]);
+                match progress {
+                    Progress::Wrote(_) => self.fold(1),
+                    Progress::Done(offset) => self.all([2, offset.unwrap_or(0)]),
+                    Progress::Refused(_) => self.fold(3),
+                }
+            }
+            Event::Overwritten { host, resource } => self.all([51, host.0.into(), resource.0.into()]),
             Event::GuestLost { host, write } => self.all([41, host.0.into(), *write]),
             Event::MemoryReceived { host, process, from } => {
                 self.all([42, host.0.into(), process.0.into(), from.0.into()]);

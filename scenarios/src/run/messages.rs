@@ -4,6 +4,8 @@ use lease_core::api::DiskId;
 use model::Instant;
 use model::action::HostReport;
 use model::manager::Report;
+use model::pool::PoolTask;
+use model::pool::election::Role;
 use model::setup::{Host, LockspaceIx, Process};
 
 /// From the manager to a host.
@@ -13,6 +15,9 @@ pub(crate) enum Order {
     Start(Process),
     Destroy(Process),
     Migrate(Process, Host),
+    Pool(PoolOrder),
+    /// The host leaves a lockspace for good.
+    Leave(LockspaceIx),
     /// Goes over SSH, so it needs no agent.
     RestartAgent,
     /// Asks the power management of another host whether that host is on.
@@ -24,10 +29,20 @@ pub(crate) enum Order {
     },
 }
 
+/// None has an answer: polls show the role of a host.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum PoolOrder {
+    Start,
+    Stop,
+    Task(PoolTask),
+}
+
 /// From a host to the manager.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Reply {
     Status(Status),
+    /// Follows each status, if there is a pool.
+    Role(Role),
     /// Sent without a poll, when the CPUs of a machine start or its process ends.
     Changed(Process, VmReport),
     /// A suspended machine has moved to this host.
@@ -79,6 +94,14 @@ pub(crate) enum Operation {
     },
     /// Stops the manager until then.
     Restart(Instant),
+    /// By so many microseconds.
+    StepClock(i64),
+    Deactivate {
+        lockspace: LockspaceIx,
+        force: bool,
+    },
+    PoolTask(PoolTask),
+    SelectPoolManager(Host),
 }
 
 /// Setting a timer replaces its earlier time.
@@ -87,6 +110,7 @@ pub(crate) enum Timer {
     Poll(Host),
     Fencing(Host),
     Start(Process),
+    Election,
     Restarted,
 }
 
@@ -97,6 +121,8 @@ pub(crate) enum Input {
     /// The connection has failed or timed out. The host may have carried out the order, or may still do so.
     NoAnswer(Host, Order),
     Person(Operation),
+    /// The host on which the manager works from now on, as a hosted engine. `None`: it does not work.
+    Home(Option<Host>),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

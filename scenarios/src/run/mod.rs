@@ -1,7 +1,8 @@
 //! A run: one path through the world, chosen by a seed.
 //!
-//! The actors are the disks (`io_outcomes`), the `clients`, the `machines` and the `manager`. Each has its own state.
-//! The first three act through a `context`. The manager only gets and sends `messages`, which the `network` carries.
+//! The actors are the disks (`io_outcomes`), the `clients`, the `machines`, the `pool`, the agents of the `hosted`
+//! engine, and the `manager`. Each has its own state. The manager only gets and sends `messages`, which the `network`
+//! carries. The others act through a `context`.
 
 pub(crate) mod absence;
 pub(crate) mod actors;
@@ -9,6 +10,7 @@ pub(crate) mod case;
 pub(crate) mod clients;
 pub(crate) mod context;
 pub(crate) mod digest;
+pub(crate) mod hosted;
 pub(crate) mod hosts;
 pub(crate) mod injection;
 pub(crate) mod io_outcomes;
@@ -22,6 +24,7 @@ pub(crate) mod network;
 pub(crate) mod outcome;
 pub(crate) mod panics;
 pub(crate) mod people;
+pub(crate) mod pool;
 pub(crate) mod queue;
 pub(crate) mod quiet;
 pub(crate) mod script;

@@ -7,9 +7,9 @@ use crate::run::case::Case;
 use crate::run::clients::state::HasClients;
 use crate::run::context::Context;
 use crate::run::machines::agent;
-use crate::run::machines::copies::HasMachines;
 use crate::run::manager::beliefs::Manager;
 use crate::run::messages::{Input, Operation, Order, Output, Reply, Timer};
+use crate::run::pool::{self, HasPool};
 use crate::run::queue::{Entry, EventQueue};
 use crate::run::steps::{NetworkStep, QueuedStep};
 use model::action::HostReport;
@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, VecDeque};
 const REPEATED_AFTER: Range = Range::secs(1, 60);
 
 /// Gives access to the [`Network`] of a run, and to the agents at its other end.
-pub(crate) trait HasNetwork: HasMachines + HasClients {
+pub(crate) trait HasNetwork: HasPool + HasClients {
     fn network_mut(&mut self) -> &mut Network;
 }
 
@@ -32,6 +32,9 @@ pub(crate) struct Network {
     /// The manager's timers that belong to no host.
     starts: Vec<Entry>,
     restarted: Entry,
+    election: Entry,
+    /// The host on which the manager works as a hosted engine.
+    home: Option<Host>,
     /// The packets that arrive in this step, in order.
     ready: VecDeque<(Host, Packet)>,
     /// The packets that arrive later, by number.
@@ -83,6 +86,8 @@ impl Network {
             links: manager.all_hosts().map(link).collect(),
             starts: manager.all_vms().map(|vm| entry(Timer::Start(vm))).collect(),
             restarted: entry(Timer::Restarted),
+            election: entry(Timer::Election),
+            home: None,
             manager,
             ready: VecDeque::new(),
             later: BTreeMap::new(),
@@ -97,6 +102,16 @@ impl Network {
         }
     }
 
+    /// Whether the host has lost its network.
+    pub(crate) fn is_cut(&self, host: Host) -> bool {
+        self.links[usize::from(host.0)].is_cut
+    }
+
+    /// Whether messages between the manager and the host are lost. A hosted engine uses the link of its host.
+    fn is_apart(&self, host: Host) -> bool {
+        self.home != Some(host) && (self.is_cut(host) || self.home.is_some_and(|home| self.is_cut(home)))
+    }
+
     fn link(&mut self, host: Host) -> &mut Link {
         &mut self.links[usize::from(host.0)]
     }
@@ -107,6 +122,7 @@ impl Network {
             Timer::Fencing(host) => self.link(host).fencing,
             Timer::Start(vm) => self.starts[usize::from(vm.0)],
             Timer::Restarted => self.restarted,
+            Timer::Election => self.election,
         }
     }
 }
@@ -122,6 +138,8 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasNetwork>, entry: Entry, step: Ne
     }
     let network = cx.actors.network_mut();
     match step {
+        // A hosted engine that was lost meanwhile starts with its machine.
+        NetworkStep::Timer(Timer::Restarted) if cx.case.scenario.hosted.is_some() && network.home.is_none() => {}
         NetworkStep::Timer(timer) => network.manager.handle(cx.now, Input::Timer(timer)),
         NetworkStep::Arrives(number) => network.ready.extend(network.later.remove(&number)),
         NetworkStep::Restore(host) => set_cut(cx, host, false),
@@ -137,6 +155,15 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasNetwork>, entry: Entry, step: Ne
 pub(crate) fn operate(cx: &mut Context<'_, impl HasNetwork>, operation: Operation) {
     cx.actors.network_mut().manager.handle(cx.now, Input::Person(operation));
     deliver_all(cx);
+}
+
+/// Stops or starts a hosted engine, if it is not on this host already.
+pub(crate) fn set_home(cx: &mut Context<'_, impl HasNetwork>, home: Option<Host>) {
+    let network = cx.actors.network_mut();
+    if std::mem::replace(&mut network.home, home) != home {
+        network.manager.handle(cx.now, Input::Home(home));
+        deliver_all(cx);
+    }
 }
 
 // --- Faults ---
@@ -246,7 +273,7 @@ fn deliver(cx: &mut Context<'_, impl HasNetwork>, host: Host, packet: Packet) {
     let network = cx.actors.network_mut();
     match packet {
         Packet::Order(order) => order_arrives(cx, host, order),
-        Packet::Reply(reply) => match (network.link(host).is_cut, trouble) {
+        Packet::Reply(reply) => match (network.is_apart(host), trouble) {
             (true, _) | (_, Some((Trouble::LosesAnswers, _))) => {}
             (_, Some((Trouble::Delays, _))) => network.link(host).delayed.push(Packet::Reply(reply)),
             _ => network.manager.handle(cx.now, Input::Reply(host, reply)),
@@ -275,14 +302,14 @@ fn order_arrives(cx: &mut Context<'_, impl HasNetwork>, host: Host, order: Order
         Some((Trouble::LosesAnswers, _)) => send_after(cx, host, Packet::Timeout(order), timeout),
         Some((Trouble::RepeatsOrders, _)) | None => {}
     }
-    let reply = agent::execute(cx, host, order);
-    cx.actors.network_mut().ready.extend(reply.map(|reply| (host, Packet::Reply(reply))));
+    let replies = [agent::execute(cx, host, order), pool::execute(cx, host, order)];
+    cx.actors.network_mut().ready.extend(replies.into_iter().flatten().map(|reply| (host, Packet::Reply(reply))));
 }
 
 /// After how long the manager learns that it cannot connect, if it cannot.
 fn connection_fails(cx: &mut Context<'_, impl HasNetwork>, host: Host, order: Order) -> Option<Range> {
     let plan = &cx.case.scenario.manager;
-    let is_reached = !cx.actors.network_mut().link(host).is_cut && agent::host_runs(cx, host);
+    let is_reached = !cx.actors.network_mut().is_apart(host) && agent::host_runs(cx, host);
     let usual = match (order, is_reached) {
         (Order::RestartAgent, _) => return (!is_reached).then_some(Range::exactly(0)),
         (_, true) if agent::runs(cx, host) => return None,

@@ -1,15 +1,16 @@
 //! Carries out what a script or a fault does to machines, to the agents of their hosts, and at the manager.
 
 use crate::file::dice::Range;
+use crate::file::pool::PoolCommand;
 use crate::file::vms::VmCommand;
 use crate::run::context::Context;
 use crate::run::machines::{agent, libvirt, migration};
 use crate::run::messages::{Operation, Reply, Status};
 use crate::run::network::{HasNetwork, Packet};
 use crate::run::steps::{Migration, NetworkStep, QueuedStep, VmStep};
-use crate::run::{hosts, network};
+use crate::run::{hosts, network, pool};
 use model::action::HostReport;
-use model::setup::{Host, Process};
+use model::setup::{Host, LockspaceIx, Process};
 use model::{Action, Illegal, Instant};
 
 /// How long a crashed kernel needs to send the first message of its dump.
@@ -42,6 +43,7 @@ pub(crate) fn command(
         }
         VmCommand::KillAgent => {
             agent::crash(cx, host)?;
+            pool::agent_ended(cx, host);
             at_the_end = Some(QueuedStep::Vm(VmStep::AgentStarts(host)));
         }
         VmCommand::CutLink => {
@@ -64,6 +66,13 @@ pub(crate) fn command(
             hosts::power_loss(cx, host, lasts)?;
             network::operate(cx, Operation::Reboot(host));
         }
+        VmCommand::StepManagerClock { by, back } => {
+            let by = i64::try_from(cx.dice.vms.within(by)).unwrap_or(i64::MAX);
+            network::operate(cx, Operation::StepClock(if back { -by } else { by }));
+        }
+        VmCommand::DeactivateDomain { lockspace, force } => {
+            network::operate(cx, Operation::Deactivate { lockspace: LockspaceIx(lockspace), force });
+        }
         VmCommand::BelieveDown => network::operate(cx, Operation::ConfirmRebooted(host)),
         VmCommand::Fence => network::operate(cx, Operation::Fence(host)),
         VmCommand::MarkUnhealthy => network::operate(cx, Operation::MarkUnhealthy(host, end.unwrap_or(Instant::NEVER))),
@@ -74,6 +83,23 @@ pub(crate) fn command(
     }
     if let Some((step, end)) = at_the_end.zip(end) {
         cx.once(step, end);
+    }
+    Ok(())
+}
+
+/// The same for a command about the pool.
+pub(crate) fn pool_command(
+    cx: &mut Context<'_, impl HasNetwork>,
+    host: Host,
+    command: PoolCommand,
+    lasts: Option<u64>,
+) -> Result<(), Illegal> {
+    match command {
+        PoolCommand::Task(task) => network::operate(cx, Operation::PoolTask(task)),
+        PoolCommand::Select => network::operate(cx, Operation::SelectPoolManager(host)),
+        PoolCommand::Job(job) => pool::start_job(cx, host, job, lasts.unwrap_or(0))?,
+        PoolCommand::Disconnect => cx.act(Action::HangUp { host, process: cx.case.setup.pool_manager() })?,
+        PoolCommand::Tear => pool::tear_next_write(cx, host),
     }
     Ok(())
 }

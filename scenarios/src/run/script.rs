@@ -46,11 +46,15 @@ pub(crate) fn step(cx: &mut Simulation<'_>, entry: Entry, index: u16) {
                     | Command::Rollback
                     | Command::Edit(..)
                     | Command::Init(_)
+                    | Command::Pool(_)
+                    | Command::Hosted(_)
                     | Command::Vm(
                         VmCommand::RestoreDatabase
                             | VmCommand::RestoreBackup
                             | VmCommand::Run(_)
                             | VmCommand::RestartManager
+                            | VmCommand::StepManagerClock { .. }
+                            | VmCommand::DeactivateDomain { .. }
                     )
             );
             let hosts = if once { 1 } else { cx.hosts.len() };
@@ -80,8 +84,10 @@ fn command(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), Illega
     }
     // The world may have refused all actions, so the event counts only if there was one. The commands listed here
     // need no action, because they affect later ones.
-    let later = matches!(event.command, Command::StartDaemon | Command::Refuse { .. } | Command::Vm(_))
-        || event.command.fault().is_some_and(Fault::is_about_vms);
+    let later = matches!(
+        event.command,
+        Command::StartDaemon | Command::Refuse { .. } | Command::Vm(_) | Command::Pool(_) | Command::Hosted(_)
+    ) || event.command.fault().is_some_and(Fault::is_about_vms);
     if cx.actions > actions || (later && result.is_ok()) {
         cx.happened[usize::from(index)] = true;
     }
@@ -155,6 +161,11 @@ fn carried_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host:
         Command::Client(number, command) => commands::client_command(cx, host, *number, command, lasts),
         Command::Admin(command) => commands::admin_command(cx, host, command, lasts),
         Command::Vm(command) => people::command(cx, host, *command, lasts),
+        Command::Pool(command) => people::pool_command(cx, host, *command, lasts),
+        Command::Hosted(command) => {
+            cx.actors.hosted.set(*command, host, lasts.map_or(Instant::NEVER, |lasts| cx.now.after_micros(lasts)));
+            Ok(())
+        }
         Command::Index(index, operation) => agents::ask_index(cx, host, *index, *operation),
         Command::Call { resource, lver, force_mode } => {
             notifications::ask_call(cx, host, None, ResourceIx(*resource), *lver, *force_mode)

@@ -30,6 +30,12 @@ pub(crate) enum QueuedStep {
     Settled,
     Vm(VmStep),
     Network(NetworkStep),
+    /// The next step of the pool manager or of a job.
+    Pool(Host, Process),
+    /// The pool manager asks whether it still has its lease.
+    PoolWatchdog(Host),
+    /// The next loop of an agent of the hosted engine.
+    Hosted(Host),
 }
 
 /// What ends a lasting fault.

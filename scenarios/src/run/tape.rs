@@ -104,6 +104,8 @@ impl Sink for RunSink<'_> {
             }
             Event::Engine { event, .. } => moment_of(event).is_some(),
             Event::Told { .. }
+            | Event::CpusRun { .. }
+            | Event::MemoryReceived { .. }
             | Event::GuestWrites { .. }
             | Event::Signalled { .. }
             | Event::KillpathRun { .. }

@@ -6,7 +6,7 @@
 use crate::file::dice::Range;
 use crate::file::formula::{Formula, Operator, Polls, Term, Timer};
 use crate::file::scenario::Scenario;
-use crate::file::timers::{AGENT_START, GRACE_PER_VM, NEXT_TRY, NO_ROUTE, PERIOD, SECOND, VM_START};
+use crate::file::timers::{AGENT_START, GRACE_OF_SPM, GRACE_PER_VM, NEXT_TRY, NO_ROUTE, PERIOD, SECOND, VM_START};
 use crate::file::vms::VmPlan;
 use model::setup::HostSetup;
 use std::ops::{Add, Mul, Sub};
@@ -161,6 +161,8 @@ impl Timers<'_> {
             Timer::Blocked => Span::exactly(settings.blocked),
             Timer::Quiet => Span::exactly(settings.quiet),
             Timer::Reboot => Span::exactly(settings.reboot),
+            // An agent reads the last block up to one loop before or after the loss. Seven loops are more than 60 s.
+            Timer::StaleBlock => Span::exactly(7 * PERIOD) + t(Timer::Check) - t(Timer::Check),
             Timer::Spared => Span::exactly(settings.renewed) - t(Timer::Poll),
         }
     }
@@ -169,7 +171,8 @@ impl Timers<'_> {
     fn polls(&self, polls: Polls, fails: Span) -> Span {
         let settings = self.scenario.manager.settings;
         let vms = self.scenario.vms.iter().filter(|other| other.on == self.vm.on).count() as u64;
-        let grace = settings.grace + GRACE_PER_VM * vms;
+        let is_spm = self.scenario.pool.is_some_and(|pool| pool.on == self.vm.on);
+        let grace = settings.grace + GRACE_PER_VM * vms + GRACE_OF_SPM * u64::from(is_spm);
         let round = Span::exactly(settings.poll) + Span(fails.0.max(0), fails.1.max(0));
         let by_time = match round.0 == round.1 {
             true => round * grace.div_ceil(round.0 as u64),

@@ -14,6 +14,7 @@ use crate::trace::{BadTrace, Head, Line, Trace};
 use lease_core::api::{DiskId, IndexOperation, Request};
 use lease_core::format::{Name, RINDEX_LEASE, RindexEntry, Sector, SectorKind, checksum};
 use model::Action;
+use model::pool::{PoolStep, PoolTask};
 use model::setup::Setup;
 use sim_disk::Bytes;
 use std::cell::RefCell;
@@ -96,6 +97,9 @@ impl Renaming {
         let mut action = action.clone();
         match &mut action {
             Action::Ask { request, .. } => self.request(request),
+            Action::Pool { step: PoolStep::Begin(PoolTask::AddLease(name) | PoolTask::RemoveLease(name)), .. } => {
+                self.resource(name)
+            }
             Action::Rename { name, .. } => self.host(name),
             Action::Edit { disk, offset, bytes } => *bytes = self.sector(setup, (*disk, *offset), bytes),
             // All other actions contain only numbers.

@@ -2,9 +2,9 @@
 
 use domain::crashes::Violation::{self, *};
 use domain::crashes::{Planner, search};
-use domain::xleases::Behaviour::{Safe, Vdsm};
-use domain::xleases::{Operation, plan};
 use lease_core::format::Geometry;
+use model::xleases::Behaviour::{Safe, Vdsm};
+use model::xleases::{Operation, plan};
 
 /// Returns each violation with the length of the way to it.
 fn violations(sector: u32, planner: Planner<'_>) -> Vec<(Violation, usize)> {

@@ -1,8 +1,8 @@
 //! The recorded states.
 
-use domain::volume::{Memory, Sectors, Shape, Write};
-use domain::xleases::{Behaviour, Operation, Plan, Refused, plan};
 use lease_core::format::{Geometry, Name};
+use model::xleases::volume::{Memory, Sectors, Shape, Write};
+use model::xleases::{Behaviour, Operation, Plan, Refused, plan};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;

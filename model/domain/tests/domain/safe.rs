@@ -1,10 +1,10 @@
 //! The safe operations on volumes that vdsm has left.
 
 use crate::recorded::{different_sectors, header, name, operate, vm, volume, xleases};
-use domain::xleases::Behaviour::Safe;
-use domain::xleases::Operation::{Add, Format, Lookup, Rebuild, Remove};
-use domain::xleases::{Refused, plan};
 use lease_core::format::{HostBlock, ModeBlock};
+use model::xleases::Behaviour::Safe;
+use model::xleases::Operation::{Add, Format, Lookup, Rebuild, Remove};
+use model::xleases::{Refused, plan};
 
 #[test]
 fn a_rebuild_brings_back_what_vdsm_would_lose() {

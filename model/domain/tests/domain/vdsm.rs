@@ -3,9 +3,9 @@
 use crate::recorded::{STATES, different_sectors, header, name, operate, vm, volume, xleases};
 use domain::file::FileVolume;
 use domain::layout::Domain;
-use domain::volume::{Memory, Sectors, Shape, Volume as _};
-use domain::xleases::Behaviour::{self, Safe, Vdsm};
-use domain::xleases::{Operation, Refused, plan};
+use model::xleases::Behaviour::{self, Safe, Vdsm};
+use model::xleases::volume::{Memory, Sectors, Shape, Volume as _};
+use model::xleases::{Operation, Refused, plan};
 use std::path::Path;
 
 /// The state before, the operations, and the state after. `!N`: the last N writes are not made. `3..5`: vm-3 to vm-5.
@@ -127,7 +127,19 @@ fn a_new_domain_has_the_recorded_bytes() {
         _ = std::fs::remove_dir_all(&folder);
         let ((uuid, time), geometry) = (header(&xleases(state)), xleases(state).shape.geometry);
         let (description, remote_path) = (description.to_owned(), remote_path.to_owned());
-        Domain { uuid, description, remote_path, geometry, time, machines: Vec::new() }.make(&folder).unwrap();
+        Domain {
+            uuid,
+            description,
+            remote_path,
+            geometry,
+            time,
+            machines: Vec::new(),
+            disks: Vec::new(),
+            version: 5,
+            is_block: false,
+        }
+        .make(&folder)
+        .unwrap();
         assert!(std::fs::read_to_string(folder.join("dom_md/metadata")).unwrap().ends_with(&format!("={checksum}\n")));
         // The xleases volume of the second was used before.
         for file in ["ids", "leases", "inbox", "outbox"].into_iter().chain((state == "domv5-1").then_some("xleases")) {

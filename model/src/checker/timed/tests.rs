@@ -61,6 +61,7 @@ pub(super) fn setup(hosts: usize, (renewal, failure, fire): (u64, u64, u64)) -> 
             io_timeout: 1,
         }],
         indices: Vec::new(),
+        pool: None,
         vms: Vec::new(),
         written: Vec::new(),
         finder: Default::default(),

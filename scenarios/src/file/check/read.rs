@@ -5,7 +5,7 @@ use crate::file::dice::Range;
 use crate::file::profile::ProfileName;
 use crate::file::reader::{BadScenario, Found, Reader};
 use crate::file::vms::ManagerPlan;
-use model::checker::plan::{BallotPlan, BrokenDisk, ClusterPlan, Plan, Reductions, TimedPlan};
+use model::checker::plan::{BallotPlan, BrokenDisk, ClusterPlan, Plan, PoolPlan, Reductions, Starts, TimedPlan};
 
 type Read<T> = Result<T, BadScenario>;
 
@@ -19,6 +19,7 @@ enum Kind {
     Leases,
     Machines,
     Cluster,
+    Pool,
 }
 
 impl CheckPlan {
@@ -29,12 +30,13 @@ impl CheckPlan {
             ("leases", Kind::Leases),
             ("machines", Kind::Machines),
             ("cluster", Kind::Cluster),
+            ("pool", Kind::Pool),
         ];
         let Some(kind) = table.word("world", &kinds)? else {
             return Err(table.bad(
                 table.at(),
                 "world",
-                "one of ballots, host-ids, leases, machines, cluster",
+                "one of ballots, host-ids, leases, machines, cluster, pool",
                 "nothing",
             ));
         };
@@ -44,9 +46,10 @@ impl CheckPlan {
             Kind::Leases => Plan::Leases(timed(table, beyond)?),
             Kind::Machines => Plan::Machines(timed(table, beyond)?),
             Kind::Cluster => Plan::Cluster(cluster(table, manager)?),
+            Kind::Pool => Plan::Pool(pool(table)?),
         };
         let tick = match kind.value {
-            Kind::Ballots | Kind::Cluster => None,
+            Kind::Ballots | Kind::Cluster | Kind::Pool => None,
             Kind::HostIds | Kind::Leases | Kind::Machines => table.number("tick", Range::new(1, 60))?,
         };
         let states = table.number("states", Range::new(1, 1_000_000_000_000))?.map(|found| found.value);
@@ -107,6 +110,12 @@ fn cluster(table: &mut Reader<'_>, manager: &ManagerPlan) -> Read<ClusterPlan> {
         old_database: table.yes("old_database", false)?,
         migrations: table.yes("migrations", false)?,
     })
+}
+
+fn pool(table: &mut Reader<'_>) -> Read<PoolPlan> {
+    let words = [("never", Starts::Never), ("guarded", Starts::Guarded), ("always", Starts::Always)];
+    let starts = table.word("starts", &words)?.map_or(Starts::Never, |found| found.value);
+    Ok(PoolPlan { starts, false_confirmations: table.yes("false_confirmations", false)? })
 }
 
 fn timed(table: &mut Reader<'_>, beyond: bool) -> Read<TimedPlan> {

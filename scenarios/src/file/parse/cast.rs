@@ -3,6 +3,7 @@
 use super::{Read, areas};
 use crate::file::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
 use crate::file::dice::Range;
+use crate::file::pool::{HostedPlan, PoolPlan};
 use crate::file::reader::{Names, Reader};
 use crate::file::vms::{StoragePlan, VmPlan};
 use std::collections::BTreeMap;
@@ -18,6 +19,8 @@ pub(super) struct Plans<'a> {
     pub(super) indices: &'a [IndexPlan],
     pub(super) storages: &'a [StoragePlan],
     pub(super) vms: &'a [VmPlan],
+    pub(super) pool: Option<PoolPlan>,
+    pub(super) hosted: Option<HostedPlan>,
 }
 
 pub(super) struct Cast<'a> {

@@ -3,6 +3,7 @@
 use super::cast::Cast;
 use super::events::hex;
 use super::keys;
+use super::pool::{HOSTED_VERBS, POOL_VERBS};
 use super::requests::is_line;
 use super::{ANY, EIO, Read};
 use crate::file::commands::AdminCommand;
@@ -60,7 +61,9 @@ const VERBS: [&str; 33] = [
 fn verbs() -> Vec<(&'static str, &'static str)> {
     let faults = Fault::ALL.iter().filter(|fault| fault.trigger() == Trigger::Timed).map(|fault| fault.id());
     let mut verbs = Vec::new();
-    for word in VERBS.into_iter().chain(keys::VERBS).chain(vms::VERBS).chain(faults) {
+    for word in
+        VERBS.into_iter().chain(keys::VERBS).chain(vms::VERBS).chain(POOL_VERBS).chain(HOSTED_VERBS).chain(faults)
+    {
         if !verbs.contains(&(word, word)) {
             verbs.push((word, word));
         }
@@ -179,6 +182,13 @@ impl Cast<'_> {
                 | "restore-backup"
                 | "run-vm"
                 | "restart-manager"
+                | "step-manager-clock"
+                | "deactivate-domain"
+                | "add-lease"
+                | "remove-lease"
+                | "rebuild-leases"
+                | "format-leases"
+                | "global-maintenance"
         );
         if needs_host && host.is_none() {
             return Err(table.bad(table.at(), "host", "the host that it happens to", "nothing"));
@@ -190,6 +200,10 @@ impl Cast<'_> {
         if command.client().is_some_and(|process| process < self.vms.len()) {
             let expected = format!("process = {} or more, for each [[vm]] has a number", self.vms.len());
             return Err(table.bad(verb_at, "do", expected, format!("{word:?} for a machine")));
+        }
+        let first = self.vms.len() + 2;
+        if let Some(process) = command.client().filter(|process| self.plans.pool.is_some() && *process < first) {
+            return Err(table.bad(verb_at, "process", format!("{first} or more, for [pool] has two numbers"), process));
         }
         Ok(ScriptedEvent { line, word, at, anchor, host, command, lasts })
     }
@@ -285,9 +299,11 @@ impl Cast<'_> {
                 self.rare_command(table, word)?
             }
             _ if keys::VERBS.contains(&word) => self.request_of_keys(table, word, host)?,
+            _ if POOL_VERBS.contains(&word) => self.pool_command(table, word)?,
+            _ if HOSTED_VERBS.contains(&word) => self.hosted_command(table, word)?,
             _ if vms::VERBS.contains(&word) => {
                 let to = if word == "migrate-vm" { self.host(table, "to")? } else { None };
-                Command::Vm(vms::read(word, table, &self.vms, to)?)
+                Command::Vm(vms::read(word, table, &self.vms, &self.lockspaces, to)?)
             }
             _ => Command::Fault(Fault::named(word).expect("every other word is the name of a fault")),
         })

@@ -49,9 +49,18 @@ fn begin(cx: &mut Context<'_, impl HasClients>, host: Host) {
 
 /// Asks the daemon to join a lockspace.
 pub(crate) fn join(cx: &mut Context<'_, impl HasClients>, entry: Entry, host: Host, lockspace: LockspaceIx) {
+    if member_of(cx, host, lockspace).is_some_and(|member| member.is_detached) {
+        return;
+    }
     if let Err(illegal) = ask_join(cx, host, lockspace) {
         cx.settle(entry, host, Err(illegal));
     }
+}
+
+/// Leaves a lockspace for good.
+pub(crate) fn detach(cx: &mut Context<'_, impl HasClients>, host: Host, lockspace: LockspaceIx) -> Result<(), Illegal> {
+    member_of(cx, host, lockspace).into_iter().for_each(|member| member.is_detached = true);
+    ask_leave(cx, host, lockspace, false)
 }
 
 fn member_of<'c>(

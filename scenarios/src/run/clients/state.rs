@@ -156,6 +156,8 @@ impl Client {
 pub(crate) struct Member {
     pub(crate) entry: Entry,
     pub(crate) state: Membership,
+    /// Whether the agent no longer joins by itself.
+    pub(super) is_detached: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -168,7 +170,7 @@ pub(crate) enum Membership {
 
 impl Member {
     pub(crate) fn new(entry: Entry) -> Member {
-        Member { entry, state: Membership::Out }
+        Member { entry, state: Membership::Out, is_detached: false }
     }
 
     /// Whether the agent waits for no answer. (An agent that is about to ask again has an entry in the queue.)

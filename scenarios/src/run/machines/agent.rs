@@ -3,6 +3,7 @@
 
 use crate::file::timers::{AGENT_START, PERIOD, SECOND};
 use crate::file::vms::{Resume, StorageKind};
+use crate::run::clients::agents;
 use crate::run::clients::state::{HasClients, Membership};
 use crate::run::context::Context;
 use crate::run::machines::copies::{CopyState, HasMachines, StopReason, VmCopy};
@@ -161,6 +162,8 @@ pub(crate) fn execute(cx: &mut Context<'_, impl HasMachines + HasClients>, host:
             let migration = Migration { vm, from: host, to, answer_lost: false, post_copy: false };
             return migration::begin(cx, migration, None).ok().and(None);
         }
+        Order::Pool(_) => return None,
+        Order::Leave(lockspace) => return agents::detach(cx, host, lockspace).ok().and(None),
         Order::RestartAgent => {
             let takes = cx.dice.vms.within(AGENT_START);
             cx.once(QueuedStep::Vm(VmStep::AgentStarts(host)), cx.now.after_micros(takes));

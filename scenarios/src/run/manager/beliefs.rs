@@ -8,6 +8,8 @@ use lease_core::api::DiskId;
 use model::Instant;
 use model::action::HostReport;
 use model::manager::VmLocation;
+use model::pool::PoolTask;
+use model::pool::election::Elected;
 use model::setup::{Host, HostSet, LockspaceIx, Process};
 use std::collections::{BTreeSet, VecDeque};
 
@@ -15,6 +17,10 @@ pub(crate) struct Manager {
     pub(super) plan: ManagerPlan,
     pub(super) hosts: Vec<KnownHost>,
     pub(super) vms: Vec<KnownVm>,
+    pub(super) pool: KnownPool,
+    /// The host on which the manager last ran as a hosted engine, and the one before that.
+    pub(super) home: Option<Host>,
+    pub(super) former_home: Option<Host>,
     /// The time of the current input.
     pub(super) now: Instant,
     pub(super) is_stopped: bool,
@@ -23,6 +29,17 @@ pub(crate) struct Manager {
     /// Chooses between hosts that are equally good.
     pub(super) dice: RandomStream,
     pub(crate) outputs: VecDeque<Output>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct KnownPool {
+    /// The master domain. `None`: there is no pool.
+    pub(super) master: Option<(DiskId, LockspaceIx)>,
+    pub(super) elected: Elected,
+    /// The host that a person has chosen for the next election.
+    pub(super) preferred: Option<Host>,
+    /// Those that wait for a pool manager.
+    pub(super) tasks: Vec<PoolTask>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -56,6 +73,8 @@ pub(super) struct KnownHost {
     /// How many polls in a row have failed, and when the last one was answered.
     pub(super) failed: u64,
     pub(super) answered: Instant,
+    /// By how many microseconds the manager's wall clock was stepped since then.
+    pub(super) stepped: i64,
     pub(super) not_joined: Vec<LockspaceIx>,
     /// Since when the host has reported each storage domain that it cannot read.
     pub(super) invalid: Vec<(DiskId, Instant)>,
@@ -74,6 +93,7 @@ pub(super) struct KnownHost {
 pub(super) struct KnownVm {
     pub(super) first_host: Host,
     pub(super) priority: u8,
+    pub(super) is_external: bool,
     pub(super) disk: DiskId,
     /// The lockspace of its lease, if it has one.
     pub(super) lockspace: Option<LockspaceIx>,
@@ -104,6 +124,7 @@ impl KnownHost {
             contact: Contact::Connecting,
             failed: 0,
             answered: now,
+            stepped: 0,
             not_joined: Vec::new(),
             invalid: Vec::new(),
             is_operational: true,
@@ -113,6 +134,10 @@ impl KnownHost {
             unhealthy_until: Instant::START,
             next_manual_fence: Instant::START,
         }
+    }
+
+    pub(super) const fn is_lost(&self) -> bool {
+        !self.is_operational || matches!(self.contact, Contact::Silent(_) | Contact::Rebooting(_))
     }
 
     pub(super) fn reads(&self, disk: DiskId) -> bool {
@@ -132,6 +157,7 @@ impl Manager {
         let vms = case.scenario.vms.iter().zip(&case.setup.vms).map(|(plan, setup)| KnownVm {
             first_host: Host(plan.on),
             priority: plan.priority,
+            is_external: plan.is_external,
             disk: setup.place.disk,
             lockspace: setup.lease.map(|lease| case.setup.resource(lease).lockspace),
             place: VmLocation::Down,
@@ -145,7 +171,14 @@ impl Manager {
             hosts: vec![KnownHost::new(Instant::START); hosts],
             vms: vms.collect(),
             now: Instant::START,
-            is_stopped: false,
+            pool: KnownPool {
+                master: case.setup.pool.map(|pool| (pool.xleases.disk, case.setup.resource(pool.lease).lockspace)),
+                preferred: case.scenario.pool.map(|pool| Host(pool.on)),
+                ..KnownPool::default()
+            },
+            home: None,
+            former_home: None,
+            is_stopped: case.scenario.hosted.is_some(),
             quiet_until: Instant::START,
             dice: RandomStream::new(case.seed, "manager"),
             outputs: VecDeque::new(),

@@ -25,7 +25,8 @@ const MANUAL_PAUSE: u64 = 180 * SECOND;
 
 pub(super) fn begin(manager: &mut Manager, host: Host) {
     let (now, has_power_management) = (manager.now, has_power_management(manager));
-    if now < manager.quiet_until {
+    // The host from which a hosted engine was lost is fenced at once.
+    if now < manager.quiet_until && manager.former_home != Some(host) {
         if has_power_management {
             wait(manager, host, Awaited::EndOfQuietTime, manager.quiet_until);
         }

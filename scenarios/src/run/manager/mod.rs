@@ -7,6 +7,7 @@
 pub(crate) mod beliefs;
 mod fencing;
 mod polls;
+mod pool;
 mod starts;
 
 use crate::file::dice::Range;
@@ -25,6 +26,7 @@ impl Manager {
             self.set(Timer::Poll(host), phase);
         }
         self.all_vms().for_each(|vm| starts::restart(self, vm));
+        pool::elect(self);
     }
 
     pub(crate) fn handle(&mut self, now: Instant, input: Input) {
@@ -32,7 +34,13 @@ impl Manager {
         match input {
             Input::Timer(Timer::Restarted) => self.restarted(),
             Input::Person(operation @ (Operation::Restore { .. } | Operation::Restart(_))) => self.operate(operation),
+            Input::Home(None) => self.is_stopped = true,
+            Input::Home(home) => {
+                self.former_home = std::mem::replace(&mut self.home, home);
+                self.restarted();
+            }
             _ if self.is_stopped => {}
+            Input::Timer(Timer::Election) => pool::elect(self),
             Input::Timer(Timer::Poll(host)) => self.send(host, Order::Poll),
             Input::Timer(Timer::Fencing(host)) => fencing::timer(self, host),
             Input::Timer(Timer::Start(vm)) => starts::attempt(self, vm),
@@ -45,6 +53,7 @@ impl Manager {
     fn replied(&mut self, host: Host, reply: Reply) {
         match reply {
             Reply::Status(status) => polls::answered(self, host, status),
+            Reply::Role(role) => pool::reported(self, host, role),
             Reply::Changed(vm, report) => starts::reported(self, host, vm, report),
             Reply::Arrived(vm) => self.vm(vm).place = VmLocation::On(host),
             Reply::Created(vm) => self.vm(vm).place.confirmed(host),
@@ -78,7 +87,7 @@ impl Manager {
             Order::AskPower(of) => fencing::power_status(self, of, true),
             Order::SwitchOff { target, unless_renewing } => fencing::proxy_failed(self, target, unless_renewing),
             // Later polls show whether these are still needed.
-            Order::Destroy(_) | Order::Migrate(..) => {}
+            Order::Destroy(_) | Order::Migrate(..) | Order::Pool(_) | Order::Leave(_) => {}
         }
     }
 
@@ -91,6 +100,16 @@ impl Manager {
                     starts::host_is_off(self, host);
                 }
             },
+            Operation::PoolTask(task) => self.pool.tasks.push(task),
+            Operation::SelectPoolManager(host) => self.pool.preferred = Some(host),
+            Operation::StepClock(by) => self.hosts.iter_mut().for_each(|it| it.stepped = it.stepped.saturating_add(by)),
+            Operation::Deactivate { lockspace, force } => {
+                let mut users = self.vms.iter().filter(|vm| vm.lockspace == Some(lockspace) && !force);
+                match users.find_map(|vm| vm.place.host()) {
+                    Some(host) => self.note(host, HostReport::DomainInUse),
+                    None => self.all_hosts().for_each(|host| self.send(host, Order::Leave(lockspace))),
+                }
+            }
             Operation::Reboot(host) => fencing::expect_reboot(self, host),
             Operation::Fence(host) => fencing::by_person(self, host),
             Operation::MarkUnhealthy(host, until) => self.host(host).unhealthy_until = until,
@@ -122,11 +141,13 @@ impl Manager {
         self.note(Host(0), HostReport::Restarted);
         for host in &mut self.hosts {
             (host.contact, host.failed, host.answered, host.fencing) = (Contact::Connecting, 0, self.now, None);
+            host.stepped = 0;
         }
         for vm in &mut self.vms {
             vm.place.host().inspect(|host| vm.place.confirmed(*host));
         }
         self.all_hosts().for_each(|host| self.send(host, Order::Poll));
         self.all_vms().for_each(|vm| starts::restart(self, vm));
+        pool::elect(self);
     }
 }

@@ -1,6 +1,6 @@
 //! What the manager concludes from the answer to a poll, and from its absence.
 
-use crate::file::timers::{GRACE_PER_VM, NEXT_TRY, SECOND};
+use crate::file::timers::{GRACE_OF_SPM, GRACE_PER_VM, NEXT_TRY, SECOND};
 use crate::run::manager::beliefs::{Contact, Manager};
 use crate::run::manager::{fencing, starts};
 use crate::run::messages::{Order, Status, Timer, VmReport};
@@ -17,7 +17,7 @@ pub(super) fn answered(manager: &mut Manager, host: Host, status: Status) {
     manager.set(Timer::Poll(host), manager.plan.settings.poll);
     let now = manager.now;
     let known = manager.host(host);
-    (known.contact, known.failed, known.answered) = (Contact::Up, 0, now);
+    (known.contact, known.failed, known.answered, known.stepped) = (Contact::Up, 0, now, 0);
     (known.fencing, known.is_dumping, known.not_joined) = (None, false, status.not_joined);
     let since = |disk| known.invalid.iter().copied().find(|(other, _)| *other == disk).unwrap_or((disk, now));
     known.invalid = status.invalid.into_iter().map(since).collect();
@@ -37,9 +37,10 @@ pub(super) fn unanswered(manager: &mut Manager, host: Host) {
     let (now, settings) = (manager.now, manager.plan.settings);
     manager.set(Timer::Poll(host), settings.poll);
     let vms = manager.vms.iter().filter(|vm| vm.place.host() == Some(host)).count() as u64;
+    let grace = settings.grace + GRACE_PER_VM * vms + GRACE_OF_SPM * u64::from(manager.pool.elected.0 == Some(host));
     let known = manager.host(host);
     known.failed += 1;
-    let is_late = now.micros_since(known.answered) >= settings.grace + GRACE_PER_VM * vms;
+    let is_late = now.micros_since(known.answered).saturating_add_signed(known.stepped) >= grace;
     known.contact = match known.contact {
         Contact::Silent(polls) => Contact::Silent(polls + 1),
         Contact::Rebooting(until) if now < until => return,

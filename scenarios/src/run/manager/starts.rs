@@ -35,6 +35,7 @@ pub(super) fn follow(manager: &mut Manager, host: Host, vm: Process, next: Next)
 
 /// The manager takes the host for off, which may be false, and starts its machines elsewhere.
 pub(super) fn host_is_off(manager: &mut Manager, host: Host) {
+    manager.pool.elected.host_off(host);
     for vm in manager.all_vms() {
         let next = manager.vm(vm).place.host_off(host);
         follow(manager, host, vm, next);
@@ -50,11 +51,13 @@ pub(super) fn restart(manager: &mut Manager, vm: Process) {
 /// Starts a machine if it is down, but those of higher priority first.
 pub(super) fn attempt(manager: &mut Manager, vm: Process) {
     let (known, settings) = (*manager.vm(vm), manager.plan.settings);
-    if known.place != VmLocation::Down || !manager.plan.starts {
+    if known.place != VmLocation::Down || !manager.plan.starts || known.is_external {
         return;
     }
     let is_first = |other: &KnownVm| {
-        other.priority > known.priority && matches!(other.place, VmLocation::Down | VmLocation::Starting { .. })
+        !other.is_external
+            && other.priority > known.priority
+            && matches!(other.place, VmLocation::Down | VmLocation::Starting { .. })
     };
     if known.is_new {
         match manager.host(known.first_host).can_take(&known) {
@@ -76,6 +79,7 @@ pub(super) fn start_unknown(manager: &mut Manager, silent: Host) {
     for vm in vms {
         let known = *manager.vm(vm);
         if known.place == VmLocation::Unknown(silent)
+            && !known.is_external
             && known.lockspace.is_some()
             && let Some(host) = manager.choose(|_, host| host.can_take(&known))
         {

@@ -12,7 +12,7 @@ static ZEROS: [u8; 4096] = [0; 4096];
 pub type Sectors = BTreeMap<u64, Arc<[u8]>>;
 
 /// The sizes of a volume.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Shape {
     /// The sizes of a sector and of a slot.
     pub geometry: Geometry,
@@ -36,7 +36,7 @@ pub trait Volume {
 }
 
 /// One write. Each sector lands whole or not at all, in any order.
-#[derive(Clone, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Write {
     /// What it writes, such as "the record".
     pub subject: &'static str,
@@ -58,7 +58,8 @@ impl Write {
     }
 }
 
-pub(crate) fn bytes_of(range: &Range<u64>, sectors: &Sectors) -> Vec<u8> {
+/// Returns the bytes of a range in which all these sectors lie.
+pub fn bytes_of(range: &Range<u64>, sectors: &Sectors) -> Vec<u8> {
     let mut bytes = vec![0; (range.end - range.start) as usize];
     for (offset, sector) in sectors {
         bytes[(offset - range.start) as usize..][..sector.len()].copy_from_slice(sector);
@@ -67,7 +68,7 @@ pub(crate) fn bytes_of(range: &Range<u64>, sectors: &Sectors) -> Vec<u8> {
 }
 
 /// A volume in memory.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Memory {
     /// Its sizes.
     pub shape: Shape,
@@ -79,16 +80,19 @@ impl Memory {
     /// Lets the whole write land.
     pub fn write(&mut self, write: &Write) {
         self.changed_by(write).into_iter().for_each(|offset| self.land(write, offset));
-        self.shape.size = self.shape.size.max(write.range.end);
+        if self.shape.grows {
+            self.shape.size = self.shape.size.max(write.range.end);
+        }
     }
 
     /// Returns the offsets of the sectors that a write would change.
-    pub(crate) fn changed_by(&self, write: &Write) -> BTreeSet<u64> {
+    pub fn changed_by(&self, write: &Write) -> BTreeSet<u64> {
         let offsets = self.sectors.range(write.range.clone()).chain(&write.sectors).map(|(offset, _)| *offset);
         offsets.filter(|offset| self.sectors.get(offset) != write.sectors.get(offset)).collect()
     }
 
-    pub(crate) fn land(&mut self, write: &Write, offset: u64) {
+    /// Lets one sector of a write land.
+    pub fn land(&mut self, write: &Write, offset: u64) {
         match write.sectors.get(&offset) {
             Some(sector) => self.sectors.insert(offset, Arc::clone(sector)),
             None => self.sectors.remove(&offset),

@@ -3,10 +3,12 @@
 //! An operation only reads, and returns its writes. So the same code changes a file and is searched for crashes.
 
 mod draft;
+pub mod invariant;
 mod safe;
 mod vdsm;
+pub mod volume;
 
-use crate::volume::{Volume, Write};
+use crate::xleases::volume::{Volume, Write};
 use draft::Draft;
 use lease_core::format::Name;
 
@@ -36,7 +38,6 @@ pub enum Operation<'a> {
 
 /// Why an operation fails.
 #[derive(Debug, thiserror::Error)]
-#[allow(missing_docs, reason = "the messages say it")]
 pub enum Refused {
     #[error("expected a name of 1 to 48 ASCII characters, found \"{}\"", .0.shown())]
     Name(Name),

@@ -1,7 +1,7 @@
 //! The reads and writes of which operations consist. A slot has the number of its record.
 
 use super::Refused;
-use crate::volume::{Shape, Volume, Write, bytes_of};
+use crate::xleases::volume::{Shape, Volume, Write, bytes_of};
 use lease_core::format::{
     Leader, ModeBlock, Name, RequestRecord, XleasesHeader, XleasesIndex, XleasesRecord as Record, magic,
 };

@@ -1,0 +1,90 @@
+//! The metadata volume of the hosted engine: a block for each host id, and block 0 for the whole cluster.
+
+use serde::Serialize;
+
+const BLOCK: usize = 4096;
+/// The fields of a block end here at the latest. Text for people follows.
+const FIELDS: usize = 512;
+/// How many bytes the agents read.
+pub const LENGTH: usize = 2001 * BLOCK;
+
+/// The content of the volume.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+pub struct HostedEngine {
+    /// Whether no agent acts.
+    pub global_maintenance: bool,
+    /// The intact blocks.
+    pub hosts: Vec<Block>,
+    /// The numbers of the blocks whose fields or checksum are wrong.
+    pub damaged: Vec<usize>,
+    /// The numbers of those that are no UTF-8. One of them keeps all agents from reading any block.
+    pub unreadable: Vec<usize>,
+}
+
+/// What the agent of a host has last written.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub struct Block {
+    /// Its host id.
+    pub host_id: u64,
+    /// Its name.
+    pub hostname: String,
+    /// In seconds of the host's monotonic clock.
+    pub timestamp: u64,
+    /// The host with the highest score starts the manager.
+    pub score: u64,
+    /// The state of the manager's machine there, with the keys `vm`, `health` and `detail`.
+    pub engine_status: serde_json::Value,
+    /// The state of the agent, such as `EngineUp`.
+    pub state: String,
+    /// Whether the host is in local maintenance.
+    pub maintenance: bool,
+    /// Whether the agent has ended.
+    pub stopped: bool,
+}
+
+impl HostedEngine {
+    /// Returns `None` if the bytes are no such volume.
+    pub fn read(bytes: &[u8]) -> Option<HostedEngine> {
+        let blocks = bytes[..bytes.len().min(LENGTH)].chunks(BLOCK);
+        let begins_so = bytes.starts_with(b"maintenance=") || bytes.starts_with(&[0; FIELDS]);
+        if !begins_so || !blocks.clone().any(|block| block.starts_with(b"1|1|")) {
+            return None;
+        }
+        let mut volume = HostedEngine::default();
+        for (number, block) in blocks.enumerate().filter(|(_, block)| **block != [0; BLOCK][..block.len()]) {
+            match (number, std::str::from_utf8(block)) {
+                (_, Err(_)) => volume.unreadable.push(number),
+                (0, Ok(text)) => {
+                    volume.global_maintenance = ["maintenance=1", "maintenance=True"].iter().any(|it| text.contains(it))
+                }
+                (_, Ok(text)) => match Block::read(text) {
+                    Some(block) => volume.hosts.push(block),
+                    None => volume.damaged.push(number),
+                },
+            }
+        }
+        Some(volume)
+    }
+}
+
+impl Block {
+    fn read(text: &str) -> Option<Block> {
+        let (fields, for_people) = text.split_at_checked(FIELDS)?;
+        let mut fields = fields.trim_end_matches('\0').split('|').collect::<Vec<_>>();
+        let [_, _, timestamp, host_id, score, status, hostname, maintenance, stopped, checksum, ..] = fields[..] else {
+            return None;
+        };
+        fields[9] = "00000000";
+        u32::from_str_radix(checksum, 16).ok().filter(|it| *it == crc32fast::hash(fields.join("|").as_bytes()))?;
+        Some(Block {
+            host_id: host_id.parse().ok()?,
+            hostname: hostname.to_owned(),
+            timestamp: timestamp.parse().ok()?,
+            score: score.parse().ok()?,
+            engine_status: serde_json::from_str(status).ok()?,
+            state: for_people.lines().find_map(|line| line.strip_prefix("state=")).unwrap_or_default().to_owned(),
+            maintenance: maintenance != "0",
+            stopped: stopped != "0",
+        })
+    }
+}

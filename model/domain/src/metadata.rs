@@ -1,0 +1,60 @@
+//! The metadata of domains and volumes: lines of `KEY=VALUE`, sorted by key.
+
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+const CHECKSUM: &str = "_SHA_CKSUM";
+/// On a block domain, the lease of a volume is so many slots behind the number of its metadata.
+pub const RESERVED_SLOTS: u64 = 100;
+
+/// The values by their keys.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+pub struct Metadata(pub BTreeMap<String, String>);
+
+impl Metadata {
+    /// Reads up to the line `EOF`, or the first zero byte.
+    pub fn read(text: &str) -> Metadata {
+        let lines = text.split('\0').next().unwrap_or_default().lines().take_while(|line| *line != "EOF");
+        Metadata(
+            lines.filter_map(|line| line.split_once('=')).map(|(key, it)| (key.to_owned(), it.to_owned())).collect(),
+        )
+    }
+
+    /// Returns a value, which is empty if the key is missing.
+    pub fn get(&self, key: &str) -> &str {
+        self.0.get(key).map_or("", String::as_str)
+    }
+
+    /// Whether the checksum of a domain is right. vdsm also accepts metadata without one.
+    pub fn is_intact(&self) -> bool {
+        self.0.get(CHECKSUM).is_none_or(|stated| *stated == self.checksum())
+    }
+
+    /// Returns the name that the manager has given the disk of a volume.
+    pub fn disk_alias(&self) -> Option<String> {
+        let description: serde_json::Value = serde_json::from_str(self.get("DESCRIPTION")).ok()?;
+        description["DiskAlias"].as_str().map(str::to_owned)
+    }
+
+    pub(crate) fn of_domain(&self) -> String {
+        format!("{}{CHECKSUM}={}\n", self.lines(), self.checksum())
+    }
+
+    pub(crate) fn of_volume(&self) -> String {
+        self.lines() + "EOF\n"
+    }
+
+    fn lines(&self) -> String {
+        self.0.iter().filter(|(key, _)| *key != CHECKSUM).flat_map(|(key, value)| [key, "=", value, "\n"]).collect()
+    }
+
+    /// It covers the lines without their ends.
+    fn checksum(&self) -> String {
+        sha1_smol::Sha1::from(self.lines().replace('\n', "")).digest().to_string()
+    }
+}
+
+/// Returns where the metadata of a volume begins in the `metadata` volume of a block domain.
+pub fn offset_of_slot(version: u8, slot: u64) -> u64 {
+    if version < 5 { 512 * slot } else { (1 << 20) + 8192 * slot }
+}

@@ -1,0 +1,89 @@
+//! Follows a path of a pool in the simulator's world, where engines grant the leases.
+
+use super::Pool;
+use super::state::{Action as Chosen, State, Step};
+use crate::action::{Action, HostReport};
+use crate::checker::driver::Driver;
+use crate::checker::{FollowError, Space as _};
+use crate::event::Sink;
+use crate::pool::PoolStep;
+use crate::setup::{Host, Process, ResourceIx};
+use crate::world::World;
+
+const MACHINE: Process = Process(0);
+const SECOND: u64 = 1_000_000;
+
+pub(super) fn walk(
+    space: &Pool,
+    start: &State,
+    path: &[Chosen],
+    world: &mut World,
+    sink: &mut dyn Sink,
+) -> Result<(), FollowError> {
+    let (mut driver, mut state) = (Driver::new(world, sink), *start);
+    join(space, &mut driver).map_err(|why| FollowError { step: 0, why })?;
+    for (step, action) in path.iter().enumerate() {
+        let lost = |why| FollowError { step, why };
+        let next = space.next(&state, *action).ok_or_else(|| lost("the space does not go this way".to_owned()))?;
+        take(space, &mut driver, *action, state.has_role != next.has_role).map_err(lost)?;
+        settle(&mut driver).map_err(lost)?;
+        state = next;
+    }
+    Ok(())
+}
+
+fn join(space: &Pool, driver: &mut Driver<'_>) -> Result<(), String> {
+    space.hosts().try_for_each(|host| driver.join(host, space.setup.resource(space.pool.lease).lockspace))?;
+    // A join takes two io_timeouts.
+    driver.until(driver.at().after_micros(4 * space.setup.longest_io_timeout() * SECOND))
+}
+
+fn take(
+    space: &Pool,
+    driver: &mut Driver<'_>,
+    Chosen { host, step }: Chosen,
+    changes_role: bool,
+) -> Result<(), String> {
+    let process = space.setup.pool_manager();
+    let pool = |step| Action::Pool { host, process, step };
+    match step {
+        Step::Elect => {
+            driver.act(Action::Manager { host, learns: HostReport::Elected })?;
+            if !changes_role {
+                return Ok(());
+            }
+            driver.act(Action::Spawn { host, process })?;
+            acquire(driver, host, process, space.pool.uses_leases.then_some(space.pool.lease))?;
+            driver.act(pool(PoolStep::TakeRole))
+        }
+        Step::Hear => Ok(()),
+        Step::Confirm => driver.act(Action::Manager { host, learns: HostReport::Off }),
+        Step::End => driver.act(Action::Exit { host, process }),
+        Step::Start => {
+            acquire(driver, host, MACHINE, space.setup.vms[0].lease)?;
+            driver.act(Action::RunCpus { host, process: MACHINE })
+        }
+        Step::Stop => {
+            driver.act(Action::Exit { host, process: MACHINE })?;
+            driver.act(Action::Spawn { host, process: MACHINE })
+        }
+        Step::Begin(task) => driver.act(pool(PoolStep::Begin(space.tasks[task]))),
+        Step::Write => driver.act(pool(PoolStep::Write)),
+    }
+}
+
+fn acquire(driver: &mut Driver<'_>, host: Host, process: Process, lease: Option<ResourceIx>) -> Result<(), String> {
+    let Some(lease) = lease else { return Ok(()) };
+    let request = driver.world.setup().acquire(lease);
+    driver.act(Action::Ask { host, process: Some(process), request })?;
+    settle(driver)
+}
+
+/// Lets a second pass, and completes all I/O.
+fn settle(driver: &mut Driver<'_>) -> Result<(), String> {
+    driver.until(driver.at().after_micros(SECOND))?;
+    while let (Some(io), None) = (driver.in_flight().first(), driver.world.violation()) {
+        driver.run_through(io)?;
+    }
+    Ok(())
+}

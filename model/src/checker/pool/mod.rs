@@ -1,0 +1,183 @@
+//! State spaces of a storage pool. The manager elects a pool manager, which adds and removes two leases and rebuilds
+//! their index. It may end between any two writes. A machine with one of these leases starts and stops.
+//!
+//! The tasks and their bytes are those of the simulator ([`crate::pool`]). The leases are ideal: each has one owner at
+//! most. The other spaces check that.
+
+mod follow;
+mod state;
+
+pub use state::{Action, State};
+
+use super::intern::content_hash;
+use super::plan::{PoolPlan, Starts};
+use super::{Finding, FollowError, Space};
+use crate::event::Sink;
+use crate::history::Property;
+use crate::pool::PoolTask;
+use crate::setup::{Host, PoolSetup, Setup};
+use crate::world::World;
+use crate::xleases::invariant::Lease;
+use lease_core::format::Name;
+use state::{Step, Store};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+const INTERRUPTED: &str = "a pool manager ends within a task";
+const HANDED_ON: &str = "another host becomes the pool manager";
+const WRITES_BESIDE_MACHINE: &str = "a task writes while the machine runs";
+
+/// A state space of a pool.
+#[derive(Debug)]
+pub struct Pool {
+    setup: Arc<Setup>,
+    pool: PoolSetup,
+    plan: PoolPlan,
+    /// The lease in the definition of the machine.
+    lease: Lease,
+    tasks: [PoolTask; 5],
+    known: Mutex<Known>,
+}
+
+#[derive(Debug, Default)]
+struct Known {
+    /// By the hash of their content.
+    stores: BTreeMap<u64, Arc<Store>>,
+    /// The store after each action that was computed. `None`: it is impossible.
+    next: BTreeMap<(u64, Action), Option<u64>>,
+    reached: BTreeSet<&'static str>,
+}
+
+impl Pool {
+    /// Creates the space.
+    ///
+    /// # Errors
+    ///
+    /// If the setup has no pool, more than two hosts, or not exactly one lease in its `xleases` volume.
+    pub fn new(setup: Arc<Setup>, plan: PoolPlan) -> Result<Pool, String> {
+        let (Some(pool), &[lease], 1..=2) = (setup.pool, &setup.xleases().collect::<Vec<_>>()[..], setup.hosts.len())
+        else {
+            return Err("expected a [pool] with the lease of one machine, and 1 or 2 hosts, found others".to_owned());
+        };
+        let names = ["other", "another"].into_iter().filter_map(Name::from_text);
+        let other = names.into_iter().find(|name| *name != lease.0).expect("one of two differs");
+        let (add, remove) = (PoolTask::AddLease, PoolTask::RemoveLease);
+        let tasks = [add(other), remove(other), add(lease.0), remove(lease.0), PoolTask::Rebuild];
+        Ok(Pool { setup, pool, plan, lease, tasks, known: Mutex::default() })
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn intern(&self, store: Store) -> u64 {
+        let key = content_hash(&store);
+        self.known().stores.entry(key).or_insert_with(|| Arc::new(store));
+        key
+    }
+
+    fn store(&self, state: &State) -> Arc<Store> {
+        Arc::clone(&self.known().stores[&state.store])
+    }
+
+    fn hosts(&self) -> impl Iterator<Item = Host> {
+        (0..self.setup.hosts.len() as u8).map(Host)
+    }
+}
+
+impl Space for Pool {
+    type State = State;
+    type Action = Action;
+    type Room = ();
+
+    fn initial(&self) -> Vec<State> {
+        vec![State { store: self.intern(Store::new(self)), ..State::default() }]
+    }
+
+    fn actions(&self, state: &State, actions: &mut Vec<Action>) {
+        self.each_next(state, &mut (), &mut |action, _| actions.push(action));
+    }
+
+    fn next(&self, state: &State, action: Action) -> Option<State> {
+        state.after(self, action).filter(|next| next != state)
+    }
+
+    fn room(&self) {}
+
+    fn each_next(&self, state: &State, (): &mut (), each: &mut impl FnMut(Action, Option<State>)) {
+        let steps = || Step::OTHERS.into_iter().chain((0..self.tasks.len()).map(Step::Begin));
+        for action in self.hosts().flat_map(|host| steps().map(move |step| Action { host, step })) {
+            self.next(state, action).into_iter().for_each(|next| each(action, Some(next)));
+        }
+    }
+
+    fn fingerprint(&self, state: &State) -> u64 {
+        content_hash(state)
+    }
+
+    fn finding(&self, state: &State) -> Option<Finding> {
+        state.wrong.map(Finding::Violated)
+    }
+
+    fn owners(&self, state: &State) -> u8 {
+        self.hosts().map(|host| u8::from(state.has_role[usize::from(host.0)]) << host.0).sum()
+    }
+
+    fn is_crash(&self, action: Action) -> bool {
+        action.step == Step::End
+    }
+
+    fn describe_state(&self, state: &State) -> String {
+        let store = self.store(state);
+        let lines = self.hosts().zip(state.has_role).zip(&store.work).map(|((host, has_role), work)| {
+            let task =
+                work.as_ref().map(|it| format!(", {} more writes to {}", it.writes.len(), it.task.words(&self.setup)));
+            let role = if has_role { "pool manager" } else { "no role" };
+            let elected = if state.elected.0 == Some(host) { ", elected" } else { "" };
+            format!("{}: {role}{elected}{}\n", self.setup.label(host), task.unwrap_or_default())
+        });
+        lines.collect::<String>() + if store.runs { "the machine runs\n" } else { "the machine is down\n" }
+    }
+
+    fn describe_action(&self, state: &State, Action { host, step }: Action) -> String {
+        let (label, machine) = (self.setup.label(host), self.setup.vms[0].name.shown());
+        match step {
+            Step::Elect => format!("the manager orders {label} to become the pool manager"),
+            Step::Hear => format!("the manager gets a report of {label}"),
+            Step::Confirm => format!("a person confirms that {label} was rebooted"),
+            Step::End => format!("the pool manager on {label} ends"),
+            Step::Start => format!("{machine} starts"),
+            Step::Stop => format!("{machine} ends"),
+            Step::Begin(task) => format!("{label} begins to {}", self.tasks[task].words(&self.setup)),
+            Step::Write => {
+                let subject = self.store(state).work[usize::from(host.0)].as_ref().map(|work| work.writes[0].subject);
+                format!("{label} writes {}", subject.unwrap_or_default())
+            }
+        }
+    }
+
+    fn describe_finding(&self, state: &State) -> String {
+        state.wrong.map_or_else(String::new, |property| property.title().to_owned())
+    }
+
+    fn follow(
+        &self,
+        start: &State,
+        path: &[Action],
+        world: &mut World,
+        sink: &mut dyn Sink,
+    ) -> Result<(), FollowError> {
+        follow::walk(self, start, path, world, sink)
+    }
+
+    fn watched(&self) -> &'static [Property] {
+        &[Property::PoolManager, Property::Xlease]
+    }
+
+    fn reached(&self) -> Vec<(&'static str, bool)> {
+        let starts = self.plan.starts != Starts::Never && self.pool.uses_leases;
+        let all = [(INTERRUPTED, true), (HANDED_ON, self.setup.hosts.len() == 2), (WRITES_BESIDE_MACHINE, starts)];
+        let possible = all.into_iter().filter(|(_, is_possible)| *is_possible);
+        possible.map(|(name, _)| (name, self.known().reached.contains(name))).collect()
+    }
+}

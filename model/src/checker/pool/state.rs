@@ -1,0 +1,161 @@
+//! The states, and what may happen in each.
+
+use super::{HANDED_ON, INTERRUPTED, Pool, WRITES_BESIDE_MACHINE};
+use crate::checker::plan::Starts;
+use crate::history::Property;
+use crate::pool::election::{Elected, Role};
+use crate::pool::promises::Promises;
+use crate::pool::{Progress, Work, first_volume};
+use crate::setup::Host;
+use crate::xleases::invariant::leader_at;
+use crate::xleases::volume::Memory;
+use lease_core::format::Leader;
+use lease_core::numbers::Stamp;
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+pub struct State {
+    /// The key of a [`Store`].
+    pub(super) store: u64,
+    /// Whether each host takes itself for the pool manager.
+    pub(super) has_role: [bool; 2],
+    /// The host that took the role last.
+    pub(super) last: Option<Host>,
+    pub(super) elected: Elected,
+    /// The property that the last step has violated.
+    pub(super) wrong: Option<Property>,
+}
+
+/// The large part of a state, which many states share.
+#[derive(Clone, Hash, Debug)]
+pub(super) struct Store {
+    volume: Memory,
+    promises: Promises,
+    /// By host.
+    pub(super) work: [Option<Work>; 2],
+    /// Whether the machine runs, on the first host.
+    pub(super) runs: bool,
+    violates: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Action {
+    pub(super) host: Host,
+    pub(super) step: Step,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(super) enum Step {
+    /// The manager elects the host, which takes the role unless it is refused the lease.
+    Elect,
+    /// The manager gets a report. A host that it does not reach never takes this step.
+    Hear,
+    Confirm,
+    /// The pool manager crashes, is killed, or is lost with its host.
+    End,
+    Start,
+    Stop,
+    /// With the index of a task.
+    Begin(usize),
+    Write,
+}
+
+impl Step {
+    /// All but `Begin`.
+    pub(super) const OTHERS: [Step; 7] =
+        [Step::Elect, Step::Hear, Step::Confirm, Step::End, Step::Start, Step::Stop, Step::Write];
+}
+
+impl State {
+    /// Returns `None` if the action is not possible.
+    pub(super) fn after(mut self, space: &Pool, action @ Action { host, step }: Action) -> Option<State> {
+        let me = usize::from(host.0);
+        let has_role = self.has_role[me];
+        match step {
+            _ if self.wrong.is_some() => return None,
+            Step::Elect if self.elected.0.is_none() => {
+                self.elected.0 = Some(host);
+                let is_refused = space.pool.uses_leases && self.has_role.contains(&true);
+                if !has_role && !is_refused {
+                    self.has_role[me] = true;
+                    space.known().reached.extend(self.last.replace(host).filter(|it| *it != host).map(|_| HANDED_ON));
+                }
+            }
+            // A host that is ordered to give the role up may do so at any time: that is `End`.
+            Step::Hear => drop(self.elected.reported(host, if has_role { Role::Acquired } else { Role::Free })),
+            Step::Confirm if !has_role || space.plan.false_confirmations => self.elected.host_off(host),
+            Step::End | Step::Begin(_) | Step::Write if has_role => {
+                self.change_store(space, action)?;
+                self.has_role[me] = step != Step::End;
+                if step == Step::Write && self.last != Some(host) {
+                    self.wrong = Some(Property::PoolManager);
+                }
+            }
+            Step::Start | Step::Stop if me == 0 && space.pool.uses_leases => self.change_store(space, action)?,
+            _ => return None,
+        }
+        Some(self)
+    }
+
+    fn change_store(&mut self, space: &Pool, action: Action) -> Option<()> {
+        let known = space.known().next.get(&(self.store, action)).copied();
+        let next =
+            known.unwrap_or_else(|| Store::clone(&space.store(self)).after(space, action).map(|it| space.intern(it)));
+        space.known().next.insert((self.store, action), next);
+        self.store = next?;
+        self.wrong = space.store(self).violates.then_some(Property::Xlease);
+        Some(())
+    }
+}
+
+impl Store {
+    pub(super) fn new(space: &Pool) -> Store {
+        let (volume, promises) = (first_volume(&space.pool, &space.setup), Promises::new(&space.setup));
+        Store { volume, promises, work: [None, None], runs: false, violates: false }
+    }
+
+    fn after(mut self, space: &Pool, Action { host, step }: Action) -> Option<Store> {
+        let me = usize::from(host.0);
+        match step {
+            Step::End => space.known().reached.extend(self.work[me].take().map(|_| INTERRUPTED)),
+            Step::Begin(task) if self.work[me].is_none() => {
+                self.work[me] = Some(Work::begin(space.tasks[task], &self.volume, &space.pool, &space.setup));
+            }
+            Step::Write => {
+                let work = self.work[me].as_mut()?;
+                let write = work.writes.pop_front()?;
+                self.volume.write(&write);
+                self.promises.follow(work.task, &Progress::Wrote(write.subject));
+                if work.writes.is_empty() {
+                    self.promises.follow(work.task, &work.end);
+                }
+                let running = self.runs.then_some(space.lease);
+                self.violates = self.promises.violation(&self.volume, running.as_slice()).is_some();
+                space.known().reached.extend(running.map(|_| WRITES_BESIDE_MACHINE));
+            }
+            Step::Start if self.may_start(space) => self.set_running(space, true)?,
+            // The machine ends even if its lease is gone.
+            Step::Stop => drop(self.set_running(space, false)),
+            _ => return None,
+        }
+        self.work[me].take_if(|work| work.writes.is_empty());
+        Some(self)
+    }
+
+    fn may_start(&self, space: &Pool) -> bool {
+        let mut writes = self.work.iter().flatten().flat_map(|work| &work.writes);
+        match space.plan.starts {
+            Starts::Never => false,
+            Starts::Guarded => !writes.any(|write| write.range.contains(&space.lease.1)),
+            Starts::Always => true,
+        }
+    }
+
+    /// Marks the lease of the machine as held or free. Returns `None` if it is not in its slot.
+    fn set_running(&mut self, space: &Pool, runs: bool) -> Option<()> {
+        self.runs = runs;
+        let (name, offset) = space.lease;
+        let leader = leader_at(&self.volume, offset).filter(|leader| leader.resource_name == name)?;
+        self.volume.sectors.insert(offset, Leader { timestamp: Stamp(runs.into()), ..leader }.sector());
+        Some(())
+    }
+}

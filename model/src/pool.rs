@@ -1,0 +1,135 @@
+//! The storage pool of oVirt: the tasks of its pool manager (SPM) and of storage jobs, and their writes.
+//!
+//! The simulator and the checker share this code. It contains no time.
+
+pub mod election;
+pub mod promises;
+pub mod storage;
+
+use crate::setup::{PoolSetup, ResourceIx, Setup};
+use crate::xleases::volume::{Memory, Sectors, Volume, Write};
+use crate::xleases::{Behaviour, Operation, Plan, plan};
+use lease_core::format::Name;
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+/// The generation of a volume counts up to this number, and begins again.
+pub const GENERATIONS: u64 = 1_000;
+
+/// Something that changes the pool. The pool manager does all tasks but jobs.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum PoolTask {
+    AddLease(Name),
+    RemoveLease(Name),
+    Rebuild,
+    Format,
+    /// Extends a thin disk. Hosts ask for that through the storage, so it goes on without the manager.
+    Extend,
+    /// Changes a volume, which must have this generation. A volume is named by its lease.
+    Job {
+        volume: ResourceIx,
+        generation: u64,
+    },
+}
+
+/// What the pool manager or a job does next.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum PoolStep {
+    /// From now on, the process takes itself for the pool manager.
+    TakeRole,
+    /// Reads all that a task needs.
+    Begin(PoolTask),
+    /// The next write of the task lands.
+    Write,
+    /// It lands without its first sector, and the task ends there.
+    Tear,
+}
+
+/// How far a task has come.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub enum Progress {
+    /// A write has landed. The text says what it contains.
+    Wrote(&'static str),
+    /// With the offset of the lease, if the task names one.
+    Done(Option<u64>),
+    Refused(Arc<str>),
+}
+
+/// A task that has begun.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Work {
+    pub task: PoolTask,
+    /// Those that are left.
+    pub writes: VecDeque<Write>,
+    /// How it ends after them.
+    pub end: Progress,
+}
+
+impl Work {
+    /// Reads the volume, and decides on all writes.
+    pub fn begin(task: PoolTask, volume: &dyn Volume, pool: &PoolSetup, setup: &Setup) -> Work {
+        let operation = match task {
+            PoolTask::AddLease(name) => Operation::Add(name, None),
+            PoolTask::RemoveLease(name) => Operation::Remove(name),
+            PoolTask::Rebuild => Operation::Rebuild(0),
+            PoolTask::Format => Operation::Format(setup.names(pool.lease).0, 0),
+            PoolTask::Extend => {
+                let write = Write::new("the pool's metadata", pool.shape.geometry, pool.shape.size, b"extended");
+                return Work { task, writes: [write].into(), end: Progress::Done(None) };
+            }
+            PoolTask::Job { volume: lease, generation } => return Work::job(lease, generation, volume),
+        };
+        let Plan { writes, result } = plan(volume, operation, pool.behaviour);
+        Work {
+            task,
+            writes: writes.into(),
+            end: result.map_or_else(|why| Progress::Refused(why.to_string().into()), Progress::Done),
+        }
+    }
+
+    /// A volume is illegal while a job changes it, and has the next generation afterwards.
+    fn job(lease: ResourceIx, generation: u64, volume: &dyn Volume) -> Work {
+        let (task, shape) = (PoolTask::Job { volume: lease, generation }, volume.shape());
+        let sector = u64::from(shape.geometry.sector());
+        let offset = shape.size + (1 + u64::from(lease.0)) * sector;
+        let text = volume.read(offset..offset + sector).unwrap_or_default().remove(&offset).unwrap_or_default();
+        let found = String::from_utf8_lossy(&text).lines().find_map(|line| line.strip_prefix("GEN=")?.parse().ok());
+        let found: u64 = found.unwrap_or(0);
+        if found != generation {
+            let end = Progress::Refused(format!("the volume has generation {found}").into());
+            return Work { task, writes: VecDeque::new(), end };
+        }
+        let writes =
+            [(generation, "ILLEGAL"), ((generation + 1) % GENERATIONS, "LEGAL")].map(|(generation, legality)| {
+                let text = format!("GEN={generation}\nLEGALITY={legality}\nEOF\n");
+                Write::new("the volume's metadata", shape.geometry, offset, text.as_bytes())
+            });
+        Work { task, writes: writes.into(), end: Progress::Done(None) }
+    }
+}
+
+impl PoolTask {
+    /// Describes the task, to follow "began to".
+    pub fn words(self, setup: &Setup) -> String {
+        match self {
+            PoolTask::AddLease(name) => format!("add the lease {}", name.shown()),
+            PoolTask::RemoveLease(name) => format!("remove the lease {}", name.shown()),
+            PoolTask::Rebuild => "rebuild the index of leases".to_owned(),
+            PoolTask::Format => "format the index of leases".to_owned(),
+            PoolTask::Extend => "extend a disk".to_owned(),
+            PoolTask::Job { volume, generation } => {
+                format!("change generation {generation} of {}", setup.resource(volume).name.shown())
+            }
+        }
+    }
+}
+
+/// Returns the `xleases` volume at the beginning of a run.
+pub fn first_volume(pool: &PoolSetup, setup: &Setup) -> Memory {
+    let mut volume = Memory { shape: pool.shape, sectors: Sectors::new() };
+    let additions = setup.xleases().map(|(name, _)| Operation::Add(name, None));
+    for operation in std::iter::once(Operation::Format(setup.names(pool.lease).0, 0)).chain(additions) {
+        plan(&volume, operation, Behaviour::Vdsm).writes.iter().for_each(|write| volume.write(write));
+    }
+    volume
+}

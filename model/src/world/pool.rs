@@ -1,0 +1,78 @@
+//! The I/O of pool managers and storage jobs. It needs an open path, and takes effect at once. The world does not ask
+//! whether the process has a lease: nor does the storage.
+
+use super::World;
+use super::legal::{Cost, FREE};
+use super::storage::path_of;
+use crate::action::Action;
+use crate::event::{Event, Sink};
+use crate::illegal::Illegal;
+use crate::pool::storage::{View, land};
+use crate::pool::{PoolStep, Progress, Work};
+use crate::setup::{Host, PoolSetup, Process};
+use crate::xleases::volume::Write;
+use sim_disk::PathState;
+
+impl World {
+    /// The unfinished task of a process that is alive.
+    pub fn pool_work(&self, host: Host, process: Process) -> Option<&Work> {
+        self.process(host, process).and(self.pool_work.get(&(host, process)))
+    }
+
+    /// Checks whether an action is possible, and returns its cost.
+    pub(super) fn may_pool(&self, action: &Action) -> Result<Cost, Illegal> {
+        let Action::Pool { host, process, step } = *action else { unreachable!("{action:?} is for another subject") };
+        let state = self.awake(host)?;
+        let pool = self.setup.pool_program(process).and(state.process(process)).and(self.setup.pool);
+        let pool = pool.ok_or(Illegal::NoSuchProcess)?;
+        let needs_work = matches!(step, PoolStep::Write | PoolStep::Tear);
+        match self.disk(pool.xleases.disk).path(path_of(host))? {
+            _ if state.is_stopped(process) => Err(Illegal::Stalled),
+            _ if needs_work != self.pool_work(host, process).is_some() => Err(Illegal::SoAlready),
+            PathState::Open => Ok(FREE),
+            PathState::Hung => Err(Illegal::Disk(sim_disk::Illegal::PathHung)),
+            PathState::Failing(_) | PathState::Gone => Err(Illegal::Disk(sim_disk::Illegal::PathFailing)),
+        }
+    }
+
+    /// Carries out an action. Returns `None`, because no deadline depends on the pool.
+    pub(super) fn do_pool(&mut self, action: &Action, sink: &mut dyn Sink) -> Option<Host> {
+        let Action::Pool { host, process, step } = *action else { unreachable!("{action:?} is for another subject") };
+        let pool = &self.setup.pool?;
+        let work = match step {
+            PoolStep::TakeRole => return None,
+            PoolStep::Begin(task) => Work::begin(task, &View::new(pool, self.disks(), host), pool, &self.setup),
+            PoolStep::Write | PoolStep::Tear => {
+                let mut work = self.pool_work.remove(&(host, process))?;
+                let mut write = work.writes.pop_front()?;
+                if step == PoolStep::Tear {
+                    write.range.start += u64::from(pool.shape.geometry.sector());
+                    work.writes.clear();
+                    work.end = Progress::Refused("a write has landed in part".into());
+                }
+                self.land_for_pool(pool, host, &write, sink);
+                self.emit(
+                    &Event::Pool { host, process, task: work.task, progress: Progress::Wrote(write.subject) },
+                    sink,
+                );
+                work
+            }
+        };
+        if work.writes.is_empty() {
+            self.emit(&Event::Pool { host, process, task: work.task, progress: work.end }, sink);
+        } else {
+            self.pool_work.insert((host, process), work);
+        }
+        None
+    }
+
+    fn land_for_pool(&mut self, pool: &PoolSetup, host: Host, write: &Write, sink: &mut dyn Sink) {
+        let disk = self.storage.disk_mut(pool.xleases.disk);
+        let replica = disk.replica(path_of(host)).expect("each host has a path");
+        land(pool, disk.platter_mut(replica).expect("it was found there"), write);
+        if let Some(resource) = self.setup.resource_at(pool.xleases.disk, pool.xleases.offset + write.range.start) {
+            self.emit(&Event::MediumChanged { disk: pool.xleases.disk }, sink);
+            self.emit(&Event::Overwritten { host, resource }, sink);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! I-XLEASE: a machine's lease is where the index says, and no other lease is there.
+//!
+//! It reads the volume by itself, and shares no code with the operations.
+
+use super::volume::{Volume, bytes_of};
+use lease_core::format::{Leader, Name, XleasesIndex, XleasesRecord};
+
+/// A way in which I-XLEASE is violated.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, thiserror::Error)]
+pub enum Violation {
+    #[error("A machine runs while its lease is free, so another host can start it")]
+    SecondStart,
+    #[error("The lease of a running machine is not in the index")]
+    RemovedInUse,
+    #[error("Another lease has the slot of a running machine")]
+    SlotTaken,
+    #[error("A lease is lost that nobody has removed")]
+    Lost,
+    #[error("The index names a lease that is not in its slot")]
+    Missing,
+    #[error("A lease has foreign data, so no host can acquire it")]
+    Damaged,
+    #[error("A new lease has the vote of an old holder, so its first acquire fails")]
+    OldVote,
+    #[error("The index cannot be used, and a rebuild does not help")]
+    Unusable,
+}
+
+/// The name of a lease, and its offset in the volume.
+pub type Lease = (Name, u64);
+
+/// The leases that an index names.
+#[derive(Debug, Default)]
+pub struct Listed {
+    pub finished: Vec<Lease>,
+    /// Those that an operation is adding or removing.
+    pub unfinished: Vec<Lease>,
+}
+
+impl Listed {
+    /// Returns `None` if the index shows that it needs a rebuild.
+    pub fn read(volume: &dyn Volume) -> Option<Listed> {
+        let (geometry, mut listed) = (volume.shape().geometry, Listed::default());
+        let range = geometry.align()..geometry.align() + XleasesIndex::LENGTH as u64;
+        let index = XleasesIndex::read(&bytes_of(&range, &volume.read(range.clone()).ok()?))?;
+        index.header.ok().filter(|header| !header.updating)?;
+        for (slot, record) in index.records.into_iter().enumerate() {
+            let offset = XleasesIndex::lease_offset(geometry, slot);
+            match record {
+                XleasesRecord::Free => {}
+                XleasesRecord::Lease { name, updating: false, .. } => listed.finished.push((name, offset)),
+                XleasesRecord::Lease { name, .. } => listed.unfinished.push((name, offset)),
+                XleasesRecord::Damaged => return None,
+            }
+        }
+        Some(listed)
+    }
+
+    /// Checks what must hold after each single write. `promised` are the leases whose creation has ended and whose
+    /// removal has not begun. `running` are those with which machines run.
+    pub fn violations(&self, volume: &dyn Volume, promised: &[Lease], running: &[Lease]) -> Vec<(Violation, Name)> {
+        let name_at = |offset| leader_at(volume, offset).map(|leader| leader.resource_name);
+        let mut found = Vec::new();
+        let mut note = |violation, leases: &[Lease], is_so: &dyn Fn(&Lease) -> bool| {
+            found.extend(leases.iter().filter(|lease| is_so(lease)).map(|(name, _)| (violation, *name)));
+        };
+        note(Violation::Lost, promised, &|lease| !self.finished.contains(lease));
+        note(Violation::RemovedInUse, running, &|it| !self.finished.contains(it) && !self.unfinished.contains(it));
+        note(Violation::SlotTaken, running, &|(name, offset)| name_at(*offset).is_some_and(|it| it != *name));
+        note(Violation::Missing, &self.finished, &|(name, offset)| name_at(*offset) != Some(*name));
+        found
+    }
+}
+
+/// Returns the leader of the lease at an offset, unchecked. `None`: the slot is empty.
+pub fn leader_at(volume: &dyn Volume, offset: u64) -> Option<Leader> {
+    let sectors = volume.read(offset..offset + u64::from(volume.shape().geometry.sector())).ok()?;
+    sectors.get(&offset).map(|sector| Leader::peek(sector).1).filter(|it| !it.resource_name.is_empty())
+}

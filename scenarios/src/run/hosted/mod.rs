@@ -1,0 +1,191 @@
+//! The hosted engine: the manager runs in a virtual machine, and an agent on each host keeps that machine running.
+//!
+//! The agents know each other only by their metadata blocks on the storage. Every 10 s, each reads all blocks, decides
+//! ([`rules`]), and writes its own.
+
+mod rules;
+
+use crate::file::dice::Range;
+use crate::file::pool::{HostedCommand, HostedPlan};
+use crate::file::timers::{BASE_SCORE, PERIOD, SECOND};
+use crate::run::clients::state::Membership;
+use crate::run::context::Context;
+use crate::run::machines::copies::CopyState;
+use crate::run::machines::{agent, libvirt};
+use crate::run::network::{self, HasNetwork};
+use crate::run::queue::Entry;
+use crate::run::steps::QueuedStep;
+use lease_core::Refusal;
+use lease_core::numbers::HostId;
+use model::hosted::AgentState;
+use model::setup::{Host, Process};
+use model::{Action, Event, Instant};
+use rules::{Knowledge, Machine};
+use std::collections::BTreeMap;
+
+/// A host is alive if its block has changed within this time.
+const ALIVE: u64 = 60 * SECOND;
+/// What a host loses of its score without its network.
+const NETWORK_PENALTY: u64 = 1_600;
+
+/// Gives access to the [`Hosted`] engine of a run.
+pub(crate) trait HasHosted: HasNetwork {
+    fn hosted_mut(&mut self) -> &mut Hosted;
+}
+
+#[derive(Default)]
+pub(crate) struct Hosted {
+    /// The agents that work.
+    agents: BTreeMap<Host, Agent>,
+    blocks: BTreeMap<HostId, Block>,
+    /// What people have set, on which host, and until when.
+    settings: Vec<(HostedCommand, Host, Instant)>,
+    /// Why the last copy on a host has ended or will end, if there is a reason.
+    endings: BTreeMap<Host, Machine>,
+    /// From when the manager in the machine works. `None`: the machine has never run.
+    booted: Option<Instant>,
+}
+
+#[derive(Clone, Copy)]
+struct Block {
+    written: Instant,
+    score: u64,
+    machine: Machine,
+}
+
+struct Agent {
+    began: Instant,
+    state: AgentState,
+    since: Instant,
+    score: u64,
+    /// For each block: its time stamp, and when the agent first read that.
+    seen: BTreeMap<HostId, (Instant, Instant)>,
+}
+
+impl Hosted {
+    pub(crate) fn set(&mut self, command: HostedCommand, host: Host, until: Instant) {
+        self.settings.push((command, host, until));
+    }
+
+    /// Returns what an agent knows after it has read the blocks.
+    fn read(&self, agent: &mut Agent, (host, id): (Host, HostId), own: Machine, now: Instant) -> Knowledge {
+        let mut known = Knowledge {
+            age: now.micros_since(agent.since),
+            own,
+            score: BASE_SCORE,
+            elsewhere: Machine::Lost,
+            best_score: 0,
+            may_start: now.micros_since(agent.began) > ALIVE,
+            global_maintenance: false,
+            local_maintenance: false,
+        };
+        for (other, block) in self.blocks.iter().filter(|(other, _)| **other != id) {
+            let changed = agent.seen.get(other).filter(|(stamp, _)| *stamp == block.written).map_or(now, |it| it.1);
+            agent.seen.insert(*other, (block.written, changed));
+            if now.micros_since(changed) <= ALIVE {
+                known.elsewhere = known.elsewhere.max(block.machine);
+                known.best_score = known.best_score.max(block.score);
+            }
+        }
+        for (command, on, _) in self.settings.iter().filter(|(.., until)| now < *until) {
+            match command {
+                HostedCommand::GlobalMaintenance => known.global_maintenance = true,
+                _ if *on != host => {}
+                HostedCommand::LocalMaintenance => (known.local_maintenance, known.score) = (true, 0),
+                HostedCommand::Penalty(by) => known.score = known.score.saturating_sub(*by),
+            }
+        }
+        known
+    }
+}
+
+/// Schedules the first loop of each agent.
+pub(crate) fn begin(cx: &mut Context<'_, impl HasHosted>) {
+    for host in cx.world.hosts().filter(|_| cx.case.scenario.hosted.is_some()) {
+        let phase = cx.dice.vms.within(Range::new(0, PERIOD));
+        cx.once(QueuedStep::Hosted(host), Instant(phase));
+    }
+}
+
+/// Follows what happens to the manager's machine.
+pub(crate) fn on_event(cx: &mut Context<'_, impl HasHosted>, plan: HostedPlan, event: &Event) {
+    let hosted = cx.actors.hosted_mut();
+    match *event {
+        Event::CpusRun { host, process, memory, .. } if process.0 == plan.vm => {
+            hosted.endings.remove(&host);
+            if memory == 0 {
+                hosted.booted = Some(cx.now.after_micros(cx.dice.vms.within(plan.boot)));
+            }
+        }
+        Event::MemoryReceived { process, from, .. } if process.0 == plan.vm => {
+            hosted.endings.insert(from, Machine::Away);
+        }
+        Event::Told { host, process, result: Err(Refusal::AcquireIdLive), .. } if process == Some(Process(plan.vm)) => {
+            hosted.endings.insert(host, Machine::Locked);
+        }
+        _ => {}
+    }
+}
+
+/// Lets the manager work exactly while its machine is healthy. Call this after each step.
+pub(crate) fn follow_machine(cx: &mut Context<'_, impl HasHosted>, plan: HostedPlan) {
+    let home = cx.world.hosts().find(|host| machine(cx, plan, *host) == Machine::Healthy);
+    network::set_home(cx, home);
+}
+
+fn machine(cx: &mut Context<'_, impl HasHosted>, plan: HostedPlan, host: Host) -> Machine {
+    let works = cx.actors.hosted_mut().booted.is_some_and(|at| at <= cx.now) && agent::host_runs(cx, host);
+    match cx.actors.machines().state(host, plan.vm) {
+        CopyState::Absent if cx.actors.machines().is_shut_down(host, plan.vm) => Machine::Away,
+        CopyState::Absent => cx.actors.hosted_mut().endings.get(&host).copied().unwrap_or(Machine::Lost),
+        CopyState::Running | CopyState::Leaving if works => Machine::Healthy,
+        _ => Machine::Unhealthy,
+    }
+}
+
+/// One loop of an agent. Without the host's agent, its host id or its storage it ends, and later begins again.
+pub(crate) fn step(cx: &mut Context<'_, impl HasHosted>, entry: Entry, host: Host) {
+    let (Some(plan), now) = (cx.case.scenario.hosted, cx.now) else { return };
+    cx.put(entry, now.after_micros(PERIOD));
+    let agent = cx.actors.hosted_mut().agents.remove(&host);
+    let Some(id) = host_id(cx, plan, host) else { return };
+    let new = Agent { began: now, state: AgentState::Down, since: now, score: 0, seen: BTreeMap::new() };
+    let (mut agent, own) = (agent.unwrap_or(new), machine(cx, plan, host));
+    let mut known = cx.actors.hosted_mut().read(&mut agent, (host, id), own, now);
+    if cx.actors.network_mut().is_cut(host) {
+        known.score = known.score.saturating_sub(NETWORK_PENALTY);
+    }
+    if cx.actors.hosted_mut().booted.is_none() {
+        // The installer starts the machine on its first host, whatever the scores are.
+        (known.may_start, known.best_score) = (cx.case.scenario.vms[usize::from(plan.vm)].on == host.0, 0);
+    }
+    let state = rules::next(agent.state, known);
+    let score = if state == AgentState::UnexpectedlyDown { 0 } else { known.score };
+    if (state, score) != (agent.state, agent.score) {
+        let _ = cx.act(Action::Hosted { host, state, score });
+    }
+    let since = if state == agent.state { agent.since } else { now };
+    let hosted = cx.actors.hosted_mut();
+    hosted.agents.insert(host, Agent { state, score, since, ..agent });
+    hosted.blocks.insert(id, Block { written: now, score, machine: own });
+    // The next loop sees whether this has worked.
+    match state {
+        AgentState::Starting => {
+            hosted.endings.remove(&host);
+            let _ = libvirt::create(cx, host, Process(plan.vm));
+        }
+        AgentState::Stop => drop(libvirt::shut_down(cx, host, Process(plan.vm))),
+        _ => {}
+    }
+}
+
+/// The number of a host's block, if its agent can work. It also needs the lockspace of the machine's lease.
+fn host_id(cx: &Context<'_, impl HasHosted>, plan: HostedPlan, host: Host) -> Option<HostId> {
+    let (setup, index, own) = (&cx.case.setup, usize::from(host.0), usize::from(plan.lockspace));
+    let of_lease = setup.vms[usize::from(plan.vm)].lease.map_or(own, |it| setup.resource(it).lockspace.0.into());
+    let members = &cx.actors.clients().hosts[index].members;
+    let works = agent::runs(cx, host)
+        && [own, of_lease].iter().all(|lockspace| members[*lockspace].state == Membership::In)
+        && cx.tape.cut_since(host, setup.lockspaces[own].place.disk).is_none();
+    works.then_some(setup.hosts[index].memberships[own].host_id)
+}

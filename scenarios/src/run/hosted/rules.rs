@@ -1,0 +1,79 @@
+//! What an agent of the hosted engine decides in each loop, as in ovirt-hosted-engine-ha.
+
+use crate::file::timers::SECOND;
+use model::hosted::AgentState;
+
+/// How long the manager may need to come up, and how long it may be unhealthy afterwards.
+const STARTING: u64 = 600 * SECOND;
+const BAD_HEALTH: u64 = 300 * SECOND;
+/// How long a machine that has ended normally may take to appear on another host.
+const MAYBE_AWAY: u64 = 40 * SECOND;
+/// How long a host has score 0 after the machine has ended there without a reason.
+const UNEXPECTED: u64 = 560 * SECOND;
+/// The machine is stopped if another host's score is better by so much.
+const BETTER: u64 = 800;
+
+/// The manager's machine on a host, from worst to best.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) enum Machine {
+    /// It is not there, and nothing explains why.
+    Lost,
+    /// It was shut down, or has moved.
+    Away,
+    /// sanlock has refused its lease with -243. The agent recognises no other refusal.
+    Locked,
+    /// Its process exists: it waits for its lease, boots, or is paused.
+    Unhealthy,
+    Healthy,
+}
+
+impl Machine {
+    fn is_there(self) -> bool {
+        self >= Machine::Unhealthy
+    }
+}
+
+/// What an agent knows in one loop.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Knowledge {
+    /// How long it has been in its state, in microseconds.
+    pub(super) age: u64,
+    pub(super) own: Machine,
+    pub(super) score: u64,
+    /// The best of the other hosts that are alive.
+    pub(super) elsewhere: Machine,
+    pub(super) best_score: u64,
+    /// Whether it has watched the others long enough to know which are alive.
+    pub(super) may_start: bool,
+    pub(super) global_maintenance: bool,
+    pub(super) local_maintenance: bool,
+}
+
+/// Returns the next state. `Starting` without a machine means that the agent starts it.
+pub(super) fn next(state: AgentState, known: Knowledge) -> AgentState {
+    use AgentState::*;
+    let Knowledge { age, own, score, elsewhere, best_score, .. } = known;
+    match (state, own) {
+        _ if known.global_maintenance => GlobalMaintenance,
+        (Starting, Machine::Healthy) => Up,
+        (Starting, Machine::Unhealthy) if age < STARTING => Starting,
+        (Starting, Machine::Unhealthy) | (Stop, Machine::Unhealthy | Machine::Healthy) => Stop,
+        (Starting | Up | BadHealth, Machine::Locked) => Down,
+        (Starting | Up | BadHealth, Machine::Away) => MaybeAway,
+        (Starting | Up | BadHealth, Machine::Lost) => UnexpectedlyDown,
+        (Up | BadHealth, _) if elsewhere == Machine::Healthy || best_score >= score + BETTER => Stop,
+        (Up | BadHealth, Machine::Healthy) => Up,
+        (BadHealth, _) if age >= BAD_HEALTH => Stop,
+        (Up | BadHealth, _) => BadHealth,
+        // The machine has moved here, or a person has started it.
+        _ if own.is_there() => Starting,
+        _ if known.local_maintenance => LocalMaintenance,
+        (UnexpectedlyDown, _) if age < UNEXPECTED => UnexpectedlyDown,
+        _ if elsewhere.is_there() => Down,
+        (MaybeAway, _) if age < MAYBE_AWAY => MaybeAway,
+        (MaybeAway, _) => UnexpectedlyDown,
+        // Several hosts with the same score start it at once, and the lease decides.
+        (Down, _) if known.may_start && score >= best_score => Starting,
+        _ => Down,
+    }
+}

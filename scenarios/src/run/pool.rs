@@ -1,0 +1,265 @@
+//! The pool manager and storage jobs on their hosts, modelled on vdsm. Each is a process that acquires a lease and then
+//! does tasks. Both are parts of the host's agent, and end with it.
+
+use crate::file::scenario::Moment;
+use crate::file::timers::{AGENT_START, PERIOD, SECOND};
+use crate::run::case::Case;
+use crate::run::context::Context;
+use crate::run::machines::agent;
+use crate::run::machines::copies::HasMachines;
+use crate::run::messages::{Order, PoolOrder, Reply};
+use crate::run::queue::{Entry, EventQueue};
+use crate::run::steps::{QueuedStep, VmStep};
+use lease_core::Refusal;
+use lease_core::api::{Answer, Request};
+use model::pool::election::Role;
+use model::pool::{PoolStep, PoolTask};
+use model::setup::{Host, Process, ResourceIx};
+use model::xleases::Behaviour;
+use model::{Action, Illegal};
+use std::collections::{BTreeMap, VecDeque};
+
+/// Gives access to the [`Pool`] of a run.
+pub(crate) trait HasPool: HasMachines {
+    fn pool_mut(&mut self) -> &mut Pool;
+}
+
+/// Empty without a pool.
+#[derive(Default)]
+pub(crate) struct Pool {
+    workers: BTreeMap<(Host, Process), Worker>,
+    /// By host.
+    watchdogs: Vec<Entry>,
+}
+
+struct Worker {
+    state: State,
+    next: Entry,
+    tasks: VecDeque<PoolTask>,
+    /// The time between two writes of a task, apart from the storage's latency. In microseconds.
+    pause: u64,
+    /// Whether it crashes in its next write of several sectors.
+    tears: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum State {
+    Absent,
+    Asking,
+    Granted,
+    Working,
+    /// The process is about to end, and sanlock then releases its lease.
+    Ending,
+    /// The whole agent is about to end.
+    Crashing,
+}
+
+impl Pool {
+    pub(crate) fn new(case: &Case<'_>, queue: &mut EventQueue<QueuedStep>) -> Pool {
+        let mut pool = Pool::default();
+        for host in (0..case.setup.hosts.len() as u8).map(Host).filter(|_| case.setup.pool.is_some()) {
+            pool.watchdogs.push(queue.entry(QueuedStep::PoolWatchdog(host)));
+            for process in [case.setup.pool_manager(), case.setup.storage_job()] {
+                let next = queue.entry(QueuedStep::Pool(host, process));
+                let worker = Worker { state: State::Absent, next, tasks: VecDeque::new(), pause: 0, tears: false };
+                pool.workers.insert((host, process), worker);
+            }
+        }
+        pool
+    }
+
+    pub(crate) fn host_gone(&mut self, host: Host) {
+        self.workers.iter_mut().filter(|((of, _), _)| *of == host).for_each(|(_, it)| it.state = State::Absent);
+    }
+}
+
+fn worker<'c>(cx: &'c mut Context<'_, impl HasPool>, host: Host, process: Process) -> &'c mut Worker {
+    cx.actors.pool_mut().workers.get_mut(&(host, process)).expect("the process belongs to the pool")
+}
+
+/// Gives a process another state, in which it takes its next step at once.
+fn enter(cx: &mut Context<'_, impl HasPool>, host: Host, process: Process, state: State) {
+    let worker = worker(cx, host, process);
+    worker.state = state;
+    let next = worker.next;
+    cx.put(next, cx.now);
+}
+
+// --- Orders ---
+
+/// Carries out the part of an order that concerns the pool.
+pub(crate) fn execute(cx: &mut Context<'_, impl HasPool>, host: Host, order: Order) -> Option<Reply> {
+    let (pool, process) = (cx.case.setup.pool?, cx.case.setup.pool_manager());
+    let is_busy = cx.world.pool_work(host, process).is_some() || !worker(cx, host, process).tasks.is_empty();
+    match (order, worker(cx, host, process).state) {
+        (Order::Poll, State::Absent) => return Some(Reply::Role(Role::Free)),
+        (Order::Poll, State::Working) => return Some(Reply::Role(Role::Acquired)),
+        (Order::Poll, _) => return Some(Reply::Role(Role::Changing)),
+        (Order::Pool(PoolOrder::Start), _) => {
+            // The safe operations leave marks when they are interrupted, and a rebuild removes these.
+            let first = (pool.behaviour == Behaviour::Safe).then_some(PoolTask::Rebuild);
+            start(cx, host, process, pool.lease, first).ok()?;
+        }
+        (Order::Pool(PoolOrder::Stop), State::Working) if !is_busy => enter(cx, host, process, State::Ending),
+        (Order::Pool(PoolOrder::Task(task)), State::Working) => {
+            worker(cx, host, process).tasks.push_back(task);
+            enter(cx, host, process, State::Working);
+        }
+        _ => {}
+    }
+    None
+}
+
+/// Begins a job that copies for `lasts` microseconds. A host has one job at a time.
+pub(crate) fn start_job(
+    cx: &mut Context<'_, impl HasPool>,
+    host: Host,
+    job: PoolTask,
+    lasts: u64,
+) -> Result<(), Illegal> {
+    let (PoolTask::Job { volume, .. }, true) = (job, agent::runs(cx, host)) else { return Err(Illegal::NoSuchProcess) };
+    let process = cx.case.setup.storage_job();
+    start(cx, host, process, volume, Some(job))?;
+    worker(cx, host, process).pause = lasts;
+    Ok(())
+}
+
+fn start(
+    cx: &mut Context<'_, impl HasPool>,
+    host: Host,
+    process: Process,
+    lease: ResourceIx,
+    first: Option<PoolTask>,
+) -> Result<(), Illegal> {
+    cx.act(Action::Spawn { host, process })?;
+    worker(cx, host, process).tasks = first.into_iter().collect();
+    if cx.case.setup.pool.is_some_and(|pool| pool.uses_leases) {
+        // Set this before asking, because the answer may come within the same step.
+        worker(cx, host, process).state = State::Asking;
+        return cx.act(Action::Ask { host, process: Some(process), request: cx.case.setup.acquire(lease) });
+    }
+    enter(cx, host, process, State::Granted);
+    Ok(())
+}
+
+// --- Faults, and what sanlock says ---
+
+pub(crate) fn tear_next_write(cx: &mut Context<'_, impl HasPool>, host: Host) {
+    worker(cx, host, cx.case.setup.pool_manager()).tears = true;
+}
+
+pub(crate) fn agent_ended(cx: &mut Context<'_, impl HasPool>, host: Host) {
+    let workers = cx.actors.pool_mut().workers.keys().filter(|(of, _)| *of == host).copied().collect::<Vec<_>>();
+    workers.into_iter().for_each(|(host, process)| enter(cx, host, process, State::Ending));
+}
+
+/// Ends the agent, because sanlock has sent a signal or the lease is lost.
+pub(crate) fn crash(cx: &mut Context<'_, impl HasPool>, host: Host, process: Process) {
+    enter(cx, host, process, State::Crashing);
+}
+
+pub(crate) fn answered(
+    cx: &mut Context<'_, impl HasPool>,
+    host: Host,
+    process: Process,
+    result: &Result<Answer, Refusal>,
+) {
+    match (worker(cx, host, process).state, result) {
+        (State::Asking, Ok(_)) => enter(cx, host, process, State::Granted),
+        (State::Asking, Err(_)) => enter(cx, host, process, State::Ending),
+        (State::Working, Ok(Answer::Held(held))) if !held.is_empty() => {}
+        (State::Working, _) => crash(cx, host, process),
+        _ => {}
+    }
+}
+
+/// The daemon has ended. Only a process that waits for it notices that at once.
+pub(crate) fn disconnected(cx: &mut Context<'_, impl HasPool>, host: Host, process: Process) {
+    if worker(cx, host, process).state == State::Asking {
+        enter(cx, host, process, State::Ending);
+    }
+}
+
+/// vdsm's spwd: asks sanlock whether the pool manager still has its lease.
+pub(crate) fn watchdog(cx: &mut Context<'_, impl HasPool>, host: Host) {
+    let process = cx.case.setup.pool_manager();
+    if worker(cx, host, process).state != State::Working {
+        return;
+    }
+    set_watchdog(cx, host);
+    match cx.world.process(host, process).map(|it| (it.connected, it.waiting)) {
+        Some((true, 0)) => drop(cx.act(Action::Ask { host, process: Some(process), request: Request::Inquire })),
+        Some((true, _)) => {}
+        _ => crash(cx, host, process),
+    }
+}
+
+fn set_watchdog(cx: &mut Context<'_, impl HasPool>, host: Host) {
+    if let Some((plan, _)) = cx.case.scenario.pool.zip(cx.case.setup.pool).filter(|(_, pool)| pool.uses_leases) {
+        let entry = cx.actors.pool_mut().watchdogs[usize::from(host.0)];
+        cx.put(entry, cx.now.after_micros(plan.watchdog_interval));
+    }
+}
+
+// --- Steps ---
+
+pub(crate) fn step(cx: &mut Context<'_, impl HasPool>, entry: Entry, host: Host, process: Process) {
+    let result = match worker(cx, host, process).state {
+        State::Absent | State::Asking => Ok(()),
+        State::Granted => begin_work(cx, host, process),
+        State::Working => work(cx, entry, host, process),
+        State::Ending => {
+            let exits = cx.world.process(host, process).is_some().then(|| cx.act(Action::Exit { host, process }));
+            exits.unwrap_or(Ok(())).map(|()| worker(cx, host, process).state = State::Absent)
+        }
+        State::Crashing => {
+            // systemd starts the agent again.
+            let _ = agent::crash(cx, host);
+            let takes = cx.dice.vms.within(AGENT_START);
+            cx.once(QueuedStep::Vm(VmStep::AgentStarts(host)), cx.now.after_micros(takes));
+            return agent_ended(cx, host);
+        }
+    };
+    match result {
+        Err(Illegal::Disk(_)) => cx.put(entry, cx.now.after_micros(SECOND)),
+        result => cx.settle(entry, host, result),
+    }
+}
+
+fn begin_work(cx: &mut Context<'_, impl HasPool>, host: Host, process: Process) -> Result<(), Illegal> {
+    if process == cx.case.setup.pool_manager() {
+        cx.act(Action::Pool { host, process, step: PoolStep::TakeRole })?;
+        set_watchdog(cx, host);
+    }
+    enter(cx, host, process, State::Working);
+    Ok(())
+}
+
+/// Begins a task or makes its next write. A pool manager without other tasks extends a disk from time to time.
+fn work(cx: &mut Context<'_, impl HasPool>, entry: Entry, host: Host, process: Process) -> Result<(), Illegal> {
+    let sectors = cx.world.pool_work(host, process).map(|work| work.writes[0].sectors.len());
+    let me = worker(cx, host, process);
+    let step = match sectors {
+        None => PoolStep::Begin(me.tasks.front().copied().unwrap_or(PoolTask::Extend)),
+        Some(2..) if me.tears => PoolStep::Tear,
+        Some(_) => PoolStep::Write,
+    };
+    cx.act(Action::Pool { host, process, step })?;
+    let (goes_on, is_job) = (cx.world.pool_work(host, process).is_some(), process == cx.case.setup.storage_job());
+    let me = worker(cx, host, process);
+    if let PoolStep::Begin(_) = step {
+        me.tasks.pop_front();
+    }
+    let mut pause = 0;
+    match (step, goes_on) {
+        (PoolStep::Tear, _) => (me.tears, me.state) = (false, State::Crashing),
+        (PoolStep::Write, true) if is_job => pause = me.pause,
+        (PoolStep::Write, true) => cx.moment(Moment::SpmWrite, host),
+        (_, false) if is_job => me.state = State::Ending,
+        (_, false) if me.tasks.is_empty() => pause = PERIOD,
+        _ => {}
+    }
+    let latency = cx.dice.vms.within(cx.case.scenario.latency);
+    cx.put(entry, cx.now.after_micros(pause).after_micros(latency));
+    Ok(())
+}
