@@ -6,6 +6,7 @@
 use crate::misuse::Misuse;
 use crate::screen::Screen;
 use clap::Args;
+use doctor::ovirt::Ovirt;
 use doctor::settings::Configuration;
 use doctor::{Disk, Finding, disks, findings, status, words};
 use lease_core::printable::shown;
@@ -159,6 +160,8 @@ fn wait_for_reader(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Mis
 struct Report<'a> {
     #[serde(flatten)]
     disk: words::Report,
+    #[serde(flatten)]
+    ovirt: &'a Ovirt,
     /// Which configuration files were read.
     #[serde(skip_serializing_if = "Option::is_none")]
     configuration: Option<&'a Configuration>,
@@ -167,10 +170,9 @@ struct Report<'a> {
 fn look(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let mut before: Option<Disk> = None;
     loop {
-        let disk = disks::read(&arguments.disks, &mut |disk| {
-            let _ = screen.control(&format!("{SIGN_OF_LIFE}{}\n", shown(disk)));
-        });
-        let disk = disk.map_err(Misuse::new)?;
+        let news = &mut |disk: &str| drop(screen.control(&format!("{SIGN_OF_LIFE}{}\n", shown(disk))));
+        let mut disk = disks::read(&arguments.disks, news).map_err(Misuse::new)?;
+        let ovirt = Ovirt::read(&arguments.disks, &mut disk, news);
         let longest = disk.lockspaces.iter().flat_map(|space| &space.hosts).map(|(_, lease)| lease.io_timeout).max();
         let pause = 2 * u64::from(longest.unwrap_or(10)) + 1;
         if arguments.twice && before.is_none() {
@@ -178,7 +180,7 @@ fn look(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
             rest(pause, screen)?;
             continue;
         }
-        let mut found = findings(&disk);
+        let mut found = [findings(&disk), ovirt.findings()].concat();
         if let Some(before) = &before {
             found.extend(doctor::findings::silent(before, &disk, pause));
         }
@@ -188,7 +190,7 @@ fn look(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
         found.sort();
         let status = words::status(&found);
         if arguments.json {
-            let report = Report { disk: words::report(&disk, found), configuration: host.as_ref() };
+            let report = Report { disk: words::report(&disk, found), ovirt: &ovirt, configuration: host.as_ref() };
             let text = serde_json::to_string_pretty(&report).map_err(|error| Misuse::new(error.to_string()))?;
             screen.say_json(&text)?;
         } else {
@@ -200,6 +202,7 @@ fn look(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
                 leases.push_str(words::AFTER_ONE_LOOK);
             }
             if !arguments.disks.is_empty() {
+                leases.insert_str(0, &ovirt.lines());
                 leases.push('\n');
             }
             let read = host.as_ref().map_or_else(String::new, |host| host.extent() + "\n");

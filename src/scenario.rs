@@ -37,8 +37,8 @@ pub(crate) struct Import {
     /// The host of all files that are given without HOST=
     #[arg(long, value_name = "HOST")]
     host: Option<String>,
-    /// A raw copy of a lease disk, as dd makes it. It adds host ids, versions and owners that no other file contains;
-    /// may be repeated
+    /// A raw copy of a lease disk, as dd makes it, or the folder of a storage domain. It adds host ids, versions and
+    /// owners that no other file contains; may be repeated
     #[arg(long, value_name = "DISK")]
     from_image: Vec<PathBuf>,
     /// An outage of a host's storage, if the files do not show it exactly: node1=15:23:47..15:26:05
@@ -69,7 +69,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     let output = arguments.output.as_deref().map(Destination::new).transpose()?;
     let mut files = Vec::new();
-    for given in &arguments.files {
+    let (domains, others): (Vec<_>, Vec<_>) = arguments.files.iter().partition(|it| is_domain(Path::new(it)));
+    for given in others {
         let (host, path) = match given.split_once('=') {
             // A file may have an equals sign in its name.
             Some((host, path)) if !Path::new(given).exists() => (Some(host), Path::new(path)),
@@ -82,7 +83,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         files.extend(inputs::sources(path, host).map_err(Misuse::new)?);
     }
     let page = arguments.report.as_deref().map(Destination::new).transpose()?;
-    let images = arguments.from_image.iter().map(|path| image(path)).collect::<Result<Vec<_>, _>>()?;
+    let images = arguments.from_image.iter().map(PathBuf::as_path).chain(domains.into_iter().map(Path::new));
+    let images = images.map(image).collect::<Result<Vec<_>, _>>()?;
     let progress = Progress::new("MB", None);
     let read = inputs::collect(&files, &mut |name, bytes| progress.reached(bytes >> 20, name.to_owned()));
     let read = read.map_err(Misuse::new)?;
@@ -108,8 +110,16 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     Ok(0)
 }
 
+fn is_domain(folder: &Path) -> bool {
+    let has_volumes = |folder: &Path| ["ids", "leases", "metadata"].iter().all(|name| folder.join(name).exists());
+    has_volumes(folder) || has_volumes(&folder.join("dom_md"))
+}
+
 fn image(path: &Path) -> Result<Image, Misuse> {
     let name = path.display().to_string();
+    if path.is_dir() {
+        return Ok(Image { name, disk: doctor::disks::read(&[path], &mut |_| {}).map_err(Misuse::new)? });
+    }
     let read = || {
         let mut reader = Reader::open(path)?;
         examine(reader.length, &mut |offset, size| reader.read(offset, size).map(<[u8]>::to_vec))

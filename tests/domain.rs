@@ -1,6 +1,10 @@
 //! The commands for storage domains of oVirt.
 
+#[path = "domain/qemu.rs"]
+mod qemu;
 mod real_tool;
+#[path = "domain/recorded.rs"]
+mod recorded;
 
 use real_tool::{SANLOCK, folder, output, sanlock_is_installed};
 use std::path::Path;
@@ -17,18 +21,32 @@ fn leaselab(folder: &Path, arguments: &str, status: i32) -> String {
 fn sanlock_and_the_doctor_read_each_lease_of_a_new_domain() {
     for (sector, align) in [(512, 1), (4096, 2)] {
         let here = &folder("domain-read");
-        leaselab(here, &format!("image domain d --uuid pool --vm web --vm old -Z {sector} -A {align}M"), 0);
+        leaselab(
+            here,
+            &format!("image domain d --uuid pool --vm web --vm old --disk a:i:v -Z {sector} -A {align}M"),
+            0,
+        );
         leaselab(here, "image xleases remove d/dom_md/xleases old", 0);
         assert_eq!(leaselab(here, "image xleases add d/dom_md/xleases db", 0), format!("{}\n", (4 * align) << 20));
         leaselab(here, "doctor d", 0);
-        for (file, slot, expected) in [("leases", 1, &["SDM"][..]), ("xleases", 3, &["web", "db"])] {
-            if sanlock_is_installed() {
-                let dump = output(SANLOCK, here, &format!("direct dump d/dom_md/{file}:{}", (slot * align) << 20));
-                let dump = String::from_utf8(dump.stdout).unwrap();
-                let names = dump.lines().filter_map(|line| line.split_once(" pool ")?.1.split_whitespace().next());
-                assert_eq!(names.collect::<Vec<_>>(), expected);
-            }
-        }
+        dumps(here, "d/dom_md/leases", align, &["SDM"]);
+        dumps(here, "d/dom_md/xleases", 3 * align, &["web", "db"]);
+        dumps(here, "d/images/i/v.lease", 0, &["v"]);
+    }
+    let here = &folder("domain-read");
+    leaselab(here, "image domain b --block --uuid pool --vm web --disk a:i:v --disk b:j:w", 0);
+    dumps(here, "b/leases", 1, &["SDM"]);
+    dumps(here, "b/leases", 101, &["v", "w"]);
+    dumps(here, "b/xleases", 3, &["web"]);
+}
+
+/// Checks which leases the real sanlock finds from this MiB of a file on.
+fn dumps(here: &Path, file: &str, mib: u64, expected: &[&str]) {
+    if sanlock_is_installed() {
+        let dump =
+            String::from_utf8(output(SANLOCK, here, &format!("direct dump {file}:{}", mib << 20)).stdout).unwrap();
+        let names = dump.lines().filter_map(|line| line.split_once(" pool ")?.1.split_whitespace().next());
+        assert_eq!(names.collect::<Vec<_>>(), expected);
     }
 }
 
@@ -41,6 +59,10 @@ fn mistakes_change_nothing() {
     for (arguments, status, words) in [
         ("domain d --uuid other", 2, "new folder"),
         ("domain twice --uuid pool --vm a --vm a", 2, "exists"),
+        ("domain twice --uuid pool --vm a --format 3", 2, "version 4 or 5"),
+        ("domain twice --uuid pool --block -Z 4096 -A 1M", 2, "512 bytes"),
+        ("domain twice --uuid pool --block --disk a:i:ids", 2, "name of its own"),
+        ("domain twice --uuid pool --disk a:..:v", 2, "letters"),
         ("xleases format d/dom_md/ids pool", 1, "other data"),
         ("xleases format d/dom_md/xleases pool", 1, "has leases"),
         ("xleases add d/dom_md/leases db", 2, "expected the index"),

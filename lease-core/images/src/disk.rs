@@ -90,6 +90,8 @@ pub struct Resource {
     pub blocks: Vec<(HostId, HostBlock)>,
     /// The hosts whose blocks are damaged.
     pub damaged: Vec<HostId>,
+    /// What it is for, if another file says so.
+    pub purpose: Option<String>,
 }
 
 /// An index of resources.

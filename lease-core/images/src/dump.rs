@@ -103,6 +103,7 @@ impl Dump {
             cleared: false,
             blocks: Vec::new(),
             damaged: Vec::new(),
+            purpose: None,
         });
         Some(())
     }

@@ -3,6 +3,7 @@
 
 use crate::foreign;
 use crate::reader::Reader;
+use domain::hosted::{self, HostedEngine};
 use images::disk::{Disk, examine, has_leases};
 use images::dump::Dump;
 use inputs::head::{after_file_names, bare};
@@ -36,7 +37,7 @@ pub fn read(paths: &[impl AsRef<Path>], news: &mut dyn FnMut(&str)) -> Result<Di
         }
         if path.is_dir() {
             all.extend(folder(path, news)?);
-        } else if paths.len() == 1 || !is_beside(path) {
+        } else if (paths.len() == 1 || !is_beside(path)) && hosted_engine(path, news).is_none() {
             all.extend(one(path, news)?);
         }
     }
@@ -54,8 +55,18 @@ fn failed(path: &Path, error: &io::Error) -> Unreadable {
     Unreadable { name: path.display().to_string(), why: format!("cannot read it: {error}{hint}") }
 }
 
-/// Reads all lease disks in a folder and its subfolders.
-fn folder(folder: &Path, news: &mut dyn FnMut(&str)) -> Result<Disk, Unreadable> {
+/// Reads a file or a device if it is the metadata of the hosted engine. A pipe cannot be tried, because it can be read
+/// only once.
+pub(crate) fn hosted_engine(path: &Path, news: &mut dyn FnMut(&str)) -> Option<HostedEngine> {
+    news(&path.display().to_string());
+    path.metadata().ok().filter(|it| it.is_file() || it.file_type().is_block_device())?;
+    let read = |length| HostedEngine::read(Reader::open(path).ok()?.read(0, length).ok()?);
+    // oVirt's host ids end at 250, so the first MiB shows what the volume is.
+    read(1 << 20).and_then(|_| read(hosted::LENGTH))
+}
+
+/// Returns the files in a folder and its subfolders, and its devices.
+pub(crate) fn files(folder: &Path) -> Result<Vec<PathBuf>, Unreadable> {
     let sources = inputs::sources(folder, None)?;
     let mut paths = sources.iter().filter_map(Source::path).map(Path::to_owned).collect::<Vec<PathBuf>>();
     // Logical volumes are links to block devices, which `inputs::sources` does not return.
@@ -63,7 +74,12 @@ fn folder(folder: &Path, news: &mut dyn FnMut(&str)) -> Result<Disk, Unreadable>
     let is_device = |path: &PathBuf| path.metadata().is_ok_and(|it| it.file_type().is_block_device());
     paths.extend(entries.filter_map(Result::ok).map(|entry| entry.path()).filter(is_device));
     paths.sort();
-    let mut all = Disk::default();
+    Ok(paths)
+}
+
+/// Reads all lease disks in a folder and its subfolders.
+fn folder(folder: &Path, news: &mut dyn FnMut(&str)) -> Result<Disk, Unreadable> {
+    let (paths, mut all) = (files(folder)?, Disk::default());
     for path in &paths {
         news(&path.display().to_string());
         let mut reader = Reader::open(path).map_err(|error| failed(path, &error))?;

@@ -8,6 +8,7 @@
 pub mod disks;
 pub mod findings;
 mod foreign;
+pub mod ovirt;
 mod purpose;
 pub mod reader;
 pub mod settings;

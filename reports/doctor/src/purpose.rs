@@ -1,10 +1,11 @@
 //! Recognises what a lease is for by the names that well-known programs use.
 
-use lease_core::format::Name;
+use images::disk::Resource;
 
-/// Returns in a few words what a resource is for, or `None` if its name does not show it.
-pub(crate) fn purpose(lockspace: &Name, resource: &Name) -> Option<String> {
-    let (space, name) = (lockspace.text(), resource.text());
+/// Returns in a few words what a resource is for, or `None` if that is unknown.
+pub(crate) fn purpose(resource: &Resource) -> Option<String> {
+    let lockspace = resource.leader.space_name;
+    let (space, name) = (lockspace.text(), resource.leader.resource_name.text());
     if space.starts_with(b"lvm_") {
         // lvmlockd uses one lockspace for each volume group, and in it one lock for each logical volume.
         let group = lockspace.shown().to_string();
@@ -20,6 +21,6 @@ pub(crate) fn purpose(lockspace: &Name, resource: &Name) -> Option<String> {
         (_, b"SDM") => Some("oVirt's storage pool manager".to_owned()),
         (_, b"rindex_lease") => Some("the private lease of an index of resources".to_owned()),
         (b"__LIBVIRT__DISKS__", _) => Some("libvirt's lock of a disk: the MD5 sum of its path".to_owned()),
-        _ => None,
+        _ => resource.purpose.clone(),
     }
 }

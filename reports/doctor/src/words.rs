@@ -108,7 +108,7 @@ pub fn report(disk: &Disk, findings: Vec<Finding>) -> Report {
             version: resource.leader.lver.0,
             state,
             holders,
-            purpose: purpose(&resource.leader.space_name, &resource.leader.resource_name),
+            purpose: purpose(resource),
         }
     });
     let vm_lease_indices = disk.xleases.iter().map(|volume| {
@@ -186,7 +186,7 @@ pub fn leases(disk: &Disk) -> String {
     let others = disk.resources.iter().filter(|resource| !indexed.contains(&resource.place()));
     for resource in others.filter(|resource| !resource.is_free_slot()) {
         let leader = &resource.leader;
-        let purpose = purpose(&leader.space_name, &leader.resource_name);
+        let purpose = purpose(resource);
         let purpose = purpose.map_or(String::new(), |purpose| format!(" ({purpose})"));
         let (space, name) = (leader.space_name.shown(), leader.resource_name.shown());
         let _ = writeln!(text, "Resource {space}:{name}{purpose} {}", state(disk, resource));

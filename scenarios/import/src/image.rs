@@ -62,7 +62,7 @@ pub(crate) struct Written {
     pub(crate) shared: bool,
 }
 
-fn text(name: &Name) -> String {
+pub(crate) fn text(name: &Name) -> String {
     crate::incident::cut(&name.to_string(), Name::LENGTH)
 }
 

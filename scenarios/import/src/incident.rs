@@ -3,6 +3,7 @@
 
 use crate::facts::{Facts, Had, INCIDENT, RequestTime};
 use crate::image::{self, Written};
+use crate::pool::{self, Part, Role};
 use crate::{Moment, StatedOutage};
 use images::disk::Disk;
 use inputs::boot::Event;
@@ -71,6 +72,14 @@ pub(crate) struct Vm {
     pub(crate) resource: usize,
     /// The host that ran the machine first.
     pub(crate) on: usize,
+}
+
+/// The pool manager, or a machine of its pool.
+pub(crate) struct Member {
+    pub(crate) role: Role,
+    pub(crate) resource: usize,
+    /// `None`: it does not run.
+    pub(crate) on: Option<usize>,
 }
 
 pub(crate) struct Resource {
@@ -148,6 +157,10 @@ pub(crate) struct Incident {
     pub(crate) lockspaces: Vec<String>,
     pub(crate) resources: Vec<Resource>,
     pub(crate) vms: Vec<Vm>,
+    /// Empty unless there are only the disks of a pool. Logs say when each machine starts, so they need no pool.
+    pub(crate) pool: Vec<Member>,
+    /// The lockspace of the hosted engine.
+    pub(crate) hosted: Option<usize>,
     pub(crate) claims: Vec<Claim>,
     /// The failures that the scenario repeats, in order. All times count from the renewal before the first one.
     pub(crate) failures: Vec<Failure>,
@@ -172,7 +185,7 @@ pub(crate) struct Incident {
 
 impl Incident {
     pub(crate) fn of(files: &[inputs::Host], disk: &Disk, stated: &[StatedOutage]) -> Result<Incident, String> {
-        let written = image::leases(disk);
+        let mut written = image::leases(disk);
         let on_disk = image::hosts(disk, &written);
         let mut all = files.iter().map(Facts::of).collect::<Vec<_>>();
         // The definition of a machine does not say where the machine runs. So it makes a host only if there are no
@@ -249,6 +262,8 @@ impl Incident {
             resources: Vec::new(),
             vms: Vec::new(),
             claims: Vec::new(),
+            pool: Vec::new(),
+            hosted: None,
             failures,
             departures: Vec::new(),
             earlier,
@@ -261,7 +276,11 @@ impl Incident {
         };
         incident.name_lockspaces(&facts, &seen().collect::<Vec<_>>(), &written);
         incident.count_joins(&facts.iter().chain(&watchers).collect::<Vec<_>>(), &on_disk);
+        let parts =
+            if files.is_empty() && stated.is_empty() { pool::take_parts(disk, &mut written) } else { Vec::new() };
         incident.claim(&facts, &vms, &written);
+        incident.pool = parts.iter().filter_map(|part| incident.member(part, &written[part.lease])).collect();
+        incident.hosted = incident.lockspaces.iter().position(|name| name == pool::HOSTED);
         for failure in incident.failures.iter_mut().filter(|_| !stated.is_empty()) {
             // If the user states that the storage was back before the leases were lost, the host kept them.
             failure.lost = failure.lost.filter(|lost| failure.ends.is_none_or(|ends| ends.1 >= *lost));
@@ -271,6 +290,18 @@ impl Incident {
             incident.depart(&facts, begins);
         }
         Ok(incident)
+    }
+
+    fn member(&self, part: &Part, lease: &Written) -> Option<Member> {
+        let resource = self.resources.iter().enumerate().position(|(index, it)| {
+            self.lockspaces[it.lockspace] == lease.lockspace
+                && (it.name == lease.name || it.name == second_name(&lease.name, index))
+        })?;
+        let on = self
+            .hosts
+            .iter()
+            .position(|host| Some(*host.other_ids.get(&lease.lockspace).unwrap_or(&host.id)) == part.owner);
+        Some(Member { role: part.role, resource, on })
     }
 
     /// Finds lockspaces that hosts left during the incident while they were in use.
@@ -379,7 +410,7 @@ impl Incident {
             let resource = self.resources.len();
             // The events of a scenario identify a resource by its name alone. But in oVirt, each storage domain has a
             // resource called SDM.
-            let own_name = if !names.insert(name) { format!("{}-{resource}", cut(name, 45)) } else { name.to_owned() };
+            let own_name = if !names.insert(name) { second_name(name, resource) } else { name.to_owned() };
             self.resources.push(Resource {
                 lockspace,
                 name: own_name,
@@ -476,6 +507,8 @@ impl Incident {
         for (index, host) in self.hosts.iter_mut().enumerate() {
             host.label = format!("host{}", index + 1);
             host.name = None;
+            let id_in = |(number, name)| Some((format!("LS{number}"), *host.other_ids.get(name)?));
+            host.other_ids = (1..).zip(&self.lockspaces).filter_map(id_in).collect();
             for (number, process) in host.processes.iter_mut().enumerate() {
                 process.name = match process.vm {
                     Some(vm) => format!("VM{}", vm + 1),
@@ -493,6 +526,11 @@ impl Incident {
             resource.name = format!("R{}", index + 1);
         }
     }
+}
+
+/// The name of a resource whose own name another one has.
+fn second_name(name: &str, resource: usize) -> String {
+    format!("{}-{resource}", cut(name, 45))
 }
 
 /// What the files of one host say about a lease.

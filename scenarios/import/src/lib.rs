@@ -10,6 +10,7 @@
 mod facts;
 mod image;
 mod incident;
+mod pool;
 mod write;
 
 pub use image::Image;

@@ -2,6 +2,7 @@
 
 use crate::facts::INCIDENT;
 use crate::incident::{Between, Claim, Failure, Host, Incident, Kind, Process};
+use crate::pool::Role;
 use lease_core::printable::is_hidden;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -18,6 +19,7 @@ pub(crate) fn scenario(incident: &Incident) -> String {
     hosts(incident, &mut text);
     areas(incident, &mut text);
     machines(incident, &mut text);
+    pool(incident, &mut text);
     text += "\n[workload]\nprocesses = 0\nrejoin = \"0s\"\ninquire = \"0s\"\n";
     if (0..incident.vms.len()).any(|vm| incident.disk(vm) == Some(Disk::Term)) {
         text += "term_exit = \"0s..1s\"\n";
@@ -31,7 +33,8 @@ pub(crate) fn scenario(incident: &Incident) -> String {
             deaf.join(", ")
         );
     }
-    let last = events(incident, &mut text);
+    // A pool gets time for a failure that the user adds.
+    let last = events(incident, &mut text).max(if incident.pool.is_empty() { 0.0 } else { 570.0 });
     let _ = write!(text, "\n[run]\nduration = \"{}s\"\nheal = false\n", (30.0 + last).ceil());
     let ids = incident.hosts.iter().map(|host| host.id).collect::<BTreeSet<_>>();
     if ids.len() < incident.hosts.len() || incident.hosts.iter().any(|host| !host.use_watchdog || host.io_timeout < 3) {
@@ -144,7 +147,9 @@ impl Incident {
     /// The number of a process that is no virtual machine. The numbers of the machines come first.
     fn number(&self, host: usize, process: usize) -> usize {
         let before = &self.hosts[host].processes[..process];
-        self.vms.len() + before.iter().filter(|process| process.vm.is_none()).count()
+        // The pool manager has two numbers.
+        let of_pool = self.pool.len() + usize::from(!self.pool.is_empty());
+        self.vms.len() + of_pool + before.iter().filter(|process| process.vm.is_none()).count()
     }
 
     /// Describes what a process does with a resource.
@@ -358,6 +363,29 @@ fn machines(incident: &Incident, text: &mut String) {
         let _ = write!(text, "\n[[vm]]\nname = {name}\non = {on}\nlease = {lease}\n");
         if let Some(disk) = disk {
             let _ = writeln!(text, "storage = \"{}\"", disk.name());
+        }
+    }
+}
+
+/// Writes the pool manager and its machines, which the manager starts.
+fn pool(incident: &Incident, text: &mut String) {
+    for member in &incident.pool {
+        let lease = &incident.resources[member.resource].name;
+        let (name, lease) = (toml(&crate::incident::cut(lease, 47)), toml(lease));
+        let _ = match member.role {
+            Role::PoolManager => writeln!(text, "\n[pool]\nlease = {lease}"),
+            Role::Machine | Role::HostedEngine => writeln!(text, "\n[[vm]]\nname = {name}\nlease = {lease}"),
+        };
+        let _ = match (member.on, member.role) {
+            (Some(host), _) => writeln!(text, "on = {}", toml(incident.label(host))),
+            (None, Role::Machine) => {
+                writeln!(text, "external = true  # it does not run; without this line the manager starts it")
+            }
+            (None, _) => Ok(()),
+        };
+        if let (Role::HostedEngine, Some(lockspace)) = (member.role, incident.hosted) {
+            let _ =
+                writeln!(text, "\n[hosted_engine]\nvm = {name}\nlockspace = {}", toml(&incident.lockspaces[lockspace]));
         }
     }
 }

@@ -118,6 +118,7 @@ impl Area<'_> {
             leader,
             blocks: Vec::new(),
             damaged: Vec::new(),
+            purpose: None,
         };
         for (id, record) in self.blocks() {
             match HostBlock::read(record) {

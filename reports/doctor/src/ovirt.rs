@@ -1,0 +1,131 @@
+//! Reads what oVirt stores beside its leases: the metadata of domains, of volumes, and of the hosted engine.
+
+use crate::disks::{files, hosted_engine};
+use crate::findings::Finding;
+use crate::reader::Reader;
+use domain::hosted::{Block, HostedEngine};
+use domain::metadata::{Metadata, RESERVED_SLOTS, offset_of_slot};
+use images::disk::{Disk, Resource};
+use inputs::Source;
+use lease_core::printable::shown;
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+/// No metadata of a domain or a volume is longer.
+const TEXT_MAX: usize = 64 << 10;
+
+/// All metadata that was found.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+pub struct Ovirt {
+    /// File domains, by UUID. A block domain has its metadata in the tags of LVM, which are not read.
+    pub domains: BTreeMap<String, Metadata>,
+    /// The volumes that have a lease, by UUID.
+    pub volumes: BTreeMap<String, Metadata>,
+    /// By the name of the file.
+    pub hosted_engines: BTreeMap<String, HostedEngine>,
+}
+
+impl Ovirt {
+    /// Reads the metadata beside the leases of `disk`, which was read from `paths`. Gives the leases of volumes their
+    /// purpose. Calls `news` with the name of each file before it is read.
+    pub fn read(paths: &[PathBuf], disk: &mut Disk, news: &mut dyn FnMut(&str)) -> Ovirt {
+        let mut all = Ovirt::default();
+        for space in &disk.lockspaces {
+            let path = Path::new(&disk.volumes[space.volume].name).with_file_name("metadata");
+            let own = metadata(&path, 0, news).filter(|it| it.get("SDUUID").as_bytes() == space.name.text());
+            all.domains.extend(own.map(|it| (space.name.to_string(), it)));
+        }
+        for resource in disk.resources.iter_mut().filter(|it| !it.is_free_slot()) {
+            if let Some(volume) = volume(&disk.volumes[resource.volume].name, resource, news) {
+                let name = volume.disk_alias().unwrap_or_else(|| volume.get("IMAGE").to_owned());
+                let generation = volume.get("GEN").parse().unwrap_or(0u64);
+                resource.purpose = Some(format!("a volume of disk {}, generation {generation}", shown(&name)));
+                all.volumes.insert(resource.leader.resource_name.to_string(), volume);
+            }
+        }
+        for given in paths {
+            for path in if given.is_dir() { files(given).unwrap_or_default() } else { vec![given.clone()] } {
+                all.hosted_engines.extend(hosted_engine(&path, news).map(|it| (path.display().to_string(), it)));
+            }
+        }
+        all
+    }
+
+    /// Describes the domains and the hosted engine.
+    pub fn lines(&self) -> String {
+        let mut lines = Vec::new();
+        for domain in self.domains.values() {
+            let [name, kind, version, pool] =
+                ["DESCRIPTION", "TYPE", "VERSION", "POOL_UUID"].map(|key| domain.get(key));
+            let role = match (pool, domain.get("ROLE")) {
+                ("", _) => "in no pool".to_owned(),
+                (_, "Master") => format!("master of pool {pool}"),
+                _ => format!("in pool {pool}"),
+            };
+            lines.push(format!("Storage domain {name} ({kind}, version {version}), {role}"));
+        }
+        for engine in self.hosted_engines.values() {
+            lines.push("Agents of the hosted engine, as they last wrote".to_owned());
+            for Block { host_id, hostname, state, score, .. } in &engine.hosts {
+                lines.push(format!("  host id {host_id:<4} {hostname}: {state}, score {score}"));
+            }
+        }
+        lines.iter().map(|line| shown(line).to_string() + "\n").collect()
+    }
+
+    /// Returns what is wrong with the metadata.
+    pub fn findings(&self) -> Vec<Finding> {
+        let mut found = Vec::new();
+        for (uuid, _) in self.domains.iter().filter(|(_, it)| !it.is_intact()) {
+            let what = "its metadata does not have the checksum that it states";
+            found.push(Finding::wrong("domain-metadata", format!("storage domain {}", shown(uuid)), what));
+        }
+        for (uuid, _) in self.volumes.iter().filter(|(_, it)| it.get("LEGALITY") == "ILLEGAL") {
+            let what = "it is marked as illegal: a storage job changes it, or did not finish";
+            found.push(Finding::note("volume-illegal", format!("volume {}", shown(uuid)), what));
+        }
+        for (file, engine) in &self.hosted_engines {
+            let wrong = |kind, number, what| Finding::wrong(kind, format!("{}, block {number}", shown(file)), what);
+            let what = "it is not in UTF-8, so no agent of the hosted engine can read any block";
+            found.extend(engine.unreadable.iter().map(|number| wrong("hosted-unreadable", *number, what)));
+            let what = "its fields or its checksum are wrong";
+            found.extend(engine.damaged.iter().map(|number| wrong("hosted-damaged", *number, what)));
+            if engine.global_maintenance {
+                let what = "global maintenance is on, so no agent starts the manager after a failure";
+                let finding = Finding::note("hosted-maintenance", shown(file).to_string(), what);
+                found.push(finding.shown_by("leaselab simulate hosted-maintenance-forgotten"));
+            }
+        }
+        found
+    }
+}
+
+/// Returns the metadata of the volume that a lease in this file protects.
+fn volume(file: &str, lease: &Resource, news: &mut dyn FnMut(&str)) -> Option<Metadata> {
+    let is_own = |it: &Metadata| it.get("DOMAIN").as_bytes() == lease.leader.space_name.text();
+    let path = Path::new(file.trim_end_matches(".xz").trim_end_matches(".gz"));
+    if path.extension().is_some_and(|it| it == "lease") {
+        return metadata(&path.with_extension("meta"), 0, news).filter(is_own);
+    }
+    let slot =
+        (lease.offset / lease.geometry.align()).checked_sub(RESERVED_SLOTS).filter(|_| path.ends_with("leases"))?;
+    let at = |version| metadata(&path.with_file_name("metadata"), offset_of_slot(version, slot), news).filter(is_own);
+    [5, 4].into_iter().find_map(at)
+}
+
+/// Reads metadata at an offset of a file, or of a packed copy beside its place.
+fn metadata(path: &Path, offset: u64, news: &mut dyn FnMut(&str)) -> Option<Metadata> {
+    news(&path.display().to_string());
+    let open = |ending| Reader::open(Path::new(&format!("{}{ending}", path.display()))).ok();
+    let mut reader = ["", ".xz", ".gz"].into_iter().find_map(open)?;
+    // Direct reads begin at multiples of 4096.
+    let bytes = reader.read(offset - offset % 4096, TEXT_MAX).ok()?.get(offset as usize % 4096..)?;
+    // A copy may have gone through an editor.
+    let text = if offset == 0 {
+        Source::text("", None, bytes).read_text().ok()?
+    } else {
+        String::from_utf8_lossy(bytes).into_owned()
+    };
+    Some(Metadata::read(&text))
+}
