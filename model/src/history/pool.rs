@@ -12,6 +12,7 @@ use crate::pool::promises::Promises;
 use crate::pool::storage::View;
 use crate::pool::{GENERATIONS, PoolStep, PoolTask, Progress};
 use crate::setup::{Host, ResourceIx, Setup};
+use crate::xleases::invariant::Violation;
 use std::collections::BTreeMap;
 
 pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::RoleTaken, Kind::Pool]);
@@ -66,7 +67,10 @@ impl Pool {
             _ => {
                 self.promises.follow(task, progress);
                 let running = ledger.holds().filter_map(|hold| facts.setup.xlease(hold.resource)).collect::<Vec<_>>();
-                if let Some((how, name)) = self.promises.violation(&View::new(pool, facts.disks, host), &running) {
+                let found = self.promises.violation(&View::new(pool, facts.disks, host), &running);
+                // A rebuild needs several writes to bring back a lease that something else has destroyed.
+                let repairs = matches!((task, progress), (PoolTask::Rebuild, Progress::Wrote(_)));
+                if let Some((how, name)) = found.filter(|(how, _)| (repairs, *how) != (true, Violation::Missing)) {
                     let what = format!("{}. Since then, {} ({name})", did(), how.to_string().to_lowercase());
                     return violated(Property::Xlease, at, &[host], what);
                 }
