@@ -1,8 +1,9 @@
-//! The part of the gate that lets the safe operations on `xleases` crash within their writes.
+//! The part of the gate that checks the operations on `xleases` sector by sector.
 
 use domain::crashes::{Searched, search};
-use lease_core::format::Geometry;
-use model::xleases::{Behaviour, plan};
+use lease_core::format::{Geometry, Name, checksum};
+use model::xleases::volume::{Memory, Sectors, Shape};
+use model::xleases::{Behaviour, Operation, Plan, plan};
 use scenarios::ProfileName;
 use scenarios::conversations::Different;
 
@@ -20,5 +21,38 @@ pub(super) fn wrong_search() -> Option<Different> {
         profile: ProfileName::Hardened,
         expected: format!("no violation in {STATES} states"),
         found: format!("{} in {states}", violations.len()),
+    })
+}
+
+/// Repeats what vdsm did for the state blkv5-2-held of `tests/data/ovirt`, and reports other offsets or bytes. The
+/// checksum is that of the recorded sectors with their offsets, without sanlock's random padding.
+pub(super) fn wrong_bytes() -> Option<Different> {
+    const RECORDED: &str = "slots [3, 4, 5, 4, 3, 5], checksum 8a2838df";
+    let [domain, first, removed, third] = [
+        "44444444-dddd-4000-8000-000000000005",
+        "6c7e5e81-840c-5d96-aa6f-3de782017e43",
+        "removed",
+        "ae088307-3dfb-5e23-8962-7925880b0a55",
+    ]
+    .map(|text| Name::from_text(text).expect("it is short"));
+    use Operation::{Add, Format, Lookup, Remove};
+    let changes =
+        [Format(domain, 1_797_951_670), Add(first, None), Add(removed, None), Add(third, None), Remove(removed)];
+    let shape = Shape { geometry: Geometry::S512A1M, size: 1 << 30, grows: false };
+    let (mut volume, mut slots) = (Memory { shape, sectors: Sectors::new() }, Vec::new());
+    for operation in changes.into_iter().chain([first, removed, third].map(Lookup)) {
+        let Plan { writes, result } = plan(&volume, operation, Behaviour::Vdsm);
+        writes.iter().for_each(|write| volume.write(write));
+        slots.extend(result.ok().flatten().map(|offset| offset >> 20));
+    }
+    let bytes = volume.sectors.iter().flat_map(|(offset, sector)| [&offset.to_le_bytes(), &sector[..]].concat());
+    let found = format!("slots {slots:?}, checksum {:08x}", checksum(&bytes.collect::<Vec<_>>()));
+    (found != RECORDED).then(|| Different {
+        place: "xleases".to_owned(),
+        title: "the bytes of vdsm".to_owned(),
+        command: "cargo test -p leaselab-domain".to_owned(),
+        profile: ProfileName::Sanlock385,
+        expected: RECORDED.to_owned(),
+        found,
     })
 }
