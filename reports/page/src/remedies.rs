@@ -167,6 +167,12 @@ impl Trials<'_> {
                 let text = format!("This engine has the deliberate bug {}: {}.", mutant.name(), mutant.change());
                 tried("In the engine: take the bug out", text, scenario, *profile)
             }
+            (None, ProfileName::WithoutLeases)
+                if matches!(property, Property::PoolManager | Property::Xlease | Property::Volume) =>
+            {
+                let text = "A second pool manager or job cannot begin while the first one holds its lease.".to_owned();
+                tried("In the pool: leases, as oVirt has them", text, scenario, ProfileName::Hardened)
+            }
             (None, ProfileName::WithoutLeases) => {
                 let text = "A second copy cannot start while the first one holds the lease.".to_owned();
                 tried("In operation: give the machine a lease", text, scenario, ProfileName::Hardened)
