@@ -78,6 +78,9 @@ pub enum Illegal {
     /// The CPUs of a virtual machine with a lease run only while its process holds the lease.
     #[error("the virtual machine does not hold its lease")]
     NoLease,
+    /// A pool manager or a job begins only after it was granted its lease, and a pool manager first takes its role.
+    #[error("the process lacks the lease or the role for that")]
+    NotEntitled,
     /// The memory of a virtual machine is complete only while its CPUs are stopped.
     #[error("the CPUs of the virtual machine run")]
     CpusRun,

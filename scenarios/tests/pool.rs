@@ -1,8 +1,9 @@
-//! Mistakes in `[pool]` and `[hosted_engine]`, and the state space of a pool as people read it.
+//! Mistakes in `[pool]` and `[hosted_engine]`, impossible steps, and the state space of a pool as people read it.
 
 use model::checker::plan::Plan;
 use model::checker::pool::Pool;
 use model::checker::{Finding, Space as _};
+use model::{Action, Illegal, Instant};
 use scenarios::{Case, ProfileName, Scenario};
 use std::sync::Arc;
 
@@ -54,4 +55,22 @@ fn the_way_to_two_pool_managers_can_be_followed_by_its_words() {
     assert_eq!(space.finding(&state), Some(Finding::Violated(space.watched()[0])));
     assert!(space.describe_finding(&state).contains("pool manager"));
     assert_eq!(space.reached().iter().map(|(_, is)| *is).collect::<Vec<_>>(), [true, true]);
+}
+
+/// Otherwise the shrinker would drop the acquire, and show two pool managers without a cause.
+#[test]
+fn a_trace_cannot_leave_out_the_lease_or_the_role() {
+    let scenario = Scenario::named("pool-job-fenced").unwrap();
+    for (profile, before, last, why) in [
+        (ProfileName::Hardened, "", "A.1 pool take-role", Illegal::NotEntitled),
+        (ProfileName::Hardened, ";A.2 spawn", "A.2 pool job LS disk 0", Illegal::NotEntitled),
+        (ProfileName::WithoutLeases, ";A.1 pool take-role;A.1 exit;A.1 spawn", "A.1 pool extend", Illegal::NotEntitled),
+        (ProfileName::WithoutLeases, ";A.1 pool take-role", "A.1 pool write", Illegal::SoAlready),
+    ] {
+        let case = Case::new(&scenario, profile, 0);
+        let mut world = case.world();
+        let mut step = |line: &str| world.step(Instant::START, &Action::parse(line, &case.setup).unwrap(), &mut ());
+        format!("A power-on;A.1 spawn{before}").split(';').for_each(|line| step(line).unwrap());
+        assert_eq!(step(last), Err(why), "{last}");
+    }
 }

@@ -97,7 +97,8 @@ impl World {
                 Some(host)
             }
             Action::Spawn { host, process } => {
-                // The last process with this number may have left a task.
+                // The last process with this number may have left a role and a task.
+                self.pool_roles.remove(&(host, process));
                 self.pool_work.remove(&(host, process));
                 self.spawn(host, process, sink);
                 None

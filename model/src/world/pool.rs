@@ -1,5 +1,5 @@
-//! The I/O of pool managers and storage jobs. It needs an open path, and takes effect at once. The world does not ask
-//! whether the process has a lease: nor does the storage.
+//! The I/O of pool managers and storage jobs. It needs an open path, and takes effect at once. A process must have
+//! been granted its lease. Nothing asks whether the lease is still valid: nor does the storage.
 
 use super::World;
 use super::legal::{Cost, FREE};
@@ -8,7 +8,7 @@ use crate::action::Action;
 use crate::event::{Event, Sink};
 use crate::illegal::Illegal;
 use crate::pool::storage::{View, land};
-use crate::pool::{PoolStep, Progress, Work};
+use crate::pool::{PoolStep, PoolTask, Progress, Work};
 use crate::setup::{Host, PoolSetup, Process};
 use crate::xleases::volume::Write;
 use sim_disk::PathState;
@@ -26,6 +26,17 @@ impl World {
         let pool = self.setup.pool_program(process).and(state.process(process)).and(self.setup.pool);
         let pool = pool.ok_or(Illegal::NoSuchProcess)?;
         let needs_work = matches!(step, PoolStep::Write | PoolStep::Tear);
+        let was_granted = |lease| {
+            !pool.uses_leases
+                || state.process(process).is_some_and(|it| it.uses.iter().any(|used| used.resource == lease))
+        };
+        let is_entitled = match step {
+            PoolStep::TakeRole => was_granted(pool.lease),
+            PoolStep::Begin(PoolTask::Job { volume, .. }) => was_granted(volume),
+            PoolStep::Begin(_) => self.pool_roles.contains(&(host, process)),
+            PoolStep::Write | PoolStep::Tear => true,
+        };
+        is_entitled.then_some(()).ok_or(Illegal::NotEntitled)?;
         match self.disk(pool.xleases.disk).path(path_of(host))? {
             _ if state.is_stopped(process) => Err(Illegal::Stalled),
             _ if needs_work != self.pool_work(host, process).is_some() => Err(Illegal::SoAlready),
@@ -40,7 +51,10 @@ impl World {
         let Action::Pool { host, process, step } = *action else { unreachable!("{action:?} is for another subject") };
         let pool = &self.setup.pool?;
         let work = match step {
-            PoolStep::TakeRole => return None,
+            PoolStep::TakeRole => {
+                self.pool_roles.insert((host, process));
+                return None;
+            }
             PoolStep::Begin(task) => Work::begin(task, &View::new(pool, self.disks(), host), pool, &self.setup),
             PoolStep::Write | PoolStep::Tear => {
                 let mut work = self.pool_work.remove(&(host, process))?;
