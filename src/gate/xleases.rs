@@ -47,12 +47,30 @@ pub(super) fn wrong_bytes() -> Option<Different> {
     }
     let bytes = volume.sectors.iter().flat_map(|(offset, sector)| [&offset.to_le_bytes(), &sector[..]].concat());
     let found = format!("slots {slots:?}, checksum {:08x}", checksum(&bytes.collect::<Vec<_>>()));
-    (found != RECORDED).then(|| Different {
+    different("the bytes of vdsm", RECORDED, &found)
+}
+
+/// The data of a job has up to 512 bytes. vdsm writes it 2002 sectors behind its lease, even into another slot, as the
+/// recorded state f4k1-04 shows.
+pub(super) fn wrong_job_data() -> Option<Different> {
+    let (geometry, name) = (
+        Geometry::from_sizes(4096, 1 << 20).expect("sanlock has these sizes"),
+        Name::from_text("job").expect("it is short"),
+    );
+    let mut volume = Memory { shape: Shape { geometry, size: 0, grows: true }, sectors: Sectors::new() };
+    plan(&volume, Operation::Format(name, 0), Behaviour::Vdsm).writes.iter().for_each(|write| volume.write(write));
+    let last_write = |data: &[u8]| plan(&volume, Operation::Add(name, Some(data)), Behaviour::Vdsm).writes.pop();
+    let found = [512, 513].map(|length| last_write(&vec![1; length]).map(|write| write.range.start));
+    different("the offset of a job's data", [Some((3 << 20) + 2002 * 4096), None], found)
+}
+
+fn different<T: PartialEq + std::fmt::Debug>(title: &str, expected: T, found: T) -> Option<Different> {
+    (found != expected).then(|| Different {
         place: "xleases".to_owned(),
-        title: "the bytes of vdsm".to_owned(),
-        command: "cargo test -p leaselab-domain".to_owned(),
+        title: title.to_owned(),
+        command: "leaselab gate".to_owned(),
         profile: ProfileName::Sanlock385,
-        expected: RECORDED.to_owned(),
-        found,
+        expected: format!("{expected:?}"),
+        found: format!("{found:?}"),
     })
 }
