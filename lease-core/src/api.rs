@@ -88,6 +88,8 @@ pub struct Place {
 
 /// An input of the engine.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+// A tag of its own is faster to match than one that hides in a field.
+#[repr(u8)]
 pub enum Input {
     /// A client or administrator sends a request. The main loop receives it.
     Request {
@@ -375,6 +377,8 @@ pub enum WatchdogAnswer {
 
 /// An output of the engine.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+// A tag of its own is faster to match than one that hides in a field.
+#[repr(u8)]
 pub enum Output {
     /// Read `length` bytes.
     Read {

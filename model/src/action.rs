@@ -78,6 +78,8 @@ impl HostReport {
 
 /// A choice of an explorer. In a trace, a replay follows the actions and their times. The events only explain them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+// A tag of its own is faster to match than one that hides in a field.
+#[repr(u8)]
 pub enum Action {
     /// A task of a daemon is woken, as it has requested.
     Wake { host: Host, task: Task },

@@ -15,6 +15,8 @@ use lease_core::numbers::{Lver, Second, Time};
 use sim_disk::{Bytes, Completion, Ending, IoId, PathState};
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+// A tag of its own is faster to match than one that hides in a field.
+#[repr(u8)]
 pub enum Event {
     /// The explorer has chosen this action. Always the first event of a step.
     Chosen(Action),

@@ -7,7 +7,7 @@ use lease_core::api::{DiskId, Task};
 use sim_disk::IoId;
 
 /// Something to which an explorer may or must react.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Notice {
     /// A task has to be woken within this range of true time. Replaces the previous range of the task.
     Wake {

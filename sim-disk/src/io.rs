@@ -31,6 +31,7 @@ pub enum Op {
 
 impl Op {
     /// The first sector.
+    #[inline]
     pub fn start(&self) -> u64 {
         match self {
             Op::Read { start, .. } | Op::Write { start, .. } => *start,
@@ -38,6 +39,7 @@ impl Op {
     }
 
     /// The number of sectors.
+    #[inline]
     pub fn count(&self) -> u64 {
         match self {
             Op::Read { count, .. } => *count,
@@ -46,6 +48,7 @@ impl Op {
     }
 
     /// Whether this is a write.
+    #[inline]
     pub fn is_write(&self) -> bool {
         matches!(self, Op::Write { .. })
     }
@@ -165,51 +168,61 @@ pub struct Io {
 
 impl Io {
     /// The path on which the host issued this I/O.
+    #[inline]
     pub fn path(&self) -> PathId {
         self.path
     }
 
     /// The request of the host.
+    #[inline]
     pub fn op(&self) -> &Op {
         &self.op
     }
 
     /// The first sector.
+    #[inline]
     pub fn start(&self) -> u64 {
         self.op.start()
     }
 
     /// The number of sectors.
+    #[inline]
     pub fn count(&self) -> u64 {
         self.count
     }
 
     /// How many of its sectors exist on the disk. Fewer than [`Io::count`] if the I/O reaches beyond the end.
+    #[inline]
     pub fn within(&self) -> u64 {
         self.within
     }
 
     /// Whether this is a write.
+    #[inline]
     pub fn is_write(&self) -> bool {
         self.op.is_write()
     }
 
     /// Whether the host that issued this I/O is gone.
+    #[inline]
     pub fn is_ghost(&self) -> bool {
         self.ghost
     }
 
     /// Which bytes have landed or were sampled.
+    #[inline]
     pub fn progress(&self) -> &Progress {
         &self.progress
     }
 
     /// Whether everything has landed or was sampled, up to the end of the disk.
+    #[inline]
     pub fn is_whole(&self) -> bool {
         self.progress == Progress::All
     }
 
     /// Whether nothing has landed or was sampled.
+    #[inline]
     pub fn is_untouched(&self) -> bool {
         self.progress == Progress::Nothing || self.within == 0
     }

@@ -55,7 +55,7 @@ impl Platter {
         assert!(sector_size > 0, "a sector has bytes");
         assert!(sectors > 0, "a platter has sectors");
         assert!(sectors.checked_mul(u64::from(sector_size)).is_some(), "a platter's size in bytes fits 64 bits");
-        let extents = Arc::new(vec![Extent { start: 0, count: sectors, bytes: Bytes::default() }]);
+        let extents = Arc::new(vec![Extent { start: 0, count: sectors, bytes: Bytes::from([]) }]);
         Platter { sector_size, sectors, extents }
     }
 
@@ -164,6 +164,8 @@ impl Platter {
             }
             match new.last_mut() {
                 Some(before) if before.bytes == *bytes => before.count = end - before.start,
+                // All default values share one reference count, for which the threads of a campaign would compete.
+                _ if bytes.is_empty() => new.push(Extent { start, count: end - start, bytes: Bytes::from([]) }),
                 _ => new.push(Extent { start, count: end - start, bytes: bytes.clone() }),
             }
         };

@@ -40,6 +40,7 @@ impl Progress {
     }
 
     /// Whether anything between `from` and `to` has not moved.
+    #[inline]
     pub(crate) fn has_gap(&self, from: u64, to: u64) -> bool {
         let mut found = false;
         self.for_each_gap(from, to, |_, _| found = true);
@@ -47,6 +48,7 @@ impl Progress {
     }
 
     /// Returns the set with the bytes from `from` to before `to` added, for an I/O of `total` bytes.
+    #[inline]
     pub(crate) fn with(&self, from: u64, to: u64, total: u64) -> Progress {
         let old: &[(u64, u64)] = match self {
             Progress::Nothing => &[],

@@ -1,6 +1,6 @@
 //! Host blocks: the part of one host in the ballots of a resource, and whether the host shares the resource.
 
-use super::bytes::{Fields, checksum, padded, put, trimmed, zero_between, zero_from};
+use super::bytes::{Fields, checksum, put, trimmed, zero_between, zero_from};
 use crate::Refusal;
 use crate::numbers::{Generation, HostId, Lver, Mbal, Numbers, Stamp, Visit};
 use alloc::sync::Arc;
@@ -58,8 +58,8 @@ impl ModeBlock {
     /// Reads the mode block from the bytes of a host's sector. The block has neither magic nor checksum. Its padding is
     /// ignored.
     pub fn of_sector(sector: &[u8]) -> ModeBlock {
-        let bytes: [u8; MODE_LENGTH] = padded(sector, MODE);
-        let fields = Fields(&bytes);
+        let Some(bytes) = sector.get(MODE..) else { return ModeBlock::default() };
+        let fields = Fields(bytes);
         ModeBlock { flags: fields.u32(0), generation: Generation(fields.u64(8)) }
     }
 }
@@ -100,8 +100,7 @@ impl HostBlock {
     /// Returns the stored checksum and the fields, without verification.
     pub fn peek(bytes: &[u8]) -> (u32, HostBlock) {
         let mode = ModeBlock::of_sector(bytes);
-        let bytes: [u8; LENGTH] = padded(bytes, 0);
-        let fields = Fields(&bytes);
+        let fields = Fields(bytes);
         let block = HostBlock {
             mbal: Mbal(fields.u64(0)),
             bal: Mbal(fields.u64(8)),
@@ -116,7 +115,7 @@ impl HostBlock {
     }
 
     fn right_sum(bytes: &[u8]) -> u32 {
-        checksum(&padded::<CHECKSUM>(bytes, 0))
+        Fields(bytes).checksum::<CHECKSUM>()
     }
 
     /// Whether the host has released the version of this block.

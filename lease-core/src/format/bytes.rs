@@ -21,6 +21,9 @@ pub fn is_zero(bytes: &[u8]) -> bool {
 /// Returns the slice without trailing zeros.
 #[inline]
 pub(super) fn trim(mut bytes: &[u8]) -> &[u8] {
+    if bytes.last() != Some(&0) {
+        return bytes;
+    }
     // Compares sixteen bytes at a time first, because most of a sector is zero and every write needs this function.
     while let Some((rest, last)) = bytes.split_last_chunk::<16>() {
         if u128::from_ne_bytes(*last) != 0 {
@@ -46,7 +49,7 @@ pub(super) fn zero_from(bytes: &[u8], from: usize) -> bool {
 }
 
 /// Returns the `N` bytes at `offset`. Missing bytes are zero.
-#[inline]
+#[inline(always)]
 pub(super) fn padded<const N: usize>(bytes: &[u8], offset: usize) -> [u8; N] {
     let rest = bytes.get(offset..).unwrap_or_default();
     match rest.first_chunk::<N>() {
@@ -59,24 +62,46 @@ pub(super) fn padded<const N: usize>(bytes: &[u8], offset: usize) -> [u8; N] {
     }
 }
 
-/// Reads little-endian numbers from a record. All offsets are constants below `N`.
-pub(super) struct Fields<'a, const N: usize>(pub(super) &'a [u8; N]);
+/// Reads little-endian numbers from a record. Missing bytes are zero.
+#[derive(Clone, Copy)]
+pub(super) struct Fields<'a>(pub(super) &'a [u8]);
 
-impl<const N: usize> Fields<'_, N> {
-    pub(super) fn u16(&self, offset: usize) -> u16 {
-        u16::from_le_bytes(self.array(offset))
+impl Fields<'_> {
+    #[inline(always)]
+    pub(super) fn u16(self, offset: usize) -> u16 {
+        self.u64(offset) as u16
     }
-    pub(super) fn u32(&self, offset: usize) -> u32 {
-        u32::from_le_bytes(self.array(offset))
+
+    #[inline(always)]
+    pub(super) fn u32(self, offset: usize) -> u32 {
+        self.u64(offset) as u32
     }
-    pub(super) fn u64(&self, offset: usize) -> u64 {
-        u64::from_le_bytes(self.array(offset))
+
+    #[inline(always)]
+    pub(super) fn u64(self, offset: usize) -> u64 {
+        let rest = self.0.get(offset..).unwrap_or_default();
+        match rest.first_chunk() {
+            Some(all) => u64::from_le_bytes(*all),
+            None => short_number(rest),
+        }
     }
-    pub(super) fn array<const M: usize>(&self, offset: usize) -> [u8; M] {
-        let mut field = [0; M];
-        field.copy_from_slice(&self.0[offset..offset + M]);
-        field
+
+    #[inline(always)]
+    pub(super) fn array<const N: usize>(self, offset: usize) -> [u8; N] {
+        padded(self.0, offset)
     }
+
+    /// Returns the checksum of the first `N` bytes.
+    #[inline]
+    pub(super) fn checksum<const N: usize>(self) -> u32 {
+        self.0.first_chunk::<N>().map_or_else(|| checksum(&self.array::<N>(0)), |all| checksum(all))
+    }
+}
+
+/// Returns the little-endian number in fewer than eight bytes.
+#[inline(never)]
+fn short_number(bytes: &[u8]) -> u64 {
+    bytes.iter().rfold(0, |number, byte| number << 8 | u64::from(*byte))
 }
 
 /// Writes `field` at `offset`.

@@ -98,26 +98,24 @@ impl DeltaLease {
     /// The first that applies: -223 there is no delta lease; -224 another major version; -226 another lockspace; -229
     /// wrong checksum.
     pub fn read(bytes: &[u8], space: &Name) -> Result<DeltaLease, Refusal> {
-        let bytes = record::bytes(bytes);
-        if record::magic(&bytes) != magic::DELTA {
+        if record::magic(bytes) != magic::DELTA {
             return Err(Refusal::LeaderMagic);
         }
-        if !record::is_major(record::version(&bytes), VERSION) {
+        if !record::is_major(record::version(bytes), VERSION) {
             return Err(Refusal::LeaderVersion);
         }
-        if !record::space_name(&bytes).same(space) {
+        if !record::space_name(bytes).same(space) {
             return Err(Refusal::LeaderLockspace);
         }
-        if !record::is_intact(&bytes) {
+        if !record::is_intact(bytes) {
             return Err(Refusal::LeaderChecksum);
         }
-        Ok(DeltaLease::from_record(record::parse(&bytes)))
+        Ok(DeltaLease::from_record(record::parse(bytes)))
     }
 
     /// Returns the magic number and the fields, without verification. Scans of other hosts' records use this.
     pub fn peek(bytes: &[u8]) -> (u32, DeltaLease) {
-        let bytes = record::bytes(bytes);
-        (record::magic(&bytes), DeltaLease::from_record(record::parse(&bytes)))
+        (record::magic(bytes), DeltaLease::from_record(record::parse(bytes)))
     }
 
     /// Returns the record, if magic, major version and checksum are correct.

@@ -86,24 +86,23 @@ impl Leader {
     /// The first that applies: -223 there is no lease, or it was cleared; -224 another major version; -226 another
     /// lockspace; -227 another resource; -228 the host id is larger than num_hosts; -229 wrong checksum.
     pub fn read(bytes: &[u8], space: &Name, resource: &Name, host: HostId) -> Result<Leader, Refusal> {
-        let bytes = record::bytes(bytes);
-        if record::magic(&bytes) != magic::LEADER {
+        if record::magic(bytes) != magic::LEADER {
             return Err(Refusal::LeaderMagic);
         }
-        if !record::is_major(record::version(&bytes), VERSION) {
+        if !record::is_major(record::version(bytes), VERSION) {
             return Err(Refusal::LeaderVersion);
         }
-        if !record::space_name(&bytes).same(space) {
+        if !record::space_name(bytes).same(space) {
             return Err(Refusal::LeaderLockspace);
         }
-        if !record::resource_name(&bytes).same(resource) {
+        if !record::resource_name(bytes).same(resource) {
             return Err(Refusal::LeaderResource);
         }
-        let record = record::parse(&bytes);
+        let record = record::parse(bytes);
         if record.num_hosts < host.0 {
             return Err(Refusal::LeaderNumHosts);
         }
-        if !record::is_intact(&bytes) {
+        if !record::is_intact(bytes) {
             return Err(Refusal::LeaderChecksum);
         }
         Ok(record)
@@ -111,8 +110,7 @@ impl Leader {
 
     /// Returns the magic number and the fields, without verification.
     pub fn peek(bytes: &[u8]) -> (u32, Leader) {
-        let bytes = record::bytes(bytes);
-        (record::magic(&bytes), record::parse(&bytes))
+        (record::magic(bytes), record::parse(bytes))
     }
 
     /// Returns the record, if it has this magic number and the correct major version and checksum.

@@ -52,15 +52,22 @@ impl Name {
     }
 
     /// Whether both names are equal up to the first NUL, like `strncmp(…, 48)`.
+    #[inline]
     pub fn same(&self, other: &Name) -> bool {
         // Names with equal bytes are by far the most frequent case, and others mostly differ soon.
-        self.0 == other.0
-            || self
-                .0
-                .iter()
-                .zip(&other.0)
-                .find(|(one, other)| one != other || **one == 0)
-                .is_none_or(|(one, other)| one == other)
+        self.identical(other) || self.same_text(other)
+    }
+
+    fn same_text(&self, other: &Name) -> bool {
+        let end = self.0.iter().zip(&other.0).find(|(one, other)| one != other || **one == 0);
+        end.is_none_or(|(one, other)| one == other)
+    }
+
+    /// The same as `==`, which is slower because it calls the C library.
+    #[inline]
+    pub(crate) fn identical(&self, other: &Name) -> bool {
+        let [one, other] = [self, other].map(|name| name.0.as_chunks::<16>().0);
+        one[0] == other[0] && one[1] == other[1] && one[2] == other[2]
     }
 
     /// Whether the text is empty.

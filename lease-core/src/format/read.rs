@@ -34,6 +34,10 @@ impl ReadData {
     /// there are none.
     pub fn sector_at(&self, index: u64, size: u32) -> Cow<'_, [u8]> {
         assert!(size > 0, "a sector has bytes");
+        // Most reads are of one record.
+        if let (0, true, Some((1.., bytes))) = (index, size == self.unit, self.runs.first()) {
+            return Cow::Borrowed(trim(part(bytes, 0, size.into())));
+        }
         let start = index * u64::from(size);
         let mut run_start = 0;
         for run in 0..self.runs.len() {
@@ -109,6 +113,12 @@ impl<'a> Iterator for Sectors<'a> {
             self.run += 1;
             self.run_start = run_end;
         };
+        if self.size == u64::from(self.data.unit) {
+            let (count, bytes) = &self.data.runs[self.run];
+            let range = self.next..self.next + u64::from(*count);
+            self.next = range.end;
+            return Some((range, Cow::Borrowed(trim(part(bytes, 0, self.size)))));
+        }
         let (skip, left, unit) = (start - self.run_start, run_end - start, u64::from(self.data.unit));
         // If the run is zero, or if each sector consists of whole pieces, all sectors within the run are equal.
         let equal =

@@ -12,45 +12,55 @@ const CHECKSUM: usize = 168;
 /// The upper half of a version is the major number. Only this half is checked.
 const MAJOR: u32 = 0xffff_0000;
 
-/// Returns the bytes of a record. Missing bytes are zero.
-pub(super) fn bytes(sector: &[u8]) -> [u8; LENGTH] {
-    padded(sector, 0)
-}
-
 /// Returns the magic number.
-pub(super) fn magic(bytes: &[u8; LENGTH]) -> u32 {
+#[inline]
+pub(super) fn magic(bytes: &[u8]) -> u32 {
     Fields(bytes).u32(0)
 }
 
 /// Whether a version has this major number.
+#[inline]
 pub(super) fn is_major(version: u32, wanted: u32) -> bool {
     version & MAJOR == wanted & MAJOR
 }
 
 /// Returns the version.
-pub(super) fn version(bytes: &[u8; LENGTH]) -> u32 {
+#[inline(always)]
+pub(super) fn version(bytes: &[u8]) -> u32 {
     Fields(bytes).u32(4)
 }
 
 /// Returns the lockspace name.
-pub(super) fn space_name(bytes: &[u8; LENGTH]) -> Name {
+#[inline(always)]
+pub(super) fn space_name(bytes: &[u8]) -> Name {
     Name::from_raw(Fields(bytes).array(56))
 }
 
 /// Returns the resource name.
-pub(super) fn resource_name(bytes: &[u8; LENGTH]) -> Name {
+#[inline(always)]
+pub(super) fn resource_name(bytes: &[u8]) -> Name {
     Name::from_raw(Fields(bytes).array(104))
 }
 
 /// Whether the stored checksum is correct.
-pub(super) fn is_intact(bytes: &[u8; LENGTH]) -> bool {
-    Fields(bytes).u32(CHECKSUM) == checksum(&bytes[..CHECKSUM])
+#[inline]
+pub(super) fn is_intact(bytes: &[u8]) -> bool {
+    Fields(bytes).u32(CHECKSUM) == Fields(bytes).checksum::<CHECKSUM>()
 }
 
 /// Returns all fields without verification, except magic and checksum. sanlock uses one struct for both kinds of
 /// record. [`super::DeltaLease`] gives some of the fields other names.
-pub(super) fn parse(bytes: &[u8; LENGTH]) -> Leader {
-    let fields = Fields(bytes);
+pub(super) fn parse(bytes: &[u8]) -> Leader {
+    // Trailing zeros are missing. In an intact record, they begin after the checksum.
+    match bytes.first_chunk() {
+        Some(head) => parse_parts(head, &padded(bytes, CHECKSUM)),
+        None => parse_parts(&padded(bytes, 0), &[0; LENGTH - CHECKSUM]),
+    }
+}
+
+#[inline(always)]
+fn parse_parts(bytes: &[u8; CHECKSUM], tail: &[u8; LENGTH - CHECKSUM]) -> Leader {
+    let (fields, tail) = (Fields(bytes), Fields(tail));
     Leader {
         version: version(bytes),
         flags: fields.u32(8),
@@ -64,18 +74,17 @@ pub(super) fn parse(bytes: &[u8; LENGTH]) -> Leader {
         resource_name: resource_name(bytes),
         timestamp: Stamp(fields.u64(152)),
         unused1: fields.u64(160),
-        unused2: fields.u16(172),
-        io_timeout: fields.u16(174),
-        write_id: HostId(fields.u64(176)),
-        write_generation: Generation(fields.u64(184)),
-        write_timestamp: Stamp(fields.u64(192)),
+        unused2: tail.u16(172 - CHECKSUM),
+        io_timeout: tail.u16(174 - CHECKSUM),
+        write_id: HostId(tail.u64(176 - CHECKSUM)),
+        write_generation: Generation(tail.u64(184 - CHECKSUM)),
+        write_timestamp: Stamp(tail.u64(192 - CHECKSUM)),
     }
 }
 
 /// Returns all fields, if magic number, major version and checksum are correct.
-pub(super) fn decode(sector: &[u8], wanted: u32, major: u32) -> Option<Leader> {
-    let bytes = bytes(sector);
-    (magic(&bytes) == wanted && is_major(version(&bytes), major) && is_intact(&bytes)).then(|| parse(&bytes))
+pub(super) fn decode(bytes: &[u8], wanted: u32, major: u32) -> Option<Leader> {
+    (magic(bytes) == wanted && is_major(version(bytes), major) && is_intact(bytes)).then(|| parse(bytes))
 }
 
 /// Returns the bytes of a record with this magic number and the correct checksum.

@@ -1,6 +1,6 @@
 //! Request records: another host asks the owner of a resource to release it.
 
-use super::bytes::{Fields, padded, put, trimmed, zero_from};
+use super::bytes::{Fields, put, trimmed, zero_from};
 use super::{magic, record};
 use crate::Refusal;
 use crate::numbers::{Lver, Numbers, Visit};
@@ -54,8 +54,7 @@ impl RequestRecord {
 
     /// Returns the magic number and the fields, without verification.
     pub fn peek(bytes: &[u8]) -> (u32, RequestRecord) {
-        let bytes: [u8; LENGTH] = padded(bytes, 0);
-        let fields = Fields(&bytes);
+        let fields = Fields(bytes);
         let record = RequestRecord {
             version: fields.u32(4),
             lver: Lver(fields.u64(8)),

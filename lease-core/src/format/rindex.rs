@@ -1,6 +1,6 @@
 //! The resource index: a header, and one entry for each resource area that follows the index (ondisk §8, rindex §1).
 
-use super::bytes::{Fields, padded, put, trimmed, zero_from};
+use super::bytes::{Fields, put, trimmed, zero_from};
 use super::{Geometry, Name, magic, record};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -54,8 +54,7 @@ impl RindexHeader {
 
     /// Returns the magic number and the fields, without verification.
     pub fn peek(bytes: &[u8]) -> (u32, RindexHeader) {
-        let bytes: [u8; RindexHeader::LENGTH] = padded(bytes, 0);
-        let fields = Fields(&bytes);
+        let fields = Fields(bytes);
         let header = RindexHeader {
             version: fields.u32(4),
             flags: fields.u32(8),
@@ -116,8 +115,7 @@ impl RindexEntry {
 
     /// Reads the entry in the first 64 bytes.
     pub fn read(bytes: &[u8]) -> RindexEntry {
-        let bytes: [u8; RindexEntry::LENGTH] = padded(bytes, 0);
-        let fields = Fields(&bytes);
+        let fields = Fields(bytes);
         RindexEntry {
             res_offset: fields.u64(0),
             flags: fields.u32(8),

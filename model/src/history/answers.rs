@@ -55,6 +55,7 @@ impl Answers {
         Answers { owners: nobody.clone(), holders: nobody.clone(), keepers: nobody, written, failed }
     }
 
+    #[inline(always)]
     pub(super) fn on_event(&mut self, heard: &EventContext<'_>, ledger: &Ledger) -> Verdict {
         let EventContext { at, event, facts, .. } = *heard;
         match event {

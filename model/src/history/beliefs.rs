@@ -13,7 +13,7 @@ use crate::instant::Instant;
 use crate::setup::{Host, HostSet, Process};
 use std::collections::BTreeMap;
 
-pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::Chosen, Kind::CpusRun, Kind::CpusStop, Kind::Ended, Kind::Down]);
+pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::Belief, Kind::CpusRun, Kind::CpusStop, Kind::Ended, Kind::Down]);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Beliefs(BTreeMap<Process, Machine>);

@@ -70,6 +70,7 @@ impl Calm {
     }
 
     /// Call this before the ledger follows the event, because the ledger then forgets the I/O of a host that goes down.
+    #[inline(always)]
     pub(super) fn before(&mut self, at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<'_>) {
         if let Event::Down { host, .. } = event
             && has_reason_now(at, ledger.host(*host), parameters(*host, facts))
@@ -78,6 +79,7 @@ impl Calm {
         }
     }
 
+    #[inline(always)]
     pub(super) fn on_event(&mut self, heard: &EventContext<'_>, ledger: &Ledger) -> Verdict {
         let EventContext { at, event, facts, ended, .. } = *heard;
         match event {
@@ -192,6 +194,7 @@ fn parameters<'a>(host: Host, facts: &'a Facts<'_>) -> &'a Parameters {
 
 /// Whether a lockspace thread may have given up an I/O that took this long. A renewal uses the data of its read even if
 /// they come late, and it waits for its write. So storage that is steadily slow is no excuse.
+#[inline]
 fn slow(io: &PendingIo, took: u64, host: &HostLedger, parameters: &Parameters) -> bool {
     let Task::Lockspace(id) = io.task else { return false };
     let life = host.instances.iter().find(|life| life.id == Some(id));

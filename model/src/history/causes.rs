@@ -6,7 +6,7 @@ use lease_core::Refusal;
 use sim_disk::{Landing, Sampling};
 
 /// Whether the event damages or replaces a medium, or falsifies what is read from it.
-#[inline]
+#[inline(always)]
 pub(super) fn damages(event: &Event) -> bool {
     let action = match event {
         Event::Chosen(action) => action,

@@ -225,6 +225,7 @@ impl Events {
 
     // --- Everything else ---
 
+    #[inline(always)]
     pub(super) fn on_event(&mut self, heard: &EventContext<'_>, ledger: &Ledger) -> Verdict {
         let EventContext { at, event, facts, ended, .. } = *heard;
         match event {
@@ -563,10 +564,15 @@ impl Events {
         }
     }
 
+    #[inline]
+    pub(super) fn awaits_signal(&self) -> bool {
+        !self.due.is_empty()
+    }
+
     /// Checks that all signals that were due before this time have been sent.
     #[inline]
     pub(super) fn overdue(&self, at: Instant, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
-        if self.due.is_empty() { Ok(()) } else { self.first_overdue(at, ledger, facts) }
+        if self.awaits_signal() { self.first_overdue(at, ledger, facts) } else { Ok(()) }
     }
 
     fn first_overdue(&self, at: Instant, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {

@@ -30,6 +30,7 @@ pub(super) struct ForeignRecords(Vec<(Host, LsId, Option<DeltaLease>)>);
 
 impl ForeignRecords {
     /// When a renewal begins: notes whether something else is in the place of the record.
+    #[inline(always)]
     pub(super) fn on_event(&mut self, event: &Event, ledger: &Ledger, facts: &Facts<'_>) {
         match event {
             Event::Down { host, .. } | Event::DaemonDown { host } => self.0.retain(|(other, ..)| other != host),
@@ -80,6 +81,7 @@ fn own_record(host: Host, id: LsId, ledger: &Ledger, facts: &Facts<'_>) -> Optio
     Some(if found.as_ref().is_some_and(mine) { Ok(()) } else { Err(found) })
 }
 
+#[inline(always)]
 pub(super) fn on_event(at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
     match event {
         Event::Engine { host, event: EngineEvent::Joined { .. } } | Event::Resumed { host, part: Part::Host, .. } => {

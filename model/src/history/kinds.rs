@@ -17,14 +17,17 @@ macro_rules! kinds {
             Damage,
             /// A process takes itself for the pool manager.
             RoleTaken,
+            /// The manager learns whether a machine runs on a host.
+            Belief,
         }
 
         impl Kind {
-            #[inline]
+            #[inline(always)]
             pub(super) fn of(event: &Event) -> Kind {
                 match event {
                     Event::Chosen(Action::Rename { .. }) => Kind::Renamed,
                     Event::Chosen(Action::Pool { step: PoolStep::TakeRole, .. }) => Kind::RoleTaken,
+                    Event::Chosen(Action::Belief { .. }) => Kind::Belief,
                     event if damages(event) => Kind::Damage,
                     $( Event::$name { .. } => Kind::$name, )*
                 }

@@ -401,6 +401,7 @@ impl Ledger {
         self.host(host).holds.iter()
     }
 
+    #[inline(always)]
     pub(super) fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Ended {
         let mut ended = Ended::default();
         self.damaged |= damages(event);
@@ -486,7 +487,8 @@ impl Ledger {
                 let first = equal.next();
                 let later = if *result == Err(Refusal::Busy) { equal.next() } else { None };
                 if let Some(index) = later.or(first) {
-                    let PendingRequest { at, work: before, queued, .. } = host.requests.remove(index);
+                    let PendingRequest { at, work: before, queued, .. } = host.requests[index];
+                    host.requests.drain(index..=index);
                     let Work { io, pauses } = host.work;
                     ended.asked = Some(at);
                     ended.work = (!queued).then_some(Work { io: io - before.io, pauses: pauses - before.pauses });
@@ -673,6 +675,7 @@ impl Ledger {
     }
 
     /// The first I/O of a new lockspace thread shows which lockspace it serves.
+    #[inline]
     fn bind(
         &mut self,
         at: Instant,
@@ -904,6 +907,7 @@ impl HostLedger {
 }
 
 /// Whether the host was told that the I/O succeeded.
+#[inline]
 pub(super) fn went_well(completion: &sim_disk::Completion) -> bool {
     matches!(completion, sim_disk::Completion::Read(_) | sim_disk::Completion::Written)
 }

@@ -14,6 +14,7 @@ use lease_core::profile::OutstandingWrite;
 pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::ReadIssued, Kind::WriteIssued, Kind::Engine]);
 
 /// Call this before the ledger follows the event.
+#[inline(always)]
 pub(super) fn before(at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
     let (host, slot) = match event {
         Event::ReadIssued { host, slot, .. } | Event::WriteIssued { host, slot, .. } => (*host, *slot),
@@ -39,6 +40,7 @@ pub(super) fn before(at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<
 }
 
 /// Call this after the ledger has followed the event.
+#[inline(always)]
 pub(super) fn on_event(at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
     let Event::Engine { host, event: EngineEvent::Joined { lockspace, .. } } = event else { return Ok(()) };
     let Some(life) = ledger.life_of(*host, *lockspace) else { return Ok(()) };

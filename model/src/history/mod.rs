@@ -216,32 +216,54 @@ impl History {
     }
 
     /// Follows an event and checks the invariants.
+    // Most callers know the kind of their event, so the compiler keeps only one arm.
+    #[inline(always)]
     pub fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) {
-        if !self.blind {
-            self.judge(at, event, facts);
+        if self.blind {
+            return;
+        }
+        match Kind::of(event) {
+            kind if !HEARD.contains(kind) && self.watches_no_time() && !cfg!(test) => {}
+            Kind::ReadIssued => self.judge_only::<{ Kind::ReadIssued as u8 }>(at, event, facts),
+            Kind::Completed => self.judge_only::<{ Kind::Completed as u8 }>(at, event, facts),
+            Kind::Asked => self.judge_only::<{ Kind::Asked as u8 }>(at, event, facts),
+            Kind::Told => self.judge_only::<{ Kind::Told as u8 }>(at, event, facts),
+            Kind::Engine => self.judge_only::<{ Kind::Engine as u8 }>(at, event, facts),
+            kind => self.judge_any(kind, at, event, facts),
         }
     }
 
-    /// Passes an event to every listener for its kind, even after one of them has found a violation.
-    fn judge(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) {
+    /// Whether the listeners for all kinds have nothing that may be overdue.
+    #[inline(always)]
+    fn watches_no_time(&self) -> bool {
+        !self.events.awaits_signal() && !self.vm_downtime.awaits_start()
+    }
+
+    /// [`History::judge`] for one frequent kind. The compiler selects the listeners, and the arm in each.
+    #[inline(never)]
+    fn judge_only<const KIND: u8>(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) {
         let kind = Kind::of(event);
+        assert!(kind as u8 == KIND);
+        self.judge(kind, at, event, facts);
+    }
+
+    #[inline(never)]
+    fn judge_any(&mut self, kind: Kind, at: Instant, event: &Event, facts: &Facts<'_>) {
+        if !HEARD.contains(kind) && !cfg!(test) {
+            let verdicts = [self.events.overdue(at, &self.ledger, facts), self.vm_downtime.overdue(at, facts)];
+            return self.violations.note_all(verdicts);
+        }
+        self.judge(kind, at, event, facts);
+    }
+
+    /// Passes an event to every listener for its kind, even after one of them has found a violation.
+    #[inline(always)]
+    fn judge(&mut self, kind: Kind, at: Instant, event: &Event, facts: &Facts<'_>) {
         let mut heard = EventContext { at, event, facts, written: None, ended: Ended::default() };
         if kind == Kind::WriteIssued {
             heard.written = Written::of(event, facts);
         }
-        // Most events have one of these kinds. For them, the compiler selects the listeners.
-        match kind {
-            Kind::Chosen => call(self, &mut heard, |hears| hears.contains(Kind::Chosen)),
-            Kind::ReadIssued => call(self, &mut heard, |hears| hears.contains(Kind::ReadIssued)),
-            Kind::Sampled => call(self, &mut heard, |hears| hears.contains(Kind::Sampled)),
-            Kind::Completed => call(self, &mut heard, |hears| hears.contains(Kind::Completed)),
-            Kind::Asked => call(self, &mut heard, |hears| hears.contains(Kind::Asked)),
-            Kind::Told => call(self, &mut heard, |hears| hears.contains(Kind::Told)),
-            Kind::Engine => call(self, &mut heard, |hears| hears.contains(Kind::Engine)),
-            _ if HEARD.contains(kind) => call(self, &mut heard, |hears| hears.contains(kind)),
-            // Only the listeners for all kinds need these, to watch the time.
-            _ => call(self, &mut heard, |hears| hears == Kinds::ALL),
-        }
+        call(self, &mut heard, |hears| hears.contains(kind));
         if cfg!(test) {
             self.assert_events_are_complete(heard);
         }
@@ -340,7 +362,7 @@ impl EventContext<'_> {
 macro_rules! listeners {
     (|$h:ident, $e:ident| $( $hears:expr => $judge:expr, )*) => {
         /// The kinds for which there is a listener, apart from the listeners for all kinds.
-        const HEARD: Kinds = Kinds::of(&[])$(.or_some($hears))*;
+        const HEARD: Kinds = MOVE_DEADLINES$(.or_some($hears))*;
 
         /// Passes an event to the listeners whose kinds are `wanted`, in order.
         #[inline(always)]
@@ -415,6 +437,7 @@ listeners! { |h, e|
         Ok(())
     },
     vm_downtime::EVENTS => h.vm_downtime.on_event(e.at, e.event, e.facts),
+    Kinds::ALL => h.vm_downtime.overdue(e.at, e.facts),
     pace::EVENTS => pace::begins(e.at, e.event, &h.ledger, e.facts),
     events::EVENTS => h.events.on_event(e, &h.ledger),
     progress::EVENTS => {

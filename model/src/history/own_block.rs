@@ -102,6 +102,7 @@ fn shown(block: &HostBlock) -> String {
 
 impl Damage {
     /// Notes whether a read has found a damaged block.
+    #[inline(always)]
     pub(super) fn on_event(&mut self, event: &Event, io: Option<PendingIo>, facts: &Facts<'_>) {
         match event {
             Event::Down { host, .. } | Event::DaemonDown { host } => self.0.retain(|(other, _)| other != host),

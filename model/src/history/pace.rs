@@ -27,6 +27,7 @@ const TURNS: u64 = 1_000_000;
 const LOOKS: u64 = 3_000_000;
 
 /// Checks the time at which a renewal begins.
+#[inline(always)]
 pub(super) fn begins(at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
     let Event::ReadIssued { host, task: Task::Lockspace(id), .. } = event else { return Ok(()) };
     let state = ledger.host(*host);
@@ -52,6 +53,7 @@ pub(super) fn begins(at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<
 }
 
 /// Checks how long a join or a request took.
+#[inline(always)]
 pub(super) fn ends(at: Instant, event: &Event, ended: Ended, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
     match event {
         Event::Engine { host, event: EngineEvent::Joined { lockspace, .. } } => {

@@ -79,6 +79,7 @@ struct Look {
 pub(super) struct Status(Vec<Shadow>);
 
 impl Status {
+    #[inline(always)]
     pub(super) fn on_event(&mut self, heard: &EventContext<'_>, ledger: &Ledger) -> Verdict {
         let EventContext { at, event, facts, ended, .. } = *heard;
         match event {

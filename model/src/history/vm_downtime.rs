@@ -5,7 +5,7 @@
 //! allows.
 
 use super::facts::Facts;
-use super::kinds::Kinds;
+use super::kinds::{Kind, Kinds};
 use super::property::Property;
 use super::violation::{Verdict, violated};
 use crate::event::Event;
@@ -13,8 +13,15 @@ use crate::instant::Instant;
 use crate::outage::Outages;
 use crate::setup::{Host, HostSet, Process, Setup};
 
-/// Every event shows the time, and a machine may be overdue by then.
-pub(super) const EVENTS: Kinds = Kinds::ALL;
+pub(super) const EVENTS: Kinds = Kinds::of(&[
+    Kind::PathChanged,
+    Kind::Stalled,
+    Kind::Resumed,
+    Kind::CpusRun,
+    Kind::CpusStop,
+    Kind::Ended,
+    Kind::Down,
+]);
 
 /// The state of the machines whose scenario limits their downtime.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -55,6 +62,18 @@ impl VmDowntime {
             }
             _ => {}
         }
+        Ok(())
+    }
+
+    /// Whether a machine is down.
+    #[inline]
+    pub(super) fn awaits_start(&self) -> bool {
+        !self.down.is_empty()
+    }
+
+    /// Checks that no machine has been down for too long. Every event shows the time, so call this for each.
+    #[inline]
+    pub(super) fn overdue(&self, at: Instant, facts: &Facts<'_>) -> Verdict {
         self.down.iter().try_for_each(|(vm, since)| judge(*since, at, *vm, false, facts))
     }
 

@@ -13,7 +13,7 @@ use crate::limits::Budget;
 use crate::notice::Notice;
 use crate::setup::{Host, Process};
 use lease_core::Refusal;
-use lease_core::api::{Answer, ClientId, Input, Killpath, Mode, ReceivedEvent, Request, RequestId, Signal};
+use lease_core::api::{Answer, ClientId, Input, Killpath, Mode, ReceivedEvent, Request, RequestId, Signal, Task};
 use lease_core::format::Name;
 use lease_core::mutants::Mutant;
 use lease_core::numbers::Lver;
@@ -145,11 +145,17 @@ impl World {
             }
             self.host_mut(host).process_mut(process).expect("it was found alive").waiting += 1;
         }
-        let asked = OpenRequest { process, request: request.clone(), awaited: true };
-        let id = self.host_mut(host).number_request(asked);
-        self.deliver(host, Input::Request { id, client: client_of(process), request: request.clone() }, sink);
+        let id = self.host_mut(host).number_request(process, request);
+        let input = || Input::Request { id, client: client_of(process), request: request.clone() };
+        if self.host(host).task_runs(Task::Main) {
+            self.emit(&Event::Asked { host, process, request: request.clone() }, sink);
+            self.feed(host, input, sink);
+        } else {
+            self.deliver(host, input(), sink);
+        }
     }
 
+    #[inline(never)]
     pub(super) fn reply(&mut self, host: Host, id: RequestId, result: Result<Answer, Refusal>, sink: &mut dyn Sink) {
         let state = self.host_mut(host);
         let asked = state.asked.get_mut(usize::from(id.0)).and_then(Option::take);

@@ -49,7 +49,7 @@ impl World {
         match *action {
             Action::Wake { host, task } => {
                 self.host_mut(host).wakes.clear(task);
-                self.feed(host, Input::Wake { task }, sink);
+                self.feed(host, || Input::Wake { task }, sink);
                 Some(host)
             }
             Action::KillDaemon { host } => {
@@ -67,25 +67,41 @@ impl World {
 
 impl World {
     /// Passes an input to a running engine and executes the outputs. Continues until the outputs cause no more inputs.
-    #[inline]
-    pub(super) fn feed(&mut self, host: Host, input: Input, sink: &mut dyn Sink) {
+    #[inline(always)]
+    pub(super) fn feed(&mut self, host: Host, input: impl FnOnce() -> Input, sink: &mut dyn Sink) {
         self.feed_one(host, input, sink);
+        if !self.feedback.is_empty() {
+            self.feed_back(host, sink);
+        }
+    }
+
+    fn feed_back(&mut self, host: Host, sink: &mut dyn Sink) {
         while let Some(input) = self.feedback.pop_front() {
-            self.feed_one(host, input, sink);
+            self.feed_one(host, || input, sink);
         }
     }
 
     /// Passes one input to the engine and executes the outputs. Drops all feedback if the daemon is gone or exits.
-    fn feed_one(&mut self, host: Host, input: Input, sink: &mut dyn Sink) {
+    // An input is large, so it is made where the engine takes it.
+    #[inline(always)]
+    fn feed_one(&mut self, host: Host, input: impl FnOnce() -> Input, sink: &mut dyn Sink) {
         let Some(engine) = &mut self.hosts[usize::from(host.0)].engine else {
-            return match self.daemon_up(host) {
-                true => self.stimulate(host, Stimulus::Input(input), sink),
-                false => self.feedback.clear(),
-            };
+            return self.feed_external(host, input(), sink);
         };
-        let now = self.clocks[usize::from(host.0)].at(self.now);
+        engine.handle(self.clocks[usize::from(host.0)].at(self.now), input(), &mut self.outputs);
+        self.after_input(host, sink);
+    }
+
+    fn feed_external(&mut self, host: Host, input: Input, sink: &mut dyn Sink) {
+        match self.daemon_up(host) {
+            true => self.stimulate(host, Stimulus::Input(input), sink),
+            false => self.feedback.clear(),
+        }
+    }
+
+    #[inline(never)]
+    fn after_input(&mut self, host: Host, sink: &mut dyn Sink) {
         let mut outputs = std::mem::take(&mut self.outputs);
-        engine.handle(now, input, &mut outputs);
         self.execute_outputs(host, &mut outputs, sink);
         self.outputs = outputs;
         if std::mem::take(&mut self.exits) {
@@ -110,13 +126,13 @@ impl World {
                 self.emit(&Event::Asked { host, process, request }, sink);
             }
         }
-        self.feed(host, input, sink);
+        self.feed(host, || input, sink);
     }
 
     /// Executes all outputs of an engine.
     pub(super) fn execute_outputs(&mut self, host: Host, outputs: &mut Outputs, sink: &mut dyn Sink) {
-        for output in outputs.drain(..) {
-            match output {
+        for output in outputs.iter_mut() {
+            match *output {
                 Output::Read { .. } | Output::Write { .. } => self.issue(host, output, sink),
                 Output::WakeWithin { task, earliest, latest } => {
                     let clock = &self.clocks[usize::from(host.0)];
@@ -144,17 +160,18 @@ impl World {
                     break;
                 }
                 Output::Notify { client, told } => self.notify(host, Process(client.0), told, sink),
-                Output::RunKillpath { client, killpath } => {
-                    self.run_killpath(host, Process(client.0), killpath, sink);
+                Output::RunKillpath { client, ref killpath } => {
+                    self.run_killpath(host, Process(client.0), killpath.clone(), sink);
                 }
                 Output::Exit => self.exits = true,
-                Output::Reply { id, result } => {
+                Output::Reply { id, ref mut result } => {
                     self.replied = true;
-                    self.reply(host, id, result, sink);
+                    self.reply(host, id, std::mem::replace(result, Ok(Answer::Done)), sink);
                 }
                 Output::Event(event) => self.emit(&Event::Engine { host, event }, sink),
             }
         }
+        outputs.clear();
     }
 
     pub(super) fn start_daemon(&mut self, host: Host, last_life: PreviousRun, sink: &mut dyn Sink) {
@@ -204,7 +221,7 @@ impl World {
     pub(super) fn take_feedback(&mut self, host: Host, sink: &mut dyn Sink) {
         while let Some(input) = self.feedback.pop_front() {
             if self.host(host).daemon_runs() {
-                self.feed(host, input, sink);
+                self.feed(host, || input, sink);
             } else {
                 self.host_mut(host).inbox.push(input);
             }

@@ -126,20 +126,24 @@ impl HostState {
         HostState { horizon: (Instant::NEVER, None), ..HostState::default() }
     }
 
+    #[inline]
     pub(super) fn has_daemon(&self) -> bool {
         self.engine.is_some() || self.programs.as_ref().is_some_and(|programs| programs.has_daemon)
     }
 
+    #[inline]
     pub(super) fn with_daemon(&self) -> Result<&HostState, Illegal> {
         if self.has_daemon() { Ok(self) } else { Err(Illegal::NoDaemon) }
     }
 
     /// The earliest and the latest time of wdmd's next test. `None`: there is no wdmd.
+    #[inline]
     pub(super) fn wdmd_due(&self) -> Option<(Time, Time)> {
         self.wdmd.as_ref().map(Wdmd::due).or_else(|| self.programs.as_ref()?.wdmd_due)
     }
 
     /// Returns since when a part has been stalled, if it is.
+    #[inline]
     pub(super) fn stalled_since(&self, part: Part) -> Option<Instant> {
         self.stalled.iter().find(|(stalled, _)| *stalled == part).map(|(_, since)| *since)
     }
@@ -150,15 +154,18 @@ impl HostState {
     }
 
     /// Whether there is a daemon that is not stalled as a whole. Single tasks of it may be stalled.
+    #[inline]
     pub(super) fn daemon_runs(&self) -> bool {
         self.has_daemon() && (self.stalled.is_empty() || !(self.is_paused() || self.is_stalled(Part::Daemon)))
     }
 
+    #[inline]
     pub(super) fn task_runs(&self, task: Task) -> bool {
         self.daemon_runs() && (self.stalled.is_empty() || !self.is_stalled(Part::Task(task)))
     }
 
     /// Whether there is a wdmd that is not stalled.
+    #[inline]
     pub(super) fn wdmd_runs(&self) -> bool {
         self.wdmd_due().is_some() && (self.stalled.is_empty() || !(self.is_paused() || self.is_stalled(Part::Wdmd)))
     }
@@ -182,24 +189,31 @@ impl HostState {
     }
 
     /// Assigns the lowest free number to a request.
-    pub(super) fn number_request(&mut self, asked: OpenRequest) -> RequestId {
+    pub(super) fn number_request(&mut self, process: Option<Process>, request: &Request) -> RequestId {
         let free = self.asked.iter().position(Option::is_none).unwrap_or_else(|| {
             self.asked.push(None);
             self.asked.len() - 1
         });
-        self.asked[free] = Some(asked);
+        self.asked[free] = Some(OpenRequest { process, request: request.clone(), awaited: true });
         RequestId(u16::try_from(free).expect("fewer than 65,536 requests wait for a reply"))
     }
 
     /// Updates [`HostState::horizon`].
+    #[inline(always)]
     pub(super) fn settle(&mut self, host: Host, clock: &HostClock) {
         let mut next = (self.device.fires(), Some(Due::Fire { host }));
         if self.daemon_runs() {
-            for pending in self.wakes.pending.iter().flatten() {
-                if pending.until < next.0 && self.task_runs(pending.task) {
-                    next = (pending.until, Some(Due::Wake { host, task: pending.task }));
+            let all_run = self.stalled.is_empty();
+            let mut first = None;
+            for pending in &self.wakes.pending {
+                if let Some(pending) = pending
+                    && pending.until < next.0
+                    && (all_run || self.task_runs(pending.task))
+                {
+                    (next.0, first) = (pending.until, Some(pending.task));
                 }
             }
+            next.1 = first.map(|task| Due::Wake { host, task }).or(next.1);
         }
         if self.wdmd_runs()
             && let Some((_, latest)) = self.wdmd_due()
@@ -235,6 +249,7 @@ pub struct PendingWake {
 }
 
 impl PendingWake {
+    #[inline(always)]
     fn new(task: Task, earliest: Time, latest: Time, clock: &HostClock) -> PendingWake {
         let (from, until) = (clock.first_showing(earliest), clock.first_showing(latest));
         PendingWake { task, earliest, latest, from, until }
@@ -242,6 +257,7 @@ impl PendingWake {
 }
 
 impl Wakes {
+    #[inline]
     fn place(task: Task) -> usize {
         match task {
             Task::Main => 0,
@@ -251,6 +267,7 @@ impl Wakes {
         }
     }
 
+    #[inline(always)]
     pub(super) fn set(&mut self, task: Task, earliest: Time, latest: Time, clock: &HostClock) -> PendingWake {
         assert!(earliest <= latest, "a range of time has its end after its beginning");
         let place = Wakes::place(task);
@@ -262,10 +279,12 @@ impl Wakes {
         wake
     }
 
+    #[inline]
     pub(super) fn get(&self, task: Task) -> Option<&PendingWake> {
         self.pending.get(Wakes::place(task))?.as_ref()
     }
 
+    #[inline]
     pub(super) fn clear(&mut self, task: Task) -> Option<PendingWake> {
         self.pending.get_mut(Wakes::place(task))?.take()
     }

@@ -261,7 +261,7 @@ impl World {
                 state.wdmd.iter_mut().for_each(|wdmd| wdmd.wall_clock_stepped(profile));
                 self.stimulate(host, Stimulus::StepWallClock, sink);
                 if self.host(host).task_runs(Task::Main) {
-                    self.feed(host, Input::Wake { task: Task::Main }, sink);
+                    self.feed(host, || Input::Wake { task: Task::Main }, sink);
                 }
                 return host;
             }

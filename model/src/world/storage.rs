@@ -149,6 +149,7 @@ impl Storage {
     }
 
     /// Checks whether the disks allow an action, and returns its cost.
+    #[inline(always)]
     pub(super) fn may(&self, at: Instant, action: &Action, limits: &Limits) -> Result<Cost, Illegal> {
         match *action {
             Action::Sample { disk, io, sampling } => {
@@ -263,6 +264,7 @@ impl Storage {
     }
 
     /// Carries out an action and returns the resulting event.
+    #[inline(always)]
     pub(super) fn apply(&mut self, now: Instant, action: &Action) -> Event {
         match *action {
             Action::Sample { disk, io, sampling } => {
@@ -347,10 +349,11 @@ impl Storage {
     }
 
     /// Issues a read or write of an engine. If the kernel refuses the I/O, returns its result at once.
-    pub(super) fn issue(&mut self, now: Instant, host: Host, output: Output) -> Result<Event, (Slot, IoResult)> {
-        let (task, slot, id, offset, length, bytes) = match output {
+    #[inline(always)]
+    pub(super) fn issue(&mut self, now: Instant, host: Host, output: &Output) -> Result<Event, (Slot, IoResult)> {
+        let (task, slot, id, offset, length, bytes) = match *output {
             Output::Read { task, slot, disk, offset, length } => (task, slot, disk, offset, length, None),
-            Output::Write { task, slot, disk, offset, length, bytes } => {
+            Output::Write { task, slot, disk, offset, length, ref bytes } => {
                 (task, slot, disk, offset, length, Some(bytes))
             }
             _ => unreachable!("only I/Os are issued"),
@@ -359,11 +362,11 @@ impl Storage {
             return Err((slot, IoResult::NoDevice));
         };
         let size = u64::from(disk.sector_size());
-        if !offset.is_multiple_of(size) || !length.is_multiple_of(size) || length == 0 {
+        let (start, count) = (offset / size, length / size);
+        if start * size != offset || count * size != length || length == 0 {
             return Err((slot, IoResult::Failed(EINVAL)));
         }
-        let (start, count) = (offset / size, length / size);
-        let op = match &bytes {
+        let op = match bytes {
             None => Op::Read { start, count },
             Some(bytes) if count == 1 => Op::Write { start, runs: vec![(1, bytes.clone())] },
             Some(bytes) => Op::Write { start, runs: cut(1, bytes, length, size) },
@@ -372,7 +375,7 @@ impl Storage {
         self.ios[usize::from(id.0)].put(io, Issued { host, task, slot, at: now, ghost: None });
         Ok(match bytes {
             None => Event::ReadIssued { host, task, slot, disk: id, io, offset, length },
-            Some(bytes) => Event::WriteIssued { host, task, slot, disk: id, io, offset, length, bytes },
+            Some(bytes) => Event::WriteIssued { host, task, slot, disk: id, io, offset, length, bytes: bytes.clone() },
         })
     }
 
@@ -434,6 +437,7 @@ impl Storage {
 /// The connection between disks and hosts.
 impl World {
     /// Checks whether an action is possible, and returns its cost.
+    #[inline(always)]
     pub(super) fn may_storage(&self, at: Instant, action: &Action) -> Result<Cost, Illegal> {
         if let Action::Revoke { host, .. }
         | Action::Register { host, .. }
@@ -453,32 +457,34 @@ impl World {
     }
 
     /// Carries out an action. Returns the host whose next deadline may have changed.
+    #[inline(always)]
     pub(super) fn do_storage(&mut self, action: &Action, sink: &mut dyn Sink) -> Option<Host> {
         if let Action::Revoke { host, disk } | Action::Register { host, disk } = *action {
             self.end_ghosts(host, |on, _| on == disk, sink);
         }
-        let event = self.storage.apply(self.now, action);
+        let mut event = self.storage.apply(self.now, action);
         self.emit(&event, sink);
-        let Event::Completed { host, slot, disk, completion, .. } = event else { return None };
-        let result = match completion {
+        let Event::Completed { host, slot, disk, ref mut completion, .. } = event else { return None };
+        let result = match std::mem::replace(completion, Completion::Written) {
             Completion::Read(runs) => IoResult::Read(ReadData { unit: self.disk(disk).sector_size(), runs }),
             Completion::Written => IoResult::Written,
             Completion::Short => IoResult::Short,
             Completion::Failed(errno) => IoResult::Failed(errno),
             Completion::NoDevice => IoResult::NoDevice,
         };
-        self.feed(host, Input::IoDone { slot, result }, sink);
+        self.feed(host, || Input::IoDone { slot, result }, sink);
         Some(host)
     }
 
     /// Issues a read or write of an engine.
-    pub(super) fn issue(&mut self, host: Host, output: Output, sink: &mut dyn Sink) {
+    #[inline(always)]
+    pub(super) fn issue(&mut self, host: Host, output: &Output, sink: &mut dyn Sink) {
         // Within the fault model, older writes of a host no longer land once it has issued an I/O after its boot.
         if std::mem::take(&mut self.host_mut(host).before_first_io) && self.limits.within_fault_model {
             self.end_ghosts(host, |_, ghost| matches!(ghost, Ghost::OfHost { .. }), sink);
         }
         match self.storage.issue(self.now, host, output) {
-            Ok(event) => self.emit(&event, sink),
+            Ok(ref event) => self.emit(event, sink),
             Err((slot, result)) => self.feedback.push_back(Input::IoDone { slot, result }),
         }
     }

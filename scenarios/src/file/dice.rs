@@ -67,10 +67,12 @@ impl RandomStream {
         RandomStream { stream: ChaCha8Rng::from_seed(key) }
     }
 
+    #[inline]
     pub fn bits(&mut self) -> u64 {
         self.stream.next_u64()
     }
 
+    #[inline]
     pub fn bits32(&mut self) -> u32 {
         self.stream.next_u32()
     }
@@ -82,12 +84,14 @@ impl RandomStream {
     }
 
     /// Draws a number below `bound`, which must not be zero. The bias of the multiplication is below `bound / 2^64`.
+    #[inline]
     pub fn below(&mut self, bound: u64) -> u64 {
         assert!(bound > 0, "no number is below zero");
         ((u128::from(self.bits()) * u128::from(bound)) >> 64) as u64
     }
 
     /// Draws a number from the range.
+    #[inline]
     pub fn within(&mut self, range: Range) -> u64 {
         match range.high - range.low {
             0 => range.low,
@@ -98,6 +102,7 @@ impl RandomStream {
 
     /// Draws a number from the range. One draw in four returns an end of the range, because race conditions are most
     /// likely there.
+    #[inline]
     pub fn within_or_at_an_end(&mut self, range: Range) -> u64 {
         if range.low == range.high {
             return range.low;
@@ -110,6 +115,7 @@ impl RandomStream {
     }
 
     /// Returns true once in `n` calls on average. If `n` is zero, never.
+    #[inline]
     pub fn one_in(&mut self, n: u64) -> bool {
         n != 0 && self.below(n) == 0
     }

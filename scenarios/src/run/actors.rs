@@ -60,8 +60,11 @@ impl AllActors {
 }
 
 impl Actors for AllActors {
+    #[inline]
     fn react(cx: &mut Simulation<'_>) {
-        learn(cx);
+        if !cx.tape.news.is_empty() || !cx.tape.vanished.is_empty() || cx.tape.tested.is_some() {
+            learn(cx);
+        }
     }
 }
 
@@ -125,17 +128,23 @@ fn learn(cx: &mut Simulation<'_>) {
     if let Some(host) = cx.tape.tested.take() {
         cx.moment(Moment::Test, host);
     }
-    let mut news = std::mem::take(&mut cx.tape.news);
-    for news in news.drain(..) {
-        match news {
+    // A reaction may act, and so call this function again. That call begins behind the news of this one.
+    let (first, end) = (cx.tape.taken, cx.tape.news.len());
+    cx.tape.taken = end;
+    for index in first..end {
+        match cx.tape.news[index] {
             StepOutput::Issued { host, disk, io, write, length } => {
                 io_outcomes::issued(cx, host, disk, io, write, length)
             }
-            StepOutput::Event(event) => on_event(cx, event),
+            StepOutput::Event(index) => on_event(cx, index),
             StepOutput::Notice(notice) => on_notice(cx, notice),
         }
     }
-    cx.tape.news = news;
+    cx.tape.news.truncate(first);
+    cx.tape.taken = first;
+    if first == 0 {
+        cx.tape.events.clear();
+    }
 }
 
 fn on_notice(cx: &mut Simulation<'_>, notice: Notice) {
@@ -165,7 +174,9 @@ fn on_notice(cx: &mut Simulation<'_>, notice: Notice) {
     }
 }
 
-fn on_event(cx: &mut Simulation<'_>, event: Event) {
+#[inline(never)]
+fn on_event(cx: &mut Simulation<'_>, index: usize) {
+    let event = std::mem::replace(&mut cx.tape.events[index], Event::AtRest);
     if let Some(plan) = cx.case.scenario.hosted {
         hosted::on_event(cx, plan, &event);
     }

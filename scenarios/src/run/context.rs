@@ -154,6 +154,7 @@ impl<'a, A: Actors> Context<'a, A> {
     }
 
     /// Carries out an action in the world now, and reacts to all its events before returning.
+    #[inline(always)]
     pub(crate) fn act(&mut self, action: Action) -> Result<(), Illegal> {
         self.in_step = true;
         let result = self.world.step(self.now, &action, &mut self.tape);

@@ -18,6 +18,7 @@ pub struct Digest(u64);
 
 impl Digest {
     /// Adds an event to the digest.
+    #[inline(always)]
     pub fn take(&mut self, at: Instant, event: &Event) {
         self.fold(at.0);
         match event {
@@ -154,6 +155,7 @@ impl Digest {
         value ^ (value >> 33)
     }
 
+    #[inline(never)]
     fn result(&mut self, result: &Result<Answer, Refusal>) {
         match result {
             Err(why) => self.all([1, i64::from(why.code()) as u64]),

@@ -93,14 +93,21 @@ struct Steps {
 }
 
 impl Steps {
+    #[inline(always)]
     fn new() -> Steps {
         Steps { steps: [(Instant::START, Step::Vanish); 4], count: 0 }
     }
 
+    #[inline(always)]
     fn then(mut self, at: Instant, step: Step) -> Steps {
         self.steps[usize::from(self.count)] = (at, step);
         self.count += 1;
         self
+    }
+
+    #[inline]
+    fn all(&self) -> &[(Instant, Step)] {
+        &self.steps[..usize::from(self.count)]
     }
 }
 
@@ -109,14 +116,20 @@ pub(crate) fn issued(cx: &mut Context<'_, impl HasIos>, host: Host, disk: DiskId
     let sectors = length / u64::from(cx.world.disk(disk).sector_size());
     let steps = scripted_outcome(cx, host, disk, io, write, sectors);
     let steps = match steps {
-        Some(steps) => steps,
         None if cx.now < cx.hosts[usize::from(host.0)].refused_until[usize::from(write)] => {
             let soon = usual_latency(cx);
-            Steps::new().then(cx.now.after_micros(soon), Step::End(Ending::Refused(EIO)))
+            Some(Steps::new().then(cx.now.after_micros(soon), Step::End(Ending::Refused(EIO))))
         }
-        None => random_fault(cx, host, disk, io, write, sectors).unwrap_or_else(|| healthy(cx, write)),
+        None => random_fault(cx, host, disk, io, write, sectors),
+        steps => steps,
     };
-    plan_io(cx, host, disk, io, write, false, steps);
+    match steps {
+        Some(steps) => plan_io(cx, host, disk, io, write, false, steps.all()),
+        None => {
+            let steps = healthy(cx, write);
+            plan_io(cx, host, disk, io, write, false, steps.all());
+        }
+    }
 }
 
 fn plan_io(
@@ -126,26 +139,34 @@ fn plan_io(
     io: IoId,
     write: bool,
     ghost: bool,
-    steps: Steps,
+    steps: &[(Instant, Step)],
 ) {
-    let at = steps.steps[0].0;
-    let plan = IoPlan { disk, io, host, write, ghost, entry: None, steps: steps.steps, next: 0, count: steps.count };
-    let index = match cx.actors.ios_mut().free.pop() {
-        Some(index) => {
-            cx.actors.ios_mut().plans[index as usize] = plan;
-            index
-        }
-        None => {
-            cx.actors.ios_mut().plans.push(plan);
-            cx.actors.ios().plans.len() as u32 - 1
-        }
-    };
+    let ios = cx.actors.ios_mut();
+    let index = ios.free.pop().unwrap_or_else(|| {
+        ios.plans.push(IoPlan {
+            disk,
+            io,
+            host,
+            write,
+            ghost,
+            entry: None,
+            steps: Steps::new().steps,
+            next: 0,
+            count: 0,
+        });
+        ios.plans.len() as u32 - 1
+    });
+    // A plan is large, so only the fields in use are written.
+    let plan = &mut ios.plans[index as usize];
+    (plan.disk, plan.io, plan.host, plan.write, plan.ghost) = (disk, io, host, write, ghost);
+    (plan.next, plan.count) = (0, steps.len() as u8);
+    plan.steps[..steps.len()].copy_from_slice(steps);
     let table = &mut cx.actors.ios_mut().index[usize::from(disk.0)];
     if table.len() <= usize::from(io.0) {
         table.resize(usize::from(io.0) + 1, None);
     }
     assert!(table[usize::from(io.0)].replace(index).is_none(), "an I/O in flight has a number of its own");
-    let entry = cx.once(QueuedStep::Io(index), at);
+    let entry = cx.once(QueuedStep::Io(index), steps[0].0);
     cx.actors.ios_mut().plans[index as usize].entry = Some(entry);
 }
 
@@ -154,6 +175,7 @@ fn usual_latency(cx: &mut Context<'_, impl HasIos>) -> u64 {
 }
 
 /// The steps of an I/O without a fault.
+#[inline(always)]
 fn healthy(cx: &mut Context<'_, impl HasIos>, write: bool) -> Steps {
     let answer = usual_latency(cx);
     timed(cx, write, answer, answer)
@@ -161,12 +183,14 @@ fn healthy(cx: &mut Context<'_, impl HasIos>, write: bool) -> Steps {
 
 /// The I/O takes effect at a random time, at most `effect` from now, and is answered after `answer`. Both in
 /// microseconds.
+#[inline(always)]
 fn timed(cx: &mut Context<'_, impl HasIos>, write: bool, effect: u64, answer: u64) -> Steps {
     let effect = cx.dice.latency.within(Range { low: 0, high: effect.min(answer) });
     exactly(cx, write, effect, answer)
 }
 
 /// Like [`timed`], but the I/O takes effect exactly `effect` from now.
+#[inline(always)]
 fn exactly(cx: &Context<'_, impl HasIos>, write: bool, effect: u64, answer: u64) -> Steps {
     let whole = if write { Step::Land(Landing::Whole) } else { Step::Sample(Sampling::Whole) };
     let (effect, answer) = (cx.now.after_micros(effect), cx.now.after_micros(answer));
@@ -196,6 +220,7 @@ fn random_fault(
 }
 
 /// The steps of an I/O that has this fault. `None`: the fault cannot happen to this I/O.
+#[inline(never)]
 fn steps_of_fault(
     cx: &mut Context<'_, impl HasIos>,
     fault: Fault,
@@ -465,7 +490,7 @@ pub(crate) fn ghost(cx: &mut Context<'_, impl HasIos>, disk: DiskId, io: IoId, w
     let host = Host(state.path().0);
     if write && tears_neighbours(cx, host, disk, io) {
         let steps = Steps::new().then(cx.now, Step::Vanish);
-        return plan_io(cx, host, disk, io, write, true, steps);
+        return plan_io(cx, host, disk, io, write, true, steps.all());
     }
     let planned = cx.faults.get(Fault::GhostLands).filter(|_| write);
     let lands = planned.filter(|planned| cx.dice.ghosts.one_in(planned.rate));
@@ -483,7 +508,7 @@ pub(crate) fn ghost(cx: &mut Context<'_, impl HasIos>, disk: DiskId, io: IoId, w
             Steps::new().then(cx.now.after_micros(pause), Step::Vanish)
         }
     };
-    plan_io(cx, host, disk, io, write, true, steps);
+    plan_io(cx, host, disk, io, write, true, steps.all());
 }
 
 /// Draws whether the power loss interrupts the disk during this write. If so, the 4096 bytes around it can no

@@ -76,6 +76,7 @@ impl Losses {
         self.outages.cut_since(host, disk)
     }
 
+    #[inline(always)]
     pub(crate) fn on_event(&mut self, at: Instant, event: &Event) {
         match *event {
             Event::Chosen(ref action) => {

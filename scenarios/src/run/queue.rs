@@ -1,5 +1,8 @@
-//! The event queue, ordered by time. It is an indexed heap: an entry can be moved or removed in place, so the heap
-//! never contains outdated entries.
+//! The event queue, ordered by time.
+//!
+//! Most entries are of two kinds. Steps of I/Os are due at once, so they wait in a short sorted list.
+//! Timeouts are postponed or cancelled long before they are due, so the heap keeps them at their old place, and moves
+//! them only when they reach its top.
 
 use model::Instant;
 
@@ -10,10 +13,11 @@ pub(crate) struct Entry(u32);
 /// Entries in the order of their times. If two have the same time, the one with the smaller tie comes first.
 #[derive(Debug)]
 pub(crate) struct EventQueue<T> {
+    /// Up to [`SOON`] entries that are due before `soon_until`. The first one is last.
+    soon: Vec<Due>,
+    soon_until: Instant,
+    /// Each element is at most as late as its entry.
     heap: Vec<Due>,
-    /// Whether the first element of the heap was taken. The next new element replaces it, because most entries are
-    /// scheduled again at once. Until then, the old value is ignored.
-    taken: bool,
     slots: Vec<Slot<T>>,
     free: Vec<u32>,
 }
@@ -23,6 +27,8 @@ pub(crate) struct EventQueue<T> {
 struct Due(u128);
 
 impl Due {
+    const NEVER: Due = Due(u128::MAX);
+
     fn new(at: Instant, tie: u32, slot: u32) -> Due {
         Due(u128::from(at.0) << 64 | u128::from(tie) << 32 | u128::from(slot))
     }
@@ -39,33 +45,47 @@ impl Due {
 #[derive(Clone, Debug)]
 struct Slot<T> {
     what: T,
-    /// The index in the heap, or [`IDLE`].
+    /// [`Due::NEVER`] if the entry is not scheduled.
+    due: Due,
+    /// The index in the heap, or [`NOWHERE`].
     place: u32,
+    /// Whether the entry is in the short list. An element in the heap is then outdated.
+    is_soon: bool,
 }
 
-const IDLE: u32 = u32::MAX;
+const NOWHERE: u32 = u32::MAX;
+const SOON: usize = 8;
+/// For how long after the last entry that was taken a new one counts as soon, in microseconds.
+const SOON_WITHIN: u64 = 500_000;
 
 impl<T: Copy> EventQueue<T> {
     pub(crate) fn new() -> EventQueue<T> {
-        EventQueue { heap: Vec::new(), taken: false, slots: Vec::new(), free: Vec::new() }
+        EventQueue {
+            soon: Vec::new(),
+            soon_until: Instant::START,
+            heap: Vec::new(),
+            slots: Vec::new(),
+            free: Vec::new(),
+        }
     }
 
     /// Creates an entry without scheduling it.
+    #[inline]
     pub(crate) fn entry(&mut self, what: T) -> Entry {
-        let slot = Slot { what, place: IDLE };
         match self.free.pop() {
             Some(index) => {
-                self.slots[index as usize] = slot;
+                self.slots[index as usize].what = what;
                 Entry(index)
             }
             None => {
-                self.slots.push(slot);
+                self.slots.push(Slot { what, due: Due::NEVER, place: NOWHERE, is_soon: false });
                 Entry(self.slots.len() as u32 - 1)
             }
         }
     }
 
     /// Deletes an entry. The next new one reuses its number.
+    #[inline]
     pub(crate) fn remove(&mut self, entry: Entry) {
         self.cancel(entry);
         self.free.push(entry.0);
@@ -73,70 +93,90 @@ impl<T: Copy> EventQueue<T> {
 
     /// Schedules an entry at `at`. This replaces an earlier time of the entry.
     pub(crate) fn put(&mut self, entry: Entry, at: Instant, tie: u32) {
+        self.cancel(entry);
         let due = Due::new(at, tie, entry.0);
-        let place = self.slots[entry.0 as usize].place;
-        if place == IDLE && self.taken {
-            self.taken = false;
-            self.sift_down(0, due);
-        } else if place == IDLE {
+        let slot = &mut self.slots[entry.0 as usize];
+        slot.due = due;
+        let place = slot.place as usize;
+        if at < self.soon_until && self.soon.len() < SOON {
+            slot.is_soon = true;
+            self.soon.push(due);
+            let mut index = self.soon.len() - 1;
+            while index > 0 && self.soon[index - 1] < due {
+                self.soon[index] = self.soon[index - 1];
+                index -= 1;
+            }
+            self.soon[index] = due;
+        } else if let Some(in_heap) = self.heap.get(place) {
+            if due < *in_heap {
+                self.sift_up(place, due);
+            }
+        } else {
             self.heap.push(due);
             self.sift_up(self.heap.len() - 1, due);
-        } else {
-            self.replace(place as usize, due);
         }
     }
 
     /// Unschedules an entry. It can be scheduled again.
+    #[inline]
     pub(crate) fn cancel(&mut self, entry: Entry) {
-        let place = self.slots[entry.0 as usize].place;
-        if place == IDLE {
-            return;
-        }
-        self.slots[entry.0 as usize].place = IDLE;
-        let last = self.heap.pop().expect("a struck entry stands in the heap");
-        if last.slot() != entry.0 {
-            self.replace(place as usize, last);
+        let slot = &mut self.slots[entry.0 as usize];
+        slot.due = Due::NEVER;
+        if std::mem::take(&mut slot.is_soon) {
+            self.soon.retain(|due| due.slot() != entry.0);
         }
     }
 
     /// When the entry is due. `None`: it is not scheduled.
     pub(crate) fn due(&self, entry: Entry) -> Option<Instant> {
-        let place = self.slots[entry.0 as usize].place;
-        (place != IDLE).then(|| self.heap[place as usize].at())
+        let due = self.slots[entry.0 as usize].due;
+        (due != Due::NEVER).then(|| due.at())
     }
 
     /// Takes the entry that is due first, and unschedules it.
+    #[inline]
     pub(crate) fn pop(&mut self) -> Option<(Instant, Entry, T)> {
-        if std::mem::take(&mut self.taken) {
-            let last = self.heap.pop()?;
-            if !self.heap.is_empty() {
-                self.sift_down(0, last);
+        loop {
+            let top = self.heap.first().copied().unwrap_or(Due::NEVER);
+            if let Some(first) = self.soon.pop_if(|first| *first < top) {
+                return Some(self.take(first));
             }
+            if top == Due::NEVER {
+                return None;
+            }
+            // The element stays in the heap, because most entries are scheduled again at once.
+            let slot = &self.slots[top.slot() as usize];
+            if slot.due == top && !slot.is_soon {
+                return Some(self.take(top));
+            }
+            self.update_top(top.slot());
         }
-        let first = *self.heap.first()?;
-        self.taken = true;
+    }
+
+    #[inline]
+    fn take(&mut self, first: Due) -> (Instant, Entry, T) {
         let slot = &mut self.slots[first.slot() as usize];
-        slot.place = IDLE;
-        Some((first.at(), Entry(first.slot()), slot.what))
+        (slot.due, slot.is_soon) = (Due::NEVER, false);
+        self.soon_until = first.at().after_micros(SOON_WITHIN);
+        (first.at(), Entry(first.slot()), slot.what)
     }
 
-    fn replace(&mut self, place: usize, due: Due) {
-        if self.is_below(place, due) {
-            self.sift_up(place, due);
-        } else {
-            self.sift_down(place, due);
+    /// Moves the top of the heap to the present time of its entry. Removes it if the entry is not scheduled.
+    fn update_top(&mut self, slot: u32) {
+        let slot = &mut self.slots[slot as usize];
+        let mut due = slot.due;
+        if due == Due::NEVER || slot.is_soon {
+            slot.place = NOWHERE;
+            due = self.heap.pop().expect("the heap has a top");
         }
-    }
-
-    /// Whether `due` at this place would come before its parent in the heap, so that it must move up.
-    fn is_below(&self, place: usize, due: Due) -> bool {
-        let top = if self.taken { 4 } else { 0 };
-        place > top && due < self.heap[(place - 1) / 4]
+        if !self.heap.is_empty() {
+            self.sift_down(0, due);
+        }
     }
 
     // Each node has four children. This halves the depth of a binary heap, and the children share a cache line.
     fn sift_up(&mut self, mut place: usize, due: Due) {
-        while self.is_below(place, due) {
+        while place > 0 && due < self.heap[(place - 1) / 4] {
             let parent = (place - 1) / 4;
             self.set(place, self.heap[parent]);
             place = parent;
@@ -155,6 +195,7 @@ impl<T: Copy> EventQueue<T> {
     }
 
     /// Returns the place and the value of the child that is due first.
+    #[inline(always)]
     fn least_child(&self, place: usize) -> Option<(usize, Due)> {
         let first = 4 * place + 1;
         let children = self.heap.get(first..)?;
@@ -169,6 +210,7 @@ impl<T: Copy> EventQueue<T> {
         Some((first + index, children[index]))
     }
 
+    #[inline]
     fn set(&mut self, place: usize, due: Due) {
         self.heap[place] = due;
         self.slots[due.slot() as usize].place = place as u32;
@@ -188,9 +230,11 @@ mod tests {
         let mut sorted: Vec<Option<(Instant, u32)>> = vec![None; 50];
         for _ in 0..20_000 {
             let which = dice.below(50) as usize;
+            assert_eq!(queue.due(entries[which]), sorted[which].map(|(at, _)| at));
             match dice.below(4) {
                 0 => {
-                    queue.cancel(entries[which]);
+                    queue.remove(entries[which]);
+                    assert_eq!(queue.entry(which), entries[which]);
                     sorted[which] = None;
                 }
                 1 => {
@@ -203,7 +247,7 @@ mod tests {
                 }
                 _ => {
                     // The tie contains the entry's number, so that no two entries are equal.
-                    let due = (Instant(dice.below(30)), which as u32);
+                    let due = (Instant(dice.below(30) * SOON_WITHIN / 10), which as u32);
                     queue.put(entries[which], due.0, due.1);
                     sorted[which] = Some(due);
                 }

@@ -9,8 +9,9 @@ use model::{Event, Instant, Notice, Sink};
 use sim_disk::IoId;
 
 /// An event or notice to which the simulator reacts.
+#[derive(Clone, Copy)]
 pub(super) enum StepOutput {
-    /// An I/O was issued. Every third action does that, so this is much smaller to move than the whole event.
+    /// An I/O was issued. Every third action does that.
     Issued {
         host: Host,
         disk: DiskId,
@@ -18,7 +19,8 @@ pub(super) enum StepOutput {
         write: bool,
         length: u64,
     },
-    Event(Event),
+    /// An index into [`RunSink::events`]. Events are too large to move them with the other news.
+    Event(usize),
     Notice(Notice),
 }
 
@@ -43,6 +45,9 @@ pub(crate) struct RunSink<'a> {
     pub(super) sink: &'a mut dyn Sink,
     /// In order. Empty between steps.
     pub(super) news: Vec<StepOutput>,
+    /// How many of the news are being handled.
+    pub(super) taken: usize,
+    pub(super) events: Vec<Event>,
     pub(super) vanished: Vec<(DiskId, IoId)>,
     pub(super) up_since: Vec<Option<Instant>>,
     pub(super) host_micros: u64,
@@ -57,6 +62,8 @@ impl<'a> RunSink<'a> {
             digest: Digest::default(),
             sink,
             news: Vec::new(),
+            taken: 0,
+            events: Vec::new(),
             vanished: Vec::new(),
             up_since: vec![None; setup.hosts.len()],
             host_micros: 0,
@@ -79,6 +86,30 @@ impl<'a> RunSink<'a> {
 
 impl Sink for RunSink<'_> {
     fn event(&mut self, at: Instant, event: &Event) {
+        // Most events have one of these kinds. For them, the compiler keeps only the arms that apply.
+        match event {
+            Event::Chosen(_) => {
+                self.digest.take(at, event);
+                self.losses.on_event(at, event);
+            }
+            Event::Sampled { .. } | Event::Completed { .. } => self.digest.take(at, event),
+            &Event::ReadIssued { host, disk, io, length, .. } => {
+                self.digest.take(at, event);
+                self.news.push(StepOutput::Issued { host, disk, io, write: false, length });
+            }
+            _ => self.other_event(at, event),
+        }
+        self.sink.event(at, event);
+    }
+
+    fn notice(&mut self, notice: Notice) {
+        self.news.push(StepOutput::Notice(notice));
+    }
+}
+
+impl RunSink<'_> {
+    #[inline(never)]
+    fn other_event(&mut self, at: Instant, event: &Event) {
         self.digest.take(at, event);
         self.losses.on_event(at, event);
         match event {
@@ -97,9 +128,8 @@ impl Sink for RunSink<'_> {
                 self.coverage[*coverage as usize] += 1;
                 false
             }
-            Event::ReadIssued { host, disk, io, length, .. } | Event::WriteIssued { host, disk, io, length, .. } => {
-                let write = matches!(event, Event::WriteIssued { .. });
-                self.news.push(StepOutput::Issued { host: *host, disk: *disk, io: *io, write, length: *length });
+            &Event::WriteIssued { host, disk, io, length, .. } => {
+                self.news.push(StepOutput::Issued { host, disk, io, write: true, length });
                 false
             }
             Event::Engine { event, .. } => moment_of(event).is_some(),
@@ -116,12 +146,8 @@ impl Sink for RunSink<'_> {
             _ => false,
         };
         if decides {
-            self.news.push(StepOutput::Event(event.clone()));
+            self.news.push(StepOutput::Event(self.events.len()));
+            self.events.push(event.clone());
         }
-        self.sink.event(at, event);
-    }
-
-    fn notice(&mut self, notice: Notice) {
-        self.news.push(StepOutput::Notice(notice));
     }
 }
