@@ -219,11 +219,6 @@ impl Sets {
         (self.live | self.decided | self.compared(ground)).trailing_zeros()
     }
 
-    /// Whether a block on disk is replaced by one with a lower version.
-    pub(super) fn falls_back_to(&self, after: &Sets) -> bool {
-        after.standing != 0 && after.standing < self.standing
-    }
-
     /// Returns the version below which no ballot can be decided, or 0 if none is known. A block with this version is on
     /// disk, and versions of blocks never decrease. So a host that reads the blocks from now on is overruled or aborts.
     ///
@@ -316,12 +311,14 @@ impl Sets {
     }
 
     /// Whether ballot numbers may be forgotten, because each new ballot begins above all numbers on disk.
+    #[inline(always)]
     pub(super) fn forgetful(&self, ground: &ResourceContext) -> bool {
         !(self.on_disk == 0 || self.from_zero == 1 || ground.may_zero)
     }
 
     /// The ballot numbers that still make a difference: everything from the lowest ballot under way on, and what is or may
     /// become the highest on disk, above which the next ballot begins.
+    #[inline(always)]
     fn telling(&self, ground: &ResourceContext) -> Set {
         match self.forgetful(ground) {
             true => self.voting(ground) | !0 << (self.top_stride() * HOSTS) | whole_strides(self.sampled),
@@ -330,6 +327,7 @@ impl Sets {
     }
 
     /// The ballots whose votes are not settled: those that some ballot under way is not above.
+    #[inline(always)]
     fn voting(&self, ground: &ResourceContext) -> Set {
         match self.forgetful(ground) {
             true if self.under_way == 0 => 0,
@@ -352,6 +350,7 @@ impl Sets {
         Spaced { set, climbing: if ground.absolute { 0 } else { set & !0 << self.superseded(ground) } }
     }
 
+    #[inline(always)]
     fn strides(&self, ground: &ResourceContext) -> Spaced {
         let telling = self.telling(ground);
         let votes = self.bals & self.voting(ground);
@@ -390,6 +389,7 @@ impl Sets {
     }
 
     /// Whether the ballot numbers and the ranks of votes contain only data that can make a difference.
+    #[inline(always)]
     fn has_minimal_ballots(&self, ground: &ResourceContext) -> bool {
         let telling = self.telling(ground);
         let settled = self.settled >> 1;
@@ -416,6 +416,7 @@ impl Sets {
     }
 
     /// The same for ballot numbers.
+    #[inline(always)]
     pub(super) fn ballot_stretches(&self, ground: &ResourceContext) -> Option<u8> {
         let strides = self.has_minimal_ballots(ground).then(|| self.strides(ground))?;
         strides.is_squeezed(self.first_stride(ground)).then(|| strides.wide_gaps() + 1)
@@ -476,8 +477,9 @@ impl Sets {
         let pair = |high: u32, low: u32| u64::from(high) << 32 | u64::from(low);
         PackedSets {
             versions: [
-                live, decided, blocks, votes, standing, ballots, knows, doomed, awaited, chosen, granted,
-                f0, f1, f2, w0, w1, w2, w3, l0, l1, l2, u0, u1, u2,
+                pair(live, decided), pair(blocks, votes), pair(standing, ballots), pair(knows, doomed),
+                pair(awaited, chosen), pair(granted, f0), pair(f1, f2), pair(w0, w1), pair(w2, w3), pair(l0, l1),
+                pair(l2, u0), pair(u1, u2),
             ],
             ballots: [mbals, bals, under_way, climbing, on_disk, empty, sampled, pair(settled, from_zero)],
             numbers: pair(live | decided | blocks | chosen | granted, strides_of(mbals | bals | sampled)),
@@ -503,7 +505,7 @@ impl Sets {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PackedSets {
     /// Versions, leaders and generations.
-    pub(super) versions: [u32; 24],
+    pub(super) versions: [u64; 12],
     /// Ballot numbers and ranks of votes.
     pub(super) ballots: [u64; 8],
     /// All versions and all strides.
@@ -511,7 +513,7 @@ pub(super) struct PackedSets {
 }
 
 impl PackedSets {
-    pub(super) const EMPTY: PackedSets = PackedSets { versions: [0; 24], ballots: [0; 8], numbers: 0 };
+    pub(super) const EMPTY: PackedSets = PackedSets { versions: [0; 12], ballots: [0; 8], numbers: 0 };
 
     /// Returns the sets without the ballot numbers.
     pub(super) fn only_versions(&self) -> Sets {
@@ -527,12 +529,13 @@ impl PackedSets {
     #[inline(always)]
     #[rustfmt::skip]
     pub(super) fn unpacked(&self) -> Sets {
+        let halves = |pair: u64| ((pair >> 32) as u32, pair as u32);
         let [
-            live, decided, blocks, votes, standing, ballots, knows, doomed, awaited, chosen, granted,
-            f0, f1, f2, w0, w1, w2, w3, l0, l1, l2, u0, u1, u2,
-        ] = self.versions;
+            (live, decided), (blocks, votes), (standing, ballots), (knows, doomed), (awaited, chosen), (granted, f0),
+            (f1, f2), (w0, w1), (w2, w3), (l0, l1), (l2, u0), (u1, u2),
+        ] = std::array::from_fn(|at| halves(self.versions[at]));
         let [mbals, bals, under_way, climbing, on_disk, empty, sampled, pair] = self.ballots;
-        let (settled, from_zero) = ((pair >> 32) as u32, pair as u32);
+        let (settled, from_zero) = halves(pair);
         Sets {
             live, decided, blocks, votes, standing, ballots, knows, doomed, awaited, chosen, granted, settled, from_zero,
             found: [f0, f1, f2], written: [w0, w1, w2, w3], lives: [l0, l1, l2], up: [u0, u1, u2],
@@ -540,17 +543,23 @@ impl PackedSets {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn union<const N: usize>(parts: [&PackedSets; N]) -> PackedSets {
         let mut union = PackedSets::EMPTY;
-        for (at, set) in union.versions.iter_mut().enumerate() {
-            *set = parts.iter().fold(0, |set, part| set | part.versions[at]);
+        for (at, word) in union.versions.iter_mut().enumerate() {
+            *word = parts.iter().fold(0, |word, part| word | part.versions[at]);
         }
-        for (at, set) in union.ballots.iter_mut().enumerate() {
-            *set = parts.iter().fold(0, |set, part| set | part.ballots[at]);
+        for (at, word) in union.ballots.iter_mut().enumerate() {
+            *word = parts.iter().fold(0, |word, part| word | part.ballots[at]);
         }
-        union.numbers = parts.iter().fold(0, |set, part| set | part.numbers);
+        union.numbers = parts.iter().fold(0, |word, part| word | part.numbers);
         union
+    }
+
+    /// Whether a block on disk is replaced by one with a lower version.
+    pub(super) fn falls_back_to(&self, after: &PackedSets) -> bool {
+        let [before, after] = [self, after].map(|sets| sets.unpacked().standing);
+        after != 0 && after < before
     }
 
     /// Whether there are versions or strides that were not there before.
@@ -570,19 +579,22 @@ fn top(set: Set) -> usize {
 }
 
 /// A set with the strides of its members filled up.
+#[inline(always)]
 fn whole_strides(set: Set) -> Set {
     members(strides_of(set)).fold(0, |all, stride| all | STRIDE << (stride * HOSTS))
 }
 
 /// The strides of which there are numbers in a set.
-fn strides_of(mut set: Set) -> u32 {
-    let mut strides = 0;
-    while set != 0 {
-        let stride = set.trailing_zeros() as usize / HOSTS;
-        strides |= 1 << stride;
-        set &= !(STRIDE << (stride * HOSTS));
-    }
-    strides
+#[inline]
+fn strides_of(set: Set) -> u32 {
+    const _: () = assert!(HOSTS == 3);
+    // Keeps one bit of each three, then closes the gaps between ever larger groups.
+    let mut bits = (set | set >> 1 | set >> 2) & 0x1249_2492_4924_9249;
+    bits = (bits | bits >> 2) & 0x10c3_0c30_c30c_30c3;
+    bits = (bits | bits >> 4) & 0x100f_00f0_0f00_f00f;
+    bits = (bits | bits >> 8) & 0x001f_0000_ff00_00ff;
+    bits = (bits | bits >> 16) & 0x001f_0000_0000_ffff;
+    (bits | bits >> 32) as u32
 }
 
 fn members(mut set: u32) -> impl Iterator<Item = usize> {
@@ -603,6 +615,7 @@ struct Spaced {
 
 impl Spaced {
     /// Whether these numbers begin at `first` and have no gap that is wider than it need be.
+    #[inline(always)]
     fn is_squeezed(self, first: u32) -> bool {
         let top = 31 - (self.set | 1).leading_zeros();
         let holes = !self.set & (1_u32 << top).wrapping_sub(1) & (!0 << first);
@@ -610,6 +623,7 @@ impl Spaced {
     }
 
     /// Counts the gaps that also represent all wider gaps.
+    #[inline(always)]
     fn wide_gaps(self) -> u8 {
         (self.climbing & !(self.set >> 1) & (self.set >> GAP)).count_ones() as u8
     }

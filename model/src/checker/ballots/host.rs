@@ -290,7 +290,7 @@ impl ResourceContext {
 
     /// Passes an input to the engine of a host, and handles the outputs.
     pub(super) fn feed(&self, host: &mut BallotHost, now: Time, input: Input, effects: &mut Effects) {
-        let mut out = Outputs::new();
+        let mut out = Outputs::with_capacity(8);
         host.engine.as_mut().expect("only a host that is up is fed").handle(now, input, &mut out);
         for output in out {
             match output {
@@ -390,19 +390,18 @@ impl ResourceContext {
     }
 
     /// The data of a read, as the engine receives them.
-    pub(super) fn data(&self, target: Target, sectors: &[Sector]) -> ReadData {
+    pub(super) fn data(&self, target: Target, mut sectors: impl Iterator<Item = Arc<[u8]>>) -> ReadData {
         let geometry = self.geometry();
         let unit = geometry.sector();
-        let mut runs: Vec<(u32, Arc<[u8]>)> = sectors.iter().map(|sector| (1, sector.encode())).collect();
+        let mut runs = Vec::with_capacity(8);
+        runs.extend(sectors.next().map(|first| (1, first)));
         // The leader, the request record, then the blocks up to the highest host id. The sectors after them were never
         // written.
         if matches!(target, Target::Area | Target::Blocks) {
-            let leader = runs.remove(0);
-            let mut blocks = vec![(1, Arc::default()); self.ids.iter().map(|id| id.0 as usize).max().unwrap_or(0)];
-            for (id, block) in self.ids.iter().zip(runs) {
-                blocks[id.0 as usize - 1] = block;
+            runs.resize_with(2 + self.ids.iter().map(|id| id.0 as usize).max().unwrap_or(0), || (1, Arc::default()));
+            for (id, block) in self.ids.iter().zip(sectors) {
+                runs[id.0 as usize + 1].1 = block;
             }
-            runs = [vec![leader, (1, Arc::default())], blocks].concat();
             let length = if target == Target::Area { geometry.align() } else { self.ballot_length() };
             let rest = (length / u64::from(unit)).saturating_sub(runs.len() as u64) as u32;
             if rest > 0 {

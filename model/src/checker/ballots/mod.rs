@@ -148,7 +148,7 @@ pub struct Ballots {
     /// For each renaming and each place, the id of a renaming with only the fields that matter there.
     narrowed: ById<[u32; PARTS]>,
     steps: Memo<StepKey, Stepped>,
-    versions: Memo<[u32; 24], Versions>,
+    versions: Memo<[u64; 12], Versions>,
     /// The ids of the renamings of ballot numbers.
     ballots: Memo<[u64; 8], u32>,
     /// The narrowed renamings for the renamings of two halves.
@@ -280,7 +280,7 @@ impl Ballots {
             |part, (position, sector, was)| (&part.position, &part.sector, &part.was) == (position, sector, was),
             |(position, sector, was)| {
                 let sets = Sets::of_sector(&sector, was, position, &self.ground).packed();
-                SectorPart { position, sector, was, sets }
+                SectorPart { position, bytes: sector.encode(), sector, was, sets }
             },
         )
     }
@@ -354,7 +354,7 @@ impl Ballots {
     }
 
     fn here(&self) -> usize {
-        self.ground.setup.hosts.len()
+        self.ground.ids.len()
     }
 
     fn hosts_of(&self, row: &[u32; PARTS]) -> impl Iterator<Item = &HostPart> {
@@ -480,18 +480,20 @@ impl Ballots {
     }
 
     /// Returns the state with these parts, without renaming. Computes its hash from that of a similar state.
+    #[inline(always)]
     fn as_it_is(&self, parts: [u32; PARTS], before: &Row) -> Row {
         let mut sum = before.sum;
-        for (place, (new, old)) in parts.iter().zip(&before.parts).enumerate() {
+        for place in 0..PARTS {
+            let (new, old) = (parts[place], before.parts[place]);
             if new != old {
-                sum = sum.wrapping_add(self.hash(place, *new)).wrapping_sub(self.hash(place, *old));
+                sum = sum.wrapping_add(self.hash(place, new)).wrapping_sub(self.hash(place, old));
             }
         }
         Row { sum, parts, stretches: 1 }
     }
 
     /// The hash of a part. The place of a host or sector is a part of its content.
-    #[inline]
+    #[inline(always)]
     fn hash(&self, place: usize, part: u32) -> u64 {
         match place {
             _ if part == NOBODY => 0,
@@ -633,8 +635,16 @@ impl Ballots {
         let sector = |id: u32| self.sectors.get(id).sector.clone();
         let blocks = || key.looks_at[1..BLOCKS].iter().filter(|id| **id != NOBODY).map(|id| sector(*id));
         let mut wrote = None;
+        let mut data = None;
         let flight = &mut host.flights[index];
         match &mut flight.op {
+            // Most steps read the whole area at once. They need no copies of the sectors.
+            FlightOp::Read(target @ (Target::Area | Target::Blocks), sampled)
+                if fused && sampled.is_empty() && (self.ground.eager || *target == Target::Blocks) =>
+            {
+                let bytes = |id: &u32| if *id == NOBODY { Arc::default() } else { self.sectors.get(*id).bytes.clone() };
+                data = Some(self.ground.data(*target, key.looks_at[..=self.here()].iter().map(bytes)));
+            }
             FlightOp::Write(position, sector, landed) => {
                 if !*landed {
                     *landed = true;
@@ -674,7 +684,9 @@ impl Ballots {
         let flight = host.flights.remove(index);
         let result = match &flight.op {
             FlightOp::Write(..) => IoResult::Written,
-            FlightOp::Read(target, sampled) => IoResult::Read(self.ground.data(*target, sampled)),
+            FlightOp::Read(target, sampled) => {
+                IoResult::Read(data.unwrap_or_else(|| self.ground.data(*target, sampled.iter().map(Sector::encode))))
+            }
         };
         let looks = matches!(flight.op, FlightOp::Read(Target::Area, _));
         if looks {
@@ -754,7 +766,7 @@ impl Ballots {
         if stepped.place != NOWHERE {
             let place = usize::from(stepped.place);
             let [before, after] = [parts[place], stepped.sector].map(|part| self.sectors.get(part));
-            fell_back = self.ground.blocks_grow && before.sets.unpacked().falls_back_to(&after.sets.unpacked());
+            fell_back = self.ground.blocks_grow && before.sets.falls_back_to(&after.sets);
             parts[place] = match (&before.sector, &after.sector) {
                 (Sector::HostBlock(HostBlock { mbal, lver, .. }), Sector::Other(damaged)) => {
                     let was = HostBlock { mbal: *mbal, lver: *lver, ..HostBlock::default() };

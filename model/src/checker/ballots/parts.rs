@@ -3,10 +3,10 @@
 use super::canon::{Monitor, PackedSets};
 use super::host::{BallotHost, Position};
 use super::{BLOCKS, Kind, PARTS};
-use crate::checker::intern::{Ids, LocalCache};
+use crate::checker::intern::LocalCache;
 use lease_core::format::{HostBlock, Sector};
 use std::hash::{Hash, Hasher};
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 /// A host, and the data derived from it.
 #[derive(Clone, Debug)]
@@ -51,6 +51,8 @@ pub(super) struct Looks {
 pub(super) struct SectorPart {
     pub(super) position: Position,
     pub(super) sector: Sector,
+    /// The sector as a read returns it.
+    pub(super) bytes: Arc<[u8]>,
     /// For a damaged block: the version and ballot number of the previous block. Its host continues from there.
     pub(super) was: HostBlock,
     pub(super) sets: PackedSets,
@@ -92,7 +94,9 @@ pub(super) struct StepKey {
 impl Hash for StepKey {
     #[inline]
     fn hash<H: Hasher>(&self, state: &mut H) {
-        (self.host, Ids(self.looks_at), self.kind).hash(state);
+        let [a, b, c, d, e] = self.looks_at;
+        let pair = |high: u32, low: u32| u64::from(high) << 32 | u64::from(low);
+        (pair(self.host, a), pair(b, c), pair(d, e), self.kind).hash(state);
     }
 }
 
