@@ -78,10 +78,19 @@ impl XleasesIndex {
                 return None;
             }
         }
-        Some(XleasesIndex { header, records: records.map(XleasesRecord::read).collect() })
+        let mut all = Vec::with_capacity(records.len());
+        for record in records {
+            // vdsm uses a slot for a new lease only if its record looks exactly like this.
+            match record == XleasesRecord::FREE {
+                true => all.push(XleasesRecord::Free),
+                false => all.push(XleasesRecord::read(record)),
+            }
+        }
+        Some(XleasesIndex { header, records: all })
     }
 
     /// Returns where the lease of a record begins, in bytes from the start of the volume.
+    #[inline]
     pub fn lease_offset(geometry: Geometry, record: usize) -> u64 {
         (3 + record as u64).saturating_mul(geometry.align())
     }
@@ -110,11 +119,15 @@ impl XleasesHeader {
 }
 
 impl XleasesRecord {
+    /// The bytes of a free record.
+    pub const FREE: &[u8; RECORD] = &{
+        let mut bytes = [0; RECORD];
+        bytes.split_at_mut(49).1.copy_from_slice(b"00000000000\0--\n");
+        bytes
+    };
+
+    /// Reads a record that is not free.
     fn read(bytes: &[u8]) -> XleasesRecord {
-        // vdsm uses a slot for a new lease only if its record looks exactly like this.
-        if bytes.strip_suffix(b"00000000000\0--\n") == Some(&[0; 49]) {
-            return XleasesRecord::Free;
-        }
         let field = |from: usize, to: usize| bytes.get(from..to).unwrap_or_default();
         let (Some(name), Some(offset)) = (ascii(field(0, 48)), number(field(49, 60))) else {
             return XleasesRecord::Damaged;

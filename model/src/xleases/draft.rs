@@ -87,12 +87,16 @@ impl<'a> Draft<'a> {
 
     /// An empty name frees the record.
     pub(super) fn set_record(&mut self, slot: usize, name: Name, updating: bool) {
-        let offset = if name.is_empty() { 0 } else { self.offset(slot) };
+        let offset = self.offset(slot);
         let record = if name.is_empty() { Record::Free } else { Record::Lease { name, offset, updating } };
         self.records.resize(XleasesIndex::RECORDS, Record::Damaged);
         if std::mem::replace(&mut self.records[slot], record) != record {
-            let rest = format!("\0{offset:011}\0{}-\n", flag(updating));
-            self.bytes[HEADER + slot * RECORD..][..RECORD].copy_from_slice(&[name.raw(), rest.as_bytes()].concat());
+            let bytes = &mut self.bytes[HEADER + slot * RECORD..][..RECORD];
+            bytes.copy_from_slice(Record::FREE);
+            if record != Record::Free {
+                let rest = format!("\0{offset:011}\0{}-\n", flag(updating));
+                bytes.copy_from_slice(&[name.raw(), rest.as_bytes()].concat());
+            }
         }
     }
 

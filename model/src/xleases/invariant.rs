@@ -44,9 +44,9 @@ impl Listed {
         let range = geometry.align()..geometry.align() + XleasesIndex::LENGTH as u64;
         let index = XleasesIndex::read(&bytes_of(&range, &volume.read(range.clone()).ok()?))?;
         index.header.ok().filter(|header| !header.updating)?;
-        for (slot, record) in index.records.into_iter().enumerate() {
+        for (slot, record) in index.records.iter().enumerate() {
             let offset = XleasesIndex::lease_offset(geometry, slot);
-            match record {
+            match *record {
                 XleasesRecord::Free => {}
                 XleasesRecord::Lease { name, updating: false, .. } => listed.finished.push((name, offset)),
                 XleasesRecord::Lease { name, .. } => listed.unfinished.push((name, offset)),
