@@ -15,6 +15,8 @@ pub mod checker;
 pub mod clock;
 pub mod event;
 pub mod external;
+#[cfg(feature = "checker")]
+mod few;
 pub mod history;
 pub mod hosted;
 pub mod illegal;

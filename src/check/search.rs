@@ -11,7 +11,7 @@ use model::checker::plan::Plan;
 use model::checker::pool::Pool;
 use model::checker::search::{OnProgress, Options, Order, Outcome, Path, Progress, Stop};
 use model::checker::timed::Timed;
-use model::checker::{Finding, FollowError, Searched as Whole, Space};
+use model::checker::{Finding, FollowError, Searched as Whole, Space, stateright};
 use reports::results::Judged;
 use reports::searched::{Owners, Search, SearchExtent, Searched};
 use reports::story::Story;
@@ -101,20 +101,20 @@ pub(crate) enum PathForm {
 /// Searches a state space, and judges the result.
 pub(crate) fn search(subject: &Subject<'_>, manner: &SearchOptions) -> Result<Answer, Misuse> {
     with_space(subject, |space, case| match space {
-        AnySpace::Ballots(space) => of_space(space, subject, case, manner),
-        AnySpace::Timed(space) => of_space(space, subject, case, manner),
-        AnySpace::Cluster(space) => of_space(space, subject, case, manner),
-        AnySpace::Pool(space) => of_space(space, subject, case, manner),
+        AnySpace::Ballots(space) => of_space(space, stateright::run_ballots, subject, case, manner),
+        AnySpace::Timed(space) => of_space(space, stateright::run_timed, subject, case, manner),
+        AnySpace::Cluster(space) => of_space(space, stateright::run, subject, case, manner),
+        AnySpace::Pool(space) => of_space(space, stateright::run, subject, case, manner),
     })
 }
 
 /// Opens stateright's Explorer for a state space.
 pub(crate) fn serve(subject: &Subject<'_>, address: SocketAddr) -> Result<io::Result<Infallible>, Misuse> {
     with_space(subject, |space, _| match space {
-        AnySpace::Ballots(space) => space.serve(address),
-        AnySpace::Timed(space) => space.serve(address),
-        AnySpace::Cluster(space) => space.serve(address),
-        AnySpace::Pool(space) => space.serve(address),
+        AnySpace::Ballots(space) => stateright::serve(space, address),
+        AnySpace::Timed(space) => stateright::serve(space, address),
+        AnySpace::Cluster(space) => stateright::serve(space, address),
+        AnySpace::Pool(space) => stateright::serve(space, address),
     })
 }
 
@@ -152,7 +152,13 @@ fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &Case<'_>) -
     })
 }
 
-fn of_space<S: Whole>(space: Arc<S>, subject: &Subject<'_>, case: &Case<'_>, manner: &SearchOptions) -> Answer {
+fn of_space<S: Whole>(
+    space: Arc<S>,
+    under_stateright: fn(Arc<S>, &Options, Arc<AtomicBool>) -> Outcome<S>,
+    subject: &Subject<'_>,
+    case: &Case<'_>,
+    manner: &SearchOptions,
+) -> Answer {
     let Subject { scenario, plan, profile, mutant } = subject;
     let expected = scenario.expected(*profile);
     // One thread and breadth-first order find an expected violation by a shortest path, and always by the same one.
@@ -168,7 +174,7 @@ fn of_space<S: Whole>(space: Arc<S>, subject: &Subject<'_>, case: &Case<'_>, man
     let watch = Stopwatch::start();
     let mut options = first.clone();
     let mut outcome = watched(manner, &title, |stop, progress| match manner.under_stateright {
-        true => Arc::clone(&space).under_stateright(&options, Arc::clone(stop)),
+        true => under_stateright(Arc::clone(&space), &options, Arc::clone(stop)),
         false => space.explore(&options, progress, stop),
     });
     let is_shortest = |options: &Options| options.order == Order::BreadthFirst && options.threads == 1;

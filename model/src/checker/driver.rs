@@ -3,6 +3,7 @@
 
 use crate::action::{Action, Part};
 use crate::event::Sink;
+use crate::few::SortFew as _;
 use crate::illegal::Due;
 use crate::instant::Instant;
 use crate::setup::{Host, LockspaceIx, Process};
@@ -74,7 +75,7 @@ impl<'a> Driver<'a> {
     pub(super) fn in_flight(&self) -> Vec<InFlight> {
         let disks = 0..self.world.disks().len();
         let mut all: Vec<InFlight> = disks.flat_map(|disk| self.world.in_flight(DiskId(disk as u8))).collect();
-        all.sort_by_key(|io| (io.since, io.disk, io.io));
+        all.sort_few_by_key(|io| (io.since, io.disk, io.io));
         all
     }
 
@@ -98,7 +99,7 @@ impl<'a> Driver<'a> {
             tasks.extend(self.world.pending_wakes(host).map(|wake| (host, wake.task)));
         }
         tasks.retain(|(host, task)| of_resource(*task) && !awake.contains(&(*host, *task)));
-        tasks.sort_unstable();
+        tasks.sort_few();
         tasks.dedup();
         let mut stalled: Vec<(Host, Part)> = tasks.into_iter().map(|(host, task)| (host, Part::Task(task))).collect();
         stalled.retain(|(host, part)| self.world.stalled_since(*host, *part).is_none());

@@ -7,6 +7,10 @@
 /// assert_eq!(scenarios::nearest("power", ["cut", "kill-daemon"]), None);
 /// ```
 pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    nearest_of(word, &mut known.into_iter())
+}
+
+fn nearest_of<'a>(word: &str, known: &mut dyn Iterator<Item = &'a str>) -> Option<&'a str> {
     let word = word.trim().to_lowercase();
     // Allow one typing mistake for every three letters. All digits must be equal: `vm1` and `vm2` are alike, but nobody
     // types one instead of the other.
@@ -19,7 +23,7 @@ pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Opti
         let distance = if begins { 1 } else { strsim::damerau_levenshtein(&word, &lower) };
         (distance <= most && digits(&lower) == number).then_some(distance)
     };
-    let near = known.into_iter().filter_map(|known| Some((distance(known)?, known)));
+    let near = known.filter_map(|known| Some((distance(known)?, known)));
     near.min_by_key(|(distance, _)| *distance).map(|(_, known)| known)
 }
 

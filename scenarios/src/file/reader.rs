@@ -148,6 +148,11 @@ impl<'a> Reader<'a> {
         expected: impl fmt::Display,
         found: impl fmt::Display,
     ) -> BadScenario {
+        self.mismatch(at, key, &expected, &found)
+    }
+
+    /// Is not generic, so that it is compiled once.
+    fn mismatch(&self, at: usize, key: &str, expected: &dyn fmt::Display, found: &dyn fmt::Display) -> BadScenario {
         let space = if self.title.is_empty() || key.is_empty() { "" } else { " " };
         self.source.bad(at, format!("{}{space}{key}: expected {expected}, found {found}", self.title))
     }
@@ -199,6 +204,13 @@ impl<'a> Reader<'a> {
 
     /// Reads a sub-table with `read`. If the key is missing, `read` gets an empty table.
     pub(crate) fn table<T>(&mut self, key: &'static str, read: impl FnOnce(&mut Reader<'a>) -> Read<T>) -> Read<T> {
+        let mut reader = self.sub_table(key)?;
+        let result = read(&mut reader)?;
+        reader.finish()?;
+        Ok(result)
+    }
+
+    fn sub_table(&mut self, key: &'static str) -> Read<Reader<'a>> {
         let (at, table) = match self.take(key) {
             None => (self.at, DeTable::new()),
             Some((span, value)) => match value.into_inner() {
@@ -210,10 +222,7 @@ impl<'a> Reader<'a> {
             "" => format!("[{key}]"),
             outer => format!("[{outer}.{key}]"),
         };
-        let mut reader = Reader::new(self.source, title, at, table);
-        let result = read(&mut reader)?;
-        reader.finish()?;
-        Ok(result)
+        Ok(Reader::new(self.source, title, at, table))
     }
 
     /// Reads a sub-table with `read`, if it is there.
@@ -295,10 +304,13 @@ impl<'a> Reader<'a> {
     /// Reads one of several words, and returns the value of that word.
     pub(crate) fn word<T: Clone>(&mut self, key: &'static str, words: &[(&str, T)]) -> Read<Option<Found<T>>> {
         let Some(found) = self.text(key)? else { return Ok(None) };
-        match words.iter().find(|(word, _)| *word == found.value) {
-            Some((_, meaning)) => Ok(Some(Found { value: meaning.clone(), at: found.at })),
-            None => Err(self.unknown(key, &found, words.iter().map(|(word, _)| *word))),
-        }
+        let index = self.index_of(key, &found, &mut words.iter().map(|(word, _)| *word))?;
+        Ok(Some(Found { value: words[index].1.clone(), at: found.at }))
+    }
+
+    fn index_of(&self, key: &str, found: &Found<String>, words: &mut dyn Iterator<Item = &str>) -> Read<usize> {
+        let words = words.collect::<Vec<_>>();
+        words.iter().position(|word| *word == found.value).ok_or_else(|| self.none_of(key, found, &words))
     }
 
     /// Reads a name that the file defines elsewhere, and returns its index.
@@ -322,8 +334,13 @@ impl<'a> Reader<'a> {
         &self,
         key: &str,
         found: &Found<String>,
-        known: impl Iterator<Item = &'k str> + Clone,
+        known: impl Iterator<Item = &'k str>,
     ) -> BadScenario {
+        self.none_of(key, found, &known.collect::<Vec<_>>())
+    }
+
+    fn none_of(&self, key: &str, found: &Found<String>, known: &[&str]) -> BadScenario {
+        let known = known.iter().copied();
         let text = quoted(&found.value);
         if let Some(new) = renamed(&found.value).filter(|new| known.clone().any(|word| word == *new)) {
             return self.bad(found.at, key, format!("{new:?}, as it is called now"), text);

@@ -10,6 +10,7 @@ use crate::action::Action;
 use crate::checker::driver::Driver;
 use crate::checker::{FollowError, Space};
 use crate::event::Sink;
+use crate::few::SortFew as _;
 use crate::instant::Instant;
 use crate::setup::{Host, LockspaceIx, Process};
 use crate::world::{InFlight, World};
@@ -254,7 +255,7 @@ impl Walk<'_, '_> {
             .filter(|(_, other)| alike(other))
             .map(|(index, other)| (!other.late, index))
             .collect();
-        rank.sort_unstable();
+        rank.sort_few();
         let nth = rank.iter().position(|(_, other)| *other == index).unwrap_or(0);
         let found = self.of_host(host).into_iter().filter(|io| self.offset_of(io) == self.offset(flight)).nth(nth);
         found.ok_or_else(|| format!("{} has no such I/O: {}", self.space.label(host), self.space.flight_told(flight)))
@@ -303,13 +304,13 @@ impl Walk<'_, '_> {
     fn sync(&mut self, me: usize, wanted: &BallotHost) -> Result<(), String> {
         let host = Host(me as u8);
         let mut target: Vec<_> = wanted.flights.iter().map(|flight| self.offset(flight)).collect();
-        target.sort_unstable();
+        target.sort_few();
         for _ in 0..LOOKS {
             if self.driver.world.violation().is_some() || wanted.engine.is_none() {
                 return Ok(());
             }
             let mut found: Vec<_> = self.of_host(me).iter().map(|io| self.offset_of(io)).collect();
-            found.sort_unstable();
+            found.sort_few();
             if found == target {
                 return Ok(());
             }

@@ -4,6 +4,7 @@
 //! owner is checked a second later, or until an I/O times out. Such a task is woken at its time, and then the clock is
 //! set back. So nothing ever fails because it is late, and everything may take any time.
 
+use crate::few::SortFew as _;
 use crate::setup::{ResourceIx, Setup};
 use lease_core::Engine;
 use lease_core::api::{
@@ -385,8 +386,8 @@ impl ResourceContext {
         for (_, at) in &mut host.wakes {
             ClockReset.time(at);
         }
-        host.wakes.sort_unstable();
-        host.flights.sort_by_key(|flight| flight.slot);
+        host.wakes.sort_few();
+        host.flights.sort_few_by_key(|flight| flight.slot);
     }
 
     /// The data of a read, as the engine receives them.

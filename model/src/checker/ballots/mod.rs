@@ -35,6 +35,7 @@ use super::plan::{BallotPlan, BrokenDisk};
 use super::search::panic_message;
 use super::{Finding, FollowError, Space};
 use crate::event::Sink;
+use crate::few::SortFew as _;
 use crate::history::Property;
 use crate::setup::{ResourceIx, Setup};
 use crate::world::World;
@@ -314,7 +315,7 @@ impl Ballots {
                 kinds.extend(torn(ghost).then_some(Kind::LateTorn));
             }
             kinds.push(Kind::Rejoin);
-            kinds.sort_unstable();
+            kinds.sort_few();
             return kinds;
         }
         for (index, flight) in host.flights.iter().enumerate().filter(|(_, flight)| !flight.late) {
@@ -349,7 +350,7 @@ impl Ballots {
             kinds.push(Kind::Ask);
         }
         kinds.push(Kind::Crash);
-        kinds.sort_unstable();
+        kinds.sort_few();
         kinds
     }
 
@@ -483,8 +484,8 @@ impl Ballots {
     #[inline(always)]
     fn as_it_is(&self, parts: [u32; PARTS], before: &Row) -> Row {
         let mut sum = before.sum;
-        for place in 0..PARTS {
-            let (new, old) = (parts[place], before.parts[place]);
+        for (place, &new) in parts.iter().enumerate() {
+            let old = before.parts[place];
             if new != old {
                 sum = sum.wrapping_add(self.hash(place, new)).wrapping_sub(self.hash(place, old));
             }

@@ -125,11 +125,7 @@ impl<'a, S: Space> Search<'a, S> {
         if let [only] = workers {
             return run(only);
         }
-        std::thread::scope(|scope| {
-            for worker in workers {
-                scope.spawn(|| run(worker));
-            }
-        });
+        side_by_side(workers, &run);
     }
 
     /// Searches level by level. Returns the number of steps to the farthest state.
@@ -150,11 +146,7 @@ impl<'a, S: Space> Search<'a, S> {
                 run(&mut workers[0]);
                 continue;
             }
-            std::thread::scope(|scope| {
-                for worker in workers.iter_mut() {
-                    scope.spawn(|| run(worker));
-                }
-            });
+            side_by_side(workers, &run);
         }
     }
 
@@ -248,6 +240,15 @@ impl<'a, S: Space> Search<'a, S> {
             }
         }
     }
+}
+
+/// Runs each worker on a thread of its own.
+fn side_by_side<W: Send>(workers: &mut [W], run: &(dyn Fn(&mut W) + Sync)) {
+    /// Is not generic, because the code that starts a thread is large.
+    fn spawn_all(jobs: &mut dyn Iterator<Item = Box<dyn FnOnce() + Send + '_>>) {
+        std::thread::scope(|scope| jobs.for_each(|job| drop(scope.spawn(job))));
+    }
+    spawn_all(&mut workers.iter_mut().map(|worker| Box::new(move || run(worker)) as _));
 }
 
 /// The origin of an initial state.

@@ -19,6 +19,7 @@ use super::host::{HostState, IoKind};
 use super::setting::Setting;
 use super::symmetry::{self, EXCHANGES};
 use crate::checker::intern::Interner;
+use crate::few::SortFew as _;
 use lease_core::format::{Leader, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal, Numbers, Second, Stamp, Time};
 use std::sync::OnceLock;
@@ -378,7 +379,7 @@ pub(super) fn local(setting: &Setting, at: usize, host: &mut HostState, shown: S
     let oldest = setting.oldest[at];
     let mut ages = Ages { shown, oldest, old: Vec::new() };
     host.visit(unit, &mut ages);
-    ages.old.sort_unstable();
+    ages.old.sort_few();
     ages.old.dedup();
     host.visit(unit, &mut Shift { shown, fixed, oldest, old: &ages.old });
 }

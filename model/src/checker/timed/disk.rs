@@ -1,6 +1,7 @@
 //! The parts of the shared disk that these spaces need: the delta leases of the host ids in use, and the leader and
 //! host blocks of the only resource. The rest of the disk stays as it was formatted.
 
+use crate::few::SortFew as _;
 use crate::setup::Setup;
 use lease_core::api::ReadData;
 use lease_core::format::{DeltaLease, HostBlock, Leader, Sector, SectorKind, init};
@@ -43,7 +44,7 @@ impl Layout {
         let unit = space.geometry.sector();
         let ids = setup.hosts.iter().map(|host| host.memberships[0].host_id);
         let mut slots: Vec<HostId> = ids.collect();
-        slots.sort_unstable();
+        slots.sort_few();
         slots.dedup();
         assert!(slots.len() <= SLOTS, "a world of these has at most {SLOTS} host ids");
         assert_eq!(setup.disks[0].sector_size, unit, "the disk has the sectors of its areas");

@@ -2,6 +2,7 @@
 
 use super::disk::{Disk, Layout, SLOTS};
 use crate::checker::plan::{Libvirt, TimedPlan};
+use crate::few::SortFew as _;
 use crate::setup::{HostSetup, Setup};
 use lease_core::api::{Request, Terms};
 use lease_core::format::Sector;
@@ -149,7 +150,7 @@ fn exchanges(setup: &Setup, slot_of: &[usize], may: bool) -> Vec<Exchange> {
         one == *other
     };
     let mut slots = slot_of.to_vec();
-    slots.sort_unstable();
+    slots.sort_few();
     slots.dedup();
     let short = setup.hosts.iter().all(|host| host.config.host_name.text().len() == 1);
     if !may || !short || slots.len() != count || !setup.hosts.iter().all(|host| alike(host, &setup.hosts[0])) {

@@ -15,6 +15,7 @@
 use super::disk::SLOTS;
 use super::setting::{Exchange, Setting};
 use crate::checker::intern::content_hash;
+use crate::few::SortFew as _;
 use crate::setup::HostSetup;
 use std::fmt::Debug;
 
@@ -113,7 +114,7 @@ fn sorted_hosts(text: &str) -> String {
     });
     let (table, after) = rest.split_at(end.expect("brackets of a text come in pairs"));
     let mut entries: Vec<&str> = table.split_inclusive("}), ").map(|entry| entry.trim_end_matches(", ")).collect();
-    entries.sort_unstable();
+    entries.sort_few();
     format!("{before}{}{after}", entries.join(", "))
 }
 

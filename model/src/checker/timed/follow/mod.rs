@@ -25,6 +25,7 @@ use super::{Action as Step, HostStep, State, Timed, ViolationKind};
 use crate::action::{Action, Part};
 use crate::checker::FollowError;
 use crate::event::Sink;
+use crate::few::SortFew as _;
 use crate::illegal::Due;
 use crate::instant::Instant;
 use crate::setup::{Host, Process};
@@ -639,7 +640,7 @@ impl<'a> Walk<'a> {
         let disks = 0..self.world.disks().len();
         let all = disks.flat_map(|disk| self.world.in_flight(DiskId(disk as u8)));
         let mut ours: Vec<InFlight> = all.filter(|io| io.host == host).collect();
-        ours.sort_by_key(|io| (io.since, io.disk, io.slot));
+        ours.sort_few_by_key(|io| (io.since, io.disk, io.slot));
         ours
     }
 
@@ -713,7 +714,7 @@ impl<'a> Walk<'a> {
         let engine = self.world.engine(host);
         let ios = self.in_flight(host).into_iter().filter(|io| !io.ghost);
         let mut ios: Vec<(Slot, bool)> = ios.map(|io| (io.slot, io.write)).collect();
-        ios.sort_unstable();
+        ios.sort_few();
         let found = Outside {
             on: self.world.is_up(host),
             daemon: engine.is_some(),
