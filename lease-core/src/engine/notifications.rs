@@ -156,12 +156,7 @@ impl Lockspace {
                 }
         };
         let carried = notifications.carried(now, me, lifetime, cx.config);
-        if cx.config.profile.event_bits == EventBits::Apart && notifications.any_waits() {
-            cx.covered(Coverage::CallWaits);
-        }
-        if carried.1 != Bitmap::EMPTY {
-            cx.covered(Coverage::HostsCalled);
-        }
+        cx.mark_carried(&carried.1, notifications.any_waits());
         carried
     }
 
@@ -194,9 +189,7 @@ impl Lockspace {
             },
         };
         let heard = self.table.scan(&watch, area);
-        if heard.iter().any(|heard| !heard.examine) {
-            cx.covered(Coverage::CallIgnored);
-        }
+        cx.mark_heard(&heard);
         heard
     }
 

@@ -6,6 +6,7 @@
 
 use super::acquire::{Stimulus, Won};
 use super::io::{Cx, Ended, Op, Running};
+use super::mistakes;
 use super::recovery::Client;
 use super::resource::{Key, Token};
 use super::{Began, Command, Engine, Turn, is_instance_current};
@@ -14,7 +15,6 @@ use crate::api::{
     Answer, ClientId, Coverage, EngineEvent, Killpath, Mode, Output, Outputs, Place, ReadData, RequestId, Signal, Task,
 };
 use crate::format::{Leader, RequestRecord, SectorKind};
-use crate::mutants::Mutant;
 use crate::numbers::{HostId, Lver, Numbers, Time, Visit};
 use crate::profile::{BothRestricted, HeededRequest, OwnRequest, RequestOfShared};
 use alloc::boxed::Box;
@@ -82,7 +82,7 @@ impl Call {
 
     /// Whether the command withdraws a request.
     fn clears(&self) -> bool {
-        self.lver == Lver(0) && self.force_mode == 0
+        (self.lver, self.force_mode) == (Lver(0), 0)
     }
 
     /// Continues after an I/O. `None`: the command is not finished.
@@ -150,8 +150,7 @@ fn heed(
     cx: &mut Cx<'_>,
 ) -> bool {
     let held = won.lver();
-    let is_outdated = record.lver < held || record.lver == held && !cx.config.mutated(Mutant::P06);
-    if record.force_mode == 0 || record.lver == Lver(0) || is_outdated {
+    if record.lver <= held && !mistakes::heeds_held_version(&cx.config.profile, record.lver, held) {
         return false;
     }
     let signal = match record.force_mode {
@@ -181,9 +180,7 @@ fn heed(
         let other = if signal == Signal::Kill { Signal::Term } else { Signal::Kill };
         let in_spite = (cx.config.profile.both_restricted == BothRestricted::Signalled).then_some(other);
         let sent = state.map_or(Some(signal), |state| state.restricted.instead_of(signal)).or(in_spite);
-        if sent != Some(signal) {
-            cx.covered(Coverage::SignalRestricted);
-        }
+        cx.mark_sent(signal, sent);
         if let Some(signal) = sent {
             cx.out.push(Output::Signal { client, signal });
         }

@@ -123,6 +123,12 @@ impl HostBlock {
         self.flags & HostBlock::RELEASED != 0
     }
 
+    /// Returns this block with RELEASED.
+    #[must_use]
+    pub const fn with_released(self) -> HostBlock {
+        HostBlock { flags: self.flags | HostBlock::RELEASED, ..self }
+    }
+
     /// Returns the bytes of the whole sector, without trailing zeros. For a block that was never written, there are
     /// none.
     pub fn sector(&self) -> Arc<[u8]> {
