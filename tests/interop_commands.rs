@@ -22,7 +22,7 @@ fn areas(number: usize) -> Areas {
 fn the_real_daemon_answers_as_was_recorded() {
     const LABS: usize = 8;
     let mut all = conversations();
-    all.retain(|asked| !waits(asked));
+    all.retain(|asked| !waits(asked) && !asked.needs_simulated_disk());
     // Conversations in which a host leaves the lockspace come last.
     all.sort_by_key(|asked| asked.lines(&Areas::default()).any(|(_, line)| line.text.ends_with(" leave")));
     ask_in_labs("asked", &(0..LABS).map(|lab| all.iter().skip(lab).step_by(LABS).collect()).collect::<Vec<_>>());
@@ -33,7 +33,7 @@ fn the_real_daemon_answers_as_was_recorded() {
 #[ignore = "takes a minute and 150 daemons"]
 fn the_real_daemon_answers_as_was_recorded_where_time_passes() {
     let mut all = conversations();
-    all.retain(|asked| waits(asked) && asked.file != "faults.txt");
+    all.retain(|asked| waits(asked) && !asked.needs_simulated_disk());
     ask_in_labs("waited", &all.iter().map(|one| vec![one]).collect::<Vec<_>>());
 }
 

@@ -414,7 +414,7 @@ impl Lab {
                 sleep(Duration::from_secs(*seconds));
                 String::new()
             }
-            Step::LookAtAll | Step::Erase(_) | Step::Trouble(..) => panic!("{} needs a simulated disk", line.text),
+            _ => panic!("{} needs a simulated disk", line.text),
             Step::Look(place) => resource_text(&HOST_IDS, |at| self.sector(place.offset + at)),
             Step::LookAtHost(HostId(id)) => calls_text(&self.sector((id - 1) * 512)),
         }

@@ -1,14 +1,13 @@
 //! Three daemons that share a disk. The disk answers at once, unless a host is in trouble.
 
-use super::command::{HOST_IDS, IO_TIMEOUT, Trouble, name};
+use super::command::{HOST_IDS, IO_TIMEOUT, Issuer, Trouble, name};
+use super::disk::Disk;
 use lease_core::api::*;
-use lease_core::format::{self, Geometry};
 use lease_core::numbers::{HostId, Span, Time};
 use lease_core::profile::{Config, Parameters, Profile};
 use lease_core::{Engine, Refusal};
 use model::external::{Effect, External, ExternalHost, Stimulus};
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
 
 enum Daemon {
     Engine(Box<Engine>),
@@ -38,7 +37,13 @@ impl Daemon {
 
 struct Host {
     daemon: Daemon,
-    troubles: Vec<Trouble>,
+    troubles: Vec<(Issuer, Trouble)>,
+    /// The I/Os that no line has asked for yet.
+    issued: Vec<(Issuer, Time, Output)>,
+    /// No timer ends before this time.
+    stalled_until: Time,
+    /// The clients that survive all signals, and the signals that they have received.
+    ignoring: BTreeMap<ClientId, Vec<Signal>>,
     hung: Vec<Output>,
     /// The clients whose killpath programs have run.
     warned: Vec<ClientId>,
@@ -54,8 +59,7 @@ struct Host {
 
 pub(super) struct Bench {
     hosts: Vec<Host>,
-    /// The sectors that are not empty, by byte offset. They have no trailing zeros.
-    disk: BTreeMap<u64, Arc<[u8]>>,
+    pub(super) disk: Disk,
     now: Time,
     /// How many inputs the engines have received.
     inputs: u64,
@@ -74,6 +78,9 @@ impl Bench {
             Host {
                 daemon: Daemon::start(config, real, now),
                 troubles: Vec::new(),
+                issued: Vec::new(),
+                stalled_until: now,
+                ignoring: BTreeMap::new(),
                 hung: Vec::new(),
                 warned: Vec::new(),
                 // A real daemon then states its next tick.
@@ -84,10 +91,7 @@ impl Bench {
                 ended: BTreeMap::new(),
             }
         });
-        let mut bench = Bench { hosts: hosts.collect(), disk: BTreeMap::new(), now, inputs: 0 };
-        let (area, first) = format::init::lockspace(Geometry::S512A1M, name("LS"), IO_TIMEOUT as u16);
-        bench.put(0, &area);
-        bench.disk.insert(0, first);
+        let mut bench = Bench { hosts: hosts.collect(), disk: Disk::new(), now, inputs: 0 };
         for (host, id) in HOST_IDS.iter().enumerate() {
             let place = Place { disk: DiskId(0), offset: 0 };
             let join = Request::AddLockspace { name: name("LS"), host_id: HostId(*id), place, io_timeout: IO_TIMEOUT };
@@ -96,43 +100,9 @@ impl Bench {
         bench.pass(20);
         for host in &mut bench.hosts {
             host.replies.clear();
+            host.issued.clear();
         }
         bench
-    }
-
-    /// Formats a resource at this offset.
-    pub(super) fn format(&mut self, resource: format::Name, offset: u64) {
-        self.put(offset, &format::init::resource(Geometry::S512A1M, name("LS"), resource, 0));
-    }
-
-    fn put(&mut self, offset: u64, runs: &[(u32, Arc<[u8]>)]) {
-        let sectors = runs.iter().flat_map(|(count, bytes)| std::iter::repeat_n(bytes, *count as usize));
-        for (at, bytes) in (offset..).step_by(512).zip(sectors) {
-            self.write(at, bytes.clone());
-        }
-    }
-
-    pub(super) fn write(&mut self, at: u64, bytes: Arc<[u8]>) {
-        match bytes.is_empty() {
-            true => drop(self.disk.remove(&at)),
-            false => drop(self.disk.insert(at, bytes)),
-        }
-    }
-
-    fn read(&self, offset: u64, length: u64) -> ReadData {
-        let mut runs: Vec<(u32, Arc<[u8]>)> = Vec::new();
-        let mut next = offset;
-        for (at, bytes) in self.disk.range(offset..offset + length) {
-            let zeros = (at - next) / 512;
-            match runs.last_mut().filter(|(_, last)| zeros == 0 && Arc::ptr_eq(last, bytes)) {
-                Some((count, _)) => *count += 1,
-                None => runs.extend([(zeros as u32, Arc::default()), (1, bytes.clone())]),
-            }
-            next = at + 512;
-        }
-        runs.push((((offset + length - next) / 512) as u32, Arc::default()));
-        runs.retain(|(count, _)| *count > 0);
-        ReadData { unit: 512, runs }
     }
 
     pub(super) fn ask(&mut self, host: usize, client: ClientId, request: Request) {
@@ -152,15 +122,6 @@ impl Bench {
         self.hosts[host].heard = others;
         let mine: Vec<(ClientId, ReceivedEvent)> = mine;
         mine.into_iter().map(|(_, event)| event).collect()
-    }
-
-    /// Flips a bit in the byte at this offset.
-    pub(super) fn spoil(&mut self, at: u64) {
-        let sector = at / 512 * 512;
-        let mut bytes = self.sector(sector).to_vec();
-        bytes.resize(512, 0);
-        bytes[(at - sector) as usize] ^= 1;
-        self.write(sector, format::trimmed(&bytes));
     }
 
     pub(super) fn end(&mut self, host: usize, client: ClientId) {
@@ -191,6 +152,9 @@ impl Bench {
                     Output::NoWake { task } => drop(state.wakes.remove(&task)),
                     Output::Reply { id, result } => state.replies.push((ClientId(id.0), result)),
                     Output::Notify { client, told } => state.heard.push((client, told)),
+                    Output::Signal { client, signal } if state.ignoring.contains_key(&client) => {
+                        state.ignoring.entry(client).or_default().push(signal);
+                    }
                     Output::Signal { client, signal } if !state.ended.contains_key(&client) => {
                         state.ended.insert(client, signal);
                         inputs.push_back(Input::Exited { client });
@@ -204,9 +168,11 @@ impl Bench {
     /// Returns the result of an I/O. `None`: it hangs.
     fn issue(&mut self, host: usize, task: Task, io: Output) -> Option<IoResult> {
         const EIO: IoResult = IoResult::Failed(5);
+        let issuer = if matches!(task, Task::Lockspace(_)) { Issuer::Lockspace } else { Issuer::Commands };
+        self.hosts[host].issued.push((issuer, self.now, io.clone()));
         let mut due = None;
-        self.hosts[host].troubles.retain_mut(|trouble| match trouble {
-            Trouble::Fails(nth) | Trouble::Errs(nth) | Trouble::Hangs(nth) if !matches!(task, Task::Lockspace(_)) => {
+        self.hosts[host].troubles.retain_mut(|(meant, trouble)| match trouble {
+            Trouble::Fails(nth) | Trouble::Errs(nth) | Trouble::Hangs(nth) if *meant == issuer => {
                 *nth = nth.saturating_sub(1);
                 let is_due = *nth == 0;
                 due = due.or(is_due.then_some(*trouble));
@@ -215,9 +181,9 @@ impl Bench {
             _ => true,
         });
         match due {
-            _ if self.hosts[host].troubles.contains(&Trouble::Cut) => {}
-            None => return Some(self.serve(&io)),
-            Some(Trouble::Errs(_)) => _ = self.serve(&io),
+            _ if self.hosts[host].troubles.iter().any(|(_, trouble)| *trouble == Trouble::Cut) => {}
+            None => return Some(self.disk.serve(&io)),
+            Some(Trouble::Errs(_)) => _ = self.disk.serve(&io),
             Some(Trouble::Hangs(_)) => {
                 self.hosts[host].hung.push(io);
                 return None;
@@ -227,39 +193,39 @@ impl Bench {
         Some(EIO)
     }
 
-    fn serve(&mut self, io: &Output) -> IoResult {
-        match *io {
-            Output::Read { offset, length, .. } => IoResult::Read(self.read(offset, length)),
-            Output::Write { offset, length, ref bytes, .. } => {
-                for (at, index) in (offset..offset + length).step_by(512).zip(0..) {
-                    self.write(at, format::trimmed(bytes.chunks(512).nth(index).unwrap_or_default()));
-                }
-                IoResult::Written
-            }
-            _ => unreachable!("only I/Os are served"),
-        }
-    }
-
-    pub(super) fn trouble(&mut self, host: usize, trouble: Trouble) {
+    pub(super) fn trouble(&mut self, host: usize, issuer: Issuer, trouble: Trouble) {
         if trouble != Trouble::Heals {
-            return self.hosts[host].troubles.push(trouble);
+            return self.hosts[host].troubles.push((issuer, trouble));
         }
         self.hosts[host].troubles.clear();
         for io in std::mem::take(&mut self.hosts[host].hung) {
-            if let (result, Output::Read { slot, .. } | Output::Write { slot, .. }) = (self.serve(&io), io) {
+            if let (result, Output::Read { slot, .. } | Output::Write { slot, .. }) = (self.disk.serve(&io), io) {
                 self.input(host, Input::IoDone { slot, result });
             }
         }
     }
 
-    pub(super) fn sectors(&self) -> impl Iterator<Item = (u64, &[u8])> {
-        self.disk.iter().map(|(offset, bytes)| (*offset, &bytes[..]))
+    /// Removes and returns the I/Os of an issuer, with their times.
+    pub(super) fn issued(&mut self, host: usize, issuer: Issuer) -> Vec<(Time, Output)> {
+        self.hosts[host].issued.extract_if(.., |(by, ..)| *by == issuer).map(|(_, at, io)| (at, io)).collect()
+    }
+
+    pub(super) fn stall(&mut self, host: usize, seconds: u64) {
+        self.hosts[host].stalled_until = self.now.after(Span::from_secs(seconds));
+    }
+
+    pub(super) fn ignore_signals(&mut self, host: usize, client: ClientId) {
+        self.hosts[host].ignoring.entry(client).or_default();
     }
 
     /// Returns whether a client runs, or which signal ended it.
     pub(super) fn client_state(&self, host: usize, client: ClientId) -> &'static str {
-        match self.hosts[host].ended.get(&client) {
-            None if self.hosts[host].warned.contains(&client) => "warned",
+        let Host { ended, warned, ignoring, .. } = &self.hosts[host];
+        let has_ignored = |signal| ignoring.get(&client).is_some_and(|signals| signals.contains(&signal));
+        match ended.get(&client) {
+            None if has_ignored(Signal::Kill) => "has survived SIGKILL",
+            None if has_ignored(Signal::Term) => "has survived SIGTERM",
+            None if warned.contains(&client) => "warned",
             None => "runs",
             Some(Signal::Term) => "terminated",
             Some(Signal::Kill) => "killed",
@@ -271,16 +237,14 @@ impl Bench {
         let end = self.now.after(Span::from_secs(seconds));
         loop {
             let wakes = self.hosts.iter().enumerate();
-            let wakes = wakes.flat_map(|(host, state)| state.wakes.iter().map(move |(task, due)| (*due, host, *task)));
+            let wakes = wakes.flat_map(|(host, state)| {
+                state.wakes.iter().map(move |(task, due)| (state.stalled_until.max(*due), host, *task))
+            });
             let Some((due, host, task)) = wakes.min().filter(|(due, ..)| *due <= end) else { break };
             self.now = self.now.max(due);
             self.hosts[host].wakes.remove(&task);
             self.input(host, Input::Wake { task });
         }
         self.now = end;
-    }
-
-    pub(super) fn sector(&self, offset: u64) -> Arc<[u8]> {
-        self.disk.get(&offset).cloned().unwrap_or_default()
     }
 }

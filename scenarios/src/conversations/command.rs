@@ -15,6 +15,9 @@ pub const IO_TIMEOUT: u32 = 1;
 
 pub(super) const MIB: u64 = 1 << 20;
 
+/// The byte offset of the second lockspace, `LX`.
+pub(super) const ELSEWHERE: u64 = 40 * MIB;
+
 /// The place and the names of a conversation's resources. Several conversations may share a disk.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Areas {
@@ -31,8 +34,12 @@ impl Areas {
     /// The offset of the index from the first resource, in bytes.
     const INDEX: u64 = 2 * MIB;
 
-    /// Returns the name and the place of a resource. `R1` and `S1` are at one place, `R2` and `S2` at another.
+    /// Returns the name and the place of a resource. `R1` and `S1` are at one place, `R2` and `S2` at another. `V1` is
+    /// in the first area of the index.
     pub fn resource(&self, word: &str) -> (Name, Place) {
+        if word == "V1" {
+            return (name(word), Place { disk: DiskId(0), offset: self.index().offset + 2 * MIB });
+        }
         let second = u64::from(word.ends_with('2'));
         (name(&format!("{word}{}", self.suffix)), Place { disk: DiskId(0), offset: self.offset + second * MIB })
     }
@@ -86,9 +93,32 @@ pub enum Step {
     Erase(u64),
     /// The I/O of a host changes.
     Trouble(usize, Trouble),
+    /// The I/O of a host's lockspace thread changes.
+    TroubleOfLockspace(usize, Trouble),
+    /// Returns the I/Os that a host has issued since the last such question.
+    Did(usize, Issuer),
+    /// No timer of a host ends for this many seconds.
+    Stall(usize, u64),
+    /// From here on, a client survives all signals.
+    Ignore(Client),
+    /// The eight bytes at this offset become this number, and the checksum of their record becomes right again.
+    Forge(u64, u64),
+    /// A resource is formatted with sectors of 4096 bytes.
+    FormatLarge(Name, Place),
+    /// The second lockspace is formatted, and this resource in it.
+    FormatElsewhere(Name, Place),
 }
 
-/// A fault of a host's I/O. A number counts its next I/Os from 1, except for those of the lockspace's thread.
+/// The part of a daemon that issues an I/O.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Issuer {
+    /// The thread that joins, renews and leaves.
+    Lockspace,
+    /// All other threads.
+    Commands,
+}
+
+/// A fault of a host's I/O. A number counts the next I/Os of one [`Issuer`] from 1.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Trouble {
     /// The I/O fails without an effect.
@@ -161,13 +191,18 @@ fn step(words: &[&str], areas: &Areas) -> Option<Step> {
     let rest = &words[2..];
     match first {
         "wait" => return verb.parse().ok().map(Step::Pass),
-        "disk" if verb.starts_with(['R', 'S']) => {
+        "disk" if verb.starts_with(['R', 'S', 'V']) => {
             return Some(Step::Look(areas.resource(verb).1));
         }
-        "spoil" => {
-            let base = if verb == "index" { areas.index().offset } else { areas.resource(verb).1.offset };
-            let (sector, byte) = (rest.first()?.parse::<u64>().ok()?, rest.get(1)?.parse::<u64>().ok()?);
-            return Some(Step::Spoil(base + sector * 512 + byte));
+        "spoil" => return byte(verb, rest, areas).map(Step::Spoil),
+        "forge" => return Some(Step::Forge(byte(verb, rest, areas)?, rest.get(2)?.parse().ok()?)),
+        "format" => {
+            let (name, place) = areas.resource(verb);
+            return match rest {
+                ["4096"] => Some(Step::FormatLarge(name, place)),
+                ["elsewhere"] => Some(Step::FormatElsewhere(name, place)),
+                _ => None,
+            };
         }
         "disk" if verb == "all" => return Some(Step::LookAtAll),
         "erase" => return verb.parse::<u64>().ok()?.checked_sub(1).map(|sector| Step::Erase(sector * 512)),
@@ -175,13 +210,21 @@ fn step(words: &[&str], areas: &Areas) -> Option<Step> {
         _ => {}
     }
     let client = Client(first.chars().next().filter(char::is_ascii_lowercase)?);
-    let (nth, trouble) = (|| rest.first()?.parse().ok(), |trouble| Some(Step::Trouble(client.host(), trouble)));
+    let issuer = if rest.ends_with(&["lockspace"]) { Issuer::Lockspace } else { Issuer::Commands };
+    let nth = || rest.first()?.parse().ok();
+    let trouble = |trouble| match issuer {
+        Issuer::Lockspace => Some(Step::TroubleOfLockspace(client.host(), trouble)),
+        Issuer::Commands => Some(Step::Trouble(client.host(), trouble)),
+    };
     match verb {
         "fails" => trouble(Trouble::Fails(nth()?)),
         "errs" => trouble(Trouble::Errs(nth()?)),
         "hangs" => trouble(Trouble::Hangs(nth()?)),
         "cut" => trouble(Trouble::Cut),
         "heals" => trouble(Trouble::Heals),
+        "did" => Some(Step::Did(client.host(), issuer)),
+        "stalls" => Some(Step::Stall(client.host(), nth()?.into())),
+        "ignores" => Some(Step::Ignore(client)),
         "exit" => Some(Step::End(client)),
         "fate" => Some(Step::Fate(client)),
         "told" => Some(Step::Told(client)),
@@ -194,14 +237,26 @@ fn step(words: &[&str], areas: &Areas) -> Option<Step> {
     }
 }
 
+/// Returns the offset of a byte. `numbers` begins with its sector in the area, and its place in the sector.
+fn byte(area: &str, numbers: &[&str], areas: &Areas) -> Option<u64> {
+    let base = match area {
+        "lockspace" => 0,
+        "index" => areas.index().offset,
+        resource => areas.resource(resource).1.offset,
+    };
+    let (sector, byte) = (numbers.first()?.parse::<u64>().ok()?, numbers.get(1)?.parse::<u64>().ok()?);
+    Some(base + sector * 512 + byte)
+}
+
 struct OfClient<'a> {
     areas: &'a Areas,
     client: Client,
 }
 
 impl Places for OfClient<'_> {
-    fn join(&self, _: &Name) -> Option<(HostId, u32, Place)> {
-        Some((HostId(HOST_IDS[self.client.host()]), IO_TIMEOUT, Place { disk: DiskId(0), offset: 0 }))
+    fn join(&self, space: &Name) -> Option<(HostId, u32, Place)> {
+        let offset = if *space == name("LX") { ELSEWHERE } else { 0 };
+        Some((HostId(HOST_IDS[self.client.host()]), IO_TIMEOUT, Place { disk: DiskId(0), offset }))
     }
 
     fn resource(&self, _: &Name, name: &Name) -> Option<Place> {
@@ -221,10 +276,10 @@ impl Places for OfClient<'_> {
     }
 }
 
-const RESOURCES: [&str; 4] = ["R1", "R2", "S1", "S2"];
+const RESOURCES: [&str; 5] = ["R1", "R2", "S1", "S2", "V1"];
 
 /// Writes a request as a trace does. A conversation leaves out the lockspace, `R1` and zeros, and counts places in
-/// areas from the index.
+/// areas from the index: `at 2+512` is 512 bytes into the second. `07*512` stands for 512 such bytes.
 fn in_full(verb: &str, words: &[&str], areas: &Areas) -> Option<String> {
     let mut words = words.to_vec();
     let [lver, hosts, force, room, at] = ["lver", "num-hosts", "force", "room", "at"].map(|key| {
@@ -238,7 +293,7 @@ fn in_full(verb: &str, words: &[&str], areas: &Areas) -> Option<String> {
     });
     let mut take = |any: &[&str]| words.iter().position(|word| any.contains(word)).map(|place| words.remove(place));
     let space = take(&["elsewhere"]).map_or("LS", |_| "LX");
-    let named = take(&RESOURCES).unwrap_or("R1");
+    let named = take(if verb == "index" { &[] } else { &RESOURCES }).unwrap_or("R1");
     let resource = format!("{space} {}", EscapedName(areas.resource(named).0));
     if words.contains(&"adopt") {
         words.retain(|word| *word != "adopt-only");
@@ -247,22 +302,30 @@ fn in_full(verb: &str, words: &[&str], areas: &Areas) -> Option<String> {
     Some(match (verb, &words[..]) {
         ("acquire", _) => format!("acquire {resource} {} lver={lver} num_hosts={hosts}", rest.replace("exclusive", "")),
         ("convert", [] | ["nowait"]) => format!("convert {resource} exclusive {rest}"),
+        ("set-lvb", [value]) if value.contains('*') => {
+            let (byte, count) = value.split_once('*')?;
+            format!("set-lvb {resource} {}", byte.repeat(count.parse().ok()?))
+        }
         ("convert" | "release" | "get-lvb" | "set-lvb" | "examine", _) => format!("{verb} {resource} {rest}"),
         ("rename", _) => {
             let other = if named.starts_with('R') { named.replace('R', "S") } else { named.replace('S', "R") };
             format!("rename {resource} {}", EscapedName(areas.resource(&other).0))
         }
         ("request", _) => format!("request {resource} {lver} {force} {rest}"),
+        ("owners", ["unsized"]) => format!("owners {resource}"),
         ("owners", _) => format!("owners {resource} sizes 512 {MIB}"),
         ("inquire" | "shutdown" | "restrict" | "killpath", _) => format!("{verb} {rest}"),
         ("joined", _) => format!("inquire-lockspace {space} {rest}"),
         ("listen", _) => format!("reg-event {space}"),
+        ("examine-all", _) => format!("examine {space} %"),
         ("event", _) => format!("set-event {space} {rest}"),
         ("index", ["format"]) => format!("index {space} format 512 {MIB} {room}"),
         ("index", [operation, more @ ..]) if *operation != "rebuild" => {
             let operation = operation.replace("update", if more.contains(&"remove") { "remove" } else { "add" });
             let name = more.first().filter(|word| word.starts_with('V')).unwrap_or(&"%");
-            let offset = if at == "0" { 0 } else { areas.index().offset + at.parse::<u64>().ok()? * MIB };
+            let (area, bytes) = at.split_once('+').unwrap_or((at, "0"));
+            let behind = area.parse::<u64>().ok()? * MIB + bytes.parse::<u64>().ok()?;
+            let offset = if at == "0" { 0 } else { areas.index().offset + behind };
             format!("index {space} {operation} {name} {offset}")
         }
         _ => format!("{verb} {space} {rest}"),

@@ -1,12 +1,12 @@
 //! Carries out the lines of a conversation.
 
 use super::bench::Bench;
-use super::command::{Areas, HOST_IDS, Line, Step};
+use super::command::{Areas, ELSEWHERE, HOST_IDS, Issuer, Line, Step, name};
 use super::text::{self, calls_text, event_text, listed, resource_text};
 use crate::file::behaviours::Behaviours;
 use crate::file::profile::ProfileName;
 use lease_core::api::ReceivedEvent;
-use lease_core::format::HostEvent;
+use lease_core::format::{Geometry, HostEvent};
 use model::external::External;
 use std::collections::BTreeSet;
 
@@ -36,8 +36,8 @@ impl Engines {
         let (engine, _) = Behaviours::default().profiles(profile);
         let mut bench = Bench::joined(engine, real);
         for word in ["R1", "R2"] {
-            let (name, place) = areas.resource(word);
-            bench.format(name, place.offset);
+            let (resource, place) = areas.resource(word);
+            bench.disk.format((name("LS"), resource), place.offset, Geometry::S512A1M);
         }
         Engines { bench, areas, profile }
     }
@@ -86,7 +86,7 @@ impl Engines {
                 listed(heard.iter().map(event).collect::<BTreeSet<_>>().into_iter())
             }
             Step::Spoil(at) => {
-                bench.spoil(*at);
+                bench.disk.spoil(*at);
                 String::new()
             }
             Step::Die(host) => {
@@ -98,17 +98,44 @@ impl Engines {
                 String::new()
             }
             Step::Trouble(host, trouble) => {
-                bench.trouble(*host, *trouble);
+                bench.trouble(*host, Issuer::Commands, *trouble);
                 String::new()
             }
+            Step::TroubleOfLockspace(host, trouble) => {
+                bench.trouble(*host, Issuer::Lockspace, *trouble);
+                String::new()
+            }
+            Step::Stall(host, seconds) => {
+                bench.stall(*host, *seconds);
+                String::new()
+            }
+            Step::Ignore(client) => {
+                bench.ignore_signals(client.host(), client.id());
+                String::new()
+            }
+            Step::Forge(at, number) => {
+                bench.disk.forge(*at, *number);
+                String::new()
+            }
+            Step::FormatLarge(resource, place) => {
+                let geometry = Geometry::from_sizes(4096, 1 << 20).expect("sanlock has these sizes");
+                bench.disk.format((name("LS"), *resource), place.offset, geometry);
+                String::new()
+            }
+            Step::FormatElsewhere(resource, place) => {
+                bench.disk.format_lockspace(name("LX"), ELSEWHERE);
+                bench.disk.format((name("LX"), *resource), place.offset, Geometry::S512A1M);
+                String::new()
+            }
+            Step::Did(host, issuer) => text::ios_text(&bench.issued(*host, *issuer)),
             Step::Erase(at) => {
-                bench.write(*at, Default::default());
+                bench.disk.write(*at, Default::default());
                 String::new()
             }
-            Step::LookAtAll => text::disk_text(bench.sectors(), areas),
+            Step::LookAtAll => text::disk_text(bench.disk.sectors(), areas),
             Step::Fate(client) => bench.client_state(client.host(), client.id()).to_owned(),
-            Step::Look(place) => resource_text(&HOST_IDS, |at| bench.sector(place.offset + at)),
-            Step::LookAtHost(id) => calls_text(&bench.sector((id.0 - 1) * 512)),
+            Step::Look(place) => resource_text(&HOST_IDS, |at| bench.disk.sector(place.offset + at)),
+            Step::LookAtHost(id) => calls_text(&bench.disk.sector((id.0 - 1) * 512)),
         }
     }
 }

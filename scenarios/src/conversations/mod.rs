@@ -11,12 +11,13 @@
 mod bench;
 mod command;
 mod compare;
+mod disk;
 mod drawn;
 mod engines;
 mod text;
 mod timelines;
 
-pub use command::{Areas, BadLine, Client, HOST_IDS, IO_TIMEOUT, Line, Step, Trouble};
+pub use command::{Areas, BadLine, Client, HOST_IDS, IO_TIMEOUT, Issuer, Line, Step, Trouble};
 pub use compare::{Disagreement, answers, compare};
 pub use drawn::Subject;
 pub use engines::Engines;
@@ -31,11 +32,15 @@ use model::external::External;
 use std::fmt;
 
 /// Special cases that were written by hand, and conversations that were drawn at random.
-const FILES: [(&str, &str); 3] = [
+const FILES: [(&str, &str); 4] = [
     ("answers.txt", include_str!("../../conversations/answers.txt")),
     ("drawn.txt", include_str!("../../conversations/drawn.txt")),
     ("faults.txt", include_str!("../../conversations/faults.txt")),
+    ("rare.txt", include_str!("../../conversations/rare.txt")),
 ];
+
+/// In place of an answer of 3.8.5 that the engine does not give. Only the hardened profile goes on from there.
+const OTHER: &str = "?";
 
 /// A conversation as in its file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -87,6 +92,11 @@ pub fn conversations() -> Vec<Conversation> {
 }
 
 impl Conversation {
+    /// Whether it cannot be repeated with daemons on a real file.
+    pub fn needs_simulated_disk(&self) -> bool {
+        matches!(self.file, "faults.txt" | "rare.txt")
+    }
+
     /// Returns the lines with their line numbers. `areas` states where the resources are.
     pub fn lines<'a>(&'a self, areas: &'a Areas) -> impl Iterator<Item = (usize, Line)> + 'a {
         let numbered = (self.line + 1..).zip(self.text.lines());
@@ -121,7 +131,8 @@ impl Conversation {
         let mut all = Vec::new();
         let areas = Areas { offset: command::MIB, ..Areas::default() };
         let mut engines = None;
-        for (number, line) in self.lines(&areas) {
+        let is_followed = |line: &Line| line.answers.as_ref().is_none_or(|answers| answers[column(profile)] != OTHER);
+        for (number, line) in self.lines(&areas).take_while(|(_, line)| is_followed(line)) {
             let answer =
                 quietly(|| engines.get_or_insert_with(|| Engines::with(profile, real, areas.clone())).carry_out(&line));
             let has_crashed = answer.is_err();

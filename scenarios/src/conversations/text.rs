@@ -1,12 +1,12 @@
 //! Writes answers and sectors as the conversation files do, in the same way for the engine and for real daemons.
 //!
-//! The texts contain no times, because a real daemon may take any time.
+//! Answers and sectors contain no times, because a real daemon may take any time.
 
 use super::command::{Areas, MIB};
 use lease_core::Refusal;
-use lease_core::api::{Answer, HostState, IndexOperation, Mode, Request};
+use lease_core::api::{Answer, HostState, IndexOperation, Mode, Output, Request};
 use lease_core::format::{DeltaLease, HostBlock, Leader, Name, RequestRecord, Sector, SectorKind, magic};
-use lease_core::numbers::HostId;
+use lease_core::numbers::{HostId, Span, Time};
 use std::fmt::Write as _;
 use std::sync::Arc;
 
@@ -33,8 +33,24 @@ pub(super) fn answer_text(request: Option<&Request>, answer: &Result<Answer, Ref
             let made = matches!(request, Some(Request::Index { operation: IndexOperation::Create { .. }, .. }));
             index_text(if made { Name::EMPTY } else { *name }, *offset, areas)
         }
-        Answer::Joined { .. } | Answer::Acquired { .. } | Answer::Done | Answer::Space { .. } => "0".to_owned(),
+        Answer::Space { name, io_timeout, .. } => format!("{name} with io_timeout {io_timeout}"),
+        Answer::Joined { .. } | Answer::Acquired { .. } | Answer::Done => "0".to_owned(),
     }
+}
+
+/// Describes I/Os: `r1.0+2048` reads 2,048 sectors from sector 0 of area 1, `w1.2` writes one. `3s` is a pause of at
+/// least three seconds, and less than four.
+pub(super) fn ios_text(ios: &[(Time, Output)]) -> String {
+    let mut words = Vec::new();
+    for (index, (at, io)) in ios.iter().enumerate() {
+        let (Output::Read { offset, length, .. } | Output::Write { offset, length, .. }) = io else { continue };
+        let pause = at.since(ios[index.saturating_sub(1)].0).micros() / Span::SECOND.micros();
+        words.extend((pause > 0).then(|| format!("{pause}s")));
+        let letter = if matches!(io, Output::Read { .. }) { 'r' } else { 'w' };
+        let sectors = if *length == 512 { String::new() } else { format!("+{}", length / 512) };
+        words.push(format!("{letter}{}.{}{sectors}", offset / MIB, offset % MIB / 512));
+    }
+    if words.is_empty() { "-".to_owned() } else { words.join(" ") }
 }
 
 /// Joins the texts in alphabetical order. Returns a dash if there are none.
