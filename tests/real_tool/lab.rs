@@ -414,9 +414,9 @@ impl Lab {
                 sleep(Duration::from_secs(*seconds));
                 String::new()
             }
-            _ => panic!("{} needs a simulated disk", line.text),
             Step::Look(place) => resource_text(&HOST_IDS, |at| self.sector(place.offset + at)),
             Step::LookAtHost(HostId(id)) => calls_text(&self.sector((id - 1) * 512)),
+            _ => panic!("{} needs a simulated disk", line.text),
         }
     }
 
