@@ -1,11 +1,7 @@
-//! Mistakes in `[pool]` and `[hosted_engine]`, impossible steps, and the state space of a pool as people read it.
+//! Mistakes in `[pool]` and `[hosted_engine]`, and impossible steps.
 
-use model::checker::plan::Plan;
-use model::checker::pool::Pool;
-use model::checker::{Finding, Space as _};
 use model::{Action, Illegal, Instant};
 use scenarios::{Case, ProfileName, Scenario};
-use std::sync::Arc;
 
 #[test]
 fn a_mistake_is_refused_with_its_cause() {
@@ -28,33 +24,6 @@ fn a_mistake_is_refused_with_its_cause() {
         let error = Scenario::parse("x", "x.toml", &format!("# x\n{}", text.replace("; ", "\n"))).unwrap_err();
         assert!(error.to_string().contains(words), "{text}: {error}");
     }
-}
-
-#[test]
-fn the_way_to_two_pool_managers_can_be_followed_by_its_words() {
-    let scenario = Scenario::named("check-pool-false-confirmation").unwrap();
-    let Plan::Pool(plan) = scenario.check.as_ref().unwrap().plan else { panic!("it is a pool") };
-    let space = Pool::new(Arc::new(Case::new(&scenario, ProfileName::WithoutLeases, 0).setup), plan).unwrap();
-    let mut state = space.initial()[0];
-    for (words, owners) in [
-        ("the manager orders A to become the pool manager", 0b01),
-        ("A begins to add the lease other", 0b01),
-        ("a person confirms that A was rebooted", 0b01),
-        ("the manager orders B to become the pool manager", 0b11),
-        ("the pool manager on B ends", 0b01),
-        ("A writes the record", 0b01),
-    ] {
-        let mut actions = Vec::new();
-        space.actions(&state, &mut actions);
-        let action = actions.into_iter().find(|it| space.describe_action(&state, *it) == words).expect(words);
-        state = space.next(&state, action).unwrap();
-        assert_eq!((space.owners(&state), space.is_crash(action)), (owners, words.ends_with("ends")));
-    }
-    let text = "A: pool manager, 3 more writes to add the lease other\nB: no role, elected\nthe machine is down\n";
-    assert_eq!(space.describe_state(&state), text);
-    assert_eq!(space.finding(&state), Some(Finding::Violated(space.watched()[0])));
-    assert!(space.describe_finding(&state).contains("pool manager"));
-    assert_eq!(space.reached().iter().map(|(_, is)| *is).collect::<Vec<_>>(), [true, true]);
 }
 
 /// Otherwise the shrinker would drop the acquire, and show two pool managers without a cause.

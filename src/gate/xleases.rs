@@ -1,14 +1,17 @@
 //! The part of the gate that checks the operations on `xleases` sector by sector.
 
 use domain::crashes::{Searched, search};
-use lease_core::format::{Geometry, Name, checksum};
+use lease_core::format::{Geometry, HostBlock, Leader, ModeBlock, Name, checksum};
+use lease_core::numbers::HostId;
+use model::xleases::invariant::Listed;
 use model::xleases::volume::{Memory, Sectors, Shape};
-use model::xleases::{Behaviour, Operation, Plan, plan};
+use model::xleases::{Behaviour, Operation, Plan, Refused, plan};
 use scenarios::ProfileName;
 use scenarios::conversations::Different;
 
 /// With sectors of 4096 bytes and slots of 1 MiB. Other sizes take seconds, and are left to the tests.
 const STATES: usize = 247;
+const TWO_SLOTS: Shape = Shape { geometry: Geometry::S512A1M, size: 5 << 20, grows: false };
 
 /// Reports a violation, or another number of states.
 pub(super) fn wrong_search() -> Option<Different> {
@@ -57,11 +60,62 @@ pub(super) fn wrong_job_data() -> Option<Different> {
         Geometry::from_sizes(4096, 1 << 20).expect("sanlock has these sizes"),
         Name::from_text("job").expect("it is short"),
     );
-    let mut volume = Memory { shape: Shape { geometry, size: 0, grows: true }, sectors: Sectors::new() };
-    plan(&volume, Operation::Format(name, 0), Behaviour::Vdsm).writes.iter().for_each(|write| volume.write(write));
-    let last_write = |data: &[u8]| plan(&volume, Operation::Add(name, Some(data)), Behaviour::Vdsm).writes.pop();
-    let found = [512, 513].map(|length| last_write(&vec![1; length]).map(|write| write.range.start));
-    different("the offset of a job's data", [Some((3 << 20) + 2002 * 4096), None], found)
+    let offset = (3 << 20) + 2002 * 4096;
+    let written = |(length, size, grows): (usize, u64, bool)| {
+        let volume = after(Shape { geometry, size, grows }, &[Operation::Format(name, 0)]);
+        let writes = plan(&volume, Operation::Add(name, Some(&vec![1; length])), Behaviour::Vdsm).writes;
+        writes.iter().any(|write| write.range.start == offset)
+    };
+    // A block device ends where it ends.
+    let found = [(512, 0, true), (513, 0, true), (512, offset + 4096, false), (512, offset, false)].map(written);
+    different("the offset of a job's data", [true, false, true, false], found)
+}
+
+/// Reports an operation that accepts what would harm the index or a lease.
+pub(super) fn wrong_refusals() -> Option<Different> {
+    let [db, foreign] = ["db", "é"].map(|text| Name::from_text(text).expect("it is short"));
+    let (geometry, slot) = (TWO_SLOTS.geometry, 3 << 20);
+    let volume = after(TWO_SLOTS, &[Operation::Format(db, 0), Operation::Add(db, None)]);
+    let refusal = |operation, sector: Option<(u64, _)>| {
+        let mut volume = volume.clone();
+        volume.sectors.extend(sector);
+        plan(&volume, operation, Behaviour::Safe).result.err().map(|why| why.to_string())
+    };
+    let shares = HostBlock { mode: ModeBlock { flags: ModeBlock::SHARED, ..Default::default() }, ..Default::default() };
+    let last_block = slot + geometry.block_offset(HostId(geometry.max_hosts()));
+    let large = Geometry::from_sizes(4096, 1 << 20).expect("sanlock has these sizes");
+    let found = [
+        refusal(Operation::Add(Name::EMPTY, None), None),
+        refusal(Operation::Add(foreign, None), None),
+        refusal(Operation::Remove(db), Some((last_block, shares.sector()))),
+        refusal(Operation::Remove(db), Some((slot, Leader::fresh(large, db, db, 0).sector()))),
+    ];
+    let expected = [Refused::Name(Name::EMPTY), Refused::Name(foreign), Refused::Held(slot), Refused::Damaged(slot)];
+    different("refusals", expected.map(|why| Some(why.to_string())), found)
+}
+
+/// The second slot has a copy of the first lease, and a damaged record. A rebuild must not list the name twice.
+pub(super) fn wrong_rebuild() -> Option<Different> {
+    let db = Name::from_text("db").expect("it is short");
+    let mut volume = after(TWO_SLOTS, &[Operation::Format(db, 0), Operation::Add(db, None)]);
+    let mut records = volume.sectors[&((1 << 20) + 512)].to_vec();
+    records[64..128].fill(0xff);
+    volume.sectors.extend([((1 << 20) + 512, records.into()), (4 << 20, volume.sectors[&(3 << 20)].clone())]);
+    let found = [Behaviour::Vdsm, Behaviour::Safe].map(|behaviour| {
+        let mut volume = volume.clone();
+        plan(&volume, Operation::Rebuild(0), behaviour).writes.iter().for_each(|write| volume.write(write));
+        Listed::read(&volume).map(|listed| listed.finished)
+    });
+    different("a rebuild with two leases of one name", [(); 2].map(|()| Some(vec![(db, 3 << 20)])), found)
+}
+
+/// Returns an empty volume after these operations of vdsm.
+fn after(shape: Shape, operations: &[Operation<'_>]) -> Memory {
+    let mut volume = Memory { shape, sectors: Sectors::new() };
+    for operation in operations {
+        plan(&volume, *operation, Behaviour::Vdsm).writes.iter().for_each(|write| volume.write(write));
+    }
+    volume
 }
 
 fn different<T: PartialEq + std::fmt::Debug>(title: &str, expected: T, found: T) -> Option<Different> {
