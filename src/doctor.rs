@@ -22,7 +22,7 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(12);
 /// Begins a line that only shows that the reading process makes progress. No text contains this character, because
 /// [`Screen`] escapes it.
-const SIGN_OF_LIFE: &str = "\u{1}";
+pub(crate) const SIGN_OF_LIFE: &str = "\u{1}";
 /// Clears the terminal. Begins a text that replaces the one before.
 const CLEAR: &str = "\u{1b}[H\u{1b}[J";
 

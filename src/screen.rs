@@ -5,7 +5,7 @@ use crate::reads;
 use lease_core::printable::{json, shown};
 use reports::terminal::{WIDTH, folded, wrapped};
 use std::ffi::OsString;
-use std::io::{self, BufWriter, ErrorKind, StdoutLock, Write};
+use std::io::{self, BufWriter, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 /// Standard output. Characters that a terminal would interpret or hide are written as escapes, because names come from
@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 /// If the reader has closed the pipe (`leaselab gate | head -1`), further output is discarded, and the verdict stays
 /// the same.
 pub(crate) struct Screen {
-    out: BufWriter<StdoutLock<'static>>,
+    out: BufWriter<Box<dyn Write>>,
     gone: bool,
     /// Whether a file could not be written.
     incomplete: bool,
@@ -27,7 +27,12 @@ impl Screen {
     pub(crate) fn new() -> Screen {
         let size = terminal_size::terminal_size_of(io::stdout());
         let columns = size.map_or(usize::MAX, |(width, _)| usize::from(width.0).max(WIDTH));
-        Screen { columns, out: BufWriter::new(io::stdout().lock()), gone: false, incomplete: false }
+        Screen { columns, ..Screen::on(io::stdout().lock()) }
+    }
+
+    /// Creates a screen that writes somewhere else.
+    pub(crate) fn on(out: impl Write + 'static) -> Screen {
+        Screen { columns: usize::MAX, out: BufWriter::new(Box::new(out)), gone: false, incomplete: false }
     }
 
     /// Whether the reader has closed the pipe.

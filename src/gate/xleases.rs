@@ -13,8 +13,13 @@ use scenarios::conversations::Different;
 const STATES: usize = 247;
 const TWO_SLOTS: Shape = Shape { geometry: Geometry::S512A1M, size: 5 << 20, grows: false };
 
+/// Reports each check that fails.
+pub(super) fn wrong_operations() -> impl Iterator<Item = Different> {
+    [wrong_bytes, wrong_job_data, wrong_refusals, wrong_rebuild, wrong_search].into_iter().filter_map(|check| check())
+}
+
 /// Reports a violation, or another number of states.
-pub(super) fn wrong_search() -> Option<Different> {
+fn wrong_search() -> Option<Different> {
     let geometry = Geometry::from_sizes(4096, 1 << 20).expect("sanlock has these sizes");
     let Searched { states, violations } = search(geometry, &|volume, it| plan(volume, it, Behaviour::Safe));
     (states != STATES || !violations.is_empty()).then(|| Different {
@@ -29,7 +34,7 @@ pub(super) fn wrong_search() -> Option<Different> {
 
 /// Repeats what vdsm did for the state blkv5-2-held of `tests/data/ovirt`, and reports other offsets or bytes. The
 /// checksum is that of the recorded sectors with their offsets, without sanlock's random padding.
-pub(super) fn wrong_bytes() -> Option<Different> {
+fn wrong_bytes() -> Option<Different> {
     const RECORDED: &str = "slots [3, 4, 5, 4, 3, 5], checksum 8a2838df";
     let [domain, first, removed, third] = [
         "44444444-dddd-4000-8000-000000000005",
@@ -55,7 +60,7 @@ pub(super) fn wrong_bytes() -> Option<Different> {
 
 /// The data of a job has up to 512 bytes. vdsm writes it 2002 sectors behind its lease, even into another slot, as the
 /// recorded state f4k1-04 shows.
-pub(super) fn wrong_job_data() -> Option<Different> {
+fn wrong_job_data() -> Option<Different> {
     let (geometry, name) = (
         Geometry::from_sizes(4096, 1 << 20).expect("sanlock has these sizes"),
         Name::from_text("job").expect("it is short"),
@@ -72,7 +77,7 @@ pub(super) fn wrong_job_data() -> Option<Different> {
 }
 
 /// Reports an operation that accepts what would harm the index or a lease.
-pub(super) fn wrong_refusals() -> Option<Different> {
+fn wrong_refusals() -> Option<Different> {
     let [db, foreign] = ["db", "é"].map(|text| Name::from_text(text).expect("it is short"));
     let (geometry, slot) = (TWO_SLOTS.geometry, 3 << 20);
     let volume = after(TWO_SLOTS, &[Operation::Format(db, 0), Operation::Add(db, None)]);
@@ -95,7 +100,7 @@ pub(super) fn wrong_refusals() -> Option<Different> {
 }
 
 /// The second slot has a copy of the first lease, and a damaged record. A rebuild must not list the name twice.
-pub(super) fn wrong_rebuild() -> Option<Different> {
+fn wrong_rebuild() -> Option<Different> {
     let db = Name::from_text("db").expect("it is short");
     let mut volume = after(TWO_SLOTS, &[Operation::Format(db, 0), Operation::Add(db, None)]);
     let mut records = volume.sectors[&((1 << 20) + 512)].to_vec();

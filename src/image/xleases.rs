@@ -99,5 +99,5 @@ pub(super) fn crashes(how: &How, screen: &mut Screen) -> Result<u8, Misuse> {
         screen.say(&format!("\n{violation}:\n"))?;
         (1..).zip(way).try_for_each(|(number, step)| screen.say(&format!("  {number}. {step}\n")))?;
     }
-    Ok(1)
+    screen.say(&format!("\nThe search saw {}.\n", counted(states as u64, "state"))).map(|()| 1)
 }

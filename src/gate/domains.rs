@@ -1,0 +1,118 @@
+//! The part of the gate that makes storage domains in a temporary folder, and reads them. `domains.txt` has the
+//! commands and explains its form.
+
+use crate::doctor::SIGN_OF_LIFE;
+use crate::screen::Screen;
+use scenarios::ProfileName;
+use scenarios::conversations::Different;
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
+use std::path::{Path, PathBuf};
+
+const TEXT: &str = include_str!("domains.txt");
+
+/// It is removed with its content when it is dropped.
+struct Folder(PathBuf);
+
+impl Folder {
+    fn new() -> io::Result<Folder> {
+        let name = |number| std::env::temp_dir().join(format!("leaselab-gate-{}-{number}", std::process::id()));
+        let path = (0u32..).map(name).find(|path| path.symlink_metadata().is_err()).expect("a folder has fewer files");
+        std::fs::create_dir(&path).map(|()| Folder(path))
+    }
+}
+
+impl Drop for Folder {
+    fn drop(&mut self) {
+        let _ = std::fs::remove_dir_all(&self.0);
+    }
+}
+
+/// Reports the first command that answers otherwise.
+///
+/// # Errors
+///
+/// If the temporary folder cannot be written.
+pub(super) fn wrong_answer() -> io::Result<Option<Different>> {
+    let folder = Folder::new()?;
+    let lines = (1..).zip(TEXT.lines()).filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
+    let (mut command, mut answer, mut seen) = ("", String::new(), 0);
+    for (number, line) in lines {
+        let (expected, is_right) =
+            if let Some((status, words)) = line.strip_prefix('$').and_then(|it| it.split_once(' ')) {
+                (command, answer, seen) = (words, carry_out(words, &folder.0)?, 0);
+                let expected = format!("status {}:", if status.is_empty() { "0" } else { status });
+                (expected.clone(), answer.starts_with(&expected))
+            } else if let Some(words) = line.strip_prefix("! ") {
+                (format!("no {words:?}"), !answer.contains(words))
+            } else {
+                let at = answer[seen..].find(line);
+                seen += at.map_or(0, |at| at + line.len());
+                (format!("{line:?}"), at.is_some())
+            };
+        if !is_right {
+            return Ok(Some(Different {
+                place: format!("domains.txt:{number}"),
+                title: "storage domains".to_owned(),
+                command: command.to_owned(),
+                profile: ProfileName::Hardened,
+                expected,
+                found: format!("{answer:?}"),
+            }));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the exit status and the output, with single blanks for all white space.
+fn carry_out(command: &str, folder: &Path) -> io::Result<String> {
+    let path = |word: &str| word.strip_prefix("./").map_or_else(|| word.into(), |name| folder.join(name));
+    let number = |word: &str| word.parse().expect("it is an offset");
+    let (status, text) = match command.splitn(4, ' ').collect::<Vec<_>>()[..] {
+        ["put", file, offset, text] => put(&path(file), number(offset), text).map(|()| (0, String::new()))?,
+        ["size", file, size] => open(&path(file))?.set_len(number(size)).map(|()| (0, String::new()))?,
+        ["get", file, offset] => get(&path(file), number(offset)).map_or_else(|why| (1, why.to_string()), |it| (0, it)),
+        _ => {
+            // Without this flag, the doctor would start the gate again as its second process.
+            let words = command.split(' ').chain(command.starts_with("doctor ").then_some("--reads"));
+            let words = ["leaselab"].into_iter().chain(words).flat_map(repeated);
+            let words = words.map(|word| OsString::from(path(&word)));
+            let output = folder.join("output");
+            let result = crate::run(words, &mut Screen::on(File::create(&output)?));
+            match result {
+                Ok(status) => (status, std::fs::read_to_string(output)?),
+                Err(misuse) => (2, misuse.to_string()),
+            }
+        }
+    };
+    let words = text.lines().filter(|line| !line.starts_with(SIGN_OF_LIFE)).flat_map(str::split_whitespace);
+    Ok(format!("status {status}: {}", words.collect::<Vec<_>>().join(" ")))
+}
+
+fn repeated(word: &str) -> Vec<String> {
+    match word.split_once('*') {
+        Some((times, word)) => (1..=times.parse().unwrap_or(0)).map(|number| format!("{word}{number}")).collect(),
+        None => vec![word.to_owned()],
+    }
+}
+
+fn open(path: &Path) -> io::Result<File> {
+    File::options().write(true).create(true).truncate(false).open(path)
+}
+
+fn put(path: &Path, offset: u64, text: &str) -> io::Result<()> {
+    // Each character stands for one byte.
+    let bytes = text.replace("\\n", "\n").chars().map(|it| it as u8).collect::<Vec<_>>();
+    let mut file = open(path)?;
+    file.seek(SeekFrom::Start(offset))?;
+    file.write_all(&bytes)
+}
+
+fn get(path: &Path, offset: u64) -> io::Result<String> {
+    let (mut file, mut bytes) = (File::open(path)?, Vec::new());
+    let size = file.metadata()?.len();
+    file.seek(SeekFrom::Start(offset))?;
+    file.take(512).read_to_end(&mut bytes)?;
+    Ok(format!("{size} bytes: {}", String::from_utf8_lossy(&bytes).trim_end_matches('\0')))
+}
