@@ -20,8 +20,7 @@ pub(super) fn wrong_operations() -> impl Iterator<Item = Different> {
 
 /// Reports a violation, or another number of states.
 fn wrong_search() -> Option<Different> {
-    let geometry = Geometry::from_sizes(4096, 1 << 20).expect("sanlock has these sizes");
-    let Searched { states, violations } = search(geometry, &|volume, it| plan(volume, it, Behaviour::Safe));
+    let Searched { states, violations } = search(large_sectors(), &|volume, it| plan(volume, it, Behaviour::Safe));
     (states != STATES || !violations.is_empty()).then(|| Different {
         place: "xleases".to_owned(),
         title: "crashes within writes".to_owned(),
@@ -49,9 +48,7 @@ fn wrong_bytes() -> Option<Different> {
     let shape = Shape { geometry: Geometry::S512A1M, size: 1 << 30, grows: false };
     let (mut volume, mut slots) = (Memory { shape, sectors: Sectors::new() }, Vec::new());
     for operation in changes.into_iter().chain([first, removed, third].map(Lookup)) {
-        let Plan { writes, result } = plan(&volume, operation, Behaviour::Vdsm);
-        writes.iter().for_each(|write| volume.write(write));
-        slots.extend(result.ok().flatten().map(|offset| offset >> 20));
+        slots.extend(operate(&mut volume, operation, Behaviour::Vdsm).ok().flatten().map(|offset| offset >> 20));
     }
     let bytes = volume.sectors.iter().flat_map(|(offset, sector)| [&offset.to_le_bytes(), &sector[..]].concat());
     let found = format!("slots {slots:?}, checksum {:08x}", checksum(&bytes.collect::<Vec<_>>()));
@@ -61,10 +58,7 @@ fn wrong_bytes() -> Option<Different> {
 /// The data of a job has up to 512 bytes. vdsm writes it 2002 sectors behind its lease, even into another slot, as the
 /// recorded state f4k1-04 shows.
 fn wrong_job_data() -> Option<Different> {
-    let (geometry, name) = (
-        Geometry::from_sizes(4096, 1 << 20).expect("sanlock has these sizes"),
-        Name::from_text("job").expect("it is short"),
-    );
+    let (geometry, name) = (large_sectors(), Name::from_text("job").expect("it is short"));
     let offset = (3 << 20) + 2002 * 4096;
     let written = |(length, size, grows): (usize, u64, bool)| {
         let volume = after(Shape { geometry, size, grows }, &[Operation::Format(name, 0)]);
@@ -88,12 +82,11 @@ fn wrong_refusals() -> Option<Different> {
     };
     let shares = HostBlock { mode: ModeBlock { flags: ModeBlock::SHARED, ..Default::default() }, ..Default::default() };
     let last_block = slot + geometry.block_offset(HostId(geometry.max_hosts()));
-    let large = Geometry::from_sizes(4096, 1 << 20).expect("sanlock has these sizes");
     let found = [
         refusal(Operation::Add(Name::EMPTY, None), None),
         refusal(Operation::Add(foreign, None), None),
         refusal(Operation::Remove(db), Some((last_block, shares.sector()))),
-        refusal(Operation::Remove(db), Some((slot, Leader::fresh(large, db, db, 0).sector()))),
+        refusal(Operation::Remove(db), Some((slot, Leader::fresh(large_sectors(), db, db, 0).sector()))),
     ];
     let expected = [Refused::Name(Name::EMPTY), Refused::Name(foreign), Refused::Held(slot), Refused::Damaged(slot)];
     different("refusals", expected.map(|why| Some(why.to_string())), found)
@@ -108,7 +101,7 @@ fn wrong_rebuild() -> Option<Different> {
     volume.sectors.extend([((1 << 20) + 512, records.into()), (4 << 20, volume.sectors[&(3 << 20)].clone())]);
     let found = [Behaviour::Vdsm, Behaviour::Safe].map(|behaviour| {
         let mut volume = volume.clone();
-        plan(&volume, Operation::Rebuild(0), behaviour).writes.iter().for_each(|write| volume.write(write));
+        let _ = operate(&mut volume, Operation::Rebuild(0), behaviour);
         Listed::read(&volume).map(|listed| listed.finished)
     });
     different("a rebuild with two leases of one name", [(); 2].map(|()| Some(vec![(db, 3 << 20)])), found)
@@ -118,9 +111,19 @@ fn wrong_rebuild() -> Option<Different> {
 fn after(shape: Shape, operations: &[Operation<'_>]) -> Memory {
     let mut volume = Memory { shape, sectors: Sectors::new() };
     for operation in operations {
-        plan(&volume, *operation, Behaviour::Vdsm).writes.iter().for_each(|write| volume.write(write));
+        let _ = operate(&mut volume, *operation, Behaviour::Vdsm);
     }
     volume
+}
+
+fn operate(volume: &mut Memory, operation: Operation<'_>, behaviour: Behaviour) -> Result<Option<u64>, Refused> {
+    let Plan { writes, result } = plan(volume, operation, behaviour);
+    writes.iter().for_each(|write| volume.write(write));
+    result
+}
+
+fn large_sectors() -> Geometry {
+    Geometry::from_sizes(4096, 1 << 20).expect("sanlock has these sizes")
 }
 
 fn different<T: PartialEq + std::fmt::Debug>(title: &str, expected: T, found: T) -> Option<Different> {
