@@ -19,9 +19,12 @@ impl Visit for Engine {
         for lockspace in self.lockspaces.iter_mut().flatten() {
             lockspace.visit(numbers);
         }
-        self.resources.visit(numbers);
-        for (_, client) in self.clients.iter_mut() {
-            client.visit(numbers);
+        // A change copies a value that engines share, even an empty one.
+        if self.resources.claims().len() > 0 {
+            self.resources.visit(numbers);
+        }
+        if !self.clients.is_empty() {
+            self.clients.iter_mut().for_each(|(_, client)| client.visit(numbers));
         }
         for command in self.workers.iter_mut().flatten() {
             match command {

@@ -6,9 +6,10 @@
 #[doc(hidden)]
 pub use crate::released::intern::*;
 
+pub use super::hash::{content_hash, mix};
+
 use super::table::Table;
-use foldhash::quality::FixedState;
-use std::hash::{BuildHasher, Hash, Hasher};
+use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -157,7 +158,11 @@ pub(super) struct Ids<const N: usize>(pub(super) [u32; N]);
 impl<const N: usize> Hash for Ids<N> {
     #[inline(always)]
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        for id in &self.0 {
+        let (pairs, rest) = self.0.as_chunks();
+        for [high, low] in pairs {
+            hasher.write_u64(u64::from(*high) << 32 | u64::from(*low));
+        }
+        for id in rest {
             hasher.write_u32(*id);
         }
     }
@@ -243,10 +248,21 @@ impl<V: Copy + Default> LocalCache<V> {
         self.by_fingerprint(content_hash(key), work_out)
     }
 
+    /// Returns the value of a fingerprint, if the cache contains it.
+    #[inline(always)]
+    pub(super) fn get(&self, fingerprint: u64) -> Option<V> {
+        self.slots.get(self.place(fingerprint)).filter(|(known, _)| *known == fingerprint).map(|(_, value)| *value)
+    }
+
+    /// There are many more fingerprints than slots, so the low bits suffice. The shared table uses the high bits.
+    #[inline(always)]
+    fn place(&self, fingerprint: u64) -> usize {
+        fingerprint as usize & self.slots.len().wrapping_sub(1)
+    }
+
     #[inline(always)]
     pub(super) fn by_fingerprint(&mut self, fingerprint: u64, work_out: impl FnOnce() -> V) -> V {
-        // There are many more fingerprints than slots, so the low bits suffice. The shared table uses the high bits.
-        let at = fingerprint as usize & self.slots.len().wrapping_sub(1);
+        let at = self.place(fingerprint);
         match self.slots.get_mut(at) {
             Some((known, value)) if *known == fingerprint => *value,
             slot => {
@@ -258,65 +274,6 @@ impl<V: Copy + Default> LocalCache<V> {
             }
         }
     }
-}
-
-/// Returns 64 bits that depend only on the content of a value. They are the same in every run, well mixed, and never
-/// zero.
-///
-/// These bits alone distinguish values, so the hash function must not have a structure of its own. With a polynomial
-/// hash, a tick of the second host collided with an I/O of the first.
-#[inline]
-pub fn content_hash<T: Hash + ?Sized>(value: &T) -> u64 {
-    let mut hasher = InWords(FixedState::default().build_hasher());
-    value.hash(&mut hasher);
-    hasher.finish().max(1)
-}
-
-/// Passes bytes to a hasher as large numbers. For names and other short arrays, this is several times as
-/// fast as the hasher's own routine for bytes.
-struct InWords<H>(H);
-
-macro_rules! pass_on {
-    ($($method:ident: $number:ty),*) => {$(
-        #[inline(always)]
-        fn $method(&mut self, number: $number) {
-            self.0.$method(number);
-        }
-    )*};
-}
-
-impl<H: Hasher> Hasher for InWords<H> {
-    #[inline(always)]
-    fn write(&mut self, bytes: &[u8]) {
-        let (words, rest) = bytes.as_chunks();
-        for word in words {
-            self.0.write_u128(u128::from_le_bytes(*word));
-        }
-        let (words, rest) = rest.as_chunks();
-        for word in words {
-            self.0.write_u32(u32::from_le_bytes(*word));
-        }
-        for byte in rest {
-            self.0.write_u8(*byte);
-        }
-    }
-
-    pass_on!(write_u8: u8, write_u16: u16, write_u32: u32, write_u64: u64, write_u128: u128, write_usize: usize);
-
-    #[inline(always)]
-    fn finish(&self) -> u64 {
-        self.0.finish()
-    }
-}
-
-/// Mixes 64 bits, one to one (the finalizer of SplitMix64: Steele, Lea, Flood, *Fast splittable pseudorandom number
-/// generators*, 2014).
-#[inline]
-pub const fn mix(bits: u64) -> u64 {
-    let bits = bits.wrapping_add(0x9e37_79b9_7f4a_7c15);
-    let bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    let bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    bits ^ (bits >> 31)
 }
 
 #[cfg(test)]

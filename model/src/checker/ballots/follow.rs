@@ -123,7 +123,7 @@ impl Walk<'_, '_> {
                 }
                 if before.engine.is_some() && !before.flights[index].is_ghost() {
                     let ending =
-                        if action.kind == Kind::LateFails { Ending::Refused(super::EIO) } else { Ending::Done };
+                        if action.kind == Kind::LateFails { Ending::Refused(super::step::EIO) } else { Ending::Done };
                     self.driver.act(Action::Complete { disk: io.disk, io: io.io, ending })?;
                 }
             }

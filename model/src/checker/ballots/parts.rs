@@ -1,7 +1,8 @@
 //! The parts of a state, and data that are derived from each part only once.
 
-use super::canon::{Monitor, PackedSets};
 use super::host::{BallotHost, Position};
+use super::monitor::Monitor;
+use super::sets::Sets;
 use super::{BLOCKS, Kind, PARTS};
 use crate::checker::intern::LocalCache;
 use lease_core::format::{HostBlock, Sector};
@@ -13,7 +14,7 @@ use std::sync::{Arc, OnceLock};
 pub(super) struct HostPart {
     pub(super) me: u8,
     pub(super) host: Box<BallotHost>,
-    pub(super) sets: PackedSets,
+    pub(super) sets: Sets,
     pub(super) offers: Box<[Offer]>,
     /// The index of a read of the area that has not sampled the leader yet.
     pub(super) looks: Option<u8>,
@@ -55,13 +56,13 @@ pub(super) struct SectorPart {
     pub(super) bytes: Arc<[u8]>,
     /// For a damaged block: the version and ballot number of the previous block. Its host continues from there.
     pub(super) was: HostBlock,
-    pub(super) sets: PackedSets,
+    pub(super) sets: Sets,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct RefereePart {
     pub(super) monitor: Monitor,
-    pub(super) sets: PackedSets,
+    pub(super) sets: Sets,
 }
 
 macro_rules! part {
@@ -127,20 +128,33 @@ pub(super) struct Versions {
 pub struct Scratch {
     pub(super) steps: LocalCache<Stepped>,
     pub(super) versions: LocalCache<Versions>,
-    pub(super) ballots: LocalCache<u32>,
     pub(super) combined: LocalCache<[u32; PARTS]>,
     pub(super) renamed: LocalCache<u32>,
+    pub(super) stretchings: LocalCache<[u32; PARTS]>,
+    pub(super) verdicts: LocalCache<u32>,
 }
 
 impl Scratch {
+    pub(super) fn new() -> Scratch {
+        Scratch {
+            steps: LocalCache::with_bits(13),
+            versions: LocalCache::with_bits(11),
+            combined: LocalCache::with_bits(11),
+            renamed: LocalCache::with_bits(14),
+            stretchings: LocalCache::with_bits(8),
+            verdicts: LocalCache::with_bits(8),
+        }
+    }
+
     /// Without caches, for a single lookup.
     pub(super) fn nothing() -> Scratch {
         Scratch {
             steps: LocalCache::nothing(),
             versions: LocalCache::nothing(),
-            ballots: LocalCache::nothing(),
             combined: LocalCache::nothing(),
             renamed: LocalCache::nothing(),
+            stretchings: LocalCache::nothing(),
+            verdicts: LocalCache::nothing(),
         }
     }
 }

@@ -1,13 +1,54 @@
-//! The limits that let sets of hosts and of numbers fit into one word.
+//! Sets of hosts and of numbers as single words, and the limits that let them fit.
 
 /// The maximum number of hosts in a ballot space.
 pub(super) const HOSTS: usize = 3;
 
 /// The numbers of a state are below this limit, even after a step and before the state is made canonical.
 pub(super) const ROOM: usize = 32;
+/// The same limit for the strides of ballot numbers.
+pub(super) const STRIDES: u64 = 21;
 
 /// A set of one number.
 pub(super) fn bit(number: u64) -> u32 {
     assert!(number < ROOM as u64, "a canonical state has small numbers, and a step makes them little larger");
     1 << number
+}
+
+/// Ballot numbers as a set: stride by stride, in each the hosts in the order of their ids.
+pub(super) type Set = u64;
+/// The numbers of the lowest stride.
+pub(super) const STRIDE: Set = (1 << HOSTS) - 1;
+
+/// The highest member of a set, 0 of an empty one.
+pub(super) fn top(set: Set) -> usize {
+    63 - (set | 1).leading_zeros() as usize
+}
+
+/// A set with the strides of its members filled up.
+#[inline(always)]
+pub(super) fn whole_strides(set: Set) -> Set {
+    members(strides_of(set)).fold(0, |all, stride| all | STRIDE << (stride * HOSTS))
+}
+
+/// The strides of which there are numbers in a set.
+#[inline]
+pub(super) fn strides_of(set: Set) -> u32 {
+    const _: () = assert!(HOSTS == 3);
+    // Keeps one bit of each three, then closes the gaps between ever larger groups.
+    let mut bits = (set | set >> 1 | set >> 2) & 0x1249_2492_4924_9249;
+    bits = (bits | bits >> 2) & 0x10c3_0c30_c30c_30c3;
+    bits = (bits | bits >> 4) & 0x100f_00f0_0f00_f00f;
+    bits = (bits | bits >> 8) & 0x001f_0000_ff00_00ff;
+    bits = (bits | bits >> 16) & 0x001f_0000_0000_ffff;
+    (bits | bits >> 32) as u32
+}
+
+#[inline(always)]
+pub(super) fn members(set: impl Into<u64>) -> impl Iterator<Item = usize> {
+    let mut set = set.into();
+    std::iter::from_fn(move || {
+        let lowest = (set != 0).then(|| set.trailing_zeros() as usize)?;
+        set &= set - 1;
+        Some(lowest)
+    })
 }

@@ -5,7 +5,7 @@ mod properties;
 
 use super::host::Position;
 use super::sizes::HOSTS;
-use super::{BLOCKS, Ballots, Kind, Move, PARTS, REFEREE, Row, Scratch, Stepped};
+use super::{BLOCKS, Ballots, Kind, Move, PARTS, REFEREE, Scratch, Stepped};
 use crate::checker::plan::{BallotPlan, Reductions};
 use crate::checker::search::{Options, Order, Outcome, explore, stuck};
 use crate::checker::{Finding, Space};
@@ -109,7 +109,7 @@ fn a_block_that_falls_back_where_blocks_are_taken_to_grow_is_found() {
         let stepped = Stepped { host: parts[0], sector: part(lver), place: BLOCKS as u8, ..Stepped::default() };
         let action = Move { host: 0, kind: Kind::Io(0), stretch: 0, sampled_before: 0 };
         let after = space.after(parts, action, &stepped, &mut Scratch::nothing());
-        space.finding(&space.as_it_is(after, &Row::NOTHING))
+        space.finding(&space.as_it_is(after))
     };
     assert_eq!([4, 5, 6].map(lands), [Some(Finding::Panicked), None, None]);
 }

@@ -35,6 +35,8 @@ pub(super) struct Renaming {
     /// The ids of the renamed sectors.
     pub(super) leases: [u32; SLOTS],
     pub(super) resource: u32,
+    /// The content hash of these sectors.
+    pub(super) disk: u64,
     /// For each host, the id of its targets. `None`: the host keeps its numbers.
     pub(super) hosts: [Option<u32>; HOSTS],
 }

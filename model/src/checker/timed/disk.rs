@@ -31,6 +31,21 @@ pub(super) struct Disk {
     pub(super) resource: Resource,
 }
 
+/// The disk during a step. Most steps write nothing, so a sector is copied only when it is written.
+pub(super) struct Overlay<'a> {
+    pub(super) before: View<'a>,
+    /// The sectors that were written.
+    pub(super) leases: [Option<Box<Sector>>; SLOTS],
+    pub(super) resource: Option<Box<Resource>>,
+}
+
+/// The sectors of a [`Disk`], wherever they are stored.
+#[derive(Clone, Copy)]
+pub(super) struct View<'a> {
+    pub(super) leases: [&'a Sector; SLOTS],
+    pub(super) resource: &'a Resource,
+}
+
 /// The leader and the host blocks. Empty in a space without a resource.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Resource {
@@ -84,7 +99,7 @@ impl Layout {
     }
 
     /// The data that a read returns.
-    pub(super) fn read(&self, disk: &Disk, offset: u64, length: u64) -> ReadData {
+    pub(super) fn read(&self, disk: &View<'_>, offset: u64, length: u64) -> ReadData {
         let unit = u64::from(self.unit);
         let mut runs: Vec<(u32, Arc<[u8]>)> = Vec::new();
         let mut push = |count: u64, bytes: Arc<[u8]>| match runs.last_mut() {
@@ -107,14 +122,14 @@ impl Layout {
         ReadData { unit: self.unit, runs }
     }
 
-    fn in_space(&self, disk: &Disk, index: u64) -> Arc<[u8]> {
+    fn in_space(&self, disk: &View<'_>, index: u64) -> Arc<[u8]> {
         match self.slot(HostId(index + 1)) {
             Some(slot) => disk.leases[slot].encode(),
             None => self.fresh.clone(),
         }
     }
 
-    fn in_resource(&self, disk: &Disk, index: u64) -> Arc<[u8]> {
+    fn in_resource(&self, disk: &View<'_>, index: u64) -> Arc<[u8]> {
         match index {
             0 => disk.resource.leader.encode(),
             1 => Arc::default(),
@@ -152,14 +167,42 @@ pub(super) enum Place {
 }
 
 impl Disk {
+    pub(super) fn view(&self) -> View<'_> {
+        View { leases: self.leases.each_ref(), resource: &self.resource }
+    }
+}
+
+impl<'a> Overlay<'a> {
+    pub(super) fn new(before: View<'a>) -> Overlay<'a> {
+        Overlay { before, leases: [const { None }; SLOTS], resource: None }
+    }
+
+    /// Returns the sectors as they are after the writes so far.
+    pub(super) fn view(&self) -> View<'_> {
+        View {
+            leases: std::array::from_fn(|slot| self.leases[slot].as_deref().unwrap_or(self.before.leases[slot])),
+            resource: self.resource.as_deref().unwrap_or(self.before.resource),
+        }
+    }
+
+    /// Returns a copy of these sectors.
+    pub(super) fn to_disk(&self) -> Disk {
+        let view = self.view();
+        Disk { leases: view.leases.map(Sector::clone), resource: view.resource.clone() }
+    }
+
     pub(super) fn write(&mut self, place: Place, sector: Sector) {
         match (place, sector) {
-            (Place::Lease(slot), sector @ Sector::Delta { .. }) => self.leases[slot] = sector,
-            (Place::Leader, sector @ Sector::Leader(_)) => self.resource.leader = sector,
-            (Place::Block(slot), Sector::HostBlock(block)) => self.resource.blocks[slot] = block,
-            (Place::Block(slot), Sector::Zero) => self.resource.blocks[slot] = HostBlock::default(),
+            (Place::Lease(slot), sector @ Sector::Delta { .. }) => self.leases[slot] = Some(Box::new(sector)),
+            (Place::Leader, sector @ Sector::Leader(_)) => self.resource_mut().leader = sector,
+            (Place::Block(slot), Sector::HostBlock(block)) => self.resource_mut().blocks[slot] = block,
+            (Place::Block(slot), Sector::Zero) => self.resource_mut().blocks[slot] = HostBlock::default(),
             (place, sector) => panic!("{sector:?} was written to {place:?}"),
         }
+    }
+
+    fn resource_mut(&mut self) -> &mut Resource {
+        self.resource.get_or_insert_with(|| Box::new(self.before.resource.clone()))
     }
 }
 

@@ -2,7 +2,7 @@
 //! depends only on the host, the sectors and the action, so the space computes each step only once.
 
 use super::canon;
-use super::disk::{Disk, Layout, Place};
+use super::disk::{Layout, Overlay, Place, View};
 use super::host::{Client, Ghost, Guest, HostState, Io, IoKind, RunningHost};
 use super::setting::Setting;
 use super::{HostStep, Looks};
@@ -15,6 +15,7 @@ use lease_core::api::{
 use lease_core::format::Sector;
 use lease_core::numbers::{Generation, Lver, Second, Time};
 use lease_core::{Engine, Refusal};
+use std::collections::VecDeque;
 
 /// Things that may happen in a step, one bit each. They show which situations the space has reached. They also report
 /// violations that the state after the step does not show.
@@ -86,7 +87,7 @@ pub(super) struct Machine<'a> {
     world: &'a Setting,
     index: usize,
     pub(super) host: HostState,
-    pub(super) disk: Disk,
+    pub(super) disk: Overlay<'a>,
     now: Second,
     /// Which parts of the disk the step may read. The other parts of `disk` are placeholders.
     looks: Looks,
@@ -126,11 +127,12 @@ impl<'a> Machine<'a> {
         world: &'a Setting,
         index: usize,
         host: HostState,
-        disk: Disk,
+        disk: View<'a>,
         now: Second,
         looks: Looks,
     ) -> Machine<'a> {
-        let turns = vec![Turn::default()];
+        let (disk, mut turns) = (Overlay::new(disk), Vec::with_capacity(8));
+        turns.push(Turn::default());
         let (kept, vanished) = (Vec::new(), Vec::new());
         let mut machine =
             Machine { world, index, host, disk, now, looks, marks: 0, turns, kept, vanished, claims: false };
@@ -520,12 +522,12 @@ impl<'a> Machine<'a> {
 
     /// The disk as this host sees it. In a role space, the first host always sees the same records of the ideal
     /// observers.
-    fn seen(&self) -> Disk {
-        let mut disk = self.disk.clone();
+    fn seen(&self) -> View<'_> {
+        let mut disk = self.disk.view();
         if self.sees_constants() {
             for (slot, constant) in self.world.constant.iter().enumerate() {
                 if let Some(lease) = constant {
-                    disk.leases[slot] = lease.clone();
+                    disk.leases[slot] = lease;
                 }
             }
         }
@@ -549,26 +551,24 @@ impl<'a> Machine<'a> {
 
     /// Passes an input to the engine, and executes all outputs that follow from it.
     fn feed(&mut self, input: Input) {
-        let mut inputs = vec![input];
-        while !inputs.is_empty() {
-            let input = inputs.remove(0);
+        let (mut first, mut inputs, mut outputs) = (Some(input), VecDeque::new(), Vec::new());
+        while let Some(input) = first.take().or_else(|| inputs.pop_front()) {
             if self.on().daemon_stopped {
                 self.on().inbox.push(input);
                 continue;
             }
             let now = self.time();
-            let mut outputs = Vec::new();
             let Some(engine) = &mut self.on().engine else { return };
             engine.handle(now, input, &mut outputs);
-            for output in outputs {
+            for output in outputs.drain(..) {
                 if let Some(answer) = self.execute_output(output) {
-                    inputs.push(answer);
+                    inputs.push_back(answer);
                 }
             }
             // The main loop evaluates new data at once, so that observers count ages from the earliest possible time.
             if inputs.is_empty() && self.on().wake_of(Task::Main) == Some(now) {
                 self.on().set_wake(Task::Main, None);
-                inputs.push(Input::Wake { task: Task::Main });
+                inputs.push_back(Input::Wake { task: Task::Main });
             }
         }
     }

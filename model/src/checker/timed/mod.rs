@@ -51,7 +51,7 @@ mod tell;
 mod tests;
 
 use self::canon::Part;
-use self::disk::{Disk, Resource, SLOTS};
+use self::disk::{Disk, Overlay, Resource, SLOTS};
 use self::host::{Client, Guest, HostState, IoKind, RunningHost};
 use self::machine::{Machine, marks};
 use self::setting::{HOSTS, Setting};
@@ -286,10 +286,10 @@ impl Timed {
             for index in (0..count).filter(|index| self.setting.is_observer(*index)) {
                 let what = if round == 0 { HostStep::Boot } else { HostStep::Tick };
                 let (host, now) = (hosts[index].clone(), Second(shown[index]));
-                let mut machine = Machine::new(&self.setting, index, host, disk, now, Looks::EVERYWHERE);
+                let mut machine = Machine::new(&self.setting, index, host, disk.view(), now, Looks::EVERYWHERE);
                 machine.run(what);
                 seen(what, &machine);
-                (hosts[index], disk) = (machine.host, machine.disk);
+                (disk, hosts[index]) = (machine.disk.to_disk(), machine.host);
                 shown[index] += 1;
             }
         }
@@ -545,8 +545,24 @@ impl Timed {
     }
 
     /// Returns the effect of a step. Computes it only if it is not known.
+    #[inline(always)]
     fn effect(&self, state: &State, index: usize, what: HostStep, room: &mut Scratch) -> Effect {
         let offer = self.offers(state, index).find(what);
+        match offer.and_then(|offer| offer.effect.get()) {
+            Some(effect) => *effect,
+            None => self.look_up_effect(state, index, what, offer, room),
+        }
+    }
+
+    #[inline(never)]
+    fn look_up_effect(
+        &self,
+        state: &State,
+        index: usize,
+        what: HostStep,
+        offer: Option<&Offer>,
+        room: &mut Scratch,
+    ) -> Effect {
         let looks = offer.map_or_else(|| self.looks(self.host(state, index), index, what), |offer| offer.looks);
         let work_out = || {
             let effect = self.work_out(state, index, what, looks);
@@ -572,31 +588,30 @@ impl Timed {
     fn work_out(&self, state: &State, index: usize, what: HostStep, looks: Looks) -> Effect {
         let setting = &self.setting;
         let slot = setting.slot_of[index];
-        let mut before = self.formatted.clone();
+        let mut before = self.formatted.view();
         if looks.leases {
-            before.leases = std::array::from_fn(|slot| self.lease(state, slot).clone());
+            before.leases = std::array::from_fn(|slot| self.lease(state, slot));
         } else {
-            before.leases[slot] = Sector::Zero;
+            before.leases[slot] = &Sector::Zero;
         }
         if looks.resource {
-            before.resource = self.resource(state).clone();
+            before.resource = self.resource(state);
         }
         let shown = setting.now(index).after(u64::from(what == HostStep::Tick));
-        let host = self.host(state, index).clone();
+        let mut machine = Machine::new(setting, index, self.host(state, index).clone(), before, shown, looks);
         let worked = catch_unwind(AssertUnwindSafe(|| {
-            let mut machine = Machine::new(setting, index, host, before.clone(), shown, looks);
             machine.run(what);
             canon::local(setting, index, &mut machine.host, shown);
-            machine
         }));
         match worked {
-            Ok(mut machine) => {
-                canon::resource(setting, &mut machine.disk.resource);
-                let Machine { host, disk, marks, .. } = machine;
-                let lease = (disk.leases[slot] != before.leases[slot])
-                    .then(|| self.leases[slot].part_id(disk.leases[slot].clone(), slot, setting));
-                let resource =
-                    (disk.resource != before.resource).then(|| self.resources.part_id(disk.resource, 0, setting));
+            Ok(()) => {
+                let Machine { host, disk: Overlay { mut leases, mut resource, .. }, marks, .. } = machine;
+                let lease = leases[slot].take().filter(|lease| **lease != *before.leases[slot]);
+                let lease = lease.map(|lease| self.leases[slot].part_id(*lease, slot, setting));
+                // The resource of a state is in this form already.
+                resource.iter_mut().for_each(|resource| canon::resource(setting, resource));
+                let resource = resource.filter(|resource| **resource != *before.resource);
+                let resource = resource.map(|resource| self.resources.part_id(*resource, 0, setting));
                 let host = self.hosts[index].part_id(host, index, setting);
                 Effect { host, lease, resource, marks, panicked: None }
             }

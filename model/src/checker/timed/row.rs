@@ -45,7 +45,7 @@ impl Timed {
                 hosts[index] = self.summary(&state, index);
             }
         }
-        self.judge(state, &hosts)
+        self.judge(state, &hosts, renaming.disk)
     }
 
     /// Determines how to rename a row. Must read nothing of the hosts except their numbers.
@@ -78,7 +78,7 @@ impl Timed {
             let same = same_version && parts[part].iter().zip(own).all(|(number, target)| number.value == *target);
             (!same).then(|| self.targets.id((own.into(), present)))
         };
-        let mut renaming = Renaming { leases: state.leases, resource: state.resource, hosts: [None; HOSTS] };
+        let mut renaming = Renaming { leases: state.leases, resource: state.resource, disk: 0, hosts: [None; HOSTS] };
         for (slot, id) in renaming.leases.iter_mut().take(slots).enumerate() {
             if let Some(targets) = targets_of(slot) {
                 *id = self.rename(Column::Lease(slot as u8), *id, targets, cache);
@@ -90,7 +90,16 @@ impl Timed {
         if let Some(targets) = targets_of(SLOTS + HOSTS) {
             renaming.resource = self.rename(Column::Resource, state.resource, targets, cache);
         }
-        renaming
+        Renaming { disk: self.disk_hash(&renaming.leases, renaming.resource), ..renaming }
+    }
+
+    /// Returns the content hash of the sectors with these ids.
+    pub(super) fn disk_hash(&self, leases: &[u32; SLOTS], resource: u32) -> u64 {
+        let mut hashes = [0; SLOTS];
+        for (slot, hash) in hashes.iter_mut().enumerate().take(self.setting.layout.slots.len()) {
+            *hash = self.leases[slot].hash(leases[slot]);
+        }
+        content_hash(&(hashes, self.resources.hash(resource)))
     }
 
     /// Renames the numbers in one part, and returns the new id. `targets` is the id of [`Targets`].
@@ -105,8 +114,9 @@ impl Timed {
         })
     }
 
-    /// Completes a row: sets the round, the owners, the violation if there is one, and the fingerprint.
-    pub(super) fn judge(&self, mut state: State, hosts: &Summaries<'_>) -> State {
+    /// Completes a row: sets the round, the owners, the violation if there is one, and the fingerprint. `disk`: the
+    /// content hash of its sectors.
+    pub(super) fn judge(&self, mut state: State, hosts: &Summaries<'_>, disk: u64) -> State {
         let (mut ticking, mut owned_slots, mut late, mut twice) = (0, 0, false, false);
         state.owners = 0;
         for (index, (host, slot)) in hosts.iter().zip(&self.setting.slot_of).enumerate() {
@@ -132,37 +142,29 @@ impl Timed {
                 ViolationKind::Nothing
             };
         }
-        state.print = self.print(&state, hosts);
+        state.print = self.print(&state, hosts, disk);
         state
     }
 
     /// The fingerprint. It is the same for all states that differ only by an exchange of equal hosts.
-    fn print(&self, state: &State, summaries: &Summaries<'_>) -> u64 {
-        let setting = &self.setting;
+    #[inline(always)]
+    fn print(&self, state: &State, [a, b, c]: &Summaries<'_>, disk: u64) -> u64 {
         let wrong = match state.finding {
             ViolationKind::Nothing => 0,
             ViolationKind::Violated(property) => 1 + property as u64,
             ViolationKind::Panicked(message) => self.messages.hash(message) << 16 | 0xff,
         };
+        let symmetric = if self.setting.exchanges.len() > 1 { self.symmetric_print(state, wrong) } else { None };
+        symmetric.unwrap_or_else(|| content_hash(&(u64::from(state.ticked) << 8 | wrong, a.hash, b.hash, c.hash, disk)))
+    }
+
+    /// Returns the smallest fingerprint among all exchanges of equal hosts, or `None` if a part cannot be exchanged.
+    fn symmetric_print(&self, state: &State, wrong: u64) -> Option<u64> {
+        let (setting, hosts) = (&self.setting, self.hosts());
         let fold = |ticked: u8, parts: &[u64; 2 * HOSTS + 1]| {
             let [a, b, c, d, e, f, g] = *parts;
             content_hash(&(u64::from(ticked) << 8 | wrong, a, b, c, d, e, f, g))
         };
-        let (hosts, slots) = (self.hosts(), setting.layout.slots.len());
-        let plain = || {
-            let mut parts = [0; 2 * HOSTS + 1];
-            for (part, host) in parts.iter_mut().zip(summaries) {
-                *part = host.hash;
-            }
-            for slot in 0..slots {
-                parts[HOSTS + slot] = self.leases[slot].hash(state.leases[slot]);
-            }
-            parts[2 * HOSTS] = self.resources.hash(state.resource);
-            fold(state.ticked, &parts)
-        };
-        if setting.exchanges.len() == 1 {
-            return plain();
-        }
         // The hosts, then the slots of the same hosts, then the resource.
         let mut tables = [None; 2 * HOSTS + 1];
         for host in 0..hosts {
@@ -174,7 +176,7 @@ impl Timed {
         if resource.value.has_blocks()
             || (0..hosts).any(|host| tables[host].is_none() || tables[HOSTS + host].is_none())
         {
-            return plain();
+            return None;
         }
         tables[2 * HOSTS] = resource.hashes(setting).as_ref();
         let prints = setting.exchanges.iter().enumerate().map(|(at, exchange)| {
@@ -186,6 +188,6 @@ impl Timed {
             placed[2 * HOSTS] = tables[2 * HOSTS].map_or(0, |hashes| hashes[at]);
             fold(symmetry::moved(state.ticked, exchange), &placed)
         });
-        prints.min().expect("nobody is exchanged in one of them")
+        prints.min()
     }
 }

@@ -1,8 +1,8 @@
 //! Proofs that a canonical state stands for all that it was made from: on random walks, and on every state of a small world.
 
-use super::super::canon::Renaming;
 use super::super::host::{BallotHost, NOON, Position};
 use super::super::parts::SectorPart;
+use super::super::renaming::Renaming;
 use super::super::{BLOCKS, Ballots, HostPart, LEADER, Move, PARTS, REFEREE, Row, Scratch};
 use super::{CALM, world};
 use crate::checker::Space;
@@ -31,10 +31,7 @@ const ENOUGH: u64 = 18;
 impl Ballots {
     /// A step as it is, its numbers left alone.
     fn raw_step(&self, row: &Row, action: Move) -> Row {
-        let looks = self.looks(&self.hosts.get(row.parts[usize::from(action.host)]).host, action.kind);
-        let room = &mut Scratch::nothing();
-        let stepped = self.stepped(&row.parts, action.host, action.kind, looks, room);
-        self.as_it_is(self.after(row.parts, action, &stepped, room), row)
+        self.as_it_is(self.moved(row.parts, action, &mut Scratch::nothing()))
     }
 
     /// What may happen, gaps being what they are.
@@ -78,7 +75,7 @@ impl Ballots {
         let mut parts = canonical.parts;
         let renaming = Renaming::spreading(self.sets(&parts), &self.ground, &mut |end| dice.below(end));
         let floor = renaming.new_floor();
-        self.rename(&mut parts, self.renamings.id(renaming), &mut Scratch::nothing());
+        self.rename(&mut parts, &self.narrow(&renaming), &mut Scratch::nothing());
         for host in 0..self.here() {
             let part = self.sectors.get(parts[BLOCKS + host]);
             let block = match part.sector {
@@ -101,7 +98,7 @@ impl Ballots {
             }
         }
         self.spread_leader(&mut parts, dice);
-        self.as_it_is(parts, canonical)
+        self.as_it_is(parts)
     }
 
     /// The version in the block of a host on disk, if blocks grow; 0: none.
@@ -244,7 +241,7 @@ impl Ballots {
             *part = self.sector_part_since(position, sector, was);
         }
         parts[REFEREE] = self.referee_part(other.referees.get(row.parts[REFEREE]).monitor.clone());
-        self.as_it_is(parts, &Row::NOTHING)
+        self.as_it_is(parts)
     }
 }
 

@@ -4,6 +4,7 @@
 //! A path puts everything into one order, but most turns could happen in another order as well. Only turns that touch
 //! the same sectors, or that begin or end an ownership, must keep theirs.
 
+use super::super::disk::View;
 use super::super::host::{HostState, IoKind};
 use super::super::machine::{Footprint, Machine, Turn};
 use super::super::setting::HOSTS;
@@ -214,9 +215,7 @@ impl Timed {
 
     /// Executes a step of one host in a state.
     fn machine_at(&self, row: &State, index: usize, what: HostStep) -> Machine<'_> {
-        let mut disk = self.formatted.clone();
-        disk.leases = std::array::from_fn(|slot| self.lease(row, slot).clone());
-        disk.resource = self.resource(row).clone();
+        let disk = View { leases: std::array::from_fn(|slot| self.lease(row, slot)), resource: self.resource(row) };
         let now = Second(self.setting.now(index).0 + u64::from(what == HostStep::Tick));
         let host = self.host(row, index).clone();
         let mut machine = Machine::new(&self.setting, index, host, disk, now, Looks::EVERYWHERE);

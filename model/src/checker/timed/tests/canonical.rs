@@ -63,13 +63,13 @@ impl Raw {
         }
         self.now[index] += u64::from(what == HostStep::Tick);
         let (host, now) = (self.hosts[index].clone(), Second(self.now[index]));
-        let mut machine = Machine::new(&space.setting, index, host, self.disk.clone(), now, Looks::EVERYWHERE);
+        let mut machine = Machine::new(&space.setting, index, host, self.disk.view(), now, Looks::EVERYWHERE);
         machine.run(what);
         if let Some(property) = marks::violated(machine.marks) {
             self.wrong = ViolationKind::Violated(property);
         }
         let starts_copy = machine.marks & marks::GRANTED != 0 && space.setting.libvirt.is_some();
-        (self.hosts[index], self.disk) = (machine.host, machine.disk);
+        (self.disk, self.hosts[index]) = (machine.disk.to_disk(), machine.host);
         for (_, other) in self.hosts.iter_mut().enumerate().filter(|(other, _)| starts_copy && *other != index) {
             if let Some(on) = &mut other.on {
                 on.client.guest.outdated = on.client.guest.ran;
@@ -102,7 +102,7 @@ impl Raw {
         let state = space.row_of(hosts, disk, &now);
         let state =
             State { ticked, finding: if wrong == ViolationKind::Nothing { state.finding } else { wrong }, ..state };
-        space.judge(state, &space.summaries(&state))
+        space.judge(state, &space.summaries(&state), space.disk_hash(&state.leases, state.resource))
     }
 }
 

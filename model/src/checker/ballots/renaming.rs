@@ -1,0 +1,304 @@
+//! Renamings: replace the numbers in a part of a state, and remove the data that no longer matters.
+
+use super::canon::Shape;
+use super::host::{BallotHost, Position, ResourceContext};
+use super::leaders::LeaderDetail;
+use super::monitor::Monitor;
+use super::sets::{Sets, says_nothing};
+use super::sizes::{HOSTS, ROOM, Set, members, strides_of, top};
+use lease_core::format::{HostBlock, Sector};
+use lease_core::numbers::{Generation, HostId, Lver, Mbal, Numbers};
+
+/// New numbers for old.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) struct Renaming {
+    /// Versions below this one no longer matter.
+    floor: u32,
+    /// The data to keep of the leaders that hosts have found, that are about to be written, and that are on disk.
+    found: [LeaderDetail; HOSTS],
+    written: [LeaderDetail; HOSTS + 1],
+    /// Ballots for these versions have ended, and no host will ever read that they were won.
+    over: u32,
+    /// Ballots for versions below this one cannot succeed. Their blocks matter only to hosts that wait for an owner.
+    superseded: u32,
+    awaited: u32,
+    ballots: u32,
+    lver: [u8; ROOM],
+    stride: [u8; ROOM],
+    /// The ballot numbers that are not forgotten.
+    telling: Set,
+    /// The ballots with votes that are not settled yet.
+    voting: Set,
+    /// Ranks of votes that become settled now, and new ranks of those that were.
+    settle: [u8; 64],
+    rank: [u8; ROOM],
+    lives: [[u8; ROOM]; HOSTS],
+}
+
+impl Renaming {
+    const SAME: [u8; ROOM] = {
+        let mut same = [0; ROOM];
+        let mut number = 0;
+        while number < ROOM {
+            same[number] = number as u8;
+            number += 1;
+        }
+        same
+    };
+    const IDENTITY: Renaming = Renaming {
+        floor: 0,
+        found: [LeaderDetail::Everything; HOSTS],
+        written: [LeaderDetail::Everything; HOSTS + 1],
+        over: 0,
+        superseded: 0,
+        awaited: 0,
+        ballots: 0,
+        lver: Renaming::SAME,
+        stride: Renaming::SAME,
+        telling: !0,
+        voting: !0,
+        settle: [0; 64],
+        rank: Renaming::SAME,
+        lives: [Renaming::SAME; HOSTS],
+    };
+
+    /// Returns the half of the canonical renaming that applies to versions, leaders and generations.
+    pub(super) fn of_versions(sets: &Sets, ground: &ResourceContext) -> Renaming {
+        let mut renaming = Renaming {
+            floor: sets.floor(ground),
+            superseded: sets.superseded(ground),
+            awaited: sets.awaited(ground),
+            over: sets.over(ground),
+            ballots: sets.ballots,
+            ..Renaming::IDENTITY
+        };
+        renaming.found = sets.found.map(|slot| sets.leader_detail(slot, ground));
+        renaming.written = sets.written.map(|slot| sets.leader_detail(slot, ground));
+        if !ground.absolute {
+            sets.versions(ground).squeeze(1, 0, &mut renaming.lver);
+        }
+        for (host, lives) in sets.lives.iter().enumerate() {
+            let mut rank = 0;
+            for life in members(lives & !1) {
+                rank += 1;
+                renaming.lives[host][life] = rank;
+            }
+        }
+        renaming
+    }
+
+    /// Adds the half that applies to ballot numbers.
+    pub(super) fn with_ballots(&self, shape: &Shape) -> Renaming {
+        let mut renaming = Renaming { telling: shape.telling, voting: shape.voting, ..*self };
+        shape.strides.squeeze(shape.first_stride, 0, &mut renaming.stride);
+        // For votes of ballots below all future ballots, only the order matters.
+        let mut rank = 0;
+        for settled in members(shape.settled) {
+            rank += 1;
+            renaming.rank[settled] = rank;
+        }
+        for bal in members(shape.settling) {
+            rank += 1;
+            renaming.settle[bal] = rank;
+        }
+        renaming
+    }
+
+    /// Returns the renaming that widens by one at most one of the widest gaps of each kind in a canonical state.
+    pub(super) fn stretching(sets: &Sets, ground: &ResourceContext, stretch: u8) -> Renaming {
+        let mut renaming = Renaming { floor: sets.floor(ground), ..Renaming::IDENTITY };
+        let ways = sets.versions(ground).wide_gaps() + 1;
+        if !ground.absolute {
+            sets.versions(ground).squeeze(1, stretch % ways, &mut renaming.lver);
+        }
+        let shape = sets.shape(ground);
+        shape.strides.squeeze(shape.first_stride, stretch / ways, &mut renaming.stride);
+        renaming
+    }
+
+    /// Returns only the fields that [`Renaming::host`] reads for this host. Many renamings have the same ones, so the
+    /// host is renamed once for all of them.
+    pub(super) fn for_host(&self, me: usize) -> Renaming {
+        let mut renaming = Renaming { over: self.over, ..self.for_blocks() };
+        (renaming.found[me], renaming.written[me]) = (self.found[me], self.written[me]);
+        renaming
+    }
+
+    /// The same for a block on disk.
+    pub(super) fn for_blocks(&self) -> Renaming {
+        let Renaming { found, written, over, ballots, .. } = Renaming::IDENTITY;
+        Renaming { found, written, over, ballots, ..*self }
+    }
+
+    /// The same for the leader on disk.
+    pub(super) fn for_leader(&self) -> Renaming {
+        let mut renaming = Renaming { lver: self.lver, lives: self.lives, ..Renaming::IDENTITY };
+        renaming.written[HOSTS] = self.written[HOSTS];
+        renaming
+    }
+
+    /// The same for the monitor.
+    pub(super) fn for_monitor(&self) -> Renaming {
+        let Renaming { floor, superseded, ballots, lver, lives, .. } = *self;
+        Renaming { floor, superseded, ballots, lver, lives, ..Renaming::IDENTITY }
+    }
+
+    /// Returns a renaming that has the same effect on these ballot numbers, and says nothing about others.
+    pub(super) fn for_numbers(&self, sets: &Sets) -> Renaming {
+        let Renaming { stride, settle, rank, .. } = Renaming::IDENTITY;
+        let numbers = sets.mbals | sets.bals;
+        let (telling, voting) = (self.telling & numbers, self.voting & sets.bals);
+        let mut renaming = Renaming { stride, settle, rank, telling, voting, ..*self };
+        members(strides_of(telling)).for_each(|stride| renaming.stride[stride] = self.stride[stride]);
+        members(sets.settled).for_each(|rank| renaming.rank[rank] = self.rank[rank]);
+        members(sets.bals).for_each(|bal| renaming.settle[bal] = self.settle[bal]);
+        renaming
+    }
+
+    pub(super) fn host(&self, host: &mut BallotHost, ground: &ResourceContext, me: u8) {
+        if let Some(engine) = &mut host.engine {
+            engine.compared_leaders().for_each(|leader| self.found[usize::from(me)].apply(leader));
+            engine.forget_ballots(ground.damage, |lver| self.over >> lver.0 & 1 == 0);
+        }
+        if let Some(leader) = host.sampled_leader() {
+            self.found[usize::from(me)].apply(leader);
+        }
+        if let [leader] = &mut host.leaders_on_their_way()[..] {
+            self.written[usize::from(me)].apply(leader);
+        }
+        host.visit(ground, me, &mut Rename { renaming: self, ground });
+        host.rewrite_blocks(&mut |block| self.block(block, ground));
+    }
+
+    pub(super) fn sector(&self, sector: &mut Sector, position: Position, ground: &ResourceContext) {
+        match sector {
+            Sector::HostBlock(block) => {
+                let block = self.block(*block, ground);
+                *sector = if block == HostBlock::default() { Sector::Zero } else { Sector::HostBlock(block) };
+            }
+            other => {
+                if let Sector::Leader(leader) = other {
+                    self.written[HOSTS].apply(leader);
+                }
+                other.visit_at(ground.kind(position), &mut Rename { renaming: self, ground });
+            }
+        }
+    }
+
+    /// Renames a block. If its version no longer matters, it keeps only its ballot number. If it has the lowest version
+    /// that a leader still has, it also keeps the RELEASED flag. 3.8.5 checks that flag in blocks of any version.
+    pub(super) fn block(&self, block: HostBlock, ground: &ResourceContext) -> HostBlock {
+        let mut block = block;
+        let floor = u64::from(self.floor);
+        if block.lver.0 < u64::from(self.superseded) {
+            let lver = Lver(u64::from(Sets::awaited_upto(self.awaited, block.lver.0 as u32)));
+            let told = block.released() && lver != Lver(0);
+            let (lver, flags) = if told { (lver, HostBlock::RELEASED) } else { (Lver(0), 0) };
+            block = HostBlock { mbal: block.mbal, lver, flags, ..HostBlock::default() };
+        } else if block.lver.0 <= floor {
+            let told = block.released() && (block.lver.0 == floor || ground.flags_outlive);
+            let lver = if told && block.lver.0 == floor { block.lver } else { Lver(0) };
+            let flags = if told { HostBlock::RELEASED } else { 0 };
+            block = HostBlock { mbal: block.mbal, lver, flags, ..HostBlock::default() };
+        }
+        if says_nothing(&block) && ground.number(block.mbal) & self.telling == 0 {
+            return HostBlock::default();
+        }
+        block.visit_of(HostId::NONE, &mut Rename { renaming: self, ground });
+        block
+    }
+
+    pub(super) fn monitor(&self, monitor: &mut Monitor, ground: &ResourceContext) {
+        let floor = u64::from(self.floor);
+        let superseded = u64::from(self.superseded);
+        monitor.chosen.retain(|(lver, ..)| lver.0 > floor && lver.0 >= superseded);
+        let mut rename = Rename { renaming: self, ground };
+        for (lver, owner, generation) in &mut monitor.chosen {
+            rename.lver(lver);
+            rename.generation(*owner, generation);
+        }
+        if monitor.granted.0 < superseded {
+            monitor.granted = Lver(u64::from(Sets::awaited_upto(self.ballots, monitor.granted.0 as u32)));
+        }
+        if monitor.granted.0 < floor {
+            monitor.granted = Lver(0);
+        } else {
+            rename.lver(&mut monitor.granted);
+        }
+    }
+}
+
+#[cfg(test)]
+impl Renaming {
+    /// Returns a renaming to other numbers that have the same canonical state. `below` draws the random numbers.
+    pub(super) fn spreading(sets: Sets, ground: &ResourceContext, below: &mut dyn FnMut(usize) -> usize) -> Renaming {
+        use super::canon::{GAP, Spaced};
+        let mut renaming = Renaming::IDENTITY;
+        let mut spread = |numbers: Spaced, from: u32, into: &mut [u8; ROOM]| {
+            let (mut last, mut new) = (None, from);
+            for member in members(numbers.set) {
+                let gap = last.map_or(0, |last| member - last);
+                let climbs = last.is_some_and(|last: usize| numbers.climbing >> last & 1 == 1);
+                let wider = if last.is_some() && (!climbs || gap == GAP as usize) { below(3) as u32 } else { 0 };
+                new += gap as u32 + wider;
+                into[member] = new as u8;
+                last = Some(member);
+            }
+        };
+        spread(sets.versions(ground), 3, &mut renaming.lver);
+        let forgetful = sets.forgetful(ground);
+        let first = if forgetful { 4 } else { 0 };
+        spread(sets.strides(ground), first, &mut renaming.stride);
+        if forgetful {
+            renaming.stride[0] = below(4) as u8;
+        }
+        for lives in &mut renaming.lives {
+            let mut new = 0;
+            for life in &mut lives[1..12] {
+                new += 1 + below(2) as u8;
+                *life = new;
+            }
+        }
+        renaming
+    }
+
+    /// Returns the new number of the lowest version that matters.
+    pub(super) fn new_floor(&self) -> u64 {
+        u64::from(self.lver[1])
+    }
+}
+
+struct Rename<'a> {
+    renaming: &'a Renaming,
+    ground: &'a ResourceContext,
+}
+
+impl Numbers for Rename<'_> {
+    fn generation(&mut self, of: HostId, generation: &mut Generation) {
+        if let Some(host) = self.ground.ids.iter().position(|id| *id == of)
+            && generation.0 != 0
+        {
+            generation.0 = u64::from(self.renaming.lives[host][generation.0 as usize]);
+        }
+    }
+    fn lver(&mut self, lver: &mut Lver) {
+        lver.0 = u64::from(self.renaming.lver[lver.0 as usize]);
+    }
+    fn mbal(&mut self, mbal: &mut Mbal) {
+        if *mbal != Mbal(0) {
+            let (stride, host) = (mbal.0 / self.ground.stride, mbal.0 % self.ground.stride);
+            let telling = self.ground.number(*mbal) & self.renaming.telling != 0;
+            let stride = if telling { u64::from(self.renaming.stride[stride as usize]) } else { 0 };
+            mbal.0 = stride * self.ground.stride + host;
+        }
+    }
+    fn bal(&mut self, bal: &mut Mbal) {
+        if bal.0 < self.ground.stride && !self.ground.may_zero {
+            bal.0 = u64::from(self.renaming.rank[bal.0 as usize]);
+        } else if self.ground.number(*bal) & self.renaming.voting == 0 {
+            bal.0 = u64::from(self.renaming.settle[top(self.ground.number(*bal))]);
+        } else {
+            self.mbal(bal);
+        }
+    }
+}

@@ -1,0 +1,218 @@
+//! States as rows of ids, and how a row becomes canonical.
+
+use super::brief::Brief;
+use super::parts::{Scratch, Versions};
+use super::renaming::Renaming;
+use super::sets::Sets;
+use super::sizes::{HOSTS, members};
+use super::{Ballots, LEADER, NOBODY, PARTS, REFEREE};
+use crate::checker::intern::{Ids, content_hash, mix};
+use std::hash::{Hash, Hasher};
+
+/// No state needs more rounds of renaming.
+const ROUNDS: usize = 8;
+/// For each place, the interner of its parts: that of hosts, of sectors, or of monitors.
+const INTERNER: [usize; PARTS] = [0, 0, 0, 1, 1, 1, 1, 2];
+
+/// A state: the ids of its parts, and the sum of the hashes of their values.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Row {
+    sum: u64,
+    pub(super) parts: [u32; PARTS],
+    /// How many variants of this state a step must consider. The largest gap between two numbers stands for itself and
+    /// for all wider ones, so a step must also be tried with a stretched gap.
+    pub(super) stretches: u8,
+}
+
+impl Row {
+    pub(super) fn fingerprint(&self) -> u64 {
+        mix(self.sum).max(1)
+    }
+}
+
+impl Hash for Row {
+    #[inline]
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        state.write_u64(self.fingerprint());
+    }
+}
+
+/// A row whose parts have been looked up. A step changes few parts, so only these must be looked up again.
+#[derive(Clone, Copy)]
+pub(super) struct Draft<'a> {
+    parts: [u32; PARTS],
+    briefs: [&'a Brief; PARTS],
+}
+
+impl Draft<'_> {
+    /// Returns the brief of the whole row.
+    pub(super) fn brief(&self) -> Brief {
+        Brief::of_all(&self.briefs)
+    }
+}
+
+impl Ballots {
+    /// Looks up all parts.
+    pub(super) fn draft(&self, parts: &[u32; PARTS]) -> Draft<'_> {
+        let brief = |place: usize| if parts[place] == NOBODY { &Brief::EMPTY } else { self.brief(place, parts[place]) };
+        let mut draft = Draft { parts: *parts, briefs: [&Brief::EMPTY; PARTS] };
+        (0..PARTS).for_each(|place| draft.briefs[place] = brief(place));
+        draft
+    }
+
+    /// Replaces the parts of a draft.
+    #[inline(always)]
+    fn redraft<'a>(&'a self, draft: &mut Draft<'a>, parts: &[u32; PARTS]) {
+        for place in changed(&draft.parts, parts) {
+            draft.briefs[place] = self.brief(place, parts[place]);
+        }
+        draft.parts = *parts;
+    }
+
+    #[inline(always)]
+    fn brief(&self, place: usize, part: u32) -> &Brief {
+        self.briefs[INTERNER[place]].get_or(part, || {
+            let (hash, sets) = self.look_up(place, part);
+            Brief::new(hash, sets)
+        })
+    }
+
+    /// Returns the hash and the numbers of a part. The place of a host or sector is a part of its content.
+    fn look_up(&self, place: usize, part: u32) -> (u64, &Sets) {
+        match place {
+            0..HOSTS => (self.hosts.hash(part), &self.hosts.get(part).sets),
+            REFEREE => (self.referees.hash(part), &self.referees.get(part).sets),
+            _ => (self.sectors.hash(part), &self.sectors.get(part).sets),
+        }
+    }
+
+    /// Returns the numbers in all parts.
+    pub(super) fn sets(&self, parts: &[u32; PARTS]) -> Sets {
+        let mut sets = Sets::default();
+        for (place, part) in parts.iter().enumerate().filter(|(_, part)| **part != NOBODY) {
+            sets.add(self.look_up(place, *part).1);
+        }
+        sets
+    }
+
+    /// Whether a step has added a version or a stride to the parts `before`, whose brief is `known`.
+    pub(super) fn adds_numbers(&self, before: &[u32; PARTS], known: &Brief, after: &[u32; PARTS]) -> bool {
+        changed(before, after).any(|place| self.brief(place, after[place]).has_new_numbers(known))
+    }
+
+    /// Returns the state with these parts, without renaming.
+    #[cfg(test)]
+    pub(super) fn as_it_is(&self, parts: [u32; PARTS]) -> Row {
+        Row { sum: self.draft(&parts).brief().hash, parts, stretches: 1 }
+    }
+
+    /// Returns the canonical state with these parts.
+    pub(super) fn row(&self, parts: [u32; PARTS]) -> Row {
+        self.row_after(&self.draft(&parts), &parts, &mut Scratch::nothing())
+    }
+
+    /// The same, after a step from the state `before`.
+    pub(super) fn row_after(&self, before: &Draft<'_>, parts: &[u32; PARTS], room: &mut Scratch) -> Row {
+        let (mut draft, mut parts) = (*before, *parts);
+        // One round may remove data. The next one can then make the remaining numbers smaller.
+        for _ in 0..ROUNDS {
+            self.redraft(&mut draft, &parts);
+            let brief = draft.brief();
+            let versions = self.versions.get_or_lately(&mut room.versions, brief.versions(), |_| {
+                let sets = self.sets(&parts);
+                Versions {
+                    stretches: sets.version_stretches(&self.ground),
+                    renaming: self.renamings.id(Renaming::of_versions(&sets, &self.ground)),
+                }
+            });
+            // There are so many sets of ballot numbers that checking one is faster than looking it up.
+            let sets = brief.ballots();
+            let shape = sets.shape(&self.ground);
+            if let Some(of_versions) = versions.stretches
+                && let Some(of_ballots) = sets.ballot_stretches(&shape)
+            {
+                return Row { sum: brief.hash, parts, stretches: of_versions * of_ballots };
+            }
+            let narrowed = self.combined.get_or_lately(&mut room.combined, (versions.renaming, shape), |_| {
+                self.narrow(&self.renamings.get(versions.renaming).with_ballots(&shape))
+            });
+            self.rename(&mut parts, &narrowed, room);
+        }
+        unreachable!("each round forgets something, and there is little to forget")
+    }
+
+    /// Widens gaps in the parts of a canonical state, whose brief is `brief`.
+    pub(super) fn stretch(&self, parts: &mut [u32; PARTS], brief: &Brief, stretch: u8, room: &mut Scratch) {
+        let key = (brief.versions(), brief.ballots().shape(&self.ground), stretch);
+        let narrowed = self.stretchings.get_or_lately(&mut room.stretchings, key, |_| {
+            self.narrow(&Renaming::stretching(&self.sets(parts), &self.ground, stretch))
+        });
+        self.rename(parts, &narrowed, room);
+    }
+
+    /// Applies to each part the renaming for its place.
+    pub(super) fn rename(&self, parts: &mut [u32; PARTS], narrowed: &[u32; PARTS], room: &mut Scratch) {
+        for (place, (part, id)) in parts.iter_mut().zip(narrowed).enumerate() {
+            if *part != NOBODY {
+                let key = (place as u8, Ids([*part, *id]));
+                *part = room.renamed.get(content_hash(&key)).unwrap_or_else(|| self.rename_once(key, room));
+            }
+        }
+    }
+
+    /// Returns the id of a part after a renaming. Computes it only if it is not known.
+    #[cold]
+    fn rename_once(&self, key: (u8, Ids<2>), room: &mut Scratch) -> u32 {
+        let (place, Ids([part, id])) = (usize::from(key.0), key.1);
+        self.renamed.get_or_lately(&mut room.renamed, key, |_| {
+            // Most renamings differ only in ballot numbers that this part does not contain.
+            let renaming = self.renamings.get(id).for_numbers(self.look_up(place, part).1);
+            self.renamed_alike.get_or((key.0, part, renaming), |_| self.rename_part(place, part, &renaming))
+        })
+    }
+
+    /// Returns for each place the id of a renaming with only the fields that matter there.
+    pub(super) fn narrow(&self, renaming: &Renaming) -> [u32; PARTS] {
+        std::array::from_fn(|place| {
+            self.renamings.id(match place {
+                0..HOSTS => renaming.for_host(place),
+                LEADER => renaming.for_leader(),
+                REFEREE => renaming.for_monitor(),
+                _ => renaming.for_blocks(),
+            })
+        })
+    }
+
+    /// Returns the id of a part after a renaming.
+    fn rename_part(&self, place: usize, part: u32, renaming: &Renaming) -> u32 {
+        let ground = &self.ground;
+        match place {
+            REFEREE => {
+                let mut monitor = self.referees.get(part).monitor.clone();
+                renaming.monitor(&mut monitor, ground);
+                self.referee_part(monitor)
+            }
+            0..HOSTS => {
+                let before = self.hosts.get(part).host.as_ref();
+                let mut host = before.clone();
+                renaming.host(&mut host, ground, place as u8);
+                if host == *before {
+                    return part;
+                }
+                self.host_part_after(place as u8, host, Some(before))
+            }
+            _ => {
+                let before = self.sectors.get(part);
+                let mut sector = before.sector.clone();
+                renaming.sector(&mut sector, Ballots::position(place), ground);
+                self.sector_part_since(Ballots::position(place), sector, renaming.block(before.was, ground))
+            }
+        }
+    }
+}
+
+/// Returns the places in which two rows differ.
+#[inline(always)]
+fn changed(before: &[u32; PARTS], after: &[u32; PARTS]) -> impl Iterator<Item = usize> + use<> {
+    members((0..PARTS).fold(0, |places, place| places | u32::from(before[place] != after[place]) << place))
+}

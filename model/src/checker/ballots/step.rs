@@ -1,0 +1,313 @@
+//! The steps of one host: which are possible, what they read, and their results. Each is computed only once.
+
+use super::host::{self, BallotHost, Client, Effects, FlightOp, NOON, Position, Target};
+use super::parts::{HostPart, Looks, Scratch, StepKey, Stepped};
+use super::{BLOCKS, Ballots, Kind, LEADER, NOBODY, NOWHERE, PARTS};
+use crate::checker::intern::content_hash;
+use crate::checker::plan::BrokenDisk;
+use crate::checker::search::panic_message;
+use crate::few::SortFew as _;
+use lease_core::api::{Input, IoResult};
+use lease_core::format::{HostBlock, Sector};
+use lease_core::numbers::Generation;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+
+/// The error of a late write that has not landed: EIO.
+pub(super) const EIO: u16 = 5;
+
+impl Ballots {
+    /// What may happen to a host, as far as that depends only on the host.
+    pub(super) fn kinds(&self, host: &BallotHost) -> Vec<Kind> {
+        let mut kinds = Vec::new();
+        let late = host.late_write();
+        let torn = |flight: &host::Flight| {
+            self.plan.torn_blocks && matches!(flight.op, FlightOp::Write(Position::Block(_), ..))
+        };
+        match self.plan.broken {
+            Some(BrokenDisk::ErasedBlocks) => kinds.push(Kind::Erase),
+            Some(BrokenDisk::Initialised) => kinds.extend([Kind::Erase, Kind::Initialise]),
+            _ => {}
+        }
+        if host.engine.is_none() {
+            if let Some(ghost) = late {
+                kinds.push(Kind::LateLands);
+                kinds.extend(torn(ghost).then_some(Kind::LateTorn));
+            }
+            kinds.push(Kind::Rejoin);
+            kinds.sort_few();
+            return kinds;
+        }
+        for (index, flight) in host.flights.iter().enumerate().filter(|(_, flight)| !flight.late) {
+            kinds.push(Kind::Io(index as u8));
+            if self.plan.broken == Some(BrokenDisk::LosesWrites) && matches!(flight.op, FlightOp::Write(..)) {
+                kinds.push(Kind::Lose(index as u8));
+            }
+            if let FlightOp::Write(_, _, landed) = flight.op
+                && self.plan.late_writes != Some(0)
+            {
+                if !landed {
+                    kinds.push(Kind::CrashWithGhost(index as u8));
+                }
+                let waits = host.wakes.iter().position(|(task, _)| *task == flight.task);
+                kinds.extend(waits.map(|index| Kind::TimeOut(index as u8)));
+            }
+        }
+        if let Some(flight) = late {
+            kinds.push(Kind::LateLands);
+            kinds.extend((!flight.is_ghost()).then_some(Kind::LateFails));
+            kinds.extend(torn(flight).then_some(Kind::LateTorn));
+        }
+        for (index, (task, _)) in host.wakes.iter().enumerate() {
+            if !host.awaits_io(*task) {
+                kinds.push(Kind::Wake(index as u8));
+            }
+        }
+        if matches!(host.client, Client::Holding(_)) {
+            kinds.push(Kind::Release);
+        }
+        if host.may_ask() && !self.ground.eager {
+            kinds.push(Kind::Ask);
+        }
+        kinds.push(Kind::Crash);
+        kinds.sort_few();
+        kinds
+    }
+
+    /// What a step of a host reads apart from the host itself.
+    pub(super) fn looks(&self, host: &BallotHost, kind: Kind) -> Looks {
+        let (Kind::Io(index) | Kind::Sample(index)) = kind else { return Looks::default() };
+        let FlightOp::Read(target, sampled) = &host.flights[usize::from(index)].op else { return Looks::default() };
+        let whole = matches!(kind, Kind::Io(_)) && self.ground.eager;
+        match (target, sampled.len()) {
+            // When a read of the area completes, the engine needs to know which hosts are alive.
+            (Target::Area, 0) => Looks { sector: Some(LEADER as u8), blocks: whole, lives: whole, ..Looks::default() },
+            (Target::Area, 1) => Looks { blocks: true, lives: true, ..Looks::default() },
+            (Target::Area, _) => Looks { lives: true, ..Looks::default() },
+            (Target::Blocks, 0) => Looks { blocks: true, ..Looks::default() },
+            (Target::Sector(position), 0) => {
+                Looks { sector: Some(Ballots::place(*position) as u8), ..Looks::default() }
+            }
+            (Target::Delta(other), 0) => Looks { delta: Some(*other), ..Looks::default() },
+            _ => Looks::default(),
+        }
+    }
+
+    /// The ids and generations that a step reads.
+    fn looks_at(&self, parts: &[u32; PARTS], looks: Looks) -> [u32; BLOCKS + 1] {
+        let mut looks_at = [NOBODY; BLOCKS + 1];
+        if let Some(place) = looks.sector {
+            looks_at[0] = parts[usize::from(place)];
+        }
+        if looks.blocks {
+            for (to, from) in looks_at[1..].iter_mut().zip(BLOCKS..BLOCKS + self.here()) {
+                *to = parts[from];
+            }
+        }
+        if let Some(other) = looks.delta {
+            looks_at[0] = self.hosts.get(parts[usize::from(other)]).life >> 1;
+        }
+        if looks.lives {
+            looks_at[BLOCKS] = self.hosts_of(parts).fold(0, |lives, part| lives << 8 | part.life);
+        }
+        looks_at
+    }
+
+    pub(super) fn stepped(
+        &self,
+        parts: &[u32; PARTS],
+        host: u8,
+        kind: Kind,
+        looks: Looks,
+        room: &mut Scratch,
+    ) -> Stepped {
+        let key = StepKey { host: parts[usize::from(host)], kind, looks_at: self.looks_at(parts, looks) };
+        self.steps.get_or_lately(&mut room.steps, key, |key| self.step(key))
+    }
+
+    /// Computes a step.
+    fn step(&self, key: &StepKey) -> Stepped {
+        let part = self.hosts.get(key.host);
+        let mut host = part.host.as_ref().clone();
+        let mut effects = Effects::default();
+        let landed = match self.guarded(|| self.take(&mut host, part.me, key, &mut effects)) {
+            Ok(landed) => landed,
+            Err(panicked) => return panicked,
+        };
+        self.note(key.kind, &mut effects);
+        // A host draws the same conclusion from many different contents of the disk.
+        let result = content_hash(&(part.me, &host, &effects, &landed));
+        self.settled.get_or(result, |_| self.settle(part, host, effects, landed, key.kind))
+    }
+
+    /// Runs code of the engine. If it panics, returns a step that says so.
+    fn guarded<T>(&self, run: impl FnOnce() -> T) -> Result<T, Stepped> {
+        catch_unwind(AssertUnwindSafe(run)).map_err(|panic| {
+            let host = self.panics.id(panic_message(&*panic));
+            Stepped { host, place: NOWHERE, panicked: true, ..Stepped::default() }
+        })
+    }
+
+    /// Completes a step of the host `part`, and interns the result.
+    fn settle(
+        &self,
+        part: &HostPart,
+        mut host: BallotHost,
+        mut effects: Effects,
+        landed: Option<(Position, Sector)>,
+        kind: Kind,
+    ) -> Stepped {
+        if let Err(panicked) = self.guarded(|| self.ground.settle(&mut host, &mut effects)) {
+            return panicked;
+        }
+        self.note(kind, &mut effects);
+        let (place, sector) = landed.map_or((NOWHERE, 0), |(position, sector): (Position, Sector)| {
+            (Ballots::place(position) as u8, self.sector_part(position, sector))
+        });
+        let effects = u16::try_from(self.effects.id(effects)).expect("few things can be chosen and granted");
+        Stepped { host: self.host_part_after(part.me, host, Some(&part.host)), sector, place, panicked: false, effects }
+    }
+
+    /// Executes a step. Returns the sector that it has written, if there is one.
+    fn take(&self, host: &mut BallotHost, me: u8, key: &StepKey, effects: &mut Effects) -> Option<(Position, Sector)> {
+        let ground = &self.ground;
+        let late = |host: &BallotHost| host.flights.iter().position(|flight| flight.late).expect("it is under way");
+        match key.kind {
+            Kind::Io(index) => return self.io(host, usize::from(index), key, effects),
+            Kind::Sample(index) => {
+                let FlightOp::Read(_, sampled) = &mut host.flights[usize::from(index)].op else {
+                    unreachable!("only reads are sampled")
+                };
+                sampled.push(self.sectors.get(key.looks_at[0]).sector.clone());
+            }
+            Kind::Wake(index) | Kind::TimeOut(index) => {
+                let (task, at) = host.wakes.remove(usize::from(index));
+                if let Some(flight) = host.flights.iter_mut().find(|flight| flight.task == task && !flight.late) {
+                    flight.late = true;
+                }
+                ground.feed(host, host::due(at), Input::Wake { task }, effects);
+            }
+            Kind::LateLands | Kind::LateTorn | Kind::LateFails => {
+                let flight = host.flights.remove(late(host));
+                let ghost = flight.is_ghost();
+                let FlightOp::Write(position, sector, landed) = flight.op else { unreachable!("only writes are late") };
+                let result = if key.kind == Kind::LateFails { IoResult::Failed(EIO) } else { IoResult::Written };
+                if host.engine.is_some() && !ghost {
+                    ground.feed(host, NOON, Input::IoDone { slot: flight.slot, result }, effects);
+                }
+                return match key.kind {
+                    Kind::LateLands if !landed => Some((position, *sector)),
+                    Kind::LateTorn if !landed => Some((position, torn())),
+                    _ => None,
+                };
+            }
+            Kind::Ask => ground.ask(host, effects),
+            Kind::Release => ground.release(host, effects),
+            Kind::Crash => host.crash(None),
+            Kind::CrashWithGhost(index) => host.crash(Some(usize::from(index))),
+            Kind::Rejoin => {
+                let mut flights = std::mem::take(&mut host.flights);
+                flights.retain(|_| self.plan.broken == Some(BrokenDisk::GhostsForEver));
+                *host = BallotHost { flights, ..ground.host(me, host.generation.next(), host.acquires) };
+            }
+            Kind::Lose(index) => {
+                let flight = host.flights.remove(usize::from(index));
+                ground.feed(host, NOON, Input::IoDone { slot: flight.slot, result: IoResult::Written }, effects);
+            }
+            Kind::Erase => return Some((Position::Block(me), Sector::Zero)),
+            Kind::Initialise => return Some((Position::Leader, Sector::Leader(ground.fresh_leader()))),
+        }
+        None
+    }
+
+    /// Executes the next step of an I/O. Returns the sector that it has written, if there is one.
+    fn io(
+        &self,
+        host: &mut BallotHost,
+        index: usize,
+        key: &StepKey,
+        effects: &mut Effects,
+    ) -> Option<(Position, Sector)> {
+        let fused = self.plan.reductions.completion;
+        let sector = |id: u32| self.sectors.get(id).sector.clone();
+        let blocks = || key.looks_at[1..BLOCKS].iter().filter(|id| **id != NOBODY).map(|id| sector(*id));
+        let mut wrote = None;
+        let mut data = None;
+        let flight = &mut host.flights[index];
+        match &mut flight.op {
+            // Most steps read the whole area at once. They need no copies of the sectors.
+            FlightOp::Read(target @ (Target::Area | Target::Blocks), sampled)
+                if fused && sampled.is_empty() && (self.ground.eager || *target == Target::Blocks) =>
+            {
+                let bytes = |id: &u32| if *id == NOBODY { Arc::default() } else { self.sectors.get(*id).bytes.clone() };
+                data = Some(self.ground.data(*target, key.looks_at[..=self.here()].iter().map(bytes)));
+            }
+            FlightOp::Write(position, sector, landed) => {
+                if !*landed {
+                    *landed = true;
+                    wrote = Some((*position, sector.as_ref().clone()));
+                    if !fused {
+                        return wrote;
+                    }
+                }
+            }
+            FlightOp::Read(target, sampled) => {
+                let before = sampled.len();
+                match target {
+                    Target::Area if before == 0 => {
+                        sampled.push(sector(key.looks_at[0]));
+                        if !self.ground.eager {
+                            return None;
+                        }
+                        sampled.extend(blocks());
+                    }
+                    Target::Area if before == 1 => sampled.extend(blocks()),
+                    Target::Blocks if before == 0 => {
+                        sampled.push(Sector::Zero);
+                        sampled.extend(blocks());
+                    }
+                    Target::Sector(_) if before == 0 => sampled.push(sector(key.looks_at[0])),
+                    Target::Delta(other) if before == 0 => {
+                        let lease = self.ground.record(*other, Generation(u64::from(key.looks_at[0])));
+                        sampled.push(Sector::Delta { lease, bitmap: Box::new(lease_core::format::Bitmap::EMPTY) });
+                    }
+                    _ => {}
+                }
+                if !fused && sampled.len() != before {
+                    return None;
+                }
+            }
+        }
+        let flight = host.flights.remove(index);
+        let result = match &flight.op {
+            FlightOp::Write(..) => IoResult::Written,
+            FlightOp::Read(target, sampled) => {
+                IoResult::Read(data.unwrap_or_else(|| self.ground.data(*target, sampled.iter().map(Sector::encode))))
+            }
+        };
+        let looks = matches!(flight.op, FlightOp::Read(Target::Area, _));
+        if looks {
+            let lives = key.looks_at[BLOCKS];
+            let others: Vec<_> = (0..self.here())
+                .map(|other| {
+                    let life = lives >> (8 * (self.here() - 1 - other));
+                    (self.ground.record(other as u8, Generation(u64::from(life >> 1 & 0x7f))), life & 1 == 1)
+                })
+                .collect();
+            self.ground.assume_observed(host, &others);
+        }
+        self.ground.feed(host, NOON, Input::IoDone { slot: flight.slot, result }, effects);
+        if looks {
+            self.ground.assume_observed(host, &[]);
+        }
+        wrote
+    }
+}
+
+/// The content of a block after a torn write. It is neither the old nor the new content, and its checksum is wrong.
+/// Engines can only see that it is damaged.
+fn torn() -> Sector {
+    let mut bytes = HostBlock { flags: HostBlock::RELEASED, ..HostBlock::default() }.sector().to_vec();
+    bytes[0] ^= 0xff;
+    Sector::Other(Arc::from(bytes))
+}
