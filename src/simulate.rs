@@ -77,7 +77,7 @@ pub(crate) struct Arguments {
     /// an index of all verdicts. A new name without an extension is a folder
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    /// Write the content of the disk at the end as a raw image (one scenario, one seed)
+    /// Write the leases on the disk at the end as a raw image (one scenario, one seed)
     #[arg(long, value_name = "FILE", requires = "seed")]
     keep_image: Option<PathBuf>,
     #[command(flatten)]
@@ -260,7 +260,7 @@ fn check_layout(scenario: &Scenario) -> Result<(), Misuse> {
     Ok(())
 }
 
-/// Writes the content of disk 0 at the end of the run to a sparse file.
+/// Writes the areas of disk 0 at the end of the run to a sparse file.
 fn keep_image(run: &Rerun, image: &Destination) -> Result<(), Misuse> {
     if run.head().verdict == Claim::Asserted {
         return Err(Misuse::new("--keep-image: expected a run that comes to an end, found an assertion"));
@@ -278,9 +278,11 @@ fn keep_image(run: &Rerun, image: &Destination) -> Result<(), Misuse> {
         return Err(Misuse::new(format_args!("cannot write {}: interrupted", image.path().display())));
     }
     let platter = world.disk(DiskId(0)).platter();
+    // The sectors of guests follow the areas. No real volume of leases has them.
+    let size = world.setup().vms.first().map_or(platter.size(), |vm| vm.place.offset);
     image.write(|file| {
-        file.set_len(platter.size())?;
-        for (offset, bytes) in platter.pieces() {
+        file.set_len(size)?;
+        for (offset, bytes) in platter.pieces().filter(|(offset, _)| *offset < size) {
             file.seek(SeekFrom::Start(offset))?;
             file.write_all(&bytes)?;
         }

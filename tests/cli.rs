@@ -221,6 +221,17 @@ fn the_disk_of_a_run_is_kept_as_an_image() {
 }
 
 #[test]
+fn the_image_of_a_run_with_machines_contains_only_leases() {
+    let folder = folder("image-of-machines");
+    let file = path(&folder, "disk.img");
+    let run = leaselab(&["simulate", "vm-power-loss", "--seed", "1", "--keep-image", &file]);
+    assert_eq!(run.status.code(), Some(0), "{}", stdout(&run));
+    assert_eq!(std::fs::metadata(&file).unwrap().len() % (1 << 20), 0);
+    let imported = leaselab(&["scenario", "import", "--from-image", &file]);
+    assert_eq!(imported.status.code(), Some(0), "{imported:?}");
+}
+
+#[test]
 fn the_list_names_everything() {
     let output = leaselab(&["list", "--json"]);
     let list: Value = serde_json::from_str(&stdout(&output)).expect("it is JSON");
