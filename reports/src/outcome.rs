@@ -65,10 +65,11 @@ pub fn headline_of_all(judged: &[Judged], only: Option<Property>) -> String {
     }
 }
 
-/// Returns the headline of a red gate. If no check is `wrong`, the gate is red because of a recorded conversation.
+/// Returns the headline of a red gate. If no check is `wrong`, the gate is red because of a recorded answer: of
+/// the daemon, of the manager, or about a storage domain.
 pub fn headline_of_red_gate(wrong: usize, all: usize) -> String {
     match wrong {
-        0 => "Daemon or manager does not act as was recorded".to_owned(),
+        0 => "An answer differs from the recorded one".to_owned(),
         _ => format!("{wrong} of {} went wrong", counted(all as u64, "check")),
     }
 }

@@ -5,7 +5,7 @@ use crate::{check, interrupt};
 use reports::account::{Account, counted};
 use reports::results::Judged;
 use reports::{outcome, table};
-use scenarios::conversations::{Different, conversations};
+use scenarios::conversations::{Conversation, Different, conversations};
 use std::fmt::Write as _;
 use std::path::Path;
 
@@ -18,7 +18,9 @@ pub(super) fn green(checked: &[Checked<'_>], more: u64, seconds: u64) -> String 
     let worlds = checked.iter().filter(|checked| checked.answer.is_some()).count();
     let mut text = format!("GREEN after {seconds} s: all {} checks are as expected.\n", checked.len());
     let _ = writeln!(text, "They took {runs} and {worlds} searches of small worlds.");
-    let _ = writeln!(text, "The engine answered all {} conversations as sanlock 3.8.5 did.", conversations().len());
+    let all = conversations();
+    let (all, partly) = (all.len(), all.into_iter().filter(Conversation::has_known_difference).count());
+    let _ = writeln!(text, "The engine answered {all} conversations as sanlock 3.8.5 did, {partly} only in part.");
     if more > 0 {
         let _ = writeln!(text, "There was no violation in {more} more seeds.");
     }

@@ -119,7 +119,7 @@ impl ChecksPage<'_> {
         });
         let answers = self.other_answers.first().map(|first| {
             let note = format!("Conversations or timelines that differ: {}.", self.other_answers.len());
-            item(Severity::Bad, html!("Daemon or manager does not act as was recorded"), first, &note)
+            item(Severity::Bad, html!("{}", outcome::headline_of_red_gate(0, 0)), first, &note)
         });
         let items = checks.chain(answers).collect::<Html>();
         let more = match wrong.len().saturating_sub(DESCRIBED) {

@@ -97,6 +97,13 @@ impl Conversation {
         matches!(self.file, "faults.txt" | "rare.txt")
     }
 
+    /// Whether it contains an answer of 3.8.5 that the engine is known not to give.
+    pub fn has_known_difference(&self) -> bool {
+        let areas = Areas { offset: command::MIB, ..Areas::default() };
+        let is_other = |answers: &[String; 2]| answers[column(ProfileName::Sanlock385)] == OTHER;
+        self.text.contains(OTHER) && self.lines(&areas).any(|(_, line)| line.answers.as_ref().is_some_and(is_other))
+    }
+
     /// Returns the lines with their line numbers. `areas` states where the resources are.
     pub fn lines<'a>(&'a self, areas: &'a Areas) -> impl Iterator<Item = (usize, Line)> + 'a {
         let numbered = (self.line + 1..).zip(self.text.lines());
