@@ -78,13 +78,9 @@ impl XleasesIndex {
                 return None;
             }
         }
-        let mut all = Vec::with_capacity(records.len());
-        for record in records {
-            // vdsm uses a slot for a new lease only if its record looks exactly like this.
-            match record == XleasesRecord::FREE {
-                true => all.push(XleasesRecord::Free),
-                false => all.push(XleasesRecord::read(record)),
-            }
+        let mut all = alloc::vec![XleasesRecord::Free; records.len()];
+        for (read, record) in all.iter_mut().zip(records).filter(|(_, record)| !is_free(record)) {
+            *read = XleasesRecord::read(record);
         }
         Some(XleasesIndex { header, records: all })
     }
@@ -137,6 +133,13 @@ impl XleasesRecord {
             true => XleasesRecord::Damaged,
         }
     }
+}
+
+/// Whether vdsm uses the slot of a record for a new lease. Most records are free, so this compares many bytes at once.
+#[inline]
+fn is_free(record: &[u8]) -> bool {
+    let words = |bytes| <[u8]>::as_chunks(bytes).0.iter().map(|word| u128::from_ne_bytes(*word));
+    words(record).zip(words(XleasesRecord::FREE)).fold(0, |other, (found, free)| other | found ^ free) == 0
 }
 
 /// Whether the bytes between the fields are as vdsm writes them.

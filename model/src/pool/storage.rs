@@ -28,22 +28,33 @@ impl Volume for View<'_> {
     fn read(&self, range: Range<u64>) -> io::Result<Sectors> {
         let (first, count) = sectors(self.pool, &range);
         let runs = self.platter.runs(first, count);
-        let each = runs.iter().flat_map(|(count, bytes)| std::iter::repeat_n(bytes, *count as usize));
-        let each = range.step_by(self.platter.sector_size() as usize).zip(each);
-        Ok(each.filter(|(_, bytes)| !bytes.is_empty()).map(|(offset, bytes)| (offset, bytes.clone())).collect())
+        let (size, mut next, mut written) = (self.platter.sector_size(), range.start, Vec::new());
+        for (count, bytes) in &runs {
+            let run = next..next + u64::from(*count) * u64::from(size);
+            next = run.end;
+            if !bytes.is_empty() {
+                written.extend(run.step_by(size as usize).map(|offset| (offset, bytes.clone())));
+            }
+        }
+        Ok(written.into_iter().collect())
     }
 }
 
 /// Lets a whole write land.
 pub fn land(pool: &PoolSetup, platter: &mut Platter, write: &Write) {
     let mut runs: Vec<(u32, Bytes)> = Vec::new();
-    for offset in write.range.clone().step_by(platter.sector_size() as usize) {
-        let bytes = write.sectors.get(&offset).cloned().unwrap_or_default();
-        match runs.last_mut() {
-            Some((count, last)) if *last == bytes => *count += 1,
-            _ => runs.push((1, bytes)),
-        }
+    let mut push = |sectors: u64, bytes: &Bytes| match runs.last_mut() {
+        _ if sectors == 0 => {}
+        Some((count, last)) if last == bytes => *count += sectors as u32,
+        _ => runs.push((sectors as u32, bytes.clone())),
+    };
+    let (size, zeros, mut next) = (u64::from(platter.sector_size()), Bytes::default(), write.range.start);
+    for (offset, bytes) in write.sectors.range(write.range.clone()) {
+        push((offset - next) / size, &zeros);
+        push(1, bytes);
+        next = offset + size;
     }
+    push((write.range.end - next) / size, &zeros);
     platter.write(sectors(pool, &write.range).0, &runs);
 }
 

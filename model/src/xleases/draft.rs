@@ -100,6 +100,15 @@ impl<'a> Draft<'a> {
         }
     }
 
+    /// Frees all records from a slot on.
+    pub(super) fn free_records(&mut self, first: usize) {
+        for slot in first..XleasesIndex::RECORDS {
+            if !matches!(self.records.get(slot), Some(Record::Free)) {
+                self.set_record(slot, Name::EMPTY, false);
+            }
+        }
+    }
+
     pub(super) fn write_index(&mut self) {
         self.writes.push(Write::new("the index", self.shape.geometry, self.shape.geometry.align(), &self.bytes));
     }

@@ -2,7 +2,7 @@
 
 use super::Refused;
 use super::draft::Draft;
-use lease_core::format::{Name, XleasesIndex, XleasesRecord as Record};
+use lease_core::format::{Name, XleasesRecord as Record};
 
 pub(super) fn format(draft: &mut Draft<'_>, lockspace: Name, time: u32) {
     write_all(draft, 0, lockspace, time);
@@ -56,7 +56,7 @@ pub(super) fn rebuild(draft: &mut Draft<'_>, time: u32) -> Result<(), Refused> {
 
 /// Frees all records after the first `kept`. The flag that marks the index as unfinished may land after them.
 fn write_all(draft: &mut Draft<'_>, kept: usize, lockspace: Name, time: u32) {
-    (kept..XleasesIndex::RECORDS).for_each(|slot| draft.set_record(slot, Name::EMPTY, false));
+    draft.free_records(kept);
     draft.set_header(lockspace, time, true);
     draft.write_index();
     draft.write_header(lockspace, time);
