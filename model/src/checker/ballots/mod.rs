@@ -39,12 +39,12 @@ use self::brief::{Brief, VersionsKey};
 use self::canon::Shape;
 use self::host::{BallotHost, Client, Effects, FlightOp, Position, ResourceContext, Target};
 use self::monitor::{Broken, Monitor};
-use self::parts::{HostPart, Looks, Offer, RefereePart, Scratch, SectorPart, StepKey, Stepped, Versions};
+use self::parts::{HostPart, Looks, Offer, Prepared, RefereePart, Scratch, SectorPart, StepKey, Stepped, Versions};
 use self::renaming::Renaming;
 use self::row::Draft;
 use self::sets::Sets;
 use self::sizes::HOSTS;
-use super::intern::{ById, Ids, Interner, Memo};
+use super::intern::{ById, Interner, Memo};
 use super::plan::{BallotPlan, BrokenDisk};
 use super::{Finding, FollowError, Space};
 use crate::event::Sink;
@@ -129,14 +129,13 @@ pub struct Ballots {
     briefs: [ById<Brief>; 3],
     steps: Memo<StepKey, Stepped>,
     versions: Memo<VersionsKey, Versions>,
-    /// The narrowed renamings for a renaming of versions and a shape of ballot numbers.
-    combined: Memo<(u32, Shape), [u32; PARTS]>,
-    /// The narrowed renamings that stretch gaps.
-    stretchings: Memo<(VersionsKey, Shape, u8), [u32; PARTS]>,
+    /// The renamings for a renaming of versions and a shape of ballot numbers.
+    combined: Memo<(u32, Shape), Prepared>,
+    /// The renamings that stretch gaps.
+    stretchings: Memo<(VersionsKey, Shape, u8), Prepared>,
     verdicts: Memo<(u32, u32, Kind, u32), u32>,
-    renamed: Memo<(u8, Ids<2>), u32>,
-    /// The same by the part of a renaming that matters for a part.
-    renamed_alike: Memo<(u8, u32, Renaming), u32>,
+    /// The ids of renamed parts, by a hash of the part and of what the renaming does to it.
+    renamed: Memo<u64, u32>,
     /// The results of steps by the host before it has settled, its effects, and the sector that it has written.
     settled: Memo<u64, Stepped>,
     panics: Interner<String>,
@@ -198,7 +197,6 @@ impl Ballots {
             combined: Memo::new(),
             verdicts: Memo::new(),
             renamed: Memo::new(),
-            renamed_alike: Memo::new(),
             settled: Memo::new(),
             panics: Interner::new(),
             reached: AtomicU32::new(0),
@@ -340,8 +338,7 @@ impl Ballots {
                     // The width of a gap only matters if the step adds a number.
                     if let Some(known) = known.as_ref().filter(|known| self.adds_numbers(parts, known, &after)) {
                         for stretch in 1..state.stretches {
-                            let mut stretched = *parts;
-                            self.stretch(&mut stretched, known, stretch, room);
+                            let stretched = self.stretched(draft, known, stretch, room);
                             each(step(stretch), &self.moved(stretched, step(stretch), room), room);
                         }
                     }
@@ -453,11 +450,12 @@ impl Space for Ballots {
 
     fn next(&self, state: &Row, action: Move) -> Option<Row> {
         let room = &mut Scratch::nothing();
-        let mut parts = state.parts;
-        if action.stretch != 0 {
-            self.stretch(&mut parts, &self.draft(&state.parts).brief(), action.stretch, room);
-        }
-        Some(self.row(self.moved(parts, action, room)))
+        let draft = self.draft(&state.parts);
+        let parts = match action.stretch {
+            0 => state.parts,
+            stretch => self.stretched(&draft, &draft.brief(), stretch, room),
+        };
+        Some(self.row_after(&draft, &self.moved(parts, action, room), room))
     }
 
     fn room(&self) -> Scratch {
@@ -503,7 +501,6 @@ impl Space for Ballots {
             + self.combined.bytes()
             + self.verdicts.bytes()
             + self.renamed.bytes()
-            + self.renamed_alike.bytes()
             + self.settled.bytes()
     }
 

@@ -2,6 +2,7 @@
 
 use super::host::{BallotHost, Position};
 use super::monitor::Monitor;
+use super::renaming::PackedBallots;
 use super::sets::Sets;
 use super::{BLOCKS, Kind, PARTS};
 use crate::checker::intern::LocalCache;
@@ -124,13 +125,22 @@ pub(super) struct Versions {
     pub(super) renaming: u32,
 }
 
+/// A renaming, and the keys under which its results are remembered.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Prepared {
+    pub(super) id: u32,
+    /// For each place, the id of a renaming with only the fields about versions that matter there.
+    pub(super) versions: [u32; PARTS],
+    pub(super) ballots: PackedBallots,
+}
+
 /// One thread's caches of recent lookups.
 pub struct Scratch {
     pub(super) steps: LocalCache<Stepped>,
     pub(super) versions: LocalCache<Versions>,
-    pub(super) combined: LocalCache<[u32; PARTS]>,
+    pub(super) combined: LocalCache<Prepared>,
     pub(super) renamed: LocalCache<u32>,
-    pub(super) stretchings: LocalCache<[u32; PARTS]>,
+    pub(super) stretchings: LocalCache<Prepared>,
     pub(super) verdicts: LocalCache<u32>,
 }
 
@@ -139,8 +149,8 @@ impl Scratch {
         Scratch {
             steps: LocalCache::with_bits(13),
             versions: LocalCache::with_bits(11),
-            combined: LocalCache::with_bits(11),
-            renamed: LocalCache::with_bits(14),
+            combined: LocalCache::with_bits(10),
+            renamed: LocalCache::with_bits(13),
             stretchings: LocalCache::with_bits(8),
             verdicts: LocalCache::with_bits(8),
         }

@@ -5,9 +5,11 @@ use super::host::{BallotHost, Position, ResourceContext};
 use super::leaders::LeaderDetail;
 use super::monitor::Monitor;
 use super::sets::{Sets, says_nothing};
-use super::sizes::{HOSTS, ROOM, Set, members, strides_of, top};
+use super::sizes::{HOSTS, ROOM, STRIDE, STRIDES, Set, members, top, whole_strides};
+use crate::checker::intern::content_hash;
 use lease_core::format::{HostBlock, Sector};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal, Numbers};
+use std::hash::Hash;
 
 /// New numbers for old.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -33,6 +35,28 @@ pub(super) struct Renaming {
     settle: [u8; 64],
     rank: [u8; ROOM],
     lives: [[u8; ROOM]; HOSTS],
+}
+
+/// The half of a renaming that applies to ballot numbers, in words with the layout of a [`Set`].
+#[derive(Clone, Copy, Default)]
+pub(super) struct PackedBallots {
+    telling: Set,
+    voting: Set,
+    /// The low and the high bits of the new number of each stride.
+    strides: [Set; 2],
+    /// The hash of the new ranks of all votes.
+    ranks: u64,
+}
+
+impl PackedBallots {
+    /// Returns a key that is equal only for renamings with the same effect on the ballot numbers of a part.
+    #[inline(always)]
+    pub(super) fn key_for(&self, part: &Sets) -> impl Hash + use<> {
+        let (telling, voting) = (self.telling & (part.mbals | part.bals), self.voting & part.bals);
+        let strides = whole_strides(telling);
+        let has_ranks = part.settled != 0 || voting != part.bals;
+        (telling, voting, self.strides[0] & strides, self.strides[1] & strides, self.ranks * u64::from(has_ranks))
+    }
 }
 
 impl Renaming {
@@ -143,16 +167,18 @@ impl Renaming {
         Renaming { floor, superseded, ballots, lver, lives, ..Renaming::IDENTITY }
     }
 
-    /// Returns a renaming that has the same effect on these ballot numbers, and says nothing about others.
-    pub(super) fn for_numbers(&self, sets: &Sets) -> Renaming {
-        let Renaming { stride, settle, rank, .. } = Renaming::IDENTITY;
-        let numbers = sets.mbals | sets.bals;
-        let (telling, voting) = (self.telling & numbers, self.voting & sets.bals);
-        let mut renaming = Renaming { stride, settle, rank, telling, voting, ..*self };
-        members(strides_of(telling)).for_each(|stride| renaming.stride[stride] = self.stride[stride]);
-        members(sets.settled).for_each(|rank| renaming.rank[rank] = self.rank[rank]);
-        members(sets.bals).for_each(|bal| renaming.settle[bal] = self.settle[bal]);
-        renaming
+    /// Returns the half that applies to versions, leaders and generations.
+    pub(super) fn without_ballots(&self) -> Renaming {
+        let Renaming { stride, telling, voting, settle, rank, .. } = Renaming::IDENTITY;
+        Renaming { stride, telling, voting, settle, rank, ..*self }
+    }
+
+    /// Returns the other half.
+    pub(super) fn packed_ballots(&self) -> PackedBallots {
+        let strides = self.stride[..STRIDES as usize].iter().rev();
+        let pack = |shift| strides.clone().fold(0, |all, new| all << HOSTS | Set::from(new >> shift) & STRIDE);
+        let ranks = content_hash(&(self.settle, self.rank));
+        PackedBallots { telling: self.telling, voting: self.voting, strides: [pack(0), pack(HOSTS)], ranks }
     }
 
     pub(super) fn host(&self, host: &mut BallotHost, ground: &ResourceContext, me: u8) {
@@ -299,6 +325,26 @@ impl Numbers for Rename<'_> {
             bal.0 = u64::from(self.renaming.settle[top(self.ground.number(*bal))]);
         } else {
             self.mbal(bal);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{HOSTS, ROOM, Renaming, STRIDES, Sets, content_hash};
+
+    // Searches rarely come to high strides.
+    #[test]
+    fn a_key_depends_on_the_new_number_of_the_strides_of_its_part_alone() {
+        for (own, moved) in (0..STRIDES as usize).flat_map(|own| (0..STRIDES as usize).map(move |moved| (own, moved))) {
+            let part = Sets { mbals: 1 << (own * HOSTS + own % HOSTS), ..Sets::default() };
+            let key = |new| {
+                let mut renaming = Renaming::IDENTITY;
+                renaming.stride[moved] = new;
+                content_hash(&renaming.packed_ballots().key_for(&part))
+            };
+            let keys = (0..ROOM as u8).map(key).collect::<std::collections::BTreeSet<_>>();
+            assert_eq!(keys.len(), if own == moved { ROOM } else { 1 }, "stride {moved} moves, the part has {own}");
         }
     }
 }

@@ -1,7 +1,7 @@
 //! States as rows of ids, and how a row becomes canonical.
 
 use super::brief::Brief;
-use super::parts::{Scratch, Versions};
+use super::parts::{Prepared, Scratch, Versions};
 use super::renaming::Renaming;
 use super::sets::Sets;
 use super::sizes::{HOSTS, members};
@@ -133,54 +133,50 @@ impl Ballots {
             {
                 return Row { sum: brief.hash, parts, stretches: of_versions * of_ballots };
             }
-            let narrowed = self.combined.get_or_lately(&mut room.combined, (versions.renaming, shape), |_| {
-                self.narrow(&self.renamings.get(versions.renaming).with_ballots(&shape))
+            let renaming = self.combined.get_or_lately(&mut room.combined, (versions.renaming, shape), |_| {
+                self.prepare(self.renamings.get(versions.renaming).with_ballots(&shape))
             });
-            self.rename(&mut parts, &narrowed, room);
+            parts = self.renamed(&draft, &renaming, room);
         }
         unreachable!("each round forgets something, and there is little to forget")
     }
 
-    /// Widens gaps in the parts of a canonical state, whose brief is `brief`.
-    pub(super) fn stretch(&self, parts: &mut [u32; PARTS], brief: &Brief, stretch: u8, room: &mut Scratch) {
+    /// Widens gaps in a canonical state, whose brief is `brief`.
+    pub(super) fn stretched(&self, draft: &Draft<'_>, brief: &Brief, stretch: u8, room: &mut Scratch) -> [u32; PARTS] {
         let key = (brief.versions(), brief.ballots().shape(&self.ground), stretch);
-        let narrowed = self.stretchings.get_or_lately(&mut room.stretchings, key, |_| {
-            self.narrow(&Renaming::stretching(&self.sets(parts), &self.ground, stretch))
+        let renaming = self.stretchings.get_or_lately(&mut room.stretchings, key, |_| {
+            self.prepare(Renaming::stretching(&self.sets(&draft.parts), &self.ground, stretch))
         });
-        self.rename(parts, &narrowed, room);
+        self.renamed(draft, &renaming, room)
     }
 
-    /// Applies to each part the renaming for its place.
-    pub(super) fn rename(&self, parts: &mut [u32; PARTS], narrowed: &[u32; PARTS], room: &mut Scratch) {
-        for (place, (part, id)) in parts.iter_mut().zip(narrowed).enumerate() {
-            if *part != NOBODY {
-                let key = (place as u8, Ids([*part, *id]));
-                *part = room.renamed.get(content_hash(&key)).unwrap_or_else(|| self.rename_once(key, room));
-            }
+    /// Returns the parts of a draft after a renaming.
+    pub(super) fn renamed(&self, draft: &Draft<'_>, renaming: &Prepared, room: &mut Scratch) -> [u32; PARTS] {
+        let mut parts = draft.parts;
+        for (place, part) in parts.iter_mut().enumerate().filter(|(_, part)| **part != NOBODY) {
+            // Most renamings differ only in numbers that this part does not contain.
+            let of_ballots = renaming.ballots.key_for(&draft.briefs[place].ballots());
+            let key = content_hash(&(place as u8, Ids([*part, renaming.versions[place]]), of_ballots));
+            *part = room.renamed.get(key).unwrap_or_else(|| self.rename_once(key, place, *part, renaming.id, room));
         }
+        parts
     }
 
-    /// Returns the id of a part after a renaming. Computes it only if it is not known.
+    /// Returns the id of a part after a renaming. Computes it only if nothing is known under `key`.
     #[cold]
-    fn rename_once(&self, key: (u8, Ids<2>), room: &mut Scratch) -> u32 {
-        let (place, Ids([part, id])) = (usize::from(key.0), key.1);
-        self.renamed.get_or_lately(&mut room.renamed, key, |_| {
-            // Most renamings differ only in ballot numbers that this part does not contain.
-            let renaming = self.renamings.get(id).for_numbers(self.look_up(place, part).1);
-            self.renamed_alike.get_or((key.0, part, renaming), |_| self.rename_part(place, part, &renaming))
-        })
+    fn rename_once(&self, key: u64, place: usize, part: u32, renaming: u32, room: &mut Scratch) -> u32 {
+        let work_out = |_: &u64| self.rename_part(place, part, &for_place(self.renamings.get(renaming), place));
+        room.renamed.by_fingerprint(key, || self.renamed.get_or(key, work_out))
     }
 
-    /// Returns for each place the id of a renaming with only the fields that matter there.
-    pub(super) fn narrow(&self, renaming: &Renaming) -> [u32; PARTS] {
-        std::array::from_fn(|place| {
-            self.renamings.id(match place {
-                0..HOSTS => renaming.for_host(place),
-                LEADER => renaming.for_leader(),
-                REFEREE => renaming.for_monitor(),
-                _ => renaming.for_blocks(),
-            })
-        })
+    /// Interns a renaming, and derives the keys under which its results are remembered.
+    pub(super) fn prepare(&self, renaming: Renaming) -> Prepared {
+        let versions = renaming.without_ballots();
+        Prepared {
+            versions: std::array::from_fn(|place| self.renamings.id(for_place(&versions, place))),
+            ballots: renaming.packed_ballots(),
+            id: self.renamings.id(renaming),
+        }
     }
 
     /// Returns the id of a part after a renaming.
@@ -208,6 +204,16 @@ impl Ballots {
                 self.sector_part_since(Ballots::position(place), sector, renaming.block(before.was, ground))
             }
         }
+    }
+}
+
+/// Returns a renaming with only the fields that matter in a place.
+fn for_place(renaming: &Renaming, place: usize) -> Renaming {
+    match place {
+        0..HOSTS => renaming.for_host(place),
+        LEADER => renaming.for_leader(),
+        REFEREE => renaming.for_monitor(),
+        _ => renaming.for_blocks(),
     }
 }
 

@@ -27,15 +27,21 @@ pub(super) fn top(set: Set) -> usize {
 /// A set with the strides of its members filled up.
 #[inline(always)]
 pub(super) fn whole_strides(set: Set) -> Set {
-    members(strides_of(set)).fold(0, |all, stride| all | STRIDE << (stride * HOSTS))
+    first_of_strides(set) * STRIDE
+}
+
+/// The first number of each stride of which there are numbers in a set.
+#[inline(always)]
+fn first_of_strides(set: Set) -> Set {
+    const _: () = assert!(HOSTS == 3);
+    (set | set >> 1 | set >> 2) & 0x1249_2492_4924_9249
 }
 
 /// The strides of which there are numbers in a set.
 #[inline]
 pub(super) fn strides_of(set: Set) -> u32 {
-    const _: () = assert!(HOSTS == 3);
-    // Keeps one bit of each three, then closes the gaps between ever larger groups.
-    let mut bits = (set | set >> 1 | set >> 2) & 0x1249_2492_4924_9249;
+    // Closes the gaps between ever larger groups of bits.
+    let mut bits = first_of_strides(set);
     bits = (bits | bits >> 2) & 0x10c3_0c30_c30c_30c3;
     bits = (bits | bits >> 4) & 0x100f_00f0_0f00_f00f;
     bits = (bits | bits >> 8) & 0x001f_0000_ff00_00ff;

@@ -75,7 +75,7 @@ impl Ballots {
         let mut parts = canonical.parts;
         let renaming = Renaming::spreading(self.sets(&parts), &self.ground, &mut |end| dice.below(end));
         let floor = renaming.new_floor();
-        self.rename(&mut parts, &self.narrow(&renaming), &mut Scratch::nothing());
+        parts = self.renamed(&self.draft(&parts), &self.prepare(renaming), &mut Scratch::nothing());
         for host in 0..self.here() {
             let part = self.sectors.get(parts[BLOCKS + host]);
             let block = match part.sector {
