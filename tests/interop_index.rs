@@ -46,7 +46,9 @@ fn same_bytes(folder: &Path, after: &str) {
     let (area, sector) = if folder.ends_with("interop-index-4096") { (2 << 20, 4096) } else { (1 << 20, 512) };
     let by_chance = sector + 20..sector + 24;
     let differs = |at: &usize| ours[*at] != theirs[*at] && !by_chance.contains(&(*at % area));
-    assert_eq!((0..ours.len()).find(differs), None, "first byte that differs after {after}");
+    let sectors = (0..ours.len()).step_by(sector).map(|at| at..ours.len().min(at + sector));
+    let mut suspects = sectors.filter(|range| ours[range.clone()] != theirs[range.clone()]).flatten();
+    assert_eq!(suspects.find(differs), None, "first byte that differs after {after}");
 }
 
 fn success_with(text: &str) -> (String, Option<i32>) {
