@@ -33,9 +33,11 @@
 //! a second again in which something was written before. The latter makes no difference, because the code that compares
 //! stamps also compares generations.
 
+mod actions;
 mod canon;
 mod changes;
 mod disk;
+mod effects;
 mod follow;
 mod host;
 mod machine;
@@ -51,23 +53,20 @@ mod tell;
 mod tests;
 
 use self::canon::Part;
-use self::disk::{Disk, Overlay, Resource, SLOTS};
-use self::host::{Client, Guest, HostState, IoKind, RunningHost};
+use self::disk::{Disk, Resource, SLOTS};
+use self::host::{Guest, HostState, RunningHost};
 use self::machine::{Machine, marks};
 use self::setting::{HOSTS, Setting};
 use self::summary::{Offer, Offers, Scratch, Summary};
 use super::intern::{ById, Ids, Interner, Memo};
 use super::plan::{Libvirt, TimedPlan};
-use super::search;
 use super::{Bound, Finding, FollowError, Space};
 use crate::event::Sink;
 use crate::history::Property;
 use crate::setup::Setup;
 use crate::world::World;
-use lease_core::Engine;
 use lease_core::format::Sector;
-use lease_core::numbers::{Generation, Second};
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use lease_core::numbers::Second;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
@@ -349,328 +348,6 @@ impl Timed {
 
     fn resource(&self, state: &State) -> &Resource {
         &self.resources.get(state.resource).value
-    }
-
-    // --- Possible actions ---
-
-    /// Lists the possible actions of one host, except ticks.
-    fn actions_of(&self, state: &State, index: usize, push: &mut impl FnMut(HostStep)) {
-        for offer in &self.offers(state, index).others {
-            match offer.what {
-                HostStep::Boot if !self.may_boot(state, index) => {}
-                HostStep::Ask if !self.may_ask(state, index) => {}
-                HostStep::ReceiveMemory { from, .. } => {
-                    let source = self.host(state, from.into()).on.as_ref();
-                    if let Some(source) = source.filter(|on| on.client.is_stopped_copy() && !on.paused) {
-                        push(HostStep::ReceiveMemory { from, memory: source.client.guest });
-                    }
-                }
-                what => push(what),
-            }
-        }
-    }
-
-    /// Lists the steps that a host itself allows, except ticks. [`Timed::actions_of`] adds what depends on the rest of
-    /// the state.
-    fn steps_of(&self, host: &HostState, index: usize, push: &mut impl FnMut(HostStep)) {
-        let plan = &self.setting.plan;
-        for ghost in 0..host.ghosts.len() {
-            push(HostStep::LandGhost(ghost as u8));
-        }
-        let Some(on) = &host.on else {
-            return push(HostStep::Boot);
-        };
-        if on.paused {
-            return push(HostStep::Unpause);
-        }
-        let engine = on.engine.as_ref();
-        let runs = engine.is_some() && !on.daemon_stopped;
-        if runs && self.setting.leases {
-            let joined = engine.is_some_and(Engine::is_joined);
-            let idle = !on.client.uses && !on.client.asks && !on.client.orphan;
-            if joined && idle {
-                push(HostStep::Ask);
-            }
-            if on.client.uses && !on.client.orphan && self.may_release(on.client) {
-                push(HostStep::Release);
-            }
-        }
-        if self.setting.libvirt.is_some() && engine.is_some() && on.client == Client::default() {
-            for from in (0..self.hosts()).filter(|from| *from != index) {
-                push(HostStep::ReceiveMemory { from: from as u8, memory: Guest::default() });
-            }
-        }
-        if self.setting.is_observer(index) {
-            if on.client.may_exit() {
-                push(HostStep::Exit);
-            }
-            return;
-        }
-        for io in &on.ios {
-            let slot = io.slot.0 as u8;
-            let untouched = matches!(io.kind, IoKind::Read { .. } | IoKind::Write(_));
-            if runs {
-                push(HostStep::Complete(slot));
-            }
-            if untouched && (!runs || !plan.reductions.completion) {
-                push(HostStep::Land(slot));
-            }
-            if runs && engine.is_some_and(|engine| engine.gave_up(io.slot)) {
-                push(HostStep::Vanish(slot));
-            }
-        }
-        if on.client.may_exit() && !on.daemon_stopped {
-            push(HostStep::Exit);
-        }
-        if on.client.guest.writes {
-            push(HostStep::GuestLands);
-        } else if on.client.uses && self.setting.libvirt.is_some() {
-            push(HostStep::GuestWrite);
-        }
-        if plan.stalls {
-            if engine.is_some() {
-                push(if on.daemon_stopped { HostStep::ContinueDaemon } else { HostStep::StopDaemon });
-            }
-            // In a space without a resource, wdmd has nothing to watch until a join is being confirmed.
-            let watches = engine.is_some_and(|it| it.generation() != Generation(0) || it.is_confirming());
-            if on.wdmd_stopped {
-                push(HostStep::ContinueWdmd);
-            } else if watches || self.setting.leases {
-                push(HostStep::StopWdmd);
-            }
-        }
-        if plan.daemon_kills {
-            push(if engine.is_some() { HostStep::KillDaemon } else { HostStep::StartDaemon });
-        }
-        if plan.pauses_with_clock {
-            push(HostStep::Pause);
-        }
-        push(HostStep::Crash);
-    }
-
-    /// Limits how often hosts join while another host with the same host id may still write an old generation. Without
-    /// the limit, the distance between the two generations would grow for ever.
-    fn may_boot(&self, state: &State, index: usize) -> bool {
-        let Sector::Delta { lease, .. } = self.lease(state, self.setting.slot_of[index]) else { return true };
-        let may = lease.owner_generation.0 < canon::WRITABLE + JOINS_BESIDE_OLD_WRITES;
-        if !may && !self.bound_reached.load(Ordering::Relaxed) {
-            self.bound_reached.store(true, Ordering::Relaxed);
-        }
-        may
-    }
-
-    /// In a role space, the first host asks only while no observer owns the resource.
-    fn may_ask(&self, state: &State, index: usize) -> bool {
-        if !self.setting.plan.role || index > 0 {
-            return true;
-        }
-        let me = self.setting.layout.slots[self.setting.slot_of[index]];
-        self.resource(state).leader().is_none_or(|leader| leader.timestamp.is_free() || leader.owner_id == me)
-    }
-
-    /// Whether libvirt would release the lease of a machine whose CPUs stop now.
-    fn may_release(&self, client: Client) -> bool {
-        let waits = |libvirt: Libvirt| libvirt.drained_release && client.guest.writes;
-        self.setting.libvirt.is_none_or(|libvirt| !client.signalled && !waits(libvirt))
-    }
-
-    /// Whether time passes on a host, or for its ghost writes.
-    fn ticks(&self, state: &State, index: usize) -> bool {
-        self.summary(state, index).ticks
-    }
-
-    fn lives_on(&self, host: &HostState) -> bool {
-        match &host.on {
-            Some(on) => !on.paused,
-            None => !host.ghosts.is_empty() && !self.setting.plan.late_for_ever,
-        }
-    }
-
-    fn tick_actions(&self, state: &State, actions: &mut Vec<Action>) {
-        if !self.setting.plan.jitter {
-            if (0..self.hosts()).any(|index| self.ticks(state, index)) {
-                actions.push(Action { host: EVERYBODY, what: HostStep::Tick });
-            }
-            return;
-        }
-        for index in (0..self.hosts()).filter(|index| self.ticks(state, *index)) {
-            if state.ticked & 1 << index == 0 {
-                actions.push(Action { host: index as u8, what: HostStep::Tick });
-                let lost = || self.host(state, index).on.as_ref().map_or(u8::MAX, |on| on.lost);
-                if self.setting.plan.lost_ticks > 0
-                    && lost() < self.setting.plan.lost_ticks
-                    && !self.setting.is_observer(index)
-                {
-                    actions.push(Action { host: index as u8, what: HostStep::Miss });
-                }
-            }
-        }
-    }
-
-    // --- Effects of actions ---
-
-    /// Which parts of the disk a step reads.
-    fn looks(&self, host: &HostState, index: usize, what: HostStep) -> Looks {
-        let instant = self.setting.is_observer(index) || !self.setting.plan.slow_io;
-        let leases = Looks { leases: true, resource: false };
-        match what {
-            HostStep::Tick | HostStep::ContinueWdmd | HostStep::Boot | HostStep::StartDaemon => {
-                let engine = host.on.as_ref().and_then(|on| on.engine.as_ref());
-                match (engine.is_some_and(Engine::is_acquiring), instant) {
-                    (true, _) => Looks::EVERYWHERE,
-                    (false, true) => leases,
-                    (false, false) => Looks::NOWHERE,
-                }
-            }
-            HostStep::Complete(slot) | HostStep::Land(slot) => {
-                let on = host.on.as_ref().expect("only a host that is on has I/O");
-                let reads = |io: &host::Io| io.slot.0 == u16::from(slot) && matches!(io.kind, IoKind::Read { .. });
-                if on.ios.iter().any(reads) { leases } else { Looks::NOWHERE }
-            }
-            HostStep::Ask | HostStep::Release | HostStep::Exit | HostStep::ContinueDaemon => Looks::EVERYWHERE,
-            HostStep::Miss
-            | HostStep::Vanish(_)
-            | HostStep::LandGhost(_)
-            | HostStep::Crash
-            | HostStep::StopDaemon
-            | HostStep::StopWdmd
-            | HostStep::KillDaemon
-            | HostStep::Pause
-            | HostStep::Unpause
-            | HostStep::GuestWrite
-            | HostStep::GuestLands
-            | HostStep::ReceiveMemory { .. }
-            | HostStep::Outdate => Looks::NOWHERE,
-        }
-    }
-
-    /// Returns the effect of a step. Computes it only if it is not known.
-    #[inline(always)]
-    fn effect(&self, state: &State, index: usize, what: HostStep, room: &mut Scratch) -> Effect {
-        let offer = self.offers(state, index).find(what);
-        match offer.and_then(|offer| offer.effect.get()) {
-            Some(effect) => *effect,
-            None => self.look_up_effect(state, index, what, offer, room),
-        }
-    }
-
-    #[inline(never)]
-    fn look_up_effect(
-        &self,
-        state: &State,
-        index: usize,
-        what: HostStep,
-        offer: Option<&Offer>,
-        room: &mut Scratch,
-    ) -> Effect {
-        let looks = offer.map_or_else(|| self.looks(self.host(state, index), index, what), |offer| offer.looks);
-        let work_out = || {
-            let effect = self.work_out(state, index, what, looks);
-            self.reached.fetch_or(effect.marks, Ordering::Relaxed);
-            effect
-        };
-        if let Some(offer) = offer
-            && looks == Looks::NOWHERE
-        {
-            return *offer.effect.get_or_init(work_out);
-        }
-        let key = Key {
-            index: index as u8,
-            host: state.hosts[index],
-            what,
-            leases: Ids(if looks.leases { state.leases } else { [0; SLOTS] }),
-            resource: if looks.resource { state.resource } else { 0 },
-        };
-        self.steps.get_or_lately(&mut room.steps, key, |_| work_out())
-    }
-
-    /// Computes the effect of a step.
-    fn work_out(&self, state: &State, index: usize, what: HostStep, looks: Looks) -> Effect {
-        let setting = &self.setting;
-        let slot = setting.slot_of[index];
-        let mut before = self.formatted.view();
-        if looks.leases {
-            before.leases = std::array::from_fn(|slot| self.lease(state, slot));
-        } else {
-            before.leases[slot] = &Sector::Zero;
-        }
-        if looks.resource {
-            before.resource = self.resource(state);
-        }
-        let shown = setting.now(index).after(u64::from(what == HostStep::Tick));
-        let mut machine = Machine::new(setting, index, self.host(state, index).clone(), before, shown, looks);
-        let worked = catch_unwind(AssertUnwindSafe(|| {
-            machine.run(what);
-            canon::local(setting, index, &mut machine.host, shown);
-        }));
-        match worked {
-            Ok(()) => {
-                let Machine { host, disk: Overlay { mut leases, mut resource, .. }, marks, .. } = machine;
-                let lease = leases[slot].take().filter(|lease| **lease != *before.leases[slot]);
-                let lease = lease.map(|lease| self.leases[slot].part_id(*lease, slot, setting));
-                // The resource of a state is in this form already.
-                resource.iter_mut().for_each(|resource| canon::resource(setting, resource));
-                let resource = resource.filter(|resource| **resource != *before.resource);
-                let resource = resource.map(|resource| self.resources.part_id(*resource, 0, setting));
-                let host = self.hosts[index].part_id(host, index, setting);
-                Effect { host, lease, resource, marks, panicked: None }
-            }
-            Err(panic) => {
-                let message = self.messages.id(search::panic_message(panic.as_ref()));
-                Effect { host: state.hosts[index], lease: None, resource: None, marks: 0, panicked: Some(message) }
-            }
-        }
-    }
-
-    /// Executes a step of one host.
-    fn step(&self, state: &State, index: usize, what: HostStep, room: &mut Scratch) -> State {
-        let effect = self.effect(state, index, what, room);
-        let mut next = *state;
-        next.hosts[index] = effect.host;
-        if let Some(lease) = effect.lease {
-            next.leases[self.setting.slot_of[index]] = lease;
-        }
-        if let Some(resource) = effect.resource {
-            next.resource = resource;
-        }
-        if let Some(message) = effect.panicked {
-            next.finding = ViolationKind::Panicked(message);
-        } else if let Some(property) = marks::violated(effect.marks) {
-            next.finding = ViolationKind::Violated(property);
-        }
-        if effect.marks & marks::GRANTED != 0 && self.setting.libvirt.is_some() {
-            for other in (0..self.hosts()).filter(|other| *other != index) {
-                if self.host(&next, other).on.as_ref().is_some_and(|on| on.client.guest.ran) {
-                    next.hosts[other] = self.effect(&next, other, HostStep::Outdate, room).host;
-                }
-            }
-        }
-        if matches!(what, HostStep::Tick | HostStep::Miss) {
-            next.ticked |= 1 << index;
-        }
-        let mut shown = self.shown();
-        // After a boot, a clock shows no second that it has shown before.
-        if matches!(what, HostStep::Tick | HostStep::Crash) {
-            shown[index] += 1;
-        }
-        self.canonical(next, &shown, room)
-    }
-
-    /// Returns the state after an action.
-    fn next_in(&self, state: &State, action: Action, room: &mut Scratch) -> State {
-        if action.host != EVERYBODY {
-            return self.step(state, usize::from(action.host), action.what, room);
-        }
-        let mut next = *state;
-        for index in 0..self.hosts() {
-            if self.ticks(state, index) {
-                next = self.step(&next, index, HostStep::Tick, room);
-                if next.finding != ViolationKind::Nothing {
-                    break;
-                }
-            }
-        }
-        next
     }
 }
 

@@ -1,0 +1,165 @@
+//! The actions that are possible in a state.
+
+use super::host::{Client, Guest, HostState, IoKind};
+use super::{Action, EVERYBODY, HostStep, JOINS_BESIDE_OLD_WRITES, State, Timed, canon};
+use crate::checker::plan::Libvirt;
+use lease_core::Engine;
+use lease_core::format::Sector;
+use lease_core::numbers::Generation;
+use std::sync::atomic::Ordering;
+
+impl Timed {
+    /// Lists the possible actions of one host, except ticks.
+    pub(super) fn actions_of(&self, state: &State, index: usize, push: &mut impl FnMut(HostStep)) {
+        for offer in &self.offers(state, index).others {
+            match offer.what {
+                HostStep::Boot if !self.may_boot(state, index) => {}
+                HostStep::Ask if !self.may_ask(state, index) => {}
+                HostStep::ReceiveMemory { from, .. } => {
+                    let source = self.host(state, from.into()).on.as_ref();
+                    if let Some(source) = source.filter(|on| on.client.is_stopped_copy() && !on.paused) {
+                        push(HostStep::ReceiveMemory { from, memory: source.client.guest });
+                    }
+                }
+                what => push(what),
+            }
+        }
+    }
+
+    /// Lists the steps that a host itself allows, except ticks. [`Timed::actions_of`] adds what depends on the rest of
+    /// the state.
+    pub(super) fn steps_of(&self, host: &HostState, index: usize, push: &mut impl FnMut(HostStep)) {
+        let plan = &self.setting.plan;
+        for ghost in 0..host.ghosts.len() {
+            push(HostStep::LandGhost(ghost as u8));
+        }
+        let Some(on) = &host.on else {
+            return push(HostStep::Boot);
+        };
+        if on.paused {
+            return push(HostStep::Unpause);
+        }
+        let engine = on.engine.as_ref();
+        let runs = engine.is_some() && !on.daemon_stopped;
+        if runs && self.setting.leases {
+            let joined = engine.is_some_and(Engine::is_joined);
+            let idle = !on.client.uses && !on.client.asks && !on.client.orphan;
+            if joined && idle {
+                push(HostStep::Ask);
+            }
+            if on.client.uses && !on.client.orphan && self.may_release(on.client) {
+                push(HostStep::Release);
+            }
+        }
+        if self.setting.libvirt.is_some() && engine.is_some() && on.client == Client::default() {
+            for from in (0..self.hosts()).filter(|from| *from != index) {
+                push(HostStep::ReceiveMemory { from: from as u8, memory: Guest::default() });
+            }
+        }
+        if self.setting.is_observer(index) {
+            if on.client.may_exit() {
+                push(HostStep::Exit);
+            }
+            return;
+        }
+        for io in &on.ios {
+            let slot = io.slot.0 as u8;
+            let untouched = matches!(io.kind, IoKind::Read { .. } | IoKind::Write(_));
+            if runs {
+                push(HostStep::Complete(slot));
+            }
+            if untouched && (!runs || !plan.reductions.completion) {
+                push(HostStep::Land(slot));
+            }
+            if runs && engine.is_some_and(|engine| engine.gave_up(io.slot)) {
+                push(HostStep::Vanish(slot));
+            }
+        }
+        if on.client.may_exit() && !on.daemon_stopped {
+            push(HostStep::Exit);
+        }
+        if on.client.guest.writes {
+            push(HostStep::GuestLands);
+        } else if on.client.uses && self.setting.libvirt.is_some() {
+            push(HostStep::GuestWrite);
+        }
+        if plan.stalls {
+            if engine.is_some() {
+                push(if on.daemon_stopped { HostStep::ContinueDaemon } else { HostStep::StopDaemon });
+            }
+            // In a space without a resource, wdmd has nothing to watch until a join is being confirmed.
+            let watches = engine.is_some_and(|it| it.generation() != Generation(0) || it.is_confirming());
+            if on.wdmd_stopped {
+                push(HostStep::ContinueWdmd);
+            } else if watches || self.setting.leases {
+                push(HostStep::StopWdmd);
+            }
+        }
+        if plan.daemon_kills {
+            push(if engine.is_some() { HostStep::KillDaemon } else { HostStep::StartDaemon });
+        }
+        if plan.pauses_with_clock {
+            push(HostStep::Pause);
+        }
+        push(HostStep::Crash);
+    }
+
+    /// Limits how often hosts join while another host with the same host id may still write an old generation. Without
+    /// the limit, the distance between the two generations would grow for ever.
+    fn may_boot(&self, state: &State, index: usize) -> bool {
+        let Sector::Delta { lease, .. } = self.lease(state, self.setting.slot_of[index]) else { return true };
+        let may = lease.owner_generation.0 < canon::WRITABLE + JOINS_BESIDE_OLD_WRITES;
+        if !may && !self.bound_reached.load(Ordering::Relaxed) {
+            self.bound_reached.store(true, Ordering::Relaxed);
+        }
+        may
+    }
+
+    /// In a role space, the first host asks only while no observer owns the resource.
+    fn may_ask(&self, state: &State, index: usize) -> bool {
+        if !self.setting.plan.role || index > 0 {
+            return true;
+        }
+        let me = self.setting.layout.slots[self.setting.slot_of[index]];
+        self.resource(state).leader().is_none_or(|leader| leader.timestamp.is_free() || leader.owner_id == me)
+    }
+
+    /// Whether libvirt would release the lease of a machine whose CPUs stop now.
+    fn may_release(&self, client: Client) -> bool {
+        let waits = |libvirt: Libvirt| libvirt.drained_release && client.guest.writes;
+        self.setting.libvirt.is_none_or(|libvirt| !client.signalled && !waits(libvirt))
+    }
+
+    /// Whether time passes on a host, or for its ghost writes.
+    pub(super) fn ticks(&self, state: &State, index: usize) -> bool {
+        self.summary(state, index).ticks
+    }
+
+    pub(super) fn lives_on(&self, host: &HostState) -> bool {
+        match &host.on {
+            Some(on) => !on.paused,
+            None => !host.ghosts.is_empty() && !self.setting.plan.late_for_ever,
+        }
+    }
+
+    pub(super) fn tick_actions(&self, state: &State, actions: &mut Vec<Action>) {
+        if !self.setting.plan.jitter {
+            if (0..self.hosts()).any(|index| self.ticks(state, index)) {
+                actions.push(Action { host: EVERYBODY, what: HostStep::Tick });
+            }
+            return;
+        }
+        for index in (0..self.hosts()).filter(|index| self.ticks(state, *index)) {
+            if state.ticked & 1 << index == 0 {
+                actions.push(Action { host: index as u8, what: HostStep::Tick });
+                let lost = || self.host(state, index).on.as_ref().map_or(u8::MAX, |on| on.lost);
+                if self.setting.plan.lost_ticks > 0
+                    && lost() < self.setting.plan.lost_ticks
+                    && !self.setting.is_observer(index)
+                {
+                    actions.push(Action { host: index as u8, what: HostStep::Miss });
+                }
+            }
+        }
+    }
+}
