@@ -125,7 +125,7 @@ impl Renamed for Resource {
 }
 
 impl<T: Renamed> Part<T> {
-    fn new(mut value: T, at: usize, setting: &Setting) -> Part<T> {
+    pub(super) fn new(mut value: T, at: usize, setting: &Setting) -> Part<T> {
         let mut list = Lister { setting, numbers: Vec::new(), writable: false };
         value.visit(at, setting, &mut list);
         list.writable = true;
@@ -145,7 +145,7 @@ impl<T: Renamed> Part<T> {
     }
 
     /// Returns the value with its numbers renamed.
-    fn renamed(&self, at: usize, setting: &Setting, targets: &[u64], present: Lver) -> T {
+    pub(super) fn renamed(&self, at: usize, setting: &Setting, targets: &[u64], present: Lver) -> T {
         let mut value = self.value.clone();
         let mut renamer = Renamer { setting, numbers: &self.numbers, targets, present };
         value.visit(at, setting, &mut renamer);

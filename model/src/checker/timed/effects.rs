@@ -116,7 +116,7 @@ impl Timed {
                 resource.iter_mut().for_each(|resource| canon::resource(setting, resource));
                 let resource = resource.filter(|resource| **resource != *before.resource);
                 let resource = resource.map(|resource| self.resources.part_id(*resource, 0, setting));
-                let host = self.hosts[index].part_id(host, index, setting);
+                let host = self.host_part(host, index);
                 Effect { host, lease, resource, marks, panicked: None }
             }
             Err(panic) => {

@@ -57,7 +57,7 @@ impl Timed {
             state.hosts[index] = self.faded.get_or_lately(&mut room.faded, (index as u8, id, forgettable), |_| {
                 let mut host = self.host(state, index).clone();
                 canon::faded(&self.setting, &mut host, forgettable);
-                self.hosts[index].part_id(host, index, &self.setting)
+                self.host_part(host, index)
             });
             if state.hosts[index] != id {
                 hosts[index] = self.summary(state, index);

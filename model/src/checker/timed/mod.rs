@@ -65,6 +65,7 @@ use crate::event::Sink;
 use crate::history::Property;
 use crate::setup::Setup;
 use crate::world::World;
+use lease_core::Engine;
 use lease_core::format::Sector;
 use lease_core::numbers::Second;
 use std::sync::Arc;
@@ -183,6 +184,8 @@ pub struct Timed {
     hosts: [Interner<Part<HostState>>; HOSTS],
     leases: [Interner<Part<Sector>>; SLOTS],
     resources: Interner<Part<Resource>>,
+    /// Many hosts differ only outside their engines. They share the memory of these.
+    engines: Interner<Engine>,
     messages: Interner<String>,
     summaries: [ById<Summary>; HOSTS],
     offers: [ById<Offers>; HOSTS],
@@ -237,6 +240,7 @@ impl Timed {
             hosts: std::array::from_fn(|_| Interner::new()),
             leases: std::array::from_fn(|_| Interner::new()),
             resources: Interner::new(),
+            engines: Interner::new(),
             messages: Interner::new(),
             summaries: std::array::from_fn(|_| ById::new()),
             offers: std::array::from_fn(|_| ById::new()),
@@ -329,12 +333,25 @@ impl Timed {
             print: 0,
         };
         for (index, host) in hosts.into_iter().enumerate() {
-            state.hosts[index] = self.hosts[index].part_id(host, index, &self.setting);
+            state.hosts[index] = self.host_part(host, index);
         }
         for (slot, lease) in disk.leases.into_iter().enumerate() {
             state.leases[slot] = self.leases[slot].part_id(lease, slot, &self.setting);
         }
         self.canonical(state, shown, &mut Scratch::nothing())
+    }
+
+    /// Returns the id of a host.
+    fn host_part(&self, host: HostState, index: usize) -> u32 {
+        let derive = |host| {
+            let mut part = Part::<HostState>::new(host, index, &self.setting);
+            if let Some(engine) = part.value.on.as_mut().and_then(|on| on.engine.as_mut()) {
+                let id = self.engines.id_of_derived(&*engine, |known, engine| known == *engine, Engine::clone);
+                engine.share_with(self.engines.get(id));
+            }
+            part
+        };
+        self.hosts[index].id_of_derived(host, |part, host| part.value == *host, derive)
     }
 
     #[inline]
@@ -456,7 +473,7 @@ impl Space for Timed {
     }
 
     fn bytes(&self) -> u64 {
-        // The approximate heap memory of an engine and of the numbers of a part, in bytes.
+        // The approximate heap memory of an engine and of the numbers of a part, in bytes. A host shares half of it.
         const HEAP: usize = 1_000;
         // The usual number of steps that a host allows.
         const OFFERS: usize = 6;
@@ -464,13 +481,14 @@ impl Space for Timed {
             + size_of::<Summary>()
             + OFFERS * size_of::<Offer>()
             + size_of::<RunningHost>()
-            + HEAP;
+            + HEAP / 2;
         let lease = size_of::<Part<Sector>>() + HEAP / 4;
         let resource = size_of::<Part<Resource>>() + HEAP / 4;
         let values = [
             (self.hosts.iter().map(Interner::len).sum::<usize>(), host),
             (self.leases.iter().map(Interner::len).sum(), lease),
             (self.resources.len(), resource),
+            (self.engines.len(), size_of::<Engine>() + HEAP),
         ];
         let values = values.iter().map(|(len, size)| (len * size) as u64).sum::<u64>();
         values + self.steps.bytes() + self.renamed.bytes() + self.faded.bytes()

@@ -107,7 +107,10 @@ impl Timed {
         self.renamed.get_or_lately(cache, (id, targets, column), |_| {
             let (setting, (targets, present)) = (&self.setting, self.targets.get(targets));
             match column {
-                Column::Host(at) => self.hosts[usize::from(at)].renamed(id, at.into(), setting, targets, *present),
+                Column::Host(at) => self.host_part(
+                    self.hosts[usize::from(at)].get(id).renamed(at.into(), setting, targets, *present),
+                    at.into(),
+                ),
                 Column::Lease(at) => self.leases[usize::from(at)].renamed(id, at.into(), setting, targets, *present),
                 Column::Resource => self.resources.renamed(id, 0, setting, targets, *present),
             }
