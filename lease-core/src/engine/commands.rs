@@ -291,8 +291,8 @@ impl Engine {
             return Began::Answered(Err(Refusal::NotHeld));
         };
         self.spare_if_free(client);
-        let told = renamed.is_some() && self.config.profile.lost_rename == LostRename::Told;
-        let unwritten = if told { Err(Refusal::ReleaseOwner) } else { Ok(Answer::Done) };
+        let is_reported = renamed.is_some() && self.config.profile.lost_rename == LostRename::Told;
+        let unwritten = if is_reported { Err(Refusal::ReleaseOwner) } else { Ok(Answer::Done) };
         let won = match left {
             // One of several local clients has converted the hold to exclusive. Only 3.8.5 allows that.
             Remaining::Stays(Mode::Exclusive) => return Began::Answered(Err(Refusal::Aborted)),
@@ -305,7 +305,7 @@ impl Engine {
             self.resources.forget(key);
             return Began::Answered(unwritten);
         }
-        let renamed = renamed.filter(|_| told || !won.erase);
+        let renamed = renamed.filter(|_| is_reported || !won.erase);
         let mut release = Box::new(won.release(&self.config.profile).renaming(renamed));
         release.start(Task::Worker(worker), &mut Cx { now, config: &self.config, io: &mut self.io, out });
         Began::Running(Command::Release { id, client: Some(client), release })

@@ -1,4 +1,4 @@
-//! The marks ([`Coverage`]) that have a condition of their own. They tell a campaign which paths its runs have taken.
+//! The marks ([`Coverage`]) that have a condition of their own. They show which paths a campaign has taken.
 //! No decision of the engine depends on this file.
 
 use super::io::Cx;

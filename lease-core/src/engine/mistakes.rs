@@ -37,8 +37,8 @@ pub(super) fn overlooks_leader(profile: &Profile, found: Lver, next: Lver) -> bo
     profile.mutated(if found > next { Mutant::B27a } else { Mutant::B27b })
 }
 
-/// Returns what a client is told about a hold.
-pub(super) fn told(profile: &Profile, holding: Holding) -> Holding {
+/// Returns a hold as the daemon reports it to its client.
+pub(super) fn reported_holding(profile: &Profile, holding: Holding) -> Holding {
     if profile.mutated(Mutant::B46) { Holding { lver: Lver(0), ..holding } } else { holding }
 }
 

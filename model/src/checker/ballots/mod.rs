@@ -64,8 +64,8 @@ const BLOCKS: usize = HOSTS + 1;
 const REFEREE: usize = PARTS - 1;
 /// The approximate heap memory of an engine, in bytes: an acquire, its leader, I/O in flight.
 const HEAP: usize = 768;
-/// The id of a host that does not exist.
-const NOBODY: u32 = u32::MAX;
+/// The id in the places of a host that does not exist, and of its block.
+const NO_PART: u32 = u32::MAX;
 /// The id of effects that need no checks.
 const NO_EFFECTS: u16 = 0;
 /// Means that a step has written no sector.
@@ -423,7 +423,7 @@ impl Space for Ballots {
     type Room = Scratch;
 
     fn initial(&self) -> Vec<Row> {
-        let mut parts = [NOBODY; PARTS];
+        let mut parts = [NO_PART; PARTS];
         for me in 0..self.here() {
             let mut host = self.ground.host(me as u8, Generation(1), self.plan.acquires);
             self.ground.settle(&mut host, &mut Effects::default());

@@ -218,13 +218,13 @@ impl Renaming {
         let floor = u64::from(self.floor);
         if block.lver.0 < u64::from(self.superseded) {
             let lver = Lver(u64::from(Sets::awaited_upto(self.awaited, block.lver.0 as u32)));
-            let told = block.released() && lver != Lver(0);
-            let (lver, flags) = if told { (lver, HostBlock::RELEASED) } else { (Lver(0), 0) };
+            let keeps_flag = block.released() && lver != Lver(0);
+            let (lver, flags) = if keeps_flag { (lver, HostBlock::RELEASED) } else { (Lver(0), 0) };
             block = HostBlock { mbal: block.mbal, lver, flags, ..HostBlock::default() };
         } else if block.lver.0 <= floor {
-            let told = block.released() && (block.lver.0 == floor || ground.flags_outlive);
-            let lver = if told && block.lver.0 == floor { block.lver } else { Lver(0) };
-            let flags = if told { HostBlock::RELEASED } else { 0 };
+            let keeps_flag = block.released() && (block.lver.0 == floor || ground.flags_outlive);
+            let lver = if keeps_flag && block.lver.0 == floor { block.lver } else { Lver(0) };
+            let flags = if keeps_flag { HostBlock::RELEASED } else { 0 };
             block = HostBlock { mbal: block.mbal, lver, flags, ..HostBlock::default() };
         }
         if says_nothing(&block) && ground.number(block.mbal) & self.telling == 0 {

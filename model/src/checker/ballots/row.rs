@@ -5,7 +5,7 @@ use super::parts::{Prepared, Scratch, Versions};
 use super::renaming::Renaming;
 use super::sets::Sets;
 use super::sizes::{HOSTS, members};
-use super::{Ballots, LEADER, NOBODY, PARTS, REFEREE};
+use super::{Ballots, LEADER, NO_PART, PARTS, REFEREE};
 use crate::checker::intern::{Ids, content_hash, mix};
 use std::hash::{Hash, Hasher};
 
@@ -54,7 +54,8 @@ impl Draft<'_> {
 impl Ballots {
     /// Looks up all parts.
     pub(super) fn draft(&self, parts: &[u32; PARTS]) -> Draft<'_> {
-        let brief = |place: usize| if parts[place] == NOBODY { &Brief::EMPTY } else { self.brief(place, parts[place]) };
+        let brief =
+            |place: usize| if parts[place] == NO_PART { &Brief::EMPTY } else { self.brief(place, parts[place]) };
         let mut draft = Draft { parts: *parts, briefs: [&Brief::EMPTY; PARTS] };
         (0..PARTS).for_each(|place| draft.briefs[place] = brief(place));
         draft
@@ -89,7 +90,7 @@ impl Ballots {
     /// Returns the numbers in all parts.
     pub(super) fn sets(&self, parts: &[u32; PARTS]) -> Sets {
         let mut sets = Sets::default();
-        for (place, part) in parts.iter().enumerate().filter(|(_, part)| **part != NOBODY) {
+        for (place, part) in parts.iter().enumerate().filter(|(_, part)| **part != NO_PART) {
             sets.add(self.look_up(place, *part).1);
         }
         sets
@@ -153,7 +154,7 @@ impl Ballots {
     /// Returns the parts of a draft after a renaming.
     pub(super) fn renamed(&self, draft: &Draft<'_>, renaming: &Prepared, room: &mut Scratch) -> [u32; PARTS] {
         let mut parts = draft.parts;
-        for (place, part) in parts.iter_mut().enumerate().filter(|(_, part)| **part != NOBODY) {
+        for (place, part) in parts.iter_mut().enumerate().filter(|(_, part)| **part != NO_PART) {
             // Most renamings differ only in numbers that this part does not contain.
             let of_ballots = renaming.ballots.key_for(&draft.briefs[place].ballots());
             let key = content_hash(&(place as u8, Ids([*part, renaming.versions[place]]), of_ballots));

@@ -2,7 +2,7 @@
 
 use super::host::{self, BallotHost, Client, Effects, FlightOp, NOON, Position, Target};
 use super::parts::{HostPart, Looks, Scratch, StepKey, Stepped};
-use super::{BLOCKS, Ballots, Kind, LEADER, NOBODY, NOWHERE, PARTS};
+use super::{BLOCKS, Ballots, Kind, LEADER, NO_PART, NOWHERE, PARTS};
 use crate::checker::intern::content_hash;
 use crate::checker::plan::BrokenDisk;
 use crate::checker::search::panic_message;
@@ -95,7 +95,7 @@ impl Ballots {
 
     /// The ids and generations that a step reads.
     fn looks_at(&self, parts: &[u32; PARTS], looks: Looks) -> [u32; BLOCKS + 1] {
-        let mut looks_at = [NOBODY; BLOCKS + 1];
+        let mut looks_at = [NO_PART; BLOCKS + 1];
         if let Some(place) = looks.sector {
             looks_at[0] = parts[usize::from(place)];
         }
@@ -230,7 +230,7 @@ impl Ballots {
     ) -> Option<(Position, Sector)> {
         let fused = self.plan.reductions.completion;
         let sector = |id: u32| self.sectors.get(id).sector.clone();
-        let blocks = || key.looks_at[1..BLOCKS].iter().filter(|id| **id != NOBODY).map(|id| sector(*id));
+        let blocks = || key.looks_at[1..BLOCKS].iter().filter(|id| **id != NO_PART).map(|id| sector(*id));
         let mut wrote = None;
         let mut data = None;
         let flight = &mut host.flights[index];
@@ -239,7 +239,8 @@ impl Ballots {
             FlightOp::Read(target @ (Target::Area | Target::Blocks), sampled)
                 if fused && sampled.is_empty() && (self.ground.eager || *target == Target::Blocks) =>
             {
-                let bytes = |id: &u32| if *id == NOBODY { Arc::default() } else { self.sectors.get(*id).bytes.clone() };
+                let bytes =
+                    |id: &u32| if *id == NO_PART { Arc::default() } else { self.sectors.get(*id).bytes.clone() };
                 data = Some(self.ground.data(*target, key.looks_at[..=self.here()].iter().map(bytes)));
             }
             FlightOp::Write(position, sector, landed) => {

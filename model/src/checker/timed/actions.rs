@@ -1,7 +1,7 @@
 //! The actions that are possible in a state.
 
 use super::host::{Client, Guest, HostState, IoKind};
-use super::{Action, EVERYBODY, HostStep, JOINS_BESIDE_OLD_WRITES, State, Timed, canon};
+use super::{ALL_HOSTS, Action, HostStep, JOINS_BESIDE_OLD_WRITES, State, Timed, canon};
 use crate::checker::plan::Libvirt;
 use lease_core::Engine;
 use lease_core::format::Sector;
@@ -145,7 +145,7 @@ impl Timed {
     pub(super) fn tick_actions(&self, state: &State, actions: &mut Vec<Action>) {
         if !self.setting.plan.jitter {
             if (0..self.hosts()).any(|index| self.ticks(state, index)) {
-                actions.push(Action { host: EVERYBODY, what: HostStep::Tick });
+                actions.push(Action { host: ALL_HOSTS, what: HostStep::Tick });
             }
             return;
         }

@@ -4,7 +4,7 @@ use super::disk::{Overlay, SLOTS};
 use super::host::{HostState, IoKind};
 use super::machine::{Machine, marks};
 use super::summary::{Offer, Scratch};
-use super::{Action, EVERYBODY, Effect, HostStep, Key, Looks, State, Timed, ViolationKind, canon, host};
+use super::{ALL_HOSTS, Action, Effect, HostStep, Key, Looks, State, Timed, ViolationKind, canon, host};
 use crate::checker::intern::Ids;
 use crate::checker::search;
 use lease_core::Engine;
@@ -162,7 +162,7 @@ impl Timed {
 
     /// Returns the state after an action.
     pub(super) fn next_in(&self, state: &State, action: Action, room: &mut Scratch) -> State {
-        if action.host != EVERYBODY {
+        if action.host != ALL_HOSTS {
             return self.step(state, usize::from(action.host), action.what, room);
         }
         let mut next = *state;

@@ -96,12 +96,12 @@ enum ViolationKind {
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Action {
-    /// The host that acts. [`EVERYBODY`] for a tick of all hosts.
+    /// The host that acts. [`ALL_HOSTS`] for a tick of all hosts.
     host: u8,
     what: HostStep,
 }
 
-const EVERYBODY: u8 = u8::MAX;
+const ALL_HOSTS: u8 = u8::MAX;
 
 /// How many times a host id may be acquired while a write of an earlier generation may still land.
 const JOINS_BESIDE_OLD_WRITES: u64 = 3;

@@ -1,7 +1,7 @@
 //! Describes states and actions in words.
 
 use super::host::{HostState, IoKind, RunningHost};
-use super::{Action, EVERYBODY, HostStep, State, Timed, ViolationKind};
+use super::{ALL_HOSTS, Action, HostStep, State, Timed, ViolationKind};
 use crate::setup::Host;
 use lease_core::format::Sector;
 use lease_core::numbers::Second;
@@ -125,7 +125,7 @@ impl Timed {
     }
 
     pub(super) fn action_text(&self, state: &State, action: Action) -> String {
-        if action.host == EVERYBODY {
+        if action.host == ALL_HOSTS {
             return "a second passes".to_string();
         }
         let index = usize::from(action.host);

@@ -8,7 +8,7 @@ use super::super::disk::View;
 use super::super::host::{HostState, IoKind};
 use super::super::machine::{Footprint, Machine, Turn};
 use super::super::setting::HOSTS;
-use super::super::{Action, EVERYBODY, HostStep, Looks, State, Timed, ViolationKind};
+use super::super::{ALL_HOSTS, Action, HostStep, Looks, State, Timed, ViolationKind};
 use crate::checker::timed::summary::Scratch;
 use lease_core::api::{Slot, Task};
 use lease_core::numbers::Second;
@@ -191,7 +191,7 @@ impl Timed {
         let mut row = *start;
         for (step, action) in path.iter().enumerate() {
             for index in 0..self.hosts() {
-                let everybody = action.host == EVERYBODY;
+                let everybody = action.host == ALL_HOSTS;
                 if (everybody && !self.ticks(&row, index)) || (!everybody && usize::from(action.host) != index) {
                     continue;
                 }

@@ -15,7 +15,7 @@ use crate::checker::timed::disk::{Disk, SLOTS};
 use crate::checker::timed::host::{HostState, Io, IoKind};
 use crate::checker::timed::machine::{Machine, marks};
 use crate::checker::timed::setting::HOSTS;
-use crate::checker::timed::{Action, EVERYBODY, HostStep, Looks, State, Timed, ViolationKind, canon};
+use crate::checker::timed::{ALL_HOSTS, Action, HostStep, Looks, State, Timed, ViolationKind, canon};
 use crate::setup::WdmdProfile;
 use lease_core::api::Slot;
 use lease_core::format::{Sector, SectorKind};
@@ -85,7 +85,7 @@ impl Raw {
     }
 
     fn step(&mut self, space: &Timed, state: &State, action: Action) {
-        if action.host != EVERYBODY {
+        if action.host != ALL_HOSTS {
             return self.one(space, usize::from(action.host), action.what);
         }
         for index in (0..space.hosts()).filter(|index| space.ticks(state, *index)) {
