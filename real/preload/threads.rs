@@ -129,6 +129,7 @@ replace! {
             *value = THREADS[number].value;
         }
         THREADS[number].function = None;
+        post(Call::Reap, &[number as i64], &[]);
         0
     }
     // Waits until thread `number` has ended, and takes its result. `pthread_exit` wakes that number as an address.

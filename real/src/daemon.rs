@@ -147,7 +147,7 @@ impl Daemon {
                 let task = if id.number == 0 { self.task_of_new_thread(function) } else { self.log.newest_lockspace() };
                 self.tasks.insert(thread.number, task);
             }
-            Note::Sleeps => self.log.on_sleep(task, &mut out),
+            Note::Sleeps { .. } => self.log.on_sleep(task, &mut out),
             // The log does not show a tick. Between two ticks, the main loop keeps its deadline, but for rounding. So a
             // deadline that has moved by more than 2 ms means a tick.
             Note::Polls { until } if id == self.main_thread() => {

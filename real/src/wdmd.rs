@@ -59,7 +59,7 @@ impl Wdmd {
         match note {
             // A message has its command at byte 4, and the times of renewal and expiry at 32 and 40. The first message
             // arms the connection.
-            Note::Received(file, bytes) if u32_at(&bytes, 4) == TEST_LIVE => {
+            Note::Received { file, bytes, .. } if u32_at(&bytes, 4) == TEST_LIVE => {
                 let Some((lockspace, is_armed)) = self.connections.get_mut(&file) else { return Ok(()) };
                 let [renewal, expire] = [32, 40].map(|at| Second(u64_at(&bytes, at)));
                 let message = match std::mem::replace(is_armed, true) {

@@ -56,6 +56,8 @@ calls! {
     Exit,
     /// The calling thread has ended.
     EndThread,
+    /// Thread. The calling thread has joined it.
+    Reap,
     // --- With a reply ---
     /// The first call of a process or thread. The reply gives it its first turn.
     Begin,

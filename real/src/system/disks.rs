@@ -6,9 +6,10 @@
 
 use super::notes::Io;
 
-/// An I/O whose result the program has not collected: its libaio context, the address of its control block, and its
-/// length.
+/// An I/O whose result the program has not collected: its slot, its libaio context, the address of its control block,
+/// and its length.
 struct PendingIo {
+    slot: u16,
     context: i64,
     block: i64,
     length: i64,
@@ -31,7 +32,7 @@ impl Disks {
             self.in_flight.push(None);
             self.in_flight.len() - 1
         });
-        self.in_flight[slot] = Some(PendingIo { context, block, length });
+        self.in_flight[slot] = Some(PendingIo { slot: slot as u16, context, block, length });
         Io { slot: slot as u16, disk: disk as u8, offset: offset as u64, length: length as u64, written }
     }
 
@@ -50,12 +51,12 @@ impl Disks {
         self.completed.push((issued, reply));
     }
 
-    /// Takes the first completed I/O of a context, and returns the address of its control block and the bytes of its
-    /// reply. `None`: no I/O of the context has completed.
-    pub(super) fn collect(&mut self, context: i64) -> Option<(i64, Vec<u8>)> {
+    /// Takes the first completed I/O of a context, and returns its slot, the address of its control block and the bytes
+    /// of its reply. `None`: no I/O of the context has completed.
+    pub(super) fn collect(&mut self, context: i64) -> Option<(u16, (i64, Vec<u8>))> {
         let index = self.completed.iter().position(|(issued, _)| issued.context == context)?;
         let (issued, reply) = self.completed.remove(index);
-        Some((issued.block, reply))
+        Some((issued.slot, (issued.block, reply)))
     }
 
     /// Drops the uncollected results of a context that the program destroys. Returns whether the context has no I/O in

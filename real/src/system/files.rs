@@ -180,10 +180,13 @@ impl Files {
     pub(crate) fn send(&mut self, id: FileId, bytes: &[u8]) -> i64 {
         match self.open.get_mut(&id).map(|file| &mut file.kind) {
             Some(&mut Kind::Stream { peer, .. }) => {
-                let Some(File { kind: Kind::Stream { unread, .. }, .. }) = self.open.get_mut(&peer) else {
+                let Some(File { kind: Kind::Stream { unread, .. }, is_outside, .. }) = self.open.get_mut(&peer) else {
                     return EPIPE;
                 };
                 unread.extend(bytes);
+                if !*is_outside && !self.open[&id].is_outside {
+                    self.notes.push(Note::Sent(peer, bytes.to_vec()));
+                }
                 self.note_readable(peer);
             }
             // An eventfd adds a number of exactly eight bytes, and ignores anything else.
@@ -193,6 +196,13 @@ impl Files {
             _ => return EBADF,
         }
         bytes.len() as i64
+    }
+
+    /// Notes that a thread has received `bytes` from a file, if that is one end of a connection or of a pipe.
+    pub(super) fn note_received(&mut self, file: FileId, bytes: &[u8]) {
+        if let Kind::Stream { peer: from, .. } = self.file(file).kind {
+            self.notes.push(Note::Received { file, from, bytes: bytes.to_vec() });
+        }
     }
 
     /// If the simulator has this end of a connection, notes for it that bytes have arrived or the other end has closed.

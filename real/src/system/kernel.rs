@@ -288,11 +288,15 @@ impl Kernel {
                     note(Note::Exited { status: first as i32 });
                     self.end_process(id);
                 }
-                Call::EndThread => break,
+                Call::Reap => note(Note::Reaped(ThreadId { number: first as u16, ..id })),
+                Call::EndThread => {
+                    note(Note::Ended);
+                    break;
+                }
                 // All other calls have a reply, for which the thread waits.
                 _ => {
                     match call {
-                        Call::Sleep => note(Note::Sleeps),
+                        Call::Sleep => note(Note::Sleeps { is_random: second < first }),
                         Call::Wait => note(Note::Waits),
                         Call::Poll => note(Note::Polls { until: self.now.saturating_add_signed(first) }),
                         _ => {}
@@ -335,7 +339,12 @@ impl Kernel {
             // The result is 1 if the thread was woken, and 0 if its time is over.
             Call::Sleep | Call::Wait => (thread.is_woken || thread.has_expired).then_some(thread.is_woken.into())?,
             // After the time limit, the reply is 0 without bytes: no I/O has completed.
-            Call::AwaitIo => return self.disks.collect(second).or(thread.has_expired.then(Reply::default)),
+            Call::AwaitIo => {
+                let collected = self.disks.collect(second).map(|(slot, reply)| (Note::Collected { slot }, reply));
+                let (note, reply) = collected.or(thread.has_expired.then(|| (Note::IoTimedOut, Reply::default())))?;
+                self.notes.push((id, note));
+                return Some(reply);
+            }
             Call::DrainIo => self.disks.drain(first).then_some(0)?,
             // `resume` then adds the child with this id.
             Call::Fork => i64::from(self.last_process) + 1,
@@ -397,8 +406,7 @@ fn try_file_call(thread: &Thread, id: i32, process: &mut Process, files: &mut Fi
         (Call::Send, Some(file)) => files.send(file, bytes),
         (Call::Receive, Some(file)) => {
             let reply = files.receive(file, second as usize, third)?;
-            // The simulator follows the messages that wdmd receives.
-            files.notes.extend((process.program == Program::Wdmd).then(|| Note::Received(file, reply.1.clone())));
+            files.note_received(file, &reply.1);
             return Some(reply);
         }
         _ => EBADF,

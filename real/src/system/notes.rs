@@ -37,8 +37,15 @@ pub(crate) enum Note {
         /// The address of the function that the new thread runs.
         function: i64,
     },
+    /// The thread has ended.
+    Ended,
+    /// The thread has joined this other thread, which had ended.
+    Reaped(ThreadId),
     /// The thread has begun to sleep.
-    Sleeps,
+    Sleeps {
+        /// Whether the sleep is a random back-off.
+        is_random: bool,
+    },
     Polls {
         /// When the time limit of the `poll` ends, in microseconds. Without a limit, just before now.
         until: u64,
@@ -46,12 +53,24 @@ pub(crate) enum Note {
     /// The thread has begun to wait for another thread.
     Waits,
     Issued(Io),
+    /// The thread has taken the result of the I/O that had this slot.
+    Collected {
+        slot: u16,
+    },
+    /// The thread has waited for the result of an I/O until its time limit.
+    IoTimedOut,
     /// Something has arrived on a connection of the simulator, or the program has closed it.
     Readable(FileId),
     /// The thread has connected to another program. The file is that program's end of the connection.
     Connected(FileId),
-    /// wdmd has received these bytes on this connection.
-    Received(FileId, Vec<u8>),
+    /// The thread has received these bytes from the file at the other end of a connection or pipe.
+    Received {
+        file: FileId,
+        from: FileId,
+        bytes: Vec<u8>,
+    },
+    /// The thread has sent these bytes to a program, over a connection or pipe whose other end is the file.
+    Sent(FileId, Vec<u8>),
     /// The thread has sent a signal, which the kernel does not deliver.
     Signalled {
         process: i32,
