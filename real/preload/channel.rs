@@ -2,9 +2,9 @@
 //! simulator's process. A *call* is a message to that kernel, in place of a system call. Calls without a reply are
 //! queued, and sent together with the next call that has a reply.
 
-use crate::call::{BYTES_MAX, Call, CallHead, ReplyHead};
+use crate::call::{BYTES_MAX, Call, CallHead, KILLED, ReplyHead};
 use crate::files::{read, write};
-use crate::{__errno_location, _exit, Global, threads};
+use crate::{__errno_location, _exit, Global, exit, passing, threads};
 use core::slice::from_raw_parts;
 
 /// The descriptor of the socket to the kernel: standard input, or the socket that a forked child has got in its place.
@@ -77,12 +77,23 @@ pub(crate) unsafe fn ask(call: Call, arguments: &[i64], bytes: &[u8]) -> i64 {
     while length < size_of::<ReplyHead>() || length < size_of::<ReplyHead>() + reply().len() {
         length += length_or_exit(read(SOCKET.get(), (&raw mut REPLY).cast::<u8>().add(length), BYTES_MAX - length));
     }
+    if REPLY.head[1] == KILLED {
+        exit(0);
+    }
     // The reply may be for another thread, which then runs. The calling thread continues here when a later reply is for
     // it, and `REPLY` then holds that later reply.
     threads::switch_to(REPLY.head[1] as usize);
     *__errno_location() = errno;
     // The result: see `ReplyHead`.
     REPLY.head[2]
+}
+
+/// Asks the simulator to open a file of coverage counters, and returns the real descriptor, or -1. No other thread runs
+/// meanwhile.
+pub(crate) unsafe fn open_counters(path: &[u8]) -> i32 {
+    post(Call::OpenCounters, &[], path);
+    flush();
+    passing::receive(SOCKET.get()).unwrap_or(-1)
 }
 
 /// Returns the bytes of the last reply. The next call overwrites them.

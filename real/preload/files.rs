@@ -45,6 +45,7 @@ replace! {
             // The empty file is opened read-only, and only supplies a descriptor.
             Some(number) => disks::remember_disk(original(path, 0, 0), number),
             None if text(path) == b"/dev/watchdog" => ask_with_errno(Call::OpenWatchdog, 0),
+            None if text(path).ends_with(b".gcda") => crate::channel::open_counters(text(path)),
             None if flags & O_CREAT != 0 => new_memory_file(),
             None => original(path, flags, mode),
         }

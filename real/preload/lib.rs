@@ -56,6 +56,7 @@ const RTLD_NEXT: isize = -1;
 unsafe extern "C" {
     fn dlsym(handle: isize, name: *const u8) -> usize;
     fn __errno_location() -> *mut i32;
+    fn exit(status: i32) -> !;
     safe fn _exit(status: i32) -> !;
 }
 

@@ -19,12 +19,12 @@ macro_rules! sources {
 }
 
 /// The source files of which each reproducer has a copy.
-const SOURCES: [(&str, &str); 21] = sources! {
+const SOURCES: &[(&str, &str)] = &sources! {
     "reproducer/main.rs" "preload/flags" "preload/lib.rs" "preload/channel.rs" "preload/disks.rs" "preload/files.rs"
     "preload/process.rs" "preload/threads.rs" "preload/time.rs" "src/system/mod.rs" "src/system/call.rs"
     "src/system/channel.rs" "src/system/disks.rs" "src/system/files.rs" "src/system/kernel.rs" "src/system/linux.rs"
     "src/system/notes.rs" "src/system/passing.rs" "src/system/pinning.rs" "src/system/programs.rs"
-    "src/system/sandbox.rs"
+    "src/system/sandbox.rs" "src/system/instruments.rs"
 };
 
 impl Sanlock {
@@ -75,7 +75,7 @@ impl Sanlock {
         let readme = include_str!("../reproducer/README.txt").replace("VERSION", self.name()) + &summary;
         let run = include_str!("../reproducer/run.sh").to_owned();
         let own = [("README.md", readme), ("run.sh", run), ("script.txt", script.journal.text())];
-        Ok(own.into_iter().chain(SOURCES.map(|(name, text)| (name, text.to_owned()))).collect())
+        Ok(own.into_iter().chain(SOURCES.iter().map(|&(name, text)| (name, text.to_owned()))).collect())
     }
 }
 

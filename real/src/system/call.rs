@@ -17,6 +17,8 @@ pub(crate) type CallHead = [i64; 7];
 /// The head of a reply: the number of bytes that follow, the thread that continues, its result, the monotonic clock,
 /// the wall clock, and the process id.
 pub(crate) type ReplyHead = [i64; 6];
+/// In place of the thread that continues: the process is killed, and first writes its coverage counters.
+pub(crate) const KILLED: i64 = -1;
 
 /// Defines [`Call`] with these variants, and `Call::ALL`, in which each has its number as its index.
 macro_rules! calls {
@@ -72,6 +74,8 @@ calls! {
     AwaitIo,
     /// Context. Waits until it has no I/O in flight.
     DrainIo,
+    /// The bytes are the path of a file of coverage counters. The channel answers at once, with its descriptor.
+    OpenCounters,
     /// Returns the process id of the child. The parent then sends the child's channel.
     Fork,
     /// Process id or -1 for any child, whether to return at once. Returns the id of a child that has ended.
@@ -104,4 +108,12 @@ calls! {
     ControlWatchdog,
     /// The reply has the text of sanlock.conf.
     Configuration,
+}
+
+impl Call {
+    /// Whether the thread waits for a reply to this call.
+    #[allow(dead_code, reason = "only the kernel decodes calls")]
+    pub(crate) fn has_reply(self) -> bool {
+        self as u8 >= Call::Begin as u8
+    }
 }

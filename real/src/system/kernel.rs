@@ -118,8 +118,7 @@ impl Kernel {
 
     /// Starts a program with the arguments `words`. The program then waits for its first turn. Returns its process id.
     pub(crate) fn start(&mut self, program: Program, words: &[&str]) -> Result<i32, Failure> {
-        let sockets = self.sandbox.start(program, words, self.pinned.processor);
-        let channel = sockets.and_then(|[input, output]| Channel::new(input, Arc::new(output)));
+        let channel = Channel::start(&self.sandbox, program, words, self.pinned.processor);
         let channel = channel.map_err(|error| Failure(program, format!("it cannot be started: {error}")))?;
         // No process has the id 0, so the program has no parent and inherits nothing.
         let id = self.add_process(program, ThreadId { process: 0, number: 0 }, channel);

@@ -6,7 +6,7 @@
 use super::passing;
 use std::ffi::{CString, c_char};
 use std::io::{Error, Result};
-use std::os::fd::{AsRawFd as _, FromRawFd as _};
+use std::os::fd::{AsRawFd, FromRawFd as _};
 use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
@@ -174,12 +174,12 @@ pub(super) fn restrict() -> Result<()> {
     Ok(())
 }
 
-/// Passes `socket` to the process at the other end of `over`.
-pub(super) fn send_socket(over: &UnixStream, socket: &UnixStream) -> Result<()> {
-    passing::send(over.as_raw_fd(), socket.as_raw_fd()).then_some(()).ok_or_else(Error::last_os_error)
+/// Passes a socket or another file to the process at the other end of `over`.
+pub(super) fn send_file(over: &UnixStream, file: &impl AsRawFd) -> Result<()> {
+    passing::send(over.as_raw_fd(), file.as_raw_fd()).then_some(()).ok_or_else(Error::last_os_error)
 }
 
-/// Receives a socket that the other end of `over` has passed with [`send_socket`].
+/// Receives a socket that the other end of `over` has passed with [`send_file`].
 pub(super) fn receive_socket(over: &UnixStream) -> Result<UnixStream> {
     let descriptor = passing::receive(over.as_raw_fd()).ok_or(std::io::ErrorKind::UnexpectedEof)?;
     // SAFETY: the descriptor is new.

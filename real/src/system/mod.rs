@@ -7,6 +7,7 @@ pub(crate) mod call;
 mod channel;
 pub(crate) mod disks;
 pub(crate) mod files;
+mod instruments;
 pub(crate) mod kernel;
 mod linux;
 pub(crate) mod notes;

@@ -42,7 +42,6 @@ pub(crate) fn send(socket: i32, descriptor: i32) -> bool {
 }
 
 /// Receives a descriptor over a socket, and returns it. The caller owns it. `None`: the sender is gone.
-#[allow(dead_code, reason = "the library only sends")]
 pub(crate) fn receive(socket: i32) -> Option<i32> {
     // SAFETY: as above. The -1 stays in the message if no descriptor arrives.
     with_message(-1, |message| unsafe { recvmsg(socket, message, MSG_CMSG_CLOEXEC) })

@@ -9,6 +9,7 @@
 //! ends. Linux then kills the programs, and frees all that they had.
 
 use super::call::DISKS;
+use super::instruments::Instruments;
 use super::linux;
 use super::programs::{Build, Program, SYSTEM};
 use std::fs;
@@ -18,7 +19,7 @@ use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::process::Command;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// The whole environment of the programs.
 const ENVIRONMENT: [(&str, &str); 7] = [
@@ -43,6 +44,7 @@ pub(crate) struct Sandbox {
     control: Mutex<UnixStream>,
     /// The id of the simulator's child, which has started the first process and waits for its end.
     child: i32,
+    pub(super) instruments: Arc<Instruments>,
 }
 
 impl Sandbox {
@@ -59,6 +61,7 @@ impl Sandbox {
     /// Forks a child that enters new namespaces and starts the first process in them. Waits until the first process has
     /// built the root and is ready to start programs.
     fn create(build: &Build, library: &[u8]) -> io::Result<Sandbox> {
+        let instruments = Arc::new(Instruments::of(build));
         let (control, inside) = UnixStream::pair()?;
         let first_process = |socket: UnixStream| match make_root(build, library).and_then(|()| linux::restrict()) {
             Ok(()) => _ = write_text(&socket, READY).and_then(|()| serve(&socket, build)),
@@ -73,7 +76,7 @@ impl Sandbox {
         drop(inside);
         let answer = read_text(&control);
         // Make the `Sandbox` before looking at the answer, so that its `drop` waits for the child after an error, too.
-        let sandbox = Sandbox { control: Mutex::new(control), child };
+        let sandbox = Sandbox { control: Mutex::new(control), child, instruments };
         answer.and_then(|answer| if answer == READY { Ok(sandbox) } else { Err(io::Error::other(answer)) })
     }
 
@@ -83,8 +86,8 @@ impl Sandbox {
         let (input, output) = (UnixStream::pair()?, UnixStream::pair()?);
         output.1.set_nonblocking(true)?;
         let control = self.control.lock().unwrap_or_else(PoisonError::into_inner);
-        linux::send_socket(&control, &input.1)?;
-        linux::send_socket(&control, &output.1)?;
+        linux::send_file(&control, &input.1)?;
+        linux::send_file(&control, &output.1)?;
         write_text(&control, &[&[&processor.to_string(), program.name()], words].concat().join("\0"))?;
         Ok([input.0, output.0])
     }
