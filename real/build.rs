@@ -7,7 +7,7 @@ use std::process::Command;
 
 /// On a supported target, sets the cfg `supported` and compiles `preload.so` into Cargo's output folder.
 fn main() {
-    for source in ["preload", "src/system/call.rs", "src/system/passing.rs"] {
+    for source in ["preload", "src/system/call.rs", "src/system/mailbox.rs", "src/system/passing.rs"] {
         println!("cargo::rerun-if-changed={source}");
     }
     println!("cargo::rustc-check-cfg=cfg(supported)");

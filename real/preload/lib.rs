@@ -1,5 +1,5 @@
 //! The library that is preloaded into the real sanlock and wdmd. It replaces functions of the C library, and passes
-//! their calls over a socket to the simulated kernel in the simulator's process.
+//! their calls through shared memory to the simulated kernel in the simulator's process.
 //!
 //! Threads are coroutines, so a process has one real thread, which runs only between a reply of the kernel and the next
 //! call. This library is linked against no C library, so it works with the one that the program uses, however old. This
@@ -40,13 +40,19 @@ macro_rules! original {
 #[path = "../src/system/call.rs"]
 mod call;
 mod channel;
+mod crashes;
 mod disks;
 mod files;
+#[path = "../src/system/mailbox.rs"]
+mod mailbox;
 #[path = "../src/system/passing.rs"]
 mod passing;
 mod process;
+mod sanitizers;
+mod shortcuts;
 mod threads;
 mod time;
+mod zeros;
 
 use core::cell::Cell;
 use core::ffi::CStr;
@@ -114,5 +120,5 @@ unsafe fn with_errno(result: i64) -> i32 {
 /// Ends the process, and tells the kernel why.
 #[panic_handler]
 fn panic(_: &core::panic::PanicInfo<'_>) -> ! {
-    process::fail("it has exceeded a limit of the preloaded library")
+    crashes::fail("it has exceeded a limit of the preloaded library")
 }

@@ -3,9 +3,9 @@
 //! from a reply to the next wait, in which the process may run.
 
 use crate::call::Call;
-use crate::channel::{HAS_CALLED, SOCKET, ask, flush, post, process_id};
-use crate::files::{close, write};
-use crate::{_exit, passing, text, with_errno};
+use crate::channel::{SOCKET, ask, connect, flush, post, process_id};
+use crate::files::close;
+use crate::{_exit, crashes, passing, sanitizers, text, with_errno};
 
 /// The C library's `cookie_io_functions_t`: a stream's functions to read, write, seek and close. Zero: there is none.
 #[repr(C)]
@@ -17,34 +17,24 @@ unsafe extern "C" {
     fn fopencookie(cookie: usize, mode: *const u8, functions: Stream) -> usize;
     fn setbuf(stream: usize, buffer: usize);
     fn on_exit(function: unsafe extern "C" fn(i32, usize), argument: usize) -> i32;
-    fn signal(number: i32, handler: extern "C" fn(i32)) -> usize;
-    fn setitimer(which: i32, new: *const [i64; 4], old: usize) -> i32;
     fn socketpair(family: i32, kind: i32, protocol: i32, pair: *mut [i32; 2]) -> i32;
 }
 
-const SIGABRT: i32 = 6;
-const SIGFPE: i32 = 8;
-const SIGSEGV: i32 = 11;
-const SIGVTALRM: i32 = 26;
-const ITIMER_VIRTUAL: i32 = 1;
 const AF_UNIX: i32 = 1;
 const SOCK_STREAM: i32 = 1;
 const WNOHANG: i32 = 1;
-/// After this much processor time without a call, the program is in an endless loop.
-const LOOP_SECONDS: i64 = 2;
 
 /// Prepares a simulated process: redirects its output to the kernel, and installs the handlers for its exit, for
 /// crashes and for endless loops. Then waits for its first turn.
 pub(crate) unsafe fn begin() {
+    connect();
     // Both outputs become one unbuffered stream that writes with `print`.
     stderr = fopencookie(0, c"w".as_ptr().cast(), Stream(0, print, 0, 0));
     setbuf(stderr, 0);
     stdout = stderr;
     on_exit(report_exit, 0);
-    for number in [SIGABRT, SIGFPE, SIGSEGV, SIGVTALRM] {
-        signal(number, on_signal);
-    }
-    setitimer(ITIMER_VIRTUAL, &[LOOP_SECONDS, 0, LOOP_SECONDS, 0], 0);
+    sanitizers::begin();
+    crashes::watch();
     ask(Call::Begin, &[], &[]);
 }
 
@@ -60,24 +50,6 @@ unsafe extern "C" fn report_exit(status: i32, _: usize) {
     flush();
 }
 
-/// Handles a signal: ends the process after a crash, or if it has made no call to the kernel since the processor timer
-/// last expired, which means an endless loop.
-extern "C" fn on_signal(number: i32) {
-    match number {
-        SIGVTALRM if HAS_CALLED.replace(false) => {}
-        SIGVTALRM => fail("it is in an endless loop"),
-        SIGABRT => fail("it has crashed with SIGABRT"),
-        SIGFPE => fail("it has crashed with SIGFPE"),
-        _ => fail("it has crashed with SIGSEGV"),
-    }
-}
-
-/// Ends the process with a failure. The kernel finds the reason on the real standard error, descriptor 2.
-pub(crate) fn fail(why: &str) -> ! {
-    unsafe { write(2, why.as_ptr(), why.len()) };
-    _exit(1)
-}
-
 replace! {
     fn getpid() -> i32 { process_id() }
     // Forks for real. The child gets its own socket to the kernel, and the parent sends the kernel the other end.
@@ -90,6 +62,8 @@ replace! {
             // This is the child. It waits for its first turn, and the reply to that is 0.
             close(pair[0]);
             close(SOCKET.replace(pair[1]));
+            connect();
+            crashes::watch();
             return ask(Call::Begin, &[], &[]) as i32;
         }
         passing::send(SOCKET.get(), pair[0]);

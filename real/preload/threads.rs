@@ -7,7 +7,7 @@
 
 use crate::call::{Call, FOR_EVER};
 use crate::channel::{ask, post, process_id, wall_clock};
-use crate::{Global, time};
+use crate::{Global, shortcuts, time};
 
 const THREADS_MAX: usize = 512;
 const STACK: usize = 8 << 20;
@@ -49,7 +49,6 @@ pub(crate) static CURRENT: Global<usize> = Global::new(0);
 unsafe extern "C" {
     fn getcontext(context: *mut Context) -> i32;
     fn makecontext(context: *mut Context, function: unsafe extern "C" fn(), count: i32, ...);
-    fn swapcontext(from: *mut Context, to: *const Context) -> i32;
     fn mmap(address: usize, length: usize, protection: i32, flags: i32, file: i32, offset: i64) -> usize;
 }
 
@@ -57,7 +56,7 @@ unsafe extern "C" {
 pub(crate) unsafe fn switch_to(next: usize) {
     let last = CURRENT.replace(next);
     if last != next {
-        swapcontext(&raw mut THREADS[last].context, &raw const THREADS[next].context);
+        shortcuts::swap_context((&raw mut THREADS[last].context).cast(), (&raw const THREADS[next].context).cast());
     }
 }
 
@@ -82,6 +81,7 @@ unsafe fn wait(address: usize, limit: i64) -> i32 {
 
 /// Waits for a condition variable like [`wait`], and unlocks the mutex meanwhile.
 unsafe fn wait_unlocked(condition: usize, mutex: *mut u32, limit: i64) -> i32 {
+    shortcuts::note_wait(condition);
     pthread_mutex_unlock(mutex);
     let result = wait(condition, limit);
     pthread_mutex_lock(mutex);
@@ -176,6 +176,6 @@ replace! {
         wait_unlocked(condition, mutex, (time::micros(until) - wall_clock()).max(0))
     }
     // A signal wakes one waiting thread, and a broadcast all.
-    fn pthread_cond_signal(condition: usize) -> i32 { wake(condition, false) }
+    fn pthread_cond_signal(condition: usize) -> i32 { if shortcuts::can_defer(condition) { 0 } else { wake(condition, false) } }
     fn pthread_cond_broadcast(condition: usize) -> i32 { wake(condition, true) }
 }

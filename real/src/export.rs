@@ -25,6 +25,8 @@ const SOURCES: &[(&str, &str)] = &sources! {
     "src/system/channel.rs" "src/system/disks.rs" "src/system/files.rs" "src/system/kernel.rs" "src/system/linux.rs"
     "src/system/notes.rs" "src/system/passing.rs" "src/system/pinning.rs" "src/system/programs.rs"
     "src/system/sandbox.rs" "src/system/instruments.rs"
+    "src/system/mailbox.rs" "src/system/remains.rs" "preload/crashes.rs" "preload/sanitizers.rs" "preload/shortcuts.rs"
+    "preload/zeros.rs"
 };
 
 impl Sanlock {

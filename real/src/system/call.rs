@@ -54,6 +54,10 @@ calls! {
     Kill,
     /// The bytes are the words of the command, each followed by a zero. The process ends.
     Execute,
+    /// Offset in a file, address. The bytes are the path of the file. One function on the stack, before `Fail`.
+    Frame,
+    /// The process ends with a failure. Its real output has the reason.
+    Fail,
     /// Exit status.
     Exit,
     /// The calling thread has ended.

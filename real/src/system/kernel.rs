@@ -206,8 +206,8 @@ impl Kernel {
 
     /// Turns an error on the channel of a thread's process into a failure of its program. The reason is the error's own
     /// message if it has one, and otherwise what the channel finds in the process's real output.
-    fn failure(&self, id: ThreadId, error: &io::Error) -> Failure {
-        let process = &self.processes[&id.process];
+    fn failure(&mut self, id: ThreadId, error: &io::Error) -> Failure {
+        let process = self.processes.get_mut(&id.process).expect("it has a channel");
         Failure(process.program, error.get_ref().map_or_else(|| process.channel.explain(error), ToString::to_string))
     }
 
@@ -230,7 +230,7 @@ impl Kernel {
         let (now, program) = (self.now as i64, *program);
         let head: ReplyHead =
             [bytes.len() as i64, id.number.into(), result, now, now + self.wall_offset, id.process.into()];
-        channel.reply(head, &bytes)?;
+        channel.reply(head, &bytes);
         if call == Some(Call::Fork) {
             let channel = channel.child()?;
             let child = self.add_process(program, id, channel);

@@ -5,6 +5,7 @@
 
 use super::passing;
 use std::ffi::{CString, c_char};
+use std::fs::File;
 use std::io::{Error, Result};
 use std::os::fd::{AsRawFd, FromRawFd as _};
 use std::os::unix::ffi::OsStrExt as _;
@@ -28,6 +29,9 @@ mod c {
         pub(super) safe fn _exit(status: i32) -> !;
         pub(super) safe fn waitpid(id: i32, status: &mut i32, options: i32) -> i32;
         pub(super) safe fn setrlimit(which: i32, limits: &[u64; 2]) -> i32;
+        pub(super) fn memfd_create(name: *const c_char, flags: u32) -> i32;
+        pub(super) fn fcntl(file: i32, command: i32, ...) -> i32;
+        pub(super) fn poll(files: &mut [i32; 2], count: usize, millis: i32) -> i32;
         pub(super) fn fork() -> i32;
         pub(super) fn close(file: i32) -> i32;
         pub(super) fn dup2(from: i32, to: i32) -> i32;
@@ -184,6 +188,25 @@ pub(super) fn receive_socket(over: &UnixStream) -> Result<UnixStream> {
     let descriptor = passing::receive(over.as_raw_fd()).ok_or(std::io::ErrorKind::UnexpectedEof)?;
     // SAFETY: the descriptor is new.
     Ok(unsafe { UnixStream::from_raw_fd(descriptor) })
+}
+
+/// Whether the other end of a socket is closed.
+pub(super) fn is_closed(socket: &UnixStream) -> bool {
+    // SAFETY: the array is one `pollfd`. It asks for no event, so only a hang-up counts.
+    unsafe { c::poll(&mut [socket.as_raw_fd(), 0], 1, 0) > 0 }
+}
+
+/// Creates a file of zeros in memory. No process can shorten it, which would crash those that have mapped it.
+pub(super) fn memory_file(size: usize) -> Result<File> {
+    const CLOEXEC_ALLOW_SEALING: u32 = 3;
+    const F_ADD_SEALS: i32 = 1033;
+    const F_SEAL_SHRINK: i32 = 2;
+    // SAFETY: the name is static, and the descriptor is new.
+    let file = unsafe { File::from_raw_fd(checked(c::memfd_create(c"mailbox".as_ptr(), CLOEXEC_ALLOW_SEALING))?) };
+    file.set_len(size as u64)?;
+    // SAFETY: the command takes a number.
+    checked(unsafe { c::fcntl(file.as_raw_fd(), F_ADD_SEALS, F_SEAL_SHRINK) })?;
+    Ok(file)
 }
 
 /// Returns the number of the processor on which this thread runs, or 0 if Linux does not say.

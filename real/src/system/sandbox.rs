@@ -81,10 +81,9 @@ impl Sandbox {
     }
 
     /// Asks the first process of the sandbox to start a program with the arguments `words` on this processor. Returns
-    /// two sockets: one to the program's standard input, which carries its calls, and one from its real output.
+    /// two sockets: one to the program's standard input, which carries descriptors, and one from its real output.
     pub(crate) fn start(&self, program: Program, words: &[&str], processor: usize) -> io::Result<[UnixStream; 2]> {
         let (input, output) = (UnixStream::pair()?, UnixStream::pair()?);
-        output.1.set_nonblocking(true)?;
         let control = self.control.lock().unwrap_or_else(PoisonError::into_inner);
         linux::send_file(&control, &input.1)?;
         linux::send_file(&control, &output.1)?;
