@@ -72,7 +72,11 @@ pub(crate) unsafe fn ask(call: Call, arguments: &[i64], bytes: &[u8]) -> i64 {
     threads::switch_to(mailbox().reply().0[1] as usize);
     *__errno_location() = errno;
     // The result: see `ReplyHead`.
-    mailbox().reply().0[2]
+    let result = mailbox().reply().0[2];
+    match crate::call::Order::decode(result) {
+        Some(order) => crate::orders::obey(order).unwrap_or_else(|| ask(call, arguments, bytes)),
+        None => result,
+    }
 }
 
 /// Asks the simulator to open a file of coverage counters, and returns the real descriptor, or -1. No other thread runs

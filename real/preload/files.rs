@@ -4,12 +4,17 @@
 //!
 //! In `replace!`, a function with `where (...)` is replaced only if that condition holds. Otherwise the original runs.
 
-use crate::call::{Call, DISKS, FIRST_DESCRIPTOR, FOR_EVER};
+use crate::call::{Call, FIRST_DESCRIPTOR, FOR_EVER, Mishap};
 use crate::channel::{WRITABLE, ask, post, reply};
-use crate::{disks, text, with_errno};
+use crate::devices::{disk_at, is_simulated_path, open_text};
+use crate::mishaps::strikes;
+use crate::{Global, disks, process, text, with_errno};
 use core::slice::from_raw_parts;
 
+const EINTR: i64 = -4;
+const EMFILE: i64 = -24;
 const O_CREAT: i32 = 0o100;
+const STDOUT: i32 = 1;
 const O_NONBLOCK: i32 = 0o4000;
 const F_SETFL: i32 = 4;
 const SO_PEERCRED: i32 = 17;
@@ -17,7 +22,44 @@ const SYS_MEMFD_CREATE: i64 = if cfg!(target_arch = "x86_64") { 319 } else { 279
 
 unsafe extern "C" {
     fn fdopen(file: i32, mode: *const u8) -> usize;
-    fn pwrite(file: i32, bytes: *const u8, length: usize, offset: i64) -> isize;
+}
+
+/// The descriptors that are connected to wdmd, one bit for each of the first simulated ones. Its messages are so short
+/// that calls on them neither wait nor are cut.
+static TO_WDMD: Global<u128> = Global::new(0);
+
+/// Returns the bit of a descriptor in [`TO_WDMD`].
+fn bit_of(file: i32) -> u128 {
+    1_u128.checked_shl((file - FIRST_DESCRIPTOR) as u32).unwrap_or(0)
+}
+
+/// Whether a mishap of this kind strikes a call on a connection between sanlock and a client.
+unsafe fn strikes_connection(file: i32, mishap: Mishap) -> bool {
+    TO_WDMD.get() & bit_of(file) == 0 && strikes(mishap)
+}
+
+/// Asks the kernel for a new descriptor like [`ask_with_errno`], unless the process is to run out of descriptors.
+unsafe fn new_descriptor(call: Call, argument: i32) -> i32 {
+    if strikes(Mishap::Descriptor) { with_errno(EMFILE) } else { ask_with_errno(call, argument) }
+}
+
+/// Receives from a simulated descriptor. The bytes come with the kernel's reply.
+unsafe fn receive(file: i32, bytes: *mut u8, length: usize, flags: i32) -> isize {
+    let result = ask(Call::Receive, &[file.into(), length as i64, flags.into()], &[]);
+    bytes.copy_from(reply().as_ptr(), reply().len());
+    with_errno(result) as isize
+}
+
+/// Sends to a simulated descriptor. After one success, further bytes for it need no reply of their own.
+unsafe fn transmit(file: i32, bytes: *const u8, length: usize) -> isize {
+    let bytes = if bytes.is_null() { &[] } else { from_raw_parts(bytes, length) };
+    if WRITABLE.get() == Some(file) {
+        post(Call::SendMore, &[file.into()], bytes);
+        return length as isize;
+    }
+    let result = ask(Call::Send, &[file.into()], bytes);
+    WRITABLE.set((result >= 0).then_some(file));
+    with_errno(result) as isize
 }
 
 /// Whether a descriptor belongs to the simulated kernel.
@@ -26,7 +68,7 @@ fn is_simulated(file: i32) -> bool {
 }
 
 /// Creates a file in memory without a name, and returns its descriptor.
-unsafe fn new_memory_file() -> i32 {
+pub(crate) unsafe fn new_memory_file() -> i32 {
     crate::threads::syscall(SYS_MEMFD_CREATE, c"".as_ptr() as i64, 0, 0, 0, 0, 0) as i32
 }
 
@@ -41,9 +83,11 @@ replace! {
     // memory.
     fn open(path: *const u8, flags: i32, mode: u32) -> i32 {
         let original = original!(open: fn(*const u8, i32, u32) -> i32);
-        match text(path).strip_prefix(DISKS.as_bytes()) {
+        match disk_at(text(path)) {
+            Some(_) if strikes(Mishap::Descriptor) => with_errno(EMFILE),
             // The empty file is opened read-only, and only supplies a descriptor.
-            Some(number) => disks::remember_disk(original(path, 0, 0), number),
+            disk @ Some(_) => disks::remember_disk(original(path, 0, 0), disk),
+            None if is_simulated_path(text(path)) => open_text(Call::FileText, text(path)),
             None if text(path) == b"/dev/watchdog" => ask_with_errno(Call::OpenWatchdog, 0),
             None if text(path).ends_with(b".gcda") => crate::channel::open_counters(text(path)),
             None if flags & O_CREAT != 0 => new_memory_file(),
@@ -53,38 +97,45 @@ replace! {
     // Other names of `open` in the C library.
     fn open64(path: *const u8, flags: i32, mode: u32) -> i32 { open(path, flags, mode) }
     fn __open_2(path: *const u8, flags: i32) -> i32 { open(path, flags, 0) }
-    // For writing, opens a new file in memory. For reading sanlock.conf, opens a file in memory with the kernel's text.
-    fn fopen(path: *const u8, mode: *const u8) -> usize where (*mode != b'r' || text(path).ends_with(b"/sanlock.conf")) {
-        let file = new_memory_file();
-        if *mode == b'r' {
-            ask(Call::Configuration, &[], &[]);
-            pwrite(file, reply().as_ptr(), reply().len(), 0);
-        }
-        fdopen(file, mode)
+    // For writing, opens a new file in memory. For reading, opens one with the kernel's text if it has the file.
+    fn fopen(path: *const u8, mode: *const u8) -> usize {
+        let file = match text(path) {
+            _ if *mode != b'r' => new_memory_file(),
+            path if path.ends_with(b"/sanlock.conf") => open_text(Call::Configuration, &[]),
+            path if is_simulated_path(path) => open_text(Call::FileText, path),
+            _ => return original!(fopen: fn(*const u8, *const u8) -> usize)(path, mode),
+        };
+        if file < 0 { 0 } else { fdopen(file, mode) }
     }
     fn fopen64(path: *const u8, mode: *const u8) -> usize { fopen(path, mode) }
-    // Shared memory is a private file in memory.
-    fn shm_open(name: usize, flags: i32, mode: u32) -> i32 { new_memory_file() }
+    // wdmd uses shared memory only as a marker that outlasts it.
+    fn shm_open(name: usize, flags: i32, mode: u32) -> i32 {
+        if ask_with_errno(Call::Marker, 1) < 0 { -1 } else { new_memory_file() }
+    }
+    fn shm_unlink(name: usize) -> i32 { ask_with_errno(Call::Marker, 0) }
     // These three do nothing and report success. The sandbox is read-only.
     fn mkdir(path: usize, mode: u32) -> i32 { 0 }
     fn chmod(path: usize, mode: u32) -> i32 { 0 }
     fn chown(path: usize, user: u32, group: u32) -> i32 { 0 }
 
     // Makes a simulated Unix socket, whatever the arguments.
-    fn socket(family: i32, kind: i32, protocol: i32) -> i32 { ask_with_errno(Call::Socket, 0) }
+    fn socket(family: i32, kind: i32, protocol: i32) -> i32 { new_descriptor(Call::Socket, 0) }
     // Passes the path in the `sockaddr_un` to the kernel. It follows the two bytes of the address family.
     fn bind(file: i32, address: *const u8, length: u32) -> i32 {
         with_errno(ask(Call::Bind, &[file.into()], text(address.add(2))))
     }
     // Passes the path in the `sockaddr_un` to the kernel, as `bind` does.
     fn connect(file: i32, address: *const u8, length: u32) -> i32 {
+        if text(address.add(2)).ends_with(b"/wdmd.sock") {
+            TO_WDMD.set(TO_WDMD.get() | bit_of(file));
+        }
         with_errno(ask(Call::Connect, &[file.into()], text(address.add(2))))
     }
     // Does nothing and reports success: `bind` has already made the socket listen.
     fn listen(file: i32, backlog: i32) -> i32 { 0 }
     // These two return the next connection, and leave the peer's address unset.
-    fn accept(file: i32, address: usize, length: usize) -> i32 { ask_with_errno(Call::Accept, file) }
-    fn accept4(file: i32, address: usize, length: usize, flags: i32) -> i32 { ask_with_errno(Call::Accept, file) }
+    fn accept(file: i32, address: usize, length: usize) -> i32 { new_descriptor(Call::Accept, file) }
+    fn accept4(file: i32, address: usize, length: usize, flags: i32) -> i32 { new_descriptor(Call::Accept, file) }
     // Ignores all options, and reports success.
     fn setsockopt(file: i32, level: i32, option: i32, value: usize, length: u32) -> i32 { 0 }
     // Returns the credentials of the peer: its process id, and user and group 0 (root).
@@ -94,47 +145,60 @@ replace! {
     }
     // Makes a simulated pipe. The kernel returns both descriptors in one number.
     fn pipe2(pair: *mut [i32; 2], flags: i32) -> i32 {
+        if strikes(Mishap::Descriptor) {
+            return with_errno(EMFILE);
+        }
         let both = ask(Call::Pipe, &[(flags & O_NONBLOCK).into()], &[]);
         *pair = [both as i32, (both >> 32) as i32];
         0
     }
     // Makes a simulated eventfd, whose count always begins at 0.
-    fn eventfd(value: u32, flags: i32) -> i32 { ask_with_errno(Call::Counter, flags & O_NONBLOCK) }
+    fn eventfd(value: u32, flags: i32) -> i32 { new_descriptor(Call::Counter, flags & O_NONBLOCK) }
     // These two transfer the eight bytes of an eventfd's count. They return 0, or -1 after a failure.
     fn eventfd_read(file: i32, value: *mut u8) -> i32 { read(file, value, 8).min(0) as i32 }
     fn eventfd_write(file: i32, value: u64) -> i32 { write(file, value.to_ne_bytes().as_ptr(), 8).min(0) as i32 }
-    // Returns an eventfd that nothing writes to, because no signal ever arrives.
-    fn signalfd(file: i32, signals: usize, flags: i32) -> i32 { eventfd(0, flags) }
 
-    // Receives from a simulated descriptor. The bytes come with the kernel's reply.
     fn recv(file: i32, bytes: *mut u8, length: usize, flags: i32) -> isize {
-        let result = ask(Call::Receive, &[file.into(), length as i64, flags.into()], &[]);
-        bytes.copy_from(reply().as_ptr(), reply().len());
-        with_errno(result) as isize
+        const MSG_DONTWAIT: i32 = 0x40;
+        if flags & MSG_DONTWAIT == 0 && strikes_connection(file, Mishap::Interrupt) {
+            return with_errno(EINTR) as isize;
+        }
+        receive(file, bytes, length, flags)
     }
     // The `recv` of fortified builds. If the buffer of `size` bytes is too small, the original ends the process.
     fn __recv_chk(file: i32, bytes: *mut u8, length: usize, size: usize, flags: i32) -> isize where (length <= size) {
         recv(file, bytes, length, flags)
     }
-    // Sends to a simulated descriptor. After one success, further bytes for it need no reply of their own.
     fn send(file: i32, bytes: *const u8, length: usize, flags: i32) -> isize {
-        let bytes = if bytes.is_null() { &[] } else { from_raw_parts(bytes, length) };
-        if WRITABLE.get() == Some(file) {
-            post(Call::SendMore, &[file.into()], bytes);
-            return length as isize;
+        if strikes_connection(file, Mishap::Interrupt) {
+            return with_errno(EINTR) as isize;
         }
-        let result = ask(Call::Send, &[file.into()], bytes);
-        WRITABLE.set((result >= 0).then_some(file));
-        with_errno(result) as isize
+        if strikes_connection(file, Mishap::End) {
+            transmit(file, bytes, length / 2);
+            process::end(1);
+        }
+        let is_short = length > 1 && strikes_connection(file, Mishap::ShortSend);
+        transmit(file, bytes, if is_short { length / 2 } else { length })
     }
-    fn read(file: i32, bytes: *mut u8, length: usize) -> isize where (is_simulated(file)) { recv(file, bytes, length, 0) }
+    fn read(file: i32, bytes: *mut u8, length: usize) -> isize where (is_simulated(file) || disks::disk_of(file).is_some()) {
+        if is_simulated(file) { receive(file, bytes, length, 0) } else { disks::pread(file, bytes, length, disks::advance(file, length)) }
+    }
     // The `read` of fortified builds, like `__recv_chk`.
     fn __read_chk(file: i32, bytes: *mut u8, length: usize, size: usize) -> isize where (length <= size) {
         read(file, bytes, length)
     }
-    fn write(file: i32, bytes: *const u8, length: usize) -> isize where (is_simulated(file)) { send(file, bytes, length, 0) }
+    fn write(file: i32, bytes: *const u8, length: usize) -> isize where (is_simulated(file) || file == STDOUT || disks::disk_of(file).is_some()) {
+        match file {
+            STDOUT => process::print(0, bytes, length) as isize,
+            _ if is_simulated(file) => transmit(file, bytes, length),
+            _ => disks::pwrite(file, bytes, length, disks::advance(file, length)),
+        }
+    }
     // Lets the kernel wait for the descriptors, copies `revents` back from its reply, and returns how many are ready.
     fn poll(files: *mut u8, count: usize, millis: i32) -> i32 {
+        if strikes(Mishap::Interrupt) {
+            return with_errno(EINTR);
+        }
         let limit = if millis < 0 { FOR_EVER } else { i64::from(millis) * 1_000 };
         let ready = ask(Call::Poll, &[limit], if count == 0 { &[] } else { from_raw_parts(files, count * 8) });
         // A `pollfd` has 8 bytes, and `revents` is the last two. Another thread may have changed the other fields
@@ -142,13 +206,17 @@ replace! {
         for (index, entry) in reply().chunks(8).enumerate() {
             files.add(8 * index + 6).copy_from(entry[6..].as_ptr(), 2);
         }
-        ready as i32
+        with_errno(ready)
     }
     // The `poll` of fortified builds. `size` is that of the array, which the compiler knows.
     fn __poll_chk(files: *mut u8, count: usize, millis: i32, size: usize) -> i32 { poll(files, count, millis) }
-    fn dup(file: i32) -> i32 where (is_simulated(file)) { ask_with_errno(Call::Duplicate, file) }
+    fn dup(file: i32) -> i32 where (is_simulated(file)) { new_descriptor(Call::Duplicate, file) }
     // Closes a simulated descriptor without waiting for a reply.
-    fn close(file: i32) -> i32 where (is_simulated(file)) {
+    fn close(file: i32) -> i32 {
+        if !is_simulated(file) {
+            return original!(close: fn(i32) -> i32)(disks::remember_disk(file, None));
+        }
+        TO_WDMD.set(TO_WDMD.get() & !bit_of(file));
         WRITABLE.set(None);
         post(Call::Close, &[file.into()], &[]);
         0

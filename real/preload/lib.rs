@@ -41,10 +41,14 @@ macro_rules! original {
 mod call;
 mod channel;
 mod crashes;
+mod devices;
 mod disks;
 mod files;
+mod library;
 #[path = "../src/system/mailbox.rs"]
 mod mailbox;
+mod mishaps;
+mod orders;
 #[path = "../src/system/passing.rs"]
 mod passing;
 mod process;
@@ -52,6 +56,7 @@ mod sanitizers;
 mod shortcuts;
 mod threads;
 mod time;
+mod unmodelled;
 mod zeros;
 
 use core::cell::Cell;
@@ -95,11 +100,14 @@ static SIMULATED: Global<bool> = Global::new(false);
 static START: unsafe extern "C" fn(i32, *const *const u8) = start;
 
 /// Runs before `main`, and switches the simulation on if the program is sanlock or wdmd. `words` is `argv`.
-unsafe extern "C" fn start(_count: i32, words: *const *const u8) {
+unsafe extern "C" fn start(count: i32, words: *const *const u8) {
     let name = text(*words).rsplit(|byte| *byte == b'/').next().unwrap_or_default();
     if name.starts_with(b"sanlock") || name.starts_with(b"wdmd") {
         SIMULATED.set(true);
         process::begin();
+        if count == 2 && text(*words.add(1)) == call::LIBRARY_CLIENT.as_bytes() {
+            library::serve();
+        }
     }
 }
 

@@ -2,9 +2,10 @@
 //! report to the simulated kernel: `post` sends it a call, and `ask` also waits for the reply. A *turn* is the time
 //! from a reply to the next wait, in which the process may run.
 
-use crate::call::Call;
+use crate::call::{Call, Mishap};
 use crate::channel::{SOCKET, ask, connect, flush, post, process_id};
 use crate::files::close;
+use crate::mishaps::strikes;
 use crate::{_exit, crashes, passing, sanitizers, text, with_errno};
 
 /// The C library's `cookie_io_functions_t`: a stream's functions to read, write, seek and close. Zero: there is none.
@@ -39,7 +40,7 @@ pub(crate) unsafe fn begin() {
 }
 
 /// Passes bytes of standard output or standard error to the kernel. Returns their number.
-unsafe extern "C" fn print(_: usize, bytes: *const u8, length: usize) -> usize {
+pub(crate) unsafe extern "C" fn print(_: usize, bytes: *const u8, length: usize) -> usize {
     post(Call::Print, &[], core::slice::from_raw_parts(bytes, length));
     length
 }
@@ -50,11 +51,21 @@ unsafe extern "C" fn report_exit(status: i32, _: usize) {
     flush();
 }
 
+/// Ends the process with this status, as a signal would: without its handlers for the exit.
+pub(crate) unsafe fn end(status: i32) -> ! {
+    report_exit(status, 0);
+    _exit(0)
+}
+
 replace! {
     fn getpid() -> i32 { process_id() }
     // Forks for real. The child gets its own socket to the kernel, and the parent sends the kernel the other end.
     // Returns the child's simulated process id, or 0 in the child.
     fn fork() -> i32 {
+        const EAGAIN: i64 = -11;
+        if strikes(Mishap::Thread) {
+            return with_errno(EAGAIN);
+        }
         let mut pair = [0; 2];
         assert!(socketpair(AF_UNIX, SOCK_STREAM, 0, &raw mut pair) == 0);
         let id = ask(Call::Fork, &[], &[]) as i32;
@@ -84,13 +95,25 @@ replace! {
         _exit(0)
     }
     fn execvp(path: *const u8, words: *const *const u8) -> i32 { execv(path, words) }
-    // Waits until a simulated child has ended, and returns its process id. Its exit status is always 0.
+    // The further arguments of the command are not reported.
+    fn execlp(path: *const u8, name: *const u8) -> i32 { execv(path, [name, core::ptr::null()].as_ptr()) }
+    // Stays in the foreground.
+    fn daemon(keeps_folder: i32, keeps_output: i32) -> i32 { 0 }
+    // Waits until a simulated child has ended, and returns its process id.
     fn waitpid(id: i32, status: *mut i32, options: i32) -> i32 {
-        if let Some(status) = status.as_mut() {
-            *status = 0;
+        let result = ask(Call::AwaitChild, &[id.into(), (options & WNOHANG).into()], &[]);
+        if let Some(status) = status.as_mut().filter(|_| result > 0) {
+            *status = (result >> 32) as i32;
         }
-        with_errno(ask(Call::AwaitChild, &[id.into(), (options & WNOHANG).into()], &[]))
+        with_errno(result)
     }
+    // These two give all hosts the same name and the same random bytes, in each run. A `utsname` has six fields.
+    fn uname(names: *mut [[u8; 65]; 6]) -> i32 {
+        *names = [[0; 65]; 6];
+        (&mut *names)[1][..4].copy_from_slice(b"host");
+        0
+    }
+    fn uuid_generate(bytes: *mut [u8; 16]) -> () { *bytes = [process_id() as u8; 16] }
     // Reports the signal to the kernel instead of sending it, and returns success.
     fn kill(id: i32, signal: i32) -> i32 {
         post(Call::Kill, &[id.into(), signal.into()], &[]);

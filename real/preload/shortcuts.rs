@@ -1,7 +1,7 @@
 //! Two shortcuts for the threads of a real sanlock, which save system calls and turns.
 
-use crate::threads::CURRENT;
 use crate::Global;
+use crate::threads::CURRENT;
 
 /// The number of the first thread that sanlock creates. It writes the log file and the system log.
 const LOG_THREAD: usize = 1;

@@ -5,8 +5,9 @@
 //! A thread's number is its index in `THREADS`, and 0 is the main thread. A thread waits for an *address*, like a
 //! futex: that of a mutex or condition variable, or the number of the thread that it joins.
 
-use crate::call::{Call, FOR_EVER};
-use crate::channel::{ask, post, process_id, wall_clock};
+use crate::call::{Call, FOR_EVER, Mishap};
+use crate::channel::{ask, post, process_id};
+use crate::mishaps::strikes;
 use crate::{Global, shortcuts, time};
 
 const THREADS_MAX: usize = 512;
@@ -47,6 +48,7 @@ static mut THREADS: [Thread; THREADS_MAX] = unsafe { core::mem::zeroed() };
 pub(crate) static CURRENT: Global<usize> = Global::new(0);
 
 unsafe extern "C" {
+    fn pthread_condattr_getclock(attributes: usize, clock: *mut i32) -> i32;
     fn getcontext(context: *mut Context) -> i32;
     fn makecontext(context: *mut Context, function: unsafe extern "C" fn(), count: i32, ...);
     fn mmap(address: usize, length: usize, protection: i32, flags: i32, file: i32, offset: i64) -> usize;
@@ -100,7 +102,7 @@ replace! {
         const READ_WRITE: i32 = 3;
         const PRIVATE_ANONYMOUS_STACK: i32 = 0x2_0022;
         let is_free = |number: &usize| { THREADS[*number].function }.is_none();
-        let Some(number) = (1..THREADS_MAX).find(is_free) else { return EAGAIN };
+        let Some(number) = (1..THREADS_MAX).find(is_free).filter(|_| !strikes(Mishap::Thread)) else { return EAGAIN };
         let thread = &mut THREADS[number];
         // A place keeps its stack for the next thread.
         if thread.stack == 0 {
@@ -171,9 +173,17 @@ replace! {
         if mutex.replace(FREE) == AWAITED { wake(mutex as usize, true) } else { 0 }
     }
     fn pthread_cond_wait(condition: usize, mutex: *mut u32) -> i32 { wait_unlocked(condition, mutex, FOR_EVER) }
-    // Waits for a condition variable at most until the time `until` on the wall clock.
-    fn pthread_cond_timedwait(condition: usize, mutex: *mut u32, until: *const [i64; 2]) -> i32 {
-        wait_unlocked(condition, mutex, (time::micros(until) - wall_clock()).max(0))
+    // Keeps the clock of a condition variable in its first word. Without attributes, that is the wall clock: 0.
+    fn pthread_cond_init(condition: *mut i32, attributes: usize) -> i32 {
+        *condition = 0;
+        if attributes == 0 { 0 } else { pthread_condattr_getclock(attributes, condition) }
+    }
+    // These two wait at most until the time `until`: on the clock of the condition variable, or on the given one.
+    fn pthread_cond_timedwait(condition: *mut i32, mutex: *mut u32, until: *const [i64; 2]) -> i32 {
+        pthread_cond_clockwait(condition as usize, mutex, *condition, until)
+    }
+    fn pthread_cond_clockwait(condition: usize, mutex: *mut u32, clock: i32, until: *const [i64; 2]) -> i32 {
+        wait_unlocked(condition, mutex, (time::micros(until) - time::now(clock)).max(0))
     }
     // A signal wakes one waiting thread, and a broadcast all.
     fn pthread_cond_signal(condition: usize) -> i32 { if shortcuts::can_defer(condition) { 0 } else { wake(condition, false) } }

@@ -18,16 +18,20 @@ pub(crate) unsafe fn micros(time: *const [i64; 2]) -> i64 {
     time.as_ref().map_or(FOR_EVER, |[seconds, nanos]| seconds * SECOND + nanos / 1_000)
 }
 
+/// Returns the simulated wall clock if `clock` is a real-time clock, and otherwise the simulated monotonic clock.
+pub(crate) unsafe fn now(clock: i32) -> i64 {
+    if WALL_CLOCKS.contains(&clock) { wall_clock() } else { monotonic_clock() }
+}
+
 /// Sleeps for `micros` microseconds of simulated time, and returns 0. After a call of `random`, the sleep may have any
 /// length from zero up to `micros`.
 unsafe fn sleep_for(micros: i64) -> i32 {
-    ask(Call::Sleep, &[micros, if HAS_DRAWN.replace(false) { 0 } else { micros }], &[]) as i32
+    crate::with_errno(ask(Call::Sleep, &[micros, if HAS_DRAWN.replace(false) { 0 } else { micros }], &[]))
 }
 
 replace! {
-    // Reads the simulated wall clock if `clock` is a real-time clock, and otherwise the simulated monotonic clock.
     fn clock_gettime(clock: i32, time: *mut [i64; 2]) -> i32 {
-        let now = if WALL_CLOCKS.contains(&clock) { wall_clock() } else { monotonic_clock() };
+        let now = now(clock);
         *time = [now / SECOND, now % SECOND * 1_000];
         0
     }

@@ -68,6 +68,11 @@ impl Sanlock {
         Ok(Sanlock { name, sets_watchdog: version[..] > OLDEST[..], sandbox, journal: None })
     }
 
+    /// Returns a kernel on which no program runs yet.
+    pub(crate) fn kernel(&self) -> Kernel {
+        Kernel::new(Arc::clone(&self.sandbox))
+    }
+
     /// Returns the handle with which a simulated world runs these programs in place of the engine.
     pub fn external(&self) -> External {
         External(Arc::new(self.clone()))
@@ -110,7 +115,7 @@ impl Programs for Sanlock {
     /// Creates a host with a new kernel, on which no program runs yet. The seed and the host's number decide at which
     /// moments its wdmd tests its clients.
     fn boot(&self, host: Host, seed: u64) -> Box<dyn ExternalHost> {
-        let kernel = JournalledKernel::new(Kernel::new(Arc::clone(&self.sandbox)), host, self.journal.clone());
+        let kernel = JournalledKernel::new(self.kernel(), host, self.journal.clone());
         Box::new(RealHost::new(kernel, crc32c::crc32c_append(host.0.into(), &seed.to_le_bytes())))
     }
 }

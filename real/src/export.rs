@@ -21,8 +21,10 @@ macro_rules! sources {
 /// The source files of which each reproducer has a copy.
 const SOURCES: &[(&str, &str)] = &sources! {
     "reproducer/main.rs" "preload/flags" "preload/lib.rs" "preload/channel.rs" "preload/disks.rs" "preload/files.rs"
-    "preload/process.rs" "preload/threads.rs" "preload/time.rs" "src/system/mod.rs" "src/system/call.rs"
-    "src/system/channel.rs" "src/system/disks.rs" "src/system/files.rs" "src/system/kernel.rs" "src/system/linux.rs"
+    "preload/process.rs" "preload/threads.rs" "preload/time.rs"
+    "preload/devices.rs" "preload/library.rs" "preload/mishaps.rs" "preload/orders.rs" "preload/unmodelled.rs"
+    "src/system/mod.rs" "src/system/call.rs"
+    "src/system/channel.rs" "src/system/disks.rs" "src/system/equipment.rs" "src/system/files.rs" "src/system/kernel.rs" "src/system/linux.rs"
     "src/system/notes.rs" "src/system/passing.rs" "src/system/pinning.rs" "src/system/programs.rs"
     "src/system/sandbox.rs" "src/system/instruments.rs"
     "src/system/mailbox.rs" "src/system/remains.rs" "preload/crashes.rs" "preload/sanitizers.rs" "preload/shortcuts.rs"

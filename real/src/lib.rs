@@ -10,6 +10,7 @@ mod build;
 mod clients;
 #[cfg(supported)]
 mod daemon;
+mod drills;
 #[cfg(supported)]
 mod export;
 #[cfg(supported)]
@@ -23,11 +24,17 @@ mod protocol;
 #[cfg(supported)]
 mod system;
 #[cfg(not(supported))]
+#[allow(dead_code)]
+mod system {
+    pub(crate) mod call;
+}
+#[cfg(not(supported))]
 mod unsupported;
 #[cfg(supported)]
 mod wdmd;
 #[cfg(supported)]
 pub use build::Sanlock;
+pub use drills::{Drill, DrillFinding, DrillReport, Flaw, drills};
 #[cfg(not(supported))]
 pub use unsupported::Sanlock;
 

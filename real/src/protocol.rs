@@ -74,12 +74,12 @@ impl Command {
 // --- Requests ---
 
 /// Encodes numbers one after another, each in four bytes.
-fn encode_u32s(numbers: &[u32]) -> Vec<u8> {
+pub(crate) fn encode_u32s(numbers: &[u32]) -> Vec<u8> {
     numbers.iter().flat_map(|number| number.to_ne_bytes()).collect()
 }
 
 /// Encodes numbers one after another, each in eight bytes.
-fn encode_u64s(numbers: &[u64]) -> Vec<u8> {
+pub(crate) fn encode_u64s(numbers: &[u64]) -> Vec<u8> {
     numbers.iter().flat_map(|number| number.to_ne_bytes()).collect()
 }
 
@@ -89,7 +89,7 @@ fn flag_bits(flags: &[bool]) -> u32 {
 }
 
 /// Returns `bytes` as a field of exactly `length` bytes: cut off, or filled up with zeros.
-fn padded(bytes: &[u8], length: usize) -> Vec<u8> {
+pub(crate) fn padded(bytes: &[u8], length: usize) -> Vec<u8> {
     let mut padded = bytes.to_vec();
     padded.resize(length, 0);
     padded

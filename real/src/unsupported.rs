@@ -22,6 +22,11 @@ impl Sanlock {
         match *self {}
     }
 
+    /// Stands in for the method that runs a drill. Cannot be called, because there is no value of this type.
+    pub fn drill(&self, _: &crate::Drill) -> crate::DrillReport {
+        match *self {}
+    }
+
     /// Stands in for the method that exports a run. Cannot be called, because there is no value of this type.
     pub fn reproducer<'a>(
         &self,

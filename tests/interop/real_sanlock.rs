@@ -1,5 +1,6 @@
 //! The installed sanlock as a host of the simulated world.
 
+mod drills;
 mod gate;
 mod long;
 mod sandbox;

@@ -64,6 +64,10 @@ calls! {
     EndThread,
     /// Thread. The calling thread has joined it.
     Reap,
+    /// The call that [`Order::Fail`] has chosen has failed.
+    HasFailed,
+    /// Real descriptors that are open, bytes of memory in use. It follows [`Order::Measure`].
+    Measured,
     // --- With a reply ---
     /// The first call of a process or thread. The reply gives it its first turn.
     Begin,
@@ -82,7 +86,8 @@ calls! {
     OpenCounters,
     /// Returns the process id of the child. The parent then sends the child's channel.
     Fork,
-    /// Process id or -1 for any child, whether to return at once. Returns the id of a child that has ended.
+    /// Process id or -1 for any child, whether to return at once. Returns the id of a child that has ended, and its
+    /// wait status in the upper 32 bits.
     AwaitChild,
     /// Returns the descriptor of a new Unix socket.
     Socket,
@@ -112,6 +117,78 @@ calls! {
     ControlWatchdog,
     /// The reply has the text of sanlock.conf.
     Configuration,
+    /// The bytes are a path. The reply has the text of that file.
+    FileText,
+    /// Disk. Returns its sector size if it is a block device, or zero for a plain file.
+    DescribeDisk,
+    /// Whether to create wdmd's marker, or else to remove it. Fails if a marker to create exists.
+    Marker,
+    /// Address of the memory for arguments, result of the last function. The bytes are that memory. The reply is the
+    /// next function to call: see [`FUNCTION_ARGUMENTS`].
+    AwaitFunction,
+}
+
+/// With this as its only argument, `sanlock` calls functions of its libraries for the kernel.
+pub(crate) const LIBRARY_CLIENT: &str = "--library-client";
+/// The reply to [`Call::AwaitFunction`] has this many arguments of eight bytes, then the name of the function and a
+/// zero, and then the contents of the memory for arguments.
+pub(crate) const FUNCTION_ARGUMENTS: usize = 8;
+/// The size of the memory for arguments.
+#[allow(dead_code, reason = "only the library has it")]
+pub(crate) const ARGUMENT_MEMORY: usize = 1 << 16;
+
+/// A kind of call of the C library that can be made to fail.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Mishap {
+    /// An allocation finds no memory.
+    Memory,
+    /// A thread or a process cannot be created.
+    Thread,
+    /// A descriptor or a context for I/O cannot be had, or an I/O cannot be submitted.
+    Descriptor,
+    /// A signal interrupts a call that may wait.
+    Interrupt,
+    /// A `send` takes only half of its bytes.
+    ShortSend,
+    /// The process ends in the middle of a `send`.
+    End,
+}
+
+/// What the kernel can tell a process in place of the result of a call.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Order {
+    /// Handle this signal.
+    Signal(i32),
+    /// Let the call of this kind fail that has this number, counted from now and from 1. Zero: none.
+    Fail(Mishap, u32),
+    /// Report with [`Call::Measured`].
+    Measure,
+}
+
+impl Order {
+    /// Returns the result that stands for this order. It is lower than any errno.
+    #[allow(dead_code, reason = "only the kernel gives orders")]
+    pub(crate) fn encode(self) -> i64 {
+        let (kind, number) = match self {
+            Order::Signal(signal) => (0, signal as u32),
+            Order::Measure => (1, 0),
+            Order::Fail(mishap, nth) => (2 + mishap as i64, nth),
+        };
+        i64::MIN + (kind << 32 | i64::from(number))
+    }
+
+    /// Returns the order for which a result stands. `None`: it is a plain result.
+    #[allow(dead_code, reason = "only the library takes orders")]
+    pub(crate) fn decode(result: i64) -> Option<Order> {
+        use Mishap::*;
+        match result.wrapping_sub(i64::MIN) as u64 >> 32 {
+            0 => Some(Order::Signal(result as i32)),
+            1 => Some(Order::Measure),
+            kind => [Memory, Thread, Descriptor, Interrupt, ShortSend, End]
+                .get(kind as usize - 2)
+                .map(|mishap| Order::Fail(*mishap, result as u32)),
+        }
+    }
 }
 
 impl Call {

@@ -54,6 +54,21 @@ struct File {
     is_outside: bool,
 }
 
+/// What the driver of the watchdog device supports.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) enum Driver {
+    #[default]
+    Complete,
+    /// It refuses to set the timeout.
+    Fixed,
+    /// It rounds a timeout up to whole minutes.
+    Rounding,
+    /// It knows no `ioctl`.
+    Mute,
+    /// It cannot be opened.
+    Busy,
+}
+
 /// All open files of a host.
 #[derive(Default)]
 pub(crate) struct Files {
@@ -62,6 +77,8 @@ pub(crate) struct Files {
     last: u64,
     /// The timeout that a program has set in the watchdog device. `None`: the default applies.
     watchdog_seconds: Option<u64>,
+    /// What the watchdog device can do.
+    pub(crate) driver: Driver,
     /// What the last calls have caused. The kernel takes these notes.
     pub(super) notes: Vec<Note>,
 }
@@ -191,8 +208,11 @@ impl Files {
             }
             // An eventfd adds a number of exactly eight bytes, and ignores anything else.
             Some(Kind::Counter(count)) => *count += bytes.try_into().map_or(0, u64::from_ne_bytes),
-            // `V` is the magic character, after which a close stops the device.
-            Some(Kind::Watchdog { is_magic }) => *is_magic = bytes.contains(&b'V'),
+            // Each write pings. `V` is the magic character, after which a close stops the device.
+            Some(Kind::Watchdog { is_magic }) => {
+                *is_magic = bytes.contains(&b'V');
+                self.ping(DeviceCall::KeepAlive);
+            }
             _ => return EBADF,
         }
         bytes.len() as i64
@@ -245,6 +265,11 @@ impl Files {
         }
     }
 
+    /// Whether the watchdog device cannot be opened. Only one process can have it open.
+    pub(super) fn refuses_watchdog(&self) -> bool {
+        self.driver == Driver::Busy || self.open.values().any(|file| matches!(file.kind, Kind::Watchdog { .. }))
+    }
+
     /// Returns the timeout of the watchdog device: 60 s, unless a program has set another timeout.
     fn watchdog_seconds(&self) -> u64 {
         self.watchdog_seconds.unwrap_or(60)
@@ -262,9 +287,11 @@ impl Files {
         const SETTIMEOUT: i64 = 6;
         const GETTIMEOUT: i64 = 7;
         match request {
+            _ if self.driver == Driver::Mute => return ENOTTY,
             KEEPALIVE => self.ping(DeviceCall::KeepAlive),
-            SETTIMEOUT if seconds > 0 => {
-                self.watchdog_seconds = Some(seconds as u64);
+            SETTIMEOUT if seconds > 0 && self.driver != Driver::Fixed => {
+                let step = if self.driver == Driver::Rounding { 60 } else { 1 };
+                self.watchdog_seconds = Some((seconds as u64).next_multiple_of(step));
                 // A new timeout starts the count again. wdmd sets the timeout when it opens the device, so this ping is
                 // reported as part of the open.
                 self.ping(DeviceCall::Open);

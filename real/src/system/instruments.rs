@@ -36,7 +36,9 @@ impl Instruments {
     /// Opens or creates a file of counters for a program. `None`: the build does not name this file, the compiler's
     /// `.gcno` file does not lie beside it, or it cannot be opened.
     pub(super) fn open_counters(&self, path: &[u8]) -> Option<File> {
-        let path = Path::new(OsStr::from_bytes(self.counters.get(path)?));
+        // Other constants may precede a path in the build, without a zero between them.
+        let is_named = path.starts_with(b"/") && self.counters.iter().any(|text| text.ends_with(path));
+        let path = Path::new(OsStr::from_bytes(Some(path).filter(|_| is_named)?));
         let open = || File::options().read(true).write(true).create(true).truncate(false).open(path).ok();
         (path.with_extension("gcno").is_file() && !path.is_symlink()).then(open)?
     }

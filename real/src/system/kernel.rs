@@ -6,24 +6,27 @@
 //! thread continues whose call can be answered. No time passes meanwhile, and a timer ends only when the simulator says
 //! so. So the same sequence of [`Kernel`]'s methods always gives the same run.
 
-use super::call::{Call, FIRST_DESCRIPTOR, FOR_EVER, ReplyHead};
+use super::call::{Call, FIRST_DESCRIPTOR, FOR_EVER, Order, ReplyHead};
 use super::channel::{Channel, Message};
 use super::disks::Disks;
+use super::equipment::{Equipment, Script};
 use super::files::{EBADF, Files, Kind};
-use super::notes::{Failure, FileId, Note, ThreadId};
+use super::notes::{Failure, FileId, Note, ThreadId, Usage};
 use super::pinning::ProcessorPin;
 use super::programs::Program;
 use super::sandbox::Sandbox;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::ops::Bound;
 use std::sync::Arc;
 
+const SIGKILL: i32 = 9;
 const ECHILD: i64 = -10;
+const EBUSY: i64 = -16;
 const ECONNREFUSED: i64 = -111;
 const POLLNVAL: u16 = 0x20;
 /// Programs that make this many calls at one moment would never stop.
-const CALLS_MAX: u32 = 300_000;
+const CALLS_MAX: u32 = 50_000;
 
 /// A process of sanlock or wdmd.
 struct Process {
@@ -33,8 +36,12 @@ struct Process {
     channel: Channel,
     /// The file of each descriptor, from [`FIRST_DESCRIPTOR`] on. `None`: the descriptor is free.
     descriptors: Vec<Option<FileId>>,
-    /// The ids of the children that have ended, and for which the process has not waited yet.
-    ended_children: Vec<i32>,
+    /// The ids and wait statuses of the children that have ended, and for which the process has not waited yet.
+    ended_children: Vec<(i32, i32)>,
+    /// The orders that its main thread has yet to get.
+    orders: VecDeque<Order>,
+    /// The next function that it calls, if it is a library client: the reply to [`Call::AwaitFunction`].
+    function: Option<Vec<u8>>,
     /// The output after the last line end, which waits for the rest of its line.
     unprinted: Vec<u8>,
 }
@@ -79,6 +86,7 @@ pub(crate) struct Kernel {
     pub(crate) wall_offset: i64,
     /// The text of sanlock.conf.
     pub(crate) configuration: String,
+    pub(crate) equipment: Equipment,
     pub(crate) files: Files,
     pub(crate) disks: Disks,
     /// What each thread has done, in order. The simulator takes these notes.
@@ -104,6 +112,7 @@ impl Kernel {
             // The first of January 2026.
             wall_offset: 1_767_225_600_000_000,
             configuration: String::new(),
+            equipment: Equipment::default(),
             files: Files::default(),
             disks: Disks::default(),
             notes: Vec::new(),
@@ -131,8 +140,9 @@ impl Kernel {
     fn add_process(&mut self, program: Program, by: ThreadId, channel: Channel) -> ThreadId {
         let inherited = self.processes.get(&by.process).into_iter().flat_map(|parent| &parent.descriptors);
         let descriptors = inherited.map(|file| file.map(|file| self.files.share(file))).collect();
-        let (ended_children, unprinted) = Default::default();
-        let process = Process { program, parent: by.process, channel, descriptors, ended_children, unprinted };
+        let (ended_children, orders, function, unprinted) = Default::default();
+        let process =
+            Process { program, parent: by.process, channel, descriptors, ended_children, orders, function, unprinted };
         self.last_process += 1;
         self.processes.insert(self.last_process, process);
         ThreadId { process: self.last_process, ..by }
@@ -141,22 +151,44 @@ impl Kernel {
     /// Ends all processes of a program. If the program is sanlock, which alone issues I/O, also forgets all I/O.
     pub(crate) fn kill(&mut self, program: Program) {
         while let Some((&process, _)) = self.processes.iter().find(|(_, process)| process.program == program) {
-            self.end_process(ThreadId { process, number: 0 });
+            self.kill_process(process);
         }
         if program == Program::Sanlock {
             self.disks = Disks::default();
         }
     }
 
+    /// Ends one process, as SIGKILL does.
+    pub(crate) fn kill_process(&mut self, process: i32) {
+        self.end_process(ThreadId { process, number: 0 }, SIGKILL);
+    }
+
+    /// Returns the ids of the children of a process that run.
+    pub(crate) fn children(&self, parent: i32) -> impl Iterator<Item = i32> {
+        self.processes.iter().filter(move |(_, child)| child.parent == parent).map(|(id, _)| *id)
+    }
+
+    /// Gives a process an order. Its main thread carries it out when it next waits.
+    pub(crate) fn order(&mut self, process: i32, order: Order) {
+        self.processes.get_mut(&process).into_iter().for_each(|process| process.orders.push_back(order));
+    }
+
+    /// Lets a library client call a function. `function` is the reply to [`Call::AwaitFunction`].
+    pub(crate) fn call_function(&mut self, process: i32, function: Vec<u8>) {
+        if let Some(process) = self.processes.get_mut(&process) {
+            process.function = Some(function);
+        }
+    }
+
     /// Removes the process of thread `id` with all its threads, closes its files, and lets its parent see that it has
-    /// ended.
-    fn end_process(&mut self, id: ThreadId) {
+    /// ended with this wait status: a signal, or an exit status times 256.
+    fn end_process(&mut self, id: ThreadId, status: i32) {
         let Some(process) = self.processes.remove(&id.process) else { return };
         self.threads.retain(|thread, _| thread.process != id.process);
         process.descriptors.into_iter().flatten().for_each(|file| self.files.close(file));
         self.take_notes_of_files(id);
         if let Some(parent) = self.processes.get_mut(&process.parent) {
-            parent.ended_children.push(id.process);
+            parent.ended_children.push((id.process, status));
         }
     }
 
@@ -281,11 +313,20 @@ impl Kernel {
                 Call::Execute => {
                     let words = bytes.strip_suffix(&[0]).unwrap_or_default().split(|byte| *byte == 0);
                     note(Note::Executed(words.map(<[u8]>::to_vec).collect()));
-                    self.end_process(id);
+                    match self.equipment.script {
+                        // The process remains, without a thread.
+                        Script::Hangs => break,
+                        ending => self.end_process(id, i32::from(ending == Script::Fails) << 8),
+                    }
                 }
                 Call::Exit => {
                     note(Note::Exited { status: first as i32 });
-                    self.end_process(id);
+                    self.end_process(id, (first as i32 & 0xff) << 8);
+                }
+                Call::HasFailed => note(Note::HasFailed),
+                Call::Measured => {
+                    let descriptors = first as u64 + process.descriptors.iter().flatten().count() as u64;
+                    note(Note::Measured(Usage { descriptors, memory: second as u64 }));
                 }
                 Call::Reap => note(Note::Reaped(ThreadId { number: first as u16, ..id })),
                 Call::EndThread => {
@@ -297,6 +338,7 @@ impl Kernel {
                     match call {
                         Call::Sleep => note(Note::Sleeps { is_random: second < first }),
                         Call::Wait => note(Note::Waits),
+                        Call::AwaitFunction => note(Note::Returned { result: second, memory: (first, bytes.clone()) }),
                         Call::Poll => note(Note::Polls { until: self.now.saturating_add_signed(first) }),
                         _ => {}
                     }
@@ -333,8 +375,16 @@ impl Kernel {
     fn try_call(&mut self, id: ThreadId) -> Option<Reply> {
         let thread = self.threads.get(&id)?;
         let [first, second, ..] = thread.message.arguments;
+        if id.number == 0
+            && matches!(thread.message.call, Call::Begin | Call::Sleep | Call::Poll | Call::AwaitFunction)
+            && let Some(order) = self.processes.get_mut(&id.process)?.orders.pop_front()
+        {
+            return Some((order.encode(), Vec::new()));
+        }
         let result = match thread.message.call {
             Call::Begin => 0,
+            Call::AwaitFunction => return Some((0, self.processes.get_mut(&id.process)?.function.take()?)),
+            Call::FileText | Call::DescribeDisk | Call::Marker => return self.equipment.answer(&thread.message),
             // The result is 1 if the thread was woken, and 0 if its time is over.
             Call::Sleep | Call::Wait => (thread.is_woken || thread.has_expired).then_some(thread.is_woken.into())?,
             // After the time limit, the reply is 0 without bytes: no I/O has completed.
@@ -351,8 +401,11 @@ impl Kernel {
                 let (wanted_child, returns_at_once) = (first, second != 0);
                 let has_children = self.processes.values().any(|child| child.parent == id.process);
                 let ended = &mut self.processes.get_mut(&id.process)?.ended_children;
-                match ended.iter().position(|child| wanted_child < 0 || wanted_child == i64::from(*child)) {
-                    Some(index) => ended.remove(index).into(),
+                match ended.iter().position(|(child, _)| wanted_child < 0 || wanted_child == i64::from(*child)) {
+                    Some(index) => {
+                        let (child, status) = ended.remove(index);
+                        i64::from(status) << 32 | i64::from(child)
+                    }
                     // With WNOHANG, 0 says that no child has ended yet.
                     None if has_children => returns_at_once.then_some(0)?,
                     None => ECHILD,
@@ -376,6 +429,7 @@ fn try_file_call(thread: &Thread, id: i32, process: &mut Process, files: &mut Fi
         // The last argument of `add` and `add_pair` says whether the new file blocks.
         (Call::Socket, _) => process.add_descriptor(files.add(Kind::Socket, true)),
         (Call::Counter, _) => process.add_descriptor(files.add(Kind::Counter(0), first == 0)),
+        (Call::OpenWatchdog, _) if files.refuses_watchdog() => EBUSY,
         (Call::OpenWatchdog, _) => process.add_descriptor(files.add(Kind::Watchdog { is_magic: false }, true)),
         (Call::ControlWatchdog, _) => files.control_watchdog(first, second),
         (Call::Pipe, _) => {

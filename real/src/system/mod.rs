@@ -6,6 +6,7 @@
 pub(crate) mod call;
 mod channel;
 pub(crate) mod disks;
+pub(crate) mod equipment;
 pub(crate) mod files;
 mod instruments;
 pub(crate) mod kernel;

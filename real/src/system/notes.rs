@@ -81,6 +81,17 @@ pub(crate) enum Note {
     Exited {
         status: i32,
     },
+    /// The call that was ordered to fail has failed.
+    HasFailed,
+    /// What the process uses, after it was ordered to measure that.
+    Measured(Usage),
+    /// A library client waits for the next function to call.
+    Returned {
+        /// The result of the last function.
+        result: i64,
+        /// The address of the memory for arguments, and what the last function has left there.
+        memory: (i64, Vec<u8>),
+    },
     /// The watchdog device counts this many seconds from now.
     Pinged {
         by: DeviceCall,
@@ -90,12 +101,20 @@ pub(crate) enum Note {
     Disarmed,
 }
 
+/// What a process uses.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Usage {
+    pub(crate) descriptors: u64,
+    /// The bytes that it has allocated and not freed.
+    pub(crate) memory: u64,
+}
+
 /// The call on the watchdog device that has pinged it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum DeviceCall {
     /// The device was opened, or its timeout was set.
     Open,
-    /// The `ioctl` for a ping.
+    /// The `ioctl` for a ping, or a write.
     KeepAlive,
     /// The device was closed without the magic character.
     Close,

@@ -22,7 +22,7 @@ use std::process::Command;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// The whole environment of the programs.
-const ENVIRONMENT: [(&str, &str); 7] = [
+const ENVIRONMENT: [(&str, &str); 8] = [
     ("PATH", "/usr/sbin:/usr/bin:/sbin:/bin"),
     ("TZ", "UTC0"),
     ("LD_LIBRARY_PATH", "/build"),
@@ -32,6 +32,8 @@ const ENVIRONMENT: [(&str, &str); 7] = [
     // sanlock allocates a whole area for each read. With these, it gets the same pages again.
     ("MALLOC_MMAP_THRESHOLD_", "33554432"),
     ("MALLOC_TRIM_THRESHOLD_", "1073741824"),
+    // Memory in this cache would count as in use.
+    ("GLIBC_TUNABLES", "glibc.malloc.tcache_count=0"),
 ];
 
 /// The first process sends this when it can start programs. Any other text is an error.
@@ -107,7 +109,7 @@ fn make_root(build: &Build, library: &[u8]) -> io::Result<()> {
     linux::mount_empty(Path::new("/proc"))?;
     std::env::set_current_dir("/proc")?;
     // The new root is the current folder, so the paths lose their leading slash.
-    for folder in ["build", "dev", "etc/sanlock", "run", "var", &DISKS[1..]] {
+    for folder in ["build", "dev", "etc/sanlock", "run", "scripts", "var", &DISKS[1..]] {
         fs::create_dir_all(folder)?;
     }
     for folder in SYSTEM.into_iter().filter(|folder| Path::new(folder).is_dir()) {
@@ -124,6 +126,11 @@ fn make_root(build: &Build, library: &[u8]) -> io::Result<()> {
     let disks = (0..=u8::MAX).map(|disk| format!(".{DISKS}{disk}"));
     for file in disks.chain(["dev/watchdog", "etc/sanlock/sanlock.conf"].map(String::from)) {
         fs::write(file, "")?;
+    }
+    // wdmd can be given these test scripts, of which the second is not executable. Neither is ever run.
+    for (name, mode) in [("scripts/check", 0o755), ("scripts/notes", 0o644)] {
+        fs::write(name, "")?;
+        fs::set_permissions(name, std::os::unix::fs::PermissionsExt::from_mode(mode))?;
     }
     linux::change_root()
 }

@@ -1,0 +1,323 @@
+//! The hosts, disks and clock of a drill. Programs run until all of them wait, the disks answer at once, and time passes
+//! only when a step waits.
+//!
+//! A drill names a host by a letter, and a process by its host and a label: `A.daemon`, `A.wdmd`, or `A.1` for a client.
+
+use super::{Flaw, Trouble};
+use crate::build::Sanlock;
+use crate::system::call::Order;
+use crate::system::kernel::Kernel;
+use crate::system::notes::{Failure, Io, Note, Usage};
+use crate::system::programs::Program;
+use sim_disk::{Platter, Run, sector};
+use std::collections::{BTreeMap, VecDeque};
+
+pub(super) const SECOND: u64 = 1_000_000;
+/// Longer than the io_timeout of the drills, which is 2 s.
+const LATE: u64 = 3 * SECOND;
+const SECTOR: u32 = 512;
+/// Each disk has 256 MiB.
+const SECTORS: u64 = 1 << 19;
+const EIO: i64 = -5;
+const SIGKILL: i32 = 9;
+/// How many lines of the daemons' logs are kept.
+const LOG_LINES: usize = 20;
+
+/// Why a drill cannot go on.
+pub(super) struct Stop {
+    pub(super) flaw: Flaw,
+    pub(super) what: String,
+    /// The lines of the report of a crash.
+    pub(super) report: Vec<String>,
+}
+
+impl Stop {
+    pub(super) fn new(flaw: Flaw, what: String) -> Stop {
+        Stop { flaw, what, report: Vec::new() }
+    }
+}
+
+impl From<Failure> for Stop {
+    fn from(failure: Failure) -> Stop {
+        Stop::new(Flaw::Crash, failure.to_string())
+    }
+}
+
+/// A process that a step has started.
+#[derive(Default)]
+pub(super) struct Process {
+    pub(super) id: i32,
+    /// How it has ended: its exit status, or the name of a signal. `None`: it runs.
+    pub(super) ending: Option<String>,
+    /// The lines that it has printed. The daemons print into the log instead.
+    pub(super) output: Vec<String>,
+    /// If it is a library client between two calls: the last result, and the address and contents of its arguments.
+    pub(super) returned: Option<(i64, (i64, Vec<u8>))>,
+    /// The results that it has kept, by their names.
+    pub(super) kept: BTreeMap<&'static str, i64>,
+    /// Whether it gets no turn.
+    pub(super) is_held: bool,
+    /// Whether it survives all signals but SIGKILL.
+    pub(super) ignores_signals: bool,
+    usage: Option<Usage>,
+}
+
+/// The state of a host's watchdog device.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Watchdog {
+    Stopped,
+    /// It resets the host at this time.
+    Counting(u64),
+    Fired,
+}
+
+pub(super) struct Host {
+    pub(super) kernel: Kernel,
+    /// By their labels.
+    pub(super) processes: BTreeMap<&'static str, Process>,
+    pub(super) watchdog: Watchdog,
+    /// Whether all its I/O fails.
+    pub(super) is_cut_off: bool,
+    /// The I/Os that are served late, with their times.
+    late: Vec<(u64, Io)>,
+    /// The commands that its programs have run, each with a `|` between its words.
+    pub(super) commands: Vec<String>,
+}
+
+pub(super) struct Bench<'a> {
+    sanlock: &'a Sanlock,
+    hosts: BTreeMap<&'static str, Host>,
+    disks: BTreeMap<u8, Platter>,
+    pub(super) now: u64,
+    /// The trouble of this round, and at which of its places it strikes. For an I/O: how many places are left.
+    planned: Option<(Trouble, u32)>,
+    /// The step that is under way.
+    pub(super) step: &'static str,
+    /// The step in which the trouble that was last planned has struck, if it has.
+    pub(super) struck: Option<&'static str>,
+    /// Whether a step has had another result than usual.
+    pub(super) has_deviated: bool,
+    /// The steps so far, with their results.
+    pub(super) transcript: Vec<String>,
+    /// How many lines of the transcript precede the rounds.
+    pub(super) first_steps: usize,
+    /// The last lines that the daemons have printed.
+    pub(super) log: VecDeque<String>,
+}
+
+/// Whether the process with this label is a daemon.
+fn is_daemon(label: &str) -> bool {
+    matches!(label, "daemon" | "wdmd")
+}
+
+impl<'a> Bench<'a> {
+    pub(super) fn new(sanlock: &'a Sanlock) -> Bench<'a> {
+        let (hosts, disks, transcript, log) = Default::default();
+        let (now, (planned, step, struck, has_deviated, first_steps)) = (1_000 * SECOND, Default::default());
+        Bench { sanlock, hosts, disks, now, planned, step, struck, has_deviated, transcript, first_steps, log }
+    }
+
+    /// Returns a host. It boots when it is first named.
+    pub(super) fn host(&mut self, name: &'static str) -> &mut Host {
+        self.hosts.entry(name).or_insert_with(|| {
+            let (mut kernel, (processes, late, commands)) = (self.sanlock.kernel(), Default::default());
+            kernel.now = self.now;
+            Host { kernel, processes, watchdog: Watchdog::Stopped, is_cut_off: false, late, commands }
+        })
+    }
+
+    pub(super) fn disk(&mut self, number: u8) -> &mut Platter {
+        self.disks.entry(number).or_insert_with(|| Platter::new(SECTOR, SECTORS))
+    }
+
+    /// Starts a program under a label. It runs when the bench next settles.
+    pub(super) fn start(
+        &mut self,
+        (host, label): (&'static str, &'static str),
+        program: Program,
+        words: &[&str],
+    ) -> Result<(), Stop> {
+        let id = self.host(host).kernel.start(program, words)?;
+        self.host(host).processes.insert(label, Process { id, ..Process::default() });
+        if (host, label) == ("A", "1")
+            && let Some((Trouble::Client(mishap), nth)) = self.planned.filter(|_| self.struck.is_none())
+        {
+            self.host(host).kernel.order(id, Order::Fail(mishap, nth));
+        }
+        Ok(())
+    }
+
+    /// Plans a trouble and the number of its place, or ends the one that is planned.
+    pub(super) fn plan(&mut self, planned: Option<(Trouble, u32)>) {
+        self.struck = self.struck.filter(|_| planned.is_none());
+        let ended = std::mem::replace(&mut self.planned, planned).map(|(trouble, _)| (trouble, 0));
+        let (label, order) = match planned.or(ended) {
+            Some((Trouble::Daemon(mishap), nth)) => ("daemon", Order::Fail(mishap, nth)),
+            Some((Trouble::Client(mishap), nth)) => ("1", Order::Fail(mishap, nth)),
+            _ => return,
+        };
+        let Host { kernel, processes, .. } = self.host("A");
+        processes.get(label).into_iter().for_each(|process| kernel.order(process.id, order));
+    }
+
+    /// Returns what each process uses that runs. A client's memory is left out, because drills do not free the results
+    /// of its calls.
+    pub(super) fn measure(&mut self) -> Result<BTreeMap<String, Usage>, Stop> {
+        for Host { kernel, processes, .. } in self.hosts.values_mut() {
+            processes.values().for_each(|process| kernel.order(process.id, Order::Measure));
+        }
+        self.settle()?;
+        let mut usages = BTreeMap::new();
+        for (name, host) in &mut self.hosts {
+            for (label, process) in &mut host.processes {
+                let counted = |usage: Usage| if is_daemon(label) { usage } else { Usage { memory: 0, ..usage } };
+                usages.extend(process.usage.take().map(|usage| (format!("{name}.{label}"), counted(usage))));
+            }
+        }
+        Ok(usages)
+    }
+
+    /// Lets the programs of all hosts run until each of them waits.
+    pub(super) fn settle(&mut self) -> Result<(), Stop> {
+        for name in self.hosts.keys().copied().collect::<Vec<_>>() {
+            loop {
+                let Host { kernel, processes, .. } = self.host(name);
+                let is_held = |id| processes.values().any(|process| process.is_held && process.id == id);
+                let has_run = kernel.run_one_thread(&|thread| !is_held(thread.process));
+                let notes = std::mem::take(&mut kernel.notes);
+                let is_at_rest = notes.is_empty();
+                notes.into_iter().for_each(|(thread, note)| self.handle_note(name, thread.process, note));
+                if !has_run? && is_at_rest {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets time pass until `is_over` returns true, but not beyond `end`. Returns whether it has returned true.
+    pub(super) fn pass_until(&mut self, end: u64, is_over: &dyn Fn(&mut Bench<'_>) -> bool) -> Result<bool, Stop> {
+        loop {
+            self.settle()?;
+            if is_over(self) || self.now >= end {
+                return Ok(is_over(self));
+            }
+            let dues = self.hosts.values().flat_map(Host::dues).filter(|due| *due > self.now);
+            self.now = dues.fold(end, u64::min);
+            for name in self.hosts.keys().copied().collect::<Vec<_>>() {
+                let now = self.now;
+                for io in self.host(name).advance(now) {
+                    self.serve(name, &io);
+                }
+            }
+        }
+    }
+
+    /// Follows something that the process with this id has done.
+    fn handle_note(&mut self, name: &'static str, id: i32, note: Note) {
+        let now = self.now;
+        let host = self.host(name);
+        let process = host.processes.iter_mut().find(|(_, process)| process.id == id);
+        match (note, process) {
+            (Note::Printed(line), Some((label, _))) if is_daemon(label) => {
+                let line = format!("{name}.{label}: {line}");
+                self.log.push_back(line);
+                self.log.drain(..self.log.len().saturating_sub(LOG_LINES));
+            }
+            (Note::Printed(line), Some((_, process))) => process.output.push(line),
+            (Note::Exited { status }, Some((_, process))) => process.ending = Some((status as u8).to_string()),
+            (Note::Returned { result, memory }, Some((_, process))) => process.returned = Some((result, memory)),
+            (Note::Measured(usage), Some((_, process))) => process.usage = Some(usage),
+            (Note::Executed(words), process) => {
+                process.into_iter().for_each(|(_, process)| process.ending = Some("exec".to_owned()));
+                host.commands.push(String::from_utf8_lossy(&words.join(&b'|')).into_owned());
+            }
+            (Note::Signalled { process, signal }, _) => host.signal(process, signal),
+            (Note::Pinged { seconds, .. }, _) if host.watchdog != Watchdog::Fired => {
+                host.watchdog = Watchdog::Counting(now + seconds * SECOND);
+            }
+            (Note::Disarmed, _) if host.watchdog != Watchdog::Fired => host.watchdog = Watchdog::Stopped,
+            (Note::HasFailed, _) => self.strike(),
+            (Note::Issued(io), _) => self.issue(name, io),
+            _ => {}
+        }
+    }
+
+    /// Notes that the planned trouble has struck.
+    fn strike(&mut self) {
+        self.struck = Some(self.step);
+        self.transcript.push("(the failure happens here)".to_owned());
+    }
+
+    /// Serves an I/O that a host has issued, unless it is to fail or to be late.
+    fn issue(&mut self, name: &'static str, io: Io) {
+        let mut trouble = None;
+        if let Some((planned @ (Trouble::FailedIo | Trouble::LateIo), left @ 1..)) = &mut self.planned
+            && name == "A"
+        {
+            *left -= 1;
+            trouble = Some(*planned).filter(|_| *left == 0);
+        }
+        trouble.into_iter().for_each(|_| self.strike());
+        let (due, host) = (self.now + LATE, self.host(name));
+        if trouble == Some(Trouble::LateIo) {
+            host.late.push((due, io));
+        } else if host.is_cut_off || trouble.is_some() {
+            host.kernel.disks.complete(io.slot, Some(EIO), SECTOR, &[] as &[Run]);
+        } else {
+            self.serve(name, &io);
+        }
+    }
+
+    /// Carries out an I/O on its disk, and completes it. One that is not whole sectors within the disk fails.
+    fn serve(&mut self, name: &'static str, io: &Io) {
+        let size = u64::from(SECTOR);
+        let (first, count) = (io.offset / size, io.length / size);
+        let fits = (io.offset | io.length).is_multiple_of(size) && first + count <= SECTORS;
+        let mut read = Vec::new();
+        match &io.written {
+            _ if !fits => {}
+            None => read = self.disk(io.disk).runs(first, count),
+            Some(bytes) => {
+                let mut runs: Vec<Run> = bytes.chunks(SECTOR as usize).map(|bytes| (1, sector(bytes))).collect();
+                runs.extend(Some((count as u32 - runs.len() as u32, sector(&[]))).filter(|(zeros, _)| *zeros > 0));
+                self.disk(io.disk).write(first, &runs);
+            }
+        }
+        self.host(name).kernel.disks.complete(io.slot, (!fits).then_some(EIO), SECTOR, &read);
+    }
+}
+
+impl Host {
+    /// Returns the times at which something is due on the host.
+    fn dues(&self) -> impl Iterator<Item = u64> {
+        let reset = if let Watchdog::Counting(due) = self.watchdog { Some(due) } else { None };
+        self.kernel.timers().map(|(_, (_, latest))| latest).chain(self.late.iter().map(|(due, _)| *due)).chain(reset)
+    }
+
+    /// Sets the clock, ends the timers that are due, and resets the host if its watchdog is. Returns the late I/Os that
+    /// are due.
+    fn advance(&mut self, now: u64) -> Vec<Io> {
+        self.kernel.now = now;
+        let due = self.kernel.timers().filter(|(_, (_, latest))| *latest <= now).collect::<Vec<_>>();
+        due.into_iter().for_each(|(thread, _)| self.kernel.expire(thread));
+        if matches!(self.watchdog, Watchdog::Counting(due) if due <= now) {
+            self.watchdog = Watchdog::Fired;
+            [Program::Sanlock, Program::Wdmd].into_iter().for_each(|program| self.kernel.kill(program));
+            self.processes.values_mut().for_each(|process| _ = process.ending.get_or_insert("reset".to_owned()));
+        }
+        self.late.extract_if(.., |(due, _)| *due <= now).map(|(_, io)| io).collect()
+    }
+
+    /// Delivers a signal that one program has sent to another. It ends the process, unless that ignores it.
+    pub(super) fn signal(&mut self, id: i32, signal: i32) {
+        match self.processes.values_mut().find(|process| process.id == id) {
+            Some(process) if process.ignores_signals && signal != SIGKILL => return,
+            Some(process) => {
+                process.ending.get_or_insert(if signal == SIGKILL { "SIGKILL" } else { "SIGTERM" }.to_owned());
+            }
+            None => {}
+        }
+        self.kernel.kill_process(id);
+    }
+}

@@ -1,0 +1,174 @@
+//! *Drills*: scripted tests of the side of a real sanlock that scenarios do not reach. Clients are the build's own
+//! command line and library, signals arrive, and calls of the C library fail. The disks answer at once, and no seed is
+//! involved.
+//!
+//! A drill has steps that run once, and may have a *round*: steps that are repeated, after which descriptors and memory
+//! must not have grown. A drill with a *trouble* repeats its round once for each place at which that trouble can strike.
+//! `real/drills/README.md` describes the files.
+
+#[cfg(supported)]
+mod arguments;
+#[cfg(supported)]
+mod bench;
+#[cfg(supported)]
+mod rounds;
+#[cfg(supported)]
+mod steps;
+
+use crate::system::call::Mishap;
+
+const FILES: [&str; 6] = [
+    include_str!("../../drills/common.txt"),
+    include_str!("../../drills/command-line.txt"),
+    include_str!("../../drills/library.txt"),
+    include_str!("../../drills/clients.txt"),
+    include_str!("../../drills/daemon.txt"),
+    include_str!("../../drills/wdmd.txt"),
+];
+
+/// The word that begins the round of a drill.
+const REPEAT: &str = "repeat";
+
+/// What goes wrong once in a round.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Trouble {
+    /// A call of host A's daemon fails.
+    Daemon(Mishap),
+    /// A call of the client `A.1` fails.
+    Client(Mishap),
+    /// An I/O of host A fails.
+    FailedIo,
+    /// An I/O of host A is served after its time limit.
+    LateIo,
+}
+
+/// Each trouble, with its name in the files, and what it does in words.
+const TROUBLES: [(&str, Trouble, &str); 10] = [
+    ("memory", Trouble::Daemon(Mishap::Memory), "an allocation of the daemon fails"),
+    ("thread", Trouble::Daemon(Mishap::Thread), "the daemon cannot create a thread"),
+    ("descriptor", Trouble::Daemon(Mishap::Descriptor), "the daemon cannot open a file or submit an I/O"),
+    ("interrupt", Trouble::Daemon(Mishap::Interrupt), "a call of the daemon fails with EINTR"),
+    ("short", Trouble::Daemon(Mishap::ShortSend), "a send of the daemon takes half of its bytes"),
+    ("client-interrupt", Trouble::Client(Mishap::Interrupt), "a call of the client fails with EINTR"),
+    ("client-short", Trouble::Client(Mishap::ShortSend), "a send of the client takes half of its bytes"),
+    ("client-end", Trouble::Client(Mishap::End), "the client ends in the middle of a message"),
+    ("failed-io", Trouble::FailedIo, "an I/O fails"),
+    ("late-io", Trouble::LateIo, "an I/O is served after its time limit"),
+];
+
+impl Trouble {
+    /// Whether the programs must hide the trouble, so that each step has its usual result.
+    fn is_harmless(self) -> bool {
+        let (Trouble::Daemon(mishap) | Trouble::Client(mishap)) = self else { return false };
+        matches!(mishap, Mishap::Interrupt | Mishap::ShortSend)
+    }
+}
+
+/// A scripted test of a real sanlock and wdmd.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Drill {
+    /// The name by which a user selects it.
+    pub name: String,
+    /// What it tests, in a sentence.
+    pub purpose: &'static str,
+    /// The steps that run once.
+    steps: Vec<&'static str>,
+    /// The steps that are repeated afterwards.
+    round: Vec<&'static str>,
+    /// The trouble, and what it does in words.
+    trouble: Option<(Trouble, &'static str)>,
+    /// The steps for which sanlock 3.8.5 has a finding.
+    known: Vec<&'static str>,
+}
+
+/// A way in which a build fails a drill.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
+pub enum Flaw {
+    /// A program has crashed, or a sanitizer has stopped it.
+    Crash,
+    /// A step has not ended.
+    NoAnswer,
+    /// A step has another result than the drill expects.
+    WrongResult,
+    /// A program has more descriptors after each round.
+    DescriptorLeak,
+    /// A program uses more memory after each round.
+    MemoryLeak,
+}
+
+/// A flaw that a drill has found.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct DrillFinding {
+    /// The kind of the flaw.
+    pub flaw: Flaw,
+    /// The step in which the trouble has struck, or else the one that has shown the flaw. `repeat` for a leak without a
+    /// trouble. Two builds have the same finding if they agree in this: one bug can show as different flaws.
+    pub step: &'static str,
+    /// What is wrong, in a sentence.
+    pub headline: String,
+    /// The steps that led to it, with their results.
+    pub transcript: Vec<String>,
+    /// The report of a crash, or else the last lines of the daemons' logs.
+    pub details: Vec<String>,
+    /// Whether sanlock 3.8.5 has a finding for this step, too.
+    pub is_known: bool,
+}
+
+/// The result of a drill.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct DrillReport {
+    /// The steps up to the end of the first round, with their results and output.
+    pub transcript: Vec<String>,
+    /// The first finding for each step.
+    pub findings: Vec<DrillFinding>,
+}
+
+impl Drill {
+    /// Whether the drill repeats its round for each place of a trouble, which takes up to a second.
+    pub fn has_trouble(&self) -> bool {
+        self.trouble.is_some()
+    }
+}
+
+/// Returns all drills. One that names troubles comes once without any, and once with each.
+pub fn drills() -> Vec<Drill> {
+    let mut blocks: Vec<(&str, Vec<&'static str>)> = Vec::new();
+    for line in FILES.into_iter().flat_map(str::lines).filter(|line| !line.is_empty() && !line.starts_with('#')) {
+        match line.strip_prefix("use ") {
+            _ if line.starts_with("== ") || line.starts_with("-- ") => blocks.push((line, Vec::new())),
+            used => {
+                let steps_of = |name| blocks.iter().find(|(title, _)| title.strip_prefix("-- ") == Some(name));
+                let steps = used.map_or(vec![line], |name| steps_of(name).expect("it is defined above").1.clone());
+                blocks.last_mut().expect("a file begins with a title").1.extend(steps);
+            }
+        }
+    }
+    blocks.iter().filter_map(|(title, lines)| Some(variants(title.strip_prefix("== ")?, lines))).flatten().collect()
+}
+
+/// Returns the drills of one block of a file. A line may end with marks such as ` !memory`, which say that sanlock 3.8.5
+/// has a finding for that step and trouble.
+fn variants(title: &'static str, lines: &[&'static str]) -> Vec<Drill> {
+    let (name, purpose) = title.split_once(": ").expect("a title has a name and a purpose");
+    let steps: Vec<&str> = lines.iter().filter_map(|line| line.split(" !").next()).collect();
+    let end = steps.iter().position(|step| step.starts_with(REPEAT)).unwrap_or(steps.len());
+    let troubles = steps.get(end).into_iter().flat_map(|step| step.split(' ').skip(1));
+    let variant = |word: &'static str| {
+        let trouble = TROUBLES.iter().find(|(name, ..)| *name == word).map(|(_, trouble, words)| (*trouble, *words));
+        assert!(trouble.is_some() || word == "plain", "{name}: expected a trouble, found {word}");
+        let known = (0..lines.len()).filter(|index| lines[*index].split(" !").skip(1).any(|mark| mark == word));
+        Drill {
+            name: if trouble.is_some() { format!("{name}/{word}") } else { name.to_owned() },
+            purpose,
+            steps: steps[..end].to_vec(),
+            round: steps.get(end + 1..).unwrap_or_default().to_vec(),
+            trouble,
+            known: known.map(|index| if index == end { REPEAT } else { steps[index] }).collect(),
+        }
+    };
+    ["plain"].into_iter().chain(troubles).map(variant).collect()
+}

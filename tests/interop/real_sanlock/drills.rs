@@ -1,0 +1,49 @@
+//! Drills with daemons that are careless about memory, descriptors, messages and signals.
+
+use crate::support::{SANLOCK, folder, sanlock_is_installed};
+use real::{DrillFinding, Flaw, Sanlock, drills};
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+
+/// Returns the findings of a drill with the installed sanlock, to which `careless.c` has added a mistake.
+fn findings(folder: &Path, mistake: &str, drill: &str) -> Vec<DrillFinding> {
+    let script = format!("#!/bin/sh\nMISTAKE={mistake} LD_PRELOAD=\"careless.so $LD_PRELOAD\" exec {SANLOCK} \"$@\"\n");
+    let program = folder.join(mistake);
+    std::fs::write(&program, script).unwrap();
+    std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
+    let drill = drills().into_iter().find(|each| each.name == drill).unwrap();
+    Sanlock::open(&program, None).unwrap().drill(&drill).findings
+}
+
+#[test]
+fn each_kind_of_mistake_is_found_by_its_drill() {
+    if !sanlock_is_installed() {
+        return;
+    }
+    let here = &folder("real-drills");
+    std::fs::write(here.join("careless.c"), include_str!("careless.c")).unwrap();
+    super::run("cc", here, "-shared -fPIC careless.c -o careless.so", 0);
+    for (mistake, drill, flaw, words) in [
+        ("memory", "leases", Flaw::MemoryLeak, "A.daemon leaks"),
+        ("descriptor", "leases", Flaw::DescriptorLeak, "A.daemon leaks"),
+        ("short", "leases/short", Flaw::NoAnswer, "half of its bytes"),
+        ("signal", "signals", Flaw::WrongResult, "`A.daemon fate` gives 129"),
+        ("select", "usage", Flaw::Crash, "it has called select"),
+    ] {
+        assert_eq!(findings(here, "none", drill), []);
+        let found = findings(here, mistake, drill);
+        let first = found.first().unwrap_or_else(|| panic!("{mistake} is not found"));
+        assert!(first.flaw == flaw && first.headline.contains(words) && !first.is_known, "{first:#?}");
+    }
+    assert_eq!(findings(here, "timed", "usage"), []);
+}
+
+#[test]
+fn a_known_finding_is_found_and_marked() {
+    if !sanlock_is_installed() {
+        return;
+    }
+    let drill = drills().into_iter().find(|each| each.name == "lockspaces/memory").unwrap();
+    let found = Sanlock::open(Path::new(SANLOCK), None).unwrap().drill(&drill).findings;
+    assert!(!found.is_empty() && found.iter().all(|it| it.is_known && it.flaw == Flaw::Crash), "{found:#?}");
+}
