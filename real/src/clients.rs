@@ -7,8 +7,8 @@
 //!
 //! A client's *killpath* is a program that the daemon runs instead of sending SIGTERM.
 
+use crate::events::Events;
 use crate::journal::JournalledKernel;
-use crate::log::Log;
 use crate::protocol::{self, Membership};
 use crate::system::notes::FileId;
 use lease_core::Refusal;
@@ -38,8 +38,17 @@ enum Expectation {
     Answer(RequestId, ClientId, Box<Request>),
     /// The events of this lockspace, for this client.
     Events(ClientId, Name),
-    /// The status of the daemon, which lists the leases that are held.
+    /// The status of the daemon.
+    Status(Question),
+}
+
+/// What the simulator wants to know from the daemon's status.
+#[derive(Clone, Copy)]
+pub(crate) enum Question {
+    /// Which leases are held.
     Leases,
+    /// What the last tick has done to the lockspaces.
+    Lockspaces,
 }
 
 /// All clients of one daemon, and their open requests.
@@ -115,12 +124,22 @@ impl Clients {
         self.expected.insert(connection, Expectation::Answer(id, client, Box::new(request)));
     }
 
-    /// Asks the daemon for its status, which lists the leases that are held. Returns whether the daemon listens.
-    pub(crate) fn ask_for_leases(&mut self, kernel: &mut JournalledKernel) -> bool {
+    /// Asks the daemon for its status. Returns whether the daemon listens.
+    pub(crate) fn ask(&mut self, question: Question, kernel: &mut JournalledKernel) -> bool {
         let Some(connection) = kernel.connect(ADMINISTRATOR) else { return false };
         kernel.send(connection, &protocol::status_message());
-        self.expected.insert(connection, Expectation::Leases);
+        self.expected.insert(connection, Expectation::Status(question));
         true
+    }
+
+    /// Whether the daemon has left a question for its status unanswered.
+    pub(crate) fn awaits_status(&self) -> bool {
+        self.expected.values().any(|expected| matches!(expected, Expectation::Status(_)))
+    }
+
+    /// Returns the request that waits for its answer on a connection.
+    pub(crate) fn request_on(&self, connection: FileId) -> Option<&Request> {
+        if let Expectation::Answer(.., request) = self.expected.get(&connection)? { Some(request) } else { None }
     }
 
     /// Forgets all answers and events that are still expected, because the daemon has ended.
@@ -167,7 +186,7 @@ impl Clients {
         &mut self,
         connection: FileId,
         task: Task,
-        log: &mut Log,
+        events: &mut Events,
         kernel: &mut JournalledKernel,
         effects: &mut Vec<Effect>,
     ) {
@@ -175,12 +194,15 @@ impl Clients {
         match self.expected.remove(&connection) {
             Some(Expectation::Answer(id, client, request)) => {
                 let code = protocol::result_code(&bytes);
-                let result = match code {
+                let refusal = match code {
                     // Only a negative code is a refusal.
-                    Some(0..) => Ok(self.answer_to_success(client, &request, &bytes, task, log)),
-                    Some(code) => Err(Refusal::from_code(code)),
-                    None => Err(Refusal::ClientGone),
+                    Some(0..) => None,
+                    Some(code) => Some(Refusal::from_code(code)),
+                    None => Some(Refusal::ClientGone),
                 };
+                events.on_answer(task, refusal, effects);
+                let result =
+                    refusal.map_or_else(|| Ok(self.answer_to_success(client, &request, &bytes, task, events)), Err);
                 // The events will arrive on the same connection.
                 if let (Request::RegEvent { lockspace }, Ok(_)) = (*request, &result) {
                     self.expected.insert(connection, Expectation::Events(client, lockspace));
@@ -189,11 +211,15 @@ impl Clients {
                 effects.push(Effect::Output(Output::Reply { id, result }));
             }
             Some(listener @ Expectation::Events(client, name)) => {
-                let events = protocol::decode_events(&bytes, log.lockspace_named(&name).0);
-                effects.extend(events.map(|told| Effect::Output(Output::Notify { client, told })));
+                let received = protocol::decode_events(&bytes, events.lockspace_named(&name).0);
+                effects.extend(received.map(|told| Effect::Output(Output::Notify { client, told })));
                 self.expected.insert(connection, listener);
             }
-            Some(Expectation::Leases) => {
+            Some(Expectation::Status(Question::Lockspaces)) => {
+                self.answered.push((connection, None));
+                events.end_tick(&protocol::decode_lockspaces(&bytes), effects);
+            }
+            Some(Expectation::Status(Question::Leases)) => {
                 self.answered.push((connection, None));
                 effects.extend(
                     protocol::decode_held_leases(&bytes, &|process| self.client_of_process(process))
@@ -205,28 +231,28 @@ impl Clients {
     }
 
     /// Returns the answer to a request that has succeeded, from the daemon's message in `bytes`. Remembers a new
-    /// membership or killpath. The daemon's debug `log` supplies the generation or version that the message lacks.
+    /// membership or killpath. `events` supplies the generation or version that the message lacks.
     fn answer_to_success(
         &mut self,
         client: ClientId,
         request: &Request,
         bytes: &[u8],
         task: Task,
-        log: &mut Log,
+        events: &mut Events,
     ) -> Answer {
         match request {
             Request::AddLockspace { name, host_id, place, .. } => {
                 self.memberships.insert(*name, (*host_id, *place));
-                Answer::Joined { generation: log.lockspace_named(name).1 }
+                Answer::Joined { generation: events.lockspace_named(name).1 }
             }
             Request::Acquire { lockspace, resource, .. } | Request::Convert { lockspace, resource, .. } => {
-                Answer::Acquired { lver: log.record_grant(task, (*lockspace, *resource)) }
+                Answer::Acquired { lver: events.record_grant(task, (*lockspace, *resource)) }
             }
             Request::SetKillpath(killpath) => {
                 self.registered.entry(client).and_modify(|client| client.killpath = Some(killpath.clone()));
                 Answer::Done
             }
-            _ => protocol::decode_answer(request, bytes, &|key| log.version(key)),
+            _ => protocol::decode_answer(request, bytes, &|key| events.version(key)),
         }
     }
 

@@ -6,9 +6,9 @@
 //! world. In a *tick*, the main loop checks its lockspaces. The *helper* is a process that the daemon forks to run
 //! programs.
 
-use crate::clients::Clients;
+use crate::clients::{Clients, Question};
+use crate::events::Events;
 use crate::journal::JournalledKernel;
-use crate::log::Log;
 use crate::protocol::u32_at;
 use crate::system::notes::{Failure, Io, Note, ThreadId};
 use crate::system::programs::Program;
@@ -28,16 +28,14 @@ pub(crate) struct Daemon {
     /// The simulated process id.
     pub(crate) process: i32,
     pub(crate) clients: Clients,
-    /// Turns the daemon's debug log into events.
-    log: Log,
+    /// Turns what the daemon does into events.
+    events: Events,
     /// The task of each thread but the main one, by the number of the thread.
     tasks: BTreeMap<u16, Task>,
     /// The addresses of the functions of the threads that the main thread has created, in order.
     functions: Vec<i64>,
     /// The timer of each task that was last reported to the world: its earliest and latest end, in microseconds.
     timers: BTreeMap<Task, (u64, u64)>,
-    /// The end of the main loop's last `poll`, in microseconds: the time for which it has planned its next tick.
-    next_tick: u64,
     /// The tasks that have written to a disk since they were last idle.
     writers: BTreeSet<Task>,
     /// Whether leases may have changed since the daemon was last asked for them.
@@ -64,16 +62,15 @@ impl Daemon {
         let words = format!("daemon -D -R 1 -Q 0 -L -1 -S -1 -h 0 -l 0 -w {watchdog} -g {grace} -t {workers} -e");
         let name = String::from_utf8_lossy(config.host_name.text());
         let process = kernel.start(Program::Sanlock, &words.split(' ').chain([&*name]).collect::<Vec<_>>())?;
-        let (clients, log, tasks, functions, timers, writers, last_line) = Default::default();
+        let (clients, events, tasks, functions, timers, writers, last_line) = Default::default();
         Ok(Daemon {
             process,
             clients,
-            log,
+            events,
             tasks,
             functions,
             timers,
             writers,
-            next_tick: 0,
             leases_may_have_changed: false,
             last_line,
         })
@@ -110,8 +107,8 @@ impl Daemon {
         match input {
             Input::Request { id, client, request } => self.clients.send_request(id, client, request, kernel, effects),
             Input::IoDone { slot, result } => {
-                self.log.on_io_completed(slot, &result, kernel.time());
                 kernel.complete(slot.0, &result);
+                self.events.on_io_completed(slot, result, kernel.time());
             }
             Input::Wake { task } => {
                 self.timers.remove(&task);
@@ -136,28 +133,31 @@ impl Daemon {
         effects: &mut Vec<Effect>,
     ) -> Result<(), Failure> {
         let task = self.task(id);
+        if id.process == self.process {
+            self.events.on_note(task, &note, kernel.time(), effects);
+        }
         let mut out = Vec::new();
         match note {
             Note::Printed(line) => {
-                self.log.read_line(task, &line, &mut out);
                 self.last_line = line;
             }
             Note::NewThread { thread, function } => {
-                // Apart from the main thread, only a worker creates threads: that of the lockspace that it is adding.
-                let task = if id.number == 0 { self.task_of_new_thread(function) } else { self.log.newest_lockspace() };
+                let task =
+                    if id.number == 0 { self.task_of_new_thread(function) } else { self.events.add_lockspace(task) };
                 self.tasks.insert(thread.number, task);
             }
-            Note::Sleeps { .. } => self.log.on_sleep(task, &mut out),
-            // The log does not show a tick. Between two ticks, the main loop keeps its deadline, but for rounding. So a
-            // deadline that has moved by more than 2 ms means a tick.
-            Note::Polls { until } if id == self.main_thread() => {
-                let has_ticked = until > std::mem::replace(&mut self.next_tick, until) + 2_000;
-                out.extend(has_ticked.then(|| self.log.on_tick()).into_iter().flatten());
+            Note::Reaped(thread) => self.events.on_reaped(self.task(thread), effects),
+            Note::Received { from, .. } => {
+                self.clients
+                    .request_on(from)
+                    .into_iter()
+                    .for_each(|request| self.events.on_request(task, from, request));
             }
+            Note::Polls { until } if id == self.main_thread() => self.events.on_poll(until, kernel.time(), effects),
+            Note::Waits if id == self.main_thread() => self.events.on_main_thread_waits(effects),
             // A task that has written and is now idle may have acquired or released a lease.
             Note::Waits => self.leases_may_have_changed |= self.writers.remove(&task),
             Note::Issued(io) => {
-                self.log.on_io_issued(task, &io, kernel.time(), &mut out);
                 self.writers.extend(io.written.is_some().then_some(task));
                 let Io { offset, length, .. } = io;
                 let (slot, disk) = (Slot(io.slot), DiskId(io.disk));
@@ -166,7 +166,7 @@ impl Daemon {
                     Some(bytes) => Output::Write { task, slot, disk, offset, length, bytes: without_padding(bytes) },
                 });
             }
-            Note::Readable(file) => self.clients.receive(file, task, &mut self.log, kernel, effects),
+            Note::Readable(file) => self.clients.receive(file, task, &mut self.events, kernel, effects),
             Note::Signalled { process, signal } => out.extend(self.clients.output_for_signal(process, signal)),
             Note::Executed(words) => out.extend(self.clients.output_for_command(&words)),
             Note::Exited { status: 0 } if id.process == self.process => {
@@ -184,15 +184,29 @@ impl Daemon {
     }
 
     /// Does the work that must wait until all threads rest: closes the connections that were answered, or else asks the
-    /// daemon for its leases if they may have changed. `is_stalled`: whether the main loop is stalled. Returns whether
-    /// the threads have to run again.
-    pub(crate) fn follow_up(&mut self, is_stalled: bool, kernel: &mut JournalledKernel) -> bool {
-        // The main loop answers the question for leases, so it must be waiting for messages.
+    /// daemon for its lockspaces or leases if they may have changed. `is_stalled`: whether the main loop is stalled.
+    /// Returns whether the threads have to run again.
+    pub(crate) fn follow_up(
+        &mut self,
+        is_stalled: bool,
+        kernel: &mut JournalledKernel,
+        effects: &mut Vec<Effect>,
+    ) -> bool {
+        // The main loop answers these questions, so it must be waiting for messages.
         let can_answer = !is_stalled && kernel.polls(self.main_thread());
         if self.clients.close_answered(kernel) {
             return true;
         }
-        can_answer && std::mem::take(&mut self.leases_may_have_changed) && self.clients.ask_for_leases(kernel)
+        if self.events.needs_status()
+            && can_answer
+            && !self.clients.awaits_status()
+            && self.clients.ask(Question::Lockspaces, kernel)
+        {
+            return true;
+        }
+        // If the daemon has not answered, its tick counts as one that has changed nothing.
+        self.events.end_tick(&[], effects);
+        can_answer && std::mem::take(&mut self.leases_may_have_changed) && self.clients.ask(Question::Leases, kernel)
     }
 
     /// Tells the world when to wake each task, if the task's earliest timer has changed or gone since the last report.

@@ -76,7 +76,11 @@ impl RealHost {
         }
         self.run_threads()?;
         let is_main_stalled = is_stalled(&self.stalled, Part::Task(Task::Main));
-        while self.daemon.as_mut().is_some_and(|daemon| daemon.follow_up(is_main_stalled, &mut self.kernel)) {
+        while self
+            .daemon
+            .as_mut()
+            .is_some_and(|daemon| daemon.follow_up(is_main_stalled, &mut self.kernel, &mut self.effects))
+        {
             self.run_threads()?;
         }
         self.daemon.iter_mut().for_each(|daemon| daemon.report_timers(&self.kernel, &mut self.effects));
@@ -119,7 +123,7 @@ impl RealHost {
         match (note, wdmd, daemon) {
             (Note::Pinged { by, seconds }, wdmd, _) => {
                 // Report the test before the ping that follows from it.
-                wdmd.iter_mut().for_each(|wdmd| wdmd.end_test(effects));
+                wdmd.iter_mut().for_each(|wdmd| wdmd.on_ping(by, kernel.time(), effects));
                 let by = match by {
                     DeviceCall::Open => Ping::Open,
                     DeviceCall::KeepAlive => Ping::Test,
@@ -131,7 +135,7 @@ impl RealHost {
             }
             (Note::Disarmed, ..) => effects.push(Effect::Disarmed),
             (Note::Connected(file), Some(wdmd), Some(daemon)) => wdmd.on_connected(file, daemon.task(id), effects),
-            (note, Some(wdmd), _) if wdmd.process == id.process => wdmd.handle_note(note, effects)?,
+            (note, Some(wdmd), _) if wdmd.process == id.process => wdmd.handle_note(note, kernel.time(), effects)?,
             (note, _, Some(daemon)) => daemon.handle_note(id, note, kernel, effects)?,
             _ => {}
         }

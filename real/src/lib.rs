@@ -1,8 +1,8 @@
 //! Runs unmodified sanlock and wdmd programs as hosts of the simulated world.
 //!
 //! A preloaded library (`preload/`) passes their calls to a simulated kernel (`system/`). The other files translate
-//! between that kernel and the API of the engine: threads are tasks, connections are clients, and lines of the daemon's
-//! log are events.
+//! between that kernel and the API of the engine: threads are tasks, connections are clients, and what the threads do
+//! gives the events.
 
 #[cfg(supported)]
 mod build;
@@ -12,13 +12,13 @@ mod clients;
 mod daemon;
 mod drills;
 #[cfg(supported)]
+mod events;
+#[cfg(supported)]
 mod export;
 #[cfg(supported)]
 mod host;
 #[cfg(supported)]
 mod journal;
-#[cfg(supported)]
-mod log;
 #[cfg(supported)]
 mod protocol;
 #[cfg(supported)]

@@ -5,7 +5,7 @@
 use crate::system::call::DISKS;
 use lease_core::api::*;
 use lease_core::format::{Geometry, HostEvent, Name, trimmed};
-use lease_core::numbers::{Generation, HostId, Lver, Stamp};
+use lease_core::numbers::{Generation, HostId, Lver, Second, Stamp};
 use std::collections::BTreeMap;
 
 /// The host id and the place with which a lockspace was added.
@@ -132,6 +132,11 @@ pub(crate) fn register_message() -> Vec<u8> {
 /// Returns the message that asks for the status of the daemon.
 pub(crate) fn status_message() -> Vec<u8> {
     Command::Status.message(0, [0, 0], &[])
+}
+
+/// Whether these bytes begin a message that asks for a shutdown.
+pub(crate) fn is_shutdown(bytes: &[u8]) -> bool {
+    u32_at(bytes, 0) == MAGIC && [Command::Shutdown as u32, Command::ShutdownWait as u32].contains(&u32_at(bytes, 8))
 }
 
 /// Encodes a request in the name of a process. `memberships` supplies the host id and the place of a lockspace that the
@@ -380,36 +385,91 @@ pub(crate) fn decode_events(bytes: &[u8], lockspace: LsId) -> impl Iterator<Item
     })
 }
 
-/// Returns the leases that clients hold, from the answer to [`status_message`]. For each item, that answer has a
-/// structure with its kind, numbers and name, then a text, and then the lockspace or resource itself. `client` finds a
-/// client by its process id. `None`: the answer is cut off.
+// The kinds of items in the daemon's status.
+const KIND_LOCKSPACE: u32 = 3;
+const KIND_RESOURCE: u32 = 4;
+
+/// An item of the daemon's status.
+struct StatusItem<'a> {
+    /// The structure with its kind, numbers and name.
+    state: &'a [u8],
+    /// Further facts, as `key=value` with blanks between them.
+    text: &'a [u8],
+    /// The lockspace or resource itself. Empty for the daemon and its clients.
+    structure: &'a [u8],
+}
+
+impl StatusItem<'_> {
+    fn value(&self, key: &str) -> Option<&[u8]> {
+        let mut facts = self.text.split(|byte| matches!(byte, b' ' | 0));
+        facts.find_map(|fact| fact.strip_prefix(key.as_bytes())?.strip_prefix(b"="))
+    }
+
+    /// Whether the item states a number other than zero for this key.
+    fn counts(&self, key: &str) -> bool {
+        self.value(key).is_some_and(|value| value != b"0")
+    }
+}
+
+/// Returns the items of one kind from the answer to [`status_message`]. `None`: the answer is cut off.
+fn status_items(message: &[u8], kind: u32) -> Option<Vec<StatusItem<'_>>> {
+    let (mut bytes, mut items) = (message.get(HEAD..)?, Vec::new());
+    while let Some((state, rest)) = bytes.split_at_checked(STATE) {
+        let (text, rest) = rest.split_at_checked(u32_at(state, 72) as usize)?;
+        let structure;
+        (structure, bytes) = rest.split_at_checked(match u32_at(state, 0) {
+            KIND_LOCKSPACE => LOCKSPACE,
+            KIND_RESOURCE => RESOURCE + DISK * u32_at(rest, 124) as usize,
+            _ => 0,
+        })?;
+        items.extend((u32_at(state, 0) == kind).then_some(StatusItem { state, text, structure }));
+    }
+    Some(items)
+}
+
+/// Returns the leases that clients hold, from the answer to [`status_message`]. `client` finds a client by its process
+/// id. `None`: the answer is cut off.
 pub(crate) fn decode_held_leases(
     message: &[u8],
     client: &dyn Fn(i32) -> Option<ClientId>,
 ) -> Option<Vec<(ClientId, Holding)>> {
-    const KIND_LOCKSPACE: u32 = 3;
-    const KIND_RESOURCE: u32 = 4;
-    let (mut bytes, mut leases) = (message.get(HEAD..)?, Vec::new());
-    while let Some((state, rest)) = bytes.split_at_checked(STATE) {
-        let (kind, process, lver, text_length) =
-            (u32_at(state, 0), u32_at(state, 8), u64_at(state, 16), u32_at(state, 72));
-        let (text, rest) = rest.split_at_checked(text_length as usize)?;
-        let structure_length = match kind {
-            KIND_LOCKSPACE => LOCKSPACE,
-            KIND_RESOURCE => {
-                let (flags, disks) = (u32_at(rest, 120), u32_at(rest, 124));
-                let (lockspace, resource) = (name_at(rest, 0), name_at(rest, Name::LENGTH));
-                let mode = if flags & SHARED == 0 { Mode::Exclusive } else { Mode::Shared };
-                let holding = Holding { lockspace, resource, lver: Lver(lver), mode };
-                // The text says on which list of the daemon the resource is. Only those that are held count.
-                let holder = client(process as i32).filter(|_| text.starts_with(b"list=held"));
-                leases.extend(holder.map(|holder| (holder, holding)));
-                RESOURCE + DISK * disks as usize
-            }
-            // The daemon and its clients have no structure after their text.
-            _ => 0,
-        };
-        bytes = rest.get(structure_length..)?;
-    }
-    Some(leases)
+    let held = status_items(message, KIND_RESOURCE)?.into_iter().filter(|item| item.value("list") == Some(b"held"));
+    let leases = held.filter_map(|StatusItem { state, structure, .. }| {
+        let (lockspace, resource) = (name_at(structure, 0), name_at(structure, Name::LENGTH));
+        let mode = if u32_at(structure, 120) & SHARED == 0 { Mode::Exclusive } else { Mode::Shared };
+        Some((client(u32_at(state, 8) as i32)?, Holding { lockspace, resource, lver: Lver(u64_at(state, 16)), mode }))
+    });
+    Some(leases.collect())
+}
+
+/// What the daemon's status says about a lockspace.
+pub(crate) struct LockspaceStatus {
+    pub(crate) name: Name,
+    /// Whether the daemon has begun to kill its users.
+    pub(crate) is_killing: bool,
+    /// Whether its renewals have failed for good.
+    pub(crate) has_failed: bool,
+    /// Whether its users are gone, so that it only waits for its thread.
+    pub(crate) is_cleared: bool,
+}
+
+/// Returns the lockspaces from the answer to [`status_message`], or none if the answer is cut off.
+pub(crate) fn decode_lockspaces(message: &[u8]) -> Vec<LockspaceStatus> {
+    let lockspaces = status_items(message, KIND_LOCKSPACE).into_iter().flatten().map(|item| LockspaceStatus {
+        name: name_at(item.structure, 0),
+        is_killing: item.counts("killing_pids"),
+        has_failed: item.counts("renew_fail"),
+        is_cleared: item.value("list") == Some(b"rem"),
+    });
+    lockspaces.collect()
+}
+
+// --- wdmd ---
+
+/// Returns the times of renewal and expiry from a TEST_LIVE, with which sanlock reports a renewal to wdmd (daemon §4).
+/// `None`: the bytes are another message.
+pub(crate) fn decode_test_live(bytes: &[u8]) -> Option<[Second; 2]> {
+    const TEST_LIVE: u32 = 4;
+    // A message has its command at byte 4.
+    (u32_at(bytes, 4) == TEST_LIVE).then(|| [32, 40].map(|at| Second(u64_at(bytes, at))))
 }

@@ -3,6 +3,7 @@
 mod drills;
 mod gate;
 mod long;
+mod reworded;
 mod sandbox;
 
 use crate::support::{LEASELAB, SANLOCK, folder, json, output, read, root, sanlock_is_installed};

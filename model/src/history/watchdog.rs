@@ -43,6 +43,8 @@ struct Wdmd {
     /// When the last test was, if it has passed.
     passed: Option<Instant>,
     pinged: Instant,
+    /// When a stall on the host of a real wdmd last ended. It then tests before it has read all messages that wait.
+    resumed: Option<Instant>,
 }
 
 /// The wdmd of each host.
@@ -58,18 +60,25 @@ impl Watchdogs {
     #[inline(always)]
     pub(super) fn on_event(&mut self, at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
         match *event {
-            Event::Watchdog { host, lockspace, message } => self.of(host).receive(lockspace, message),
+            Event::Watchdog { host, lockspace, message } => {
+                // A connection to a real wdmd is reported when it is made, which may be before earlier messages are.
+                let is_early = ledger.has_external && message == WatchdogMessage::Connect && is_stalled(host, ledger);
+                self.of(host).is_unknown |= is_early;
+                self.of(host).receive(lockspace, message);
+            }
             Event::Pinged { host, .. } => self.of(host).pinged = at,
             Event::Up { host, .. } => *self.of(host) = Wdmd::default(),
             Event::DaemonDown { host } => {
                 let wdmd = self.of(host);
                 wdmd.inherited = wdmd.first_expiry();
                 wdmd.connections.clear();
-                wdmd.is_unknown |= ledger.host(host).stalls.iter().any(|(part, _)| *part == Part::Wdmd);
+                wdmd.is_unknown |= is_stalled(host, ledger);
             }
-            Event::Resumed { host, .. } | Event::ClockChanged { host, .. } => self.of(host).failed = None,
-            // The messages and tests of a real wdmd are only inferred.
-            Event::Tested { host, failing } if !ledger.has_external => {
+            Event::Resumed { host, .. } | Event::ClockChanged { host, .. } => {
+                let wdmd = self.of(host);
+                (wdmd.failed, wdmd.resumed) = (None, ledger.has_external.then_some(at));
+            }
+            Event::Tested { host, failing } => {
                 let wdmd = self.of(host);
                 let flaw = wdmd.flaw(at, host, failing.is_some(), ledger, facts);
                 (wdmd.failed, wdmd.passed) = (failing.map(|_| at), failing.is_none().then_some(at));
@@ -86,6 +95,11 @@ impl Watchdogs {
     fn of(&mut self, host: Host) -> &mut Wdmd {
         &mut self.0[usize::from(host.0)]
     }
+}
+
+/// Whether the wdmd of a host is stalled on its own.
+fn is_stalled(host: Host, ledger: &Ledger) -> bool {
+    ledger.host(host).stalls.iter().any(|(part, _)| *part == Part::Wdmd)
 }
 
 impl Wdmd {
@@ -123,7 +137,12 @@ impl Wdmd {
         if fails && !self.first_expiry().is_some_and(is_near) {
             return Some("a test of wdmd fails although no lockspace is about to expire");
         }
+        if self.resumed == Some(at) {
+            return None;
+        }
         self.connections.iter().find_map(|(id, expiry)| match ledger.instance_of(host, *id) {
+            // A real daemon closes a connection that it has never armed without a message.
+            _ if ledger.has_external && *expiry == Second::NEVER => None,
             Some(instance) if instance.claims_host_id() => {
                 let due = instance.last_success.after(setup.config.parameters.failure_age(instance.io_timeout));
                 (*expiry != Second::NEVER && *expiry < due).then_some("wdmd has not been told of the last renewal")

@@ -197,13 +197,13 @@ impl Files {
     pub(crate) fn send(&mut self, id: FileId, bytes: &[u8]) -> i64 {
         match self.open.get_mut(&id).map(|file| &mut file.kind) {
             Some(&mut Kind::Stream { peer, .. }) => {
-                let Some(File { kind: Kind::Stream { unread, .. }, is_outside, .. }) = self.open.get_mut(&peer) else {
+                if ![id, peer].iter().any(|end| self.open.get(end).is_some_and(|file| file.is_outside)) {
+                    self.notes.push(Note::Sent(peer, bytes.to_vec()));
+                }
+                let Some(File { kind: Kind::Stream { unread, .. }, .. }) = self.open.get_mut(&peer) else {
                     return EPIPE;
                 };
                 unread.extend(bytes);
-                if !*is_outside && !self.open[&id].is_outside {
-                    self.notes.push(Note::Sent(peer, bytes.to_vec()));
-                }
                 self.note_readable(peer);
             }
             // An eventfd adds a number of exactly eight bytes, and ignores anything else.

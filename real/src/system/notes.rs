@@ -70,6 +70,7 @@ pub(crate) enum Note {
         bytes: Vec<u8>,
     },
     /// The thread has sent these bytes to a program, over a connection or pipe whose other end is the file.
+    /// That end may be closed, so that the call has failed.
     Sent(FileId, Vec<u8>),
     /// The thread has sent a signal, which the kernel does not deliver.
     Signalled {
