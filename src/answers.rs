@@ -53,7 +53,7 @@ impl Answers<'_> {
         let Finished { subject, judged, run, .. } = &*finished;
         let engine = self.engine_lines(*subject, judged);
         match run {
-            Some(DescribedRun { run, account }) => {
+            Some(DescribedRun { run, account, crash }) => {
                 // The account of this run would read as an all-clear, so first say that the check is not as expected.
                 if let Some(doubt) = outcome::doubt(judged).filter(|_| !account.is_incident) {
                     screen.prose(&format!("{doubt}.\n"))?;
@@ -61,6 +61,7 @@ impl Answers<'_> {
                 // Only seeds that ran to their end are counted.
                 screen.say(if judged.counts.seeds == 0 { "Up to the interrupt:\n" } else { "" })?;
                 described::print(account, &engine, &run.head().story, self.detail, screen)?;
+                screen.lines(crash)?;
                 if let Some((sentence, command)) = reports::confirmed::of_run(run.head()) {
                     screen.prose(&format!("{sentence}\nConfirm: {command}\n"))?;
                 }

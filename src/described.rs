@@ -50,6 +50,8 @@ pub(crate) struct DescribedRun {
     /// Its head has the summary. Its lines are generated again from the seed when they are needed.
     pub(crate) run: Rerun,
     pub(crate) account: Account,
+    /// What a real program has left whose failure has ended the run, as lines.
+    pub(crate) crash: String,
 }
 
 impl DescribedRun {
@@ -60,6 +62,7 @@ impl DescribedRun {
         head.story = listener.story.lines(&outcome.verdict);
         DescribedRun {
             run: Rerun::new(head),
+            crash: crate::sanlock::crash_report(&outcome.verdict),
             account: Account::of_outcome(case, listener.observer, outcome, &may_go_on),
         }
     }

@@ -6,9 +6,10 @@ use crate::misuse::Misuse;
 use crate::screen::Screen;
 use crate::selection::{is_generated, quoted};
 use clap::Args;
+use lease_core::printable::shown;
 use model::external::External;
 use real::Sanlock;
-use scenarios::{Case, ProfileName, Scenario, Trace, generated_like, seed_of_generated};
+use scenarios::{Case, ProfileName, Scenario, Trace, Verdict, generated_like, seed_of_generated};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
@@ -72,6 +73,14 @@ pub(crate) fn check_profile(given: Option<ProfileName>) -> Result<(), Misuse> {
 /// Names the real sanlock with its version, within a sentence.
 pub(crate) fn title(programs: &External) -> String {
     format!("the real sanlock {}", programs.version())
+}
+
+/// Returns the stack, the log and a sanitizer's report of the real program whose failure is the verdict, as lines to
+/// print. Empty: there are none. The run must be the last of this thread.
+pub(crate) fn crash_report(verdict: &Verdict) -> String {
+    let Verdict::Asserted { what, .. } = verdict else { return String::new() };
+    let lines = |report: String| report.lines().map(|line| format!("{}\n", shown(line))).collect::<String>() + "\n";
+    Sanlock::crash_report(what).map(lines).unwrap_or_default()
 }
 
 /// Checks that the programs can take the place of the daemons in a trace. The error says what they lack.

@@ -16,10 +16,12 @@ struct Action {
 
 /// The C library's `Dl_info`: the file that an address belongs to, and where it is loaded.
 #[repr(C)]
-struct Place {
+pub(crate) struct Place {
     file: *const u8,
-    base: usize,
-    symbol: [usize; 2],
+    pub(crate) base: usize,
+    /// The name of the function, if the file exports it.
+    symbol: *const u8,
+    symbol_address: usize,
 }
 
 unsafe extern "C" {
@@ -111,6 +113,9 @@ unsafe fn end_with_stack(why: &str, interrupted: usize) -> ! {
             let address = address.wrapping_sub(usize::from(index != interrupted));
             if let Some(place) = place_of(address).filter(|place| Some(place.base) != own) {
                 post(Call::Frame, &[(address - place.base) as i64, address as i64], text(place.file));
+                if !place.symbol.is_null() {
+                    post(Call::Symbol, &[], text(place.symbol));
+                }
             }
         }
     }
@@ -120,7 +125,7 @@ unsafe fn end_with_stack(why: &str, interrupted: usize) -> ! {
 }
 
 /// Returns the file that contains an address, if any.
-unsafe fn place_of(address: usize) -> Option<Place> {
+pub(crate) unsafe fn place_of(address: usize) -> Option<Place> {
     let mut place: Place = core::mem::zeroed();
     (dladdr(address, &mut place) != 0 && !place.file.is_null()).then_some(place)
 }

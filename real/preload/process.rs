@@ -35,6 +35,9 @@ pub(crate) unsafe fn begin() {
     stdout = stderr;
     on_exit(report_exit, 0);
     sanitizers::begin();
+    if !sanitizers::are_present() {
+        crate::zeros::prepare_heap();
+    }
     crashes::watch();
     ask(Call::Begin, &[], &[]);
 }

@@ -58,6 +58,11 @@ unsafe extern "C" {
 pub(crate) unsafe fn switch_to(next: usize) {
     let last = CURRENT.replace(next);
     if last != next {
+        if let Some(stack) =
+            crate::sanitizers::announce_stack(THREADS[next].context.stack, THREADS[next].context.stack_size)
+        {
+            (THREADS[last].context.stack, THREADS[last].context.stack_size) = stack;
+        }
         shortcuts::swap_context((&raw mut THREADS[last].context).cast(), (&raw const THREADS[next].context).cast());
     }
 }

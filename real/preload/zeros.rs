@@ -14,6 +14,7 @@ const READ_WRITE: i32 = 3;
 
 unsafe extern "C" {
     fn mprotect(address: usize, length: usize, protection: i32) -> i32;
+    fn madvise(address: usize, length: usize, advice: i32) -> i32;
     safe fn getpagesize() -> i32;
 }
 
@@ -23,6 +24,20 @@ type Region = (usize, usize);
 /// The large region that was cleared last.
 static CLEARED: Global<Region> = Global::new((0, 0));
 static GUARDED: Global<Option<Region>> = Global::new(None);
+
+/// Asks Linux for huge pages for the heap, beyond what a small program uses. A daemon then starts with a few page faults
+/// instead of two thousand.
+pub(crate) unsafe fn prepare_heap() {
+    const HEAP: usize = 16 << 20;
+    const SMALL: usize = 1 << 18;
+    const MADV_HUGEPAGE: i32 = 14;
+    let memory = original!(malloc: fn(usize) -> usize)(HEAP);
+    if memory != 0 {
+        let (first, length) = pages_of((memory + SMALL, HEAP - SMALL));
+        madvise(first, length, MADV_HUGEPAGE);
+        free(memory);
+    }
+}
 
 /// Returns the whole pages within a region.
 fn pages_of((start, length): Region) -> Region {
@@ -51,7 +66,7 @@ pub(crate) unsafe fn release(address: usize) -> bool {
 unsafe fn is_guarded(region: Region) -> bool {
     let is_repeated = CLEARED.replace(region) == region;
     // A sanitizer has to see each `memset`.
-    if is_repeated && GUARDED.get().is_none() && !sanitizers::checks_addresses() && is_clear(region) {
+    if is_repeated && GUARDED.get().is_none() && !sanitizers::are_present() && is_clear(region) {
         let (first, length) = pages_of(region);
         GUARDED.set((crashes::gets_faults() && mprotect(first, length, READ) == 0).then_some(region));
     }

@@ -10,6 +10,7 @@ use crate::system::sandbox::Sandbox;
 use lease_core::profile::{Parameters, Profile};
 use model::external::{External, ExternalHost, Programs};
 use model::setup::{Host, HostSetup, WdmdProfile};
+use std::cell::RefCell;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -18,10 +19,22 @@ const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/preload.so"));
 /// The oldest version of sanlock that is supported.
 const OLDEST: [u32; 3] = [3, 8, 5];
 
+thread_local! {
+    /// The failure that has last ended a run of this thread.
+    static LAST_FAILURE: RefCell<Option<Failure>> = const { RefCell::new(None) };
+}
+
+/// Ends a run with a panic, whose text becomes the verdict. Keeps the failure for [`Sanlock::crash_report`].
+pub(crate) fn end_run(failure: Failure) -> ! {
+    let text = failure.to_string();
+    LAST_FAILURE.set(Some(failure));
+    panic!("{text}")
+}
+
 /// A build of sanlock and wdmd in its sandbox.
 #[derive(Clone, Debug)]
 pub struct Sanlock {
-    /// The version of sanlock and a checksum of both programs.
+    /// The version of sanlock and a checksum of both programs and their own libraries.
     name: String,
     /// Whether sanlock.conf can set the timeout of the watchdog.
     sets_watchdog: bool,
@@ -33,7 +46,7 @@ pub struct Sanlock {
 impl Sanlock {
     /// Makes the sandbox, and checks that both programs run in it and that sanlock is new enough. If `wdmd` is `None`,
     /// takes the wdmd near `sanlock`, or else the installed wdmd. The build is named by its version and a checksum of
-    /// both programs.
+    /// both programs and their own libraries.
     ///
     /// # Errors
     ///
@@ -41,7 +54,9 @@ impl Sanlock {
     pub fn open(sanlock: &Path, wdmd: Option<&Path>) -> Result<Sanlock, String> {
         let build = programs::find(sanlock, wdmd)?;
         let mut checksum = 0;
-        for file in [&build["sanlock"], &build["wdmd"]] {
+        // The libraries of the system are no part of a build.
+        let libraries = build.iter().filter(|(name, _)| !["sanlock", "wdmd"].contains(&name.as_str()));
+        for file in [&build["sanlock"], &build["wdmd"]].into_iter().chain(libraries.map(|(_, file)| file)) {
             let bytes = std::fs::read(file).map_err(|error| format!("cannot read {}: {error}", file.display()))?;
             checksum = crc32c::crc32c_append(checksum, &bytes);
         }
@@ -51,7 +66,7 @@ impl Sanlock {
             format!("{file}: expected {name} 3.8.5 or newer, linked dynamically, found: {found}")
         };
         let output_of = |program, word| {
-            first_output_line(&sandbox, program, word).map_err(|Failure(_, why)| error_about(program, &why))
+            first_output_line(&sandbox, program, word).map_err(|Failure(_, why, _)| error_about(program, &why))
         };
         let text = output_of(Program::Sanlock, "version")?;
         // A text that is no version becomes the empty list, which is older than any.
@@ -64,8 +79,16 @@ impl Sanlock {
             line => return Err(error_about(Program::Wdmd, &format!("{line:?} as its version"))),
         }
         let name = format!("{text} {checksum:08x}");
-        // Only releases after 3.8.5 can set the timeout of the watchdog.
-        Ok(Sanlock { name, sets_watchdog: version[..] > OLDEST[..], sandbox, journal: None })
+        // If the daemon fails here, the runs will show that.
+        let sets_watchdog = sets_watchdog(&sandbox).unwrap_or(false);
+        Ok(Sanlock { name, sets_watchdog, sandbox, journal: None })
+    }
+
+    /// Returns the lines that help to find the cause of a crash or an endless loop: the report of a sanitizer, the stack
+    /// and the end of the program's log. `what` is the text of the verdict. `None`: no program has failed with this text
+    /// in the calling thread's last run that ended so, or it has left nothing.
+    pub fn crash_report(what: &str) -> Option<String> {
+        LAST_FAILURE.with_borrow(|last| last.as_ref().filter(|failure| failure.to_string() == what)?.report())
     }
 
     /// Returns a kernel on which no program runs yet.
@@ -87,6 +110,20 @@ fn first_output_line(sandbox: &Arc<Sandbox>, program: Program, word: &str) -> Re
     kernel.run_one_thread(&|_| true)?;
     let printed = |(_, note)| if let Note::Printed(line) = note { Some(line) } else { None };
     Ok(kernel.notes.into_iter().find_map(printed).unwrap_or_default())
+}
+
+/// Finds out whether sanlock.conf can set the timeout of the watchdog: starts the daemon with an unusual one, and looks
+/// for that number in its log and its status. The version does not tell, because builds between releases keep the old.
+fn sets_watchdog(sandbox: &Arc<Sandbox>) -> Result<bool, Failure> {
+    const UNUSUAL: &str = "47";
+    let mut kernel = Kernel::new(Arc::clone(sandbox));
+    kernel.configuration = format!("watchdog_fire_timeout = {UNUSUAL}\n");
+    for words in ["daemon -D -L -1 -S -1 -h 0 -l 0 -w 0 -e host", "client status -D"] {
+        kernel.start(Program::Sanlock, &words.split(' ').collect::<Vec<_>>())?;
+        while kernel.run_one_thread(&|_| true)? {}
+    }
+    let has_it = |line: &str| line.split([' ', '=']).any(|word| word == UNUSUAL);
+    Ok(kernel.notes.iter().any(|(_, note)| matches!(note, Note::Printed(line) if has_it(line))))
 }
 
 impl Programs for Sanlock {

@@ -175,7 +175,7 @@ impl Daemon {
                 out.push(Output::Exit);
             }
             Note::Exited { .. } if id.process == self.process => {
-                return Err(Failure(Program::Sanlock, format!("it has ended: {}", self.last_line)));
+                return Err(Failure::new(Program::Sanlock, format!("it has ended: {}", self.last_line)));
             }
             _ => {}
         }

@@ -154,7 +154,7 @@ impl ExternalHost for RealHost {
     /// program crashes or hangs.
     fn handle(&mut self, now: Time, stimulus: Stimulus, stalled: &[Part]) -> Vec<Effect> {
         self.stalled = stalled.to_vec();
-        self.apply_stimulus(now, stimulus).unwrap_or_else(|failure| panic!("{failure}"));
+        self.apply_stimulus(now, stimulus).unwrap_or_else(|failure| crate::build::end_run(failure));
         // In a scan, the main loop looks at the delta leases of the other hosts. Another thread then passes the host
         // events that were found on to the clients. These notifications belong to the scan, so the stable sort moves
         // them before the event that ends it.

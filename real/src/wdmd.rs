@@ -88,7 +88,9 @@ impl Wdmd {
             Note::Printed(line) => {
                 self.last_line = line;
             }
-            Note::Exited { .. } => return Err(Failure(Program::Wdmd, format!("it has ended: {}", self.last_line))),
+            Note::Exited { .. } => {
+                return Err(Failure::new(Program::Wdmd, format!("it has ended: {}", self.last_line)));
+            }
             _ => {}
         }
         Ok(())

@@ -92,6 +92,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     // Without these options, print the account, and compare the verdict with the one that the trace states.
     let mut listener = Listener::new(&case);
     let replayed = replay_run(&trace, &case, &mut listener).map_err(Misuse::new)?;
+    let crash = crate::sanlock::crash_report(&replayed.verdict);
     let account = Account::of_replayed_run(&trace, &case, listener.observer, &replayed, &|| true);
     described::print(
         &account,
@@ -100,6 +101,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         arguments.detail,
         screen,
     )?;
+    screen.lines(&crash)?;
     screen.prose(&format!("{} ({}), seed {}\n", shown(&head.scenario.name), head.profile, head.seed))?;
     screen.lines(&format!("expected: {}\nfound: {replayed}\n", head.verdict))?;
     Ok(u8::from(!replayed.agrees_with(head)))

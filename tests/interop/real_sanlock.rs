@@ -5,6 +5,7 @@ mod gate;
 mod long;
 mod reworded;
 mod sandbox;
+mod tools;
 
 use crate::support::{LEASELAB, SANLOCK, folder, json, output, read, root, sanlock_is_installed};
 use scenarios::conversations::{Subject, answers, broken_timelines_with};

@@ -56,6 +56,8 @@ calls! {
     Execute,
     /// Offset in a file, address. The bytes are the path of the file. One function on the stack, before `Fail`.
     Frame,
+    /// The bytes are the name under which its file exports the function of the last `Frame`.
+    Symbol,
     /// The process ends with a failure. Its real output has the reason.
     Fail,
     /// Exit status.

@@ -6,6 +6,7 @@ use super::call::{Call, CallHead, KILLED, ReplyHead};
 use super::instruments::Instruments;
 use super::linux;
 use super::mailbox::{Mailbox, Turn};
+use super::notes::Failure;
 use super::programs::Program;
 use super::remains::{Frame, Remains};
 use super::sandbox::Sandbox;
@@ -89,8 +90,12 @@ impl Channel {
                 },
                 Call::Frame => {
                     let [offset, address, ..] = message.arguments;
-                    let file = String::from_utf8_lossy(&message.bytes).into_owned();
-                    self.remains.stack.push(Frame { file, offset, address });
+                    let file = self.instruments.file_outside(&String::from_utf8_lossy(&message.bytes));
+                    self.remains.stack.extend(file.map(|file| Frame { file, offset, address, symbol: None }));
+                }
+                Call::Symbol => {
+                    let symbol = String::from_utf8_lossy(&message.bytes).into_owned();
+                    self.remains.stack.last_mut().into_iter().for_each(|frame| frame.symbol = Some(symbol.clone()));
                 }
                 Call::Fail => self.state = State::Lost(ErrorKind::UnexpectedEof),
                 Call::Print => {
@@ -156,13 +161,16 @@ impl Channel {
         let _ = self.output.as_ref().take(room as u64).read_to_end(&mut self.remains.output);
     }
 
-    /// Says in one line why the process no longer answers, given the `error` of the channel.
-    pub(super) fn explain(&mut self, error: &io::Error) -> String {
+    /// Turns an `error` of the channel into a failure of its `program`. The reason is the error's own message if it has
+    /// one, and otherwise comes from the real output of the process.
+    pub(super) fn failure(&mut self, program: Program, error: &io::Error) -> Failure {
         self.collect_output();
-        match error.kind() {
-            ErrorKind::TimedOut => "it waits in a call that is not simulated".to_owned(),
-            _ => self.remains.reason(),
-        }
+        let why = match (error.get_ref(), error.kind()) {
+            (Some(message), _) => message.to_string(),
+            (None, ErrorKind::TimedOut) => "it waits in a call that is not simulated".to_owned(),
+            (None, _) => self.remains.reason(),
+        };
+        Failure(program, why, Some(Box::new(self.remains.clone())))
     }
 }
 

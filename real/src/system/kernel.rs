@@ -128,7 +128,7 @@ impl Kernel {
     /// Starts a program with the arguments `words`. The program then waits for its first turn. Returns its process id.
     pub(crate) fn start(&mut self, program: Program, words: &[&str]) -> Result<i32, Failure> {
         let channel = Channel::start(&self.sandbox, program, words, self.pinned.processor);
-        let channel = channel.map_err(|error| Failure(program, format!("it cannot be started: {error}")))?;
+        let channel = channel.map_err(|error| Failure::new(program, format!("it cannot be started: {error}")))?;
         // No process has the id 0, so the program has no parent and inherits nothing.
         let id = self.add_process(program, ThreadId { process: 0, number: 0 }, channel);
         self.await_call(id).map_err(|error| self.failure(id, &error))?;
@@ -236,11 +236,10 @@ impl Kernel {
         Ok(false)
     }
 
-    /// Turns an error on the channel of a thread's process into a failure of its program. The reason is the error's own
-    /// message if it has one, and otherwise what the channel finds in the process's real output.
+    /// Turns an error on the channel of a thread's process into a failure of its program.
     fn failure(&mut self, id: ThreadId, error: &io::Error) -> Failure {
         let process = self.processes.get_mut(&id.process).expect("it has a channel");
-        Failure(process.program, error.get_ref().map_or_else(|| process.channel.explain(error), ToString::to_string))
+        process.channel.failure(process.program, error)
     }
 
     /// Moves the notes that the files have collected to the notes of the kernel, and names thread `id` as their cause.

@@ -122,6 +122,13 @@ pub(super) fn mount_empty(folder: &Path) -> Result<()> {
     mount(Path::new("none"), folder, 0)
 }
 
+/// Mounts a read-only `/proc` that has nothing but the processes of this PID namespace.
+pub(super) fn mount_processes(folder: &Path) -> Result<()> {
+    let (kind, flags, options) = (c"proc".as_ptr(), MS_RDONLY_NOSUID_NODEV | MS_NOEXEC, c"subset=pid".as_ptr());
+    // SAFETY: the strings live until the call returns.
+    checked(unsafe { c::mount(kind, c_path(folder)?.as_ptr(), kind, flags, options as usize) }).map(drop)
+}
+
 /// Makes the folder `from` visible at `to`, read-only.
 pub(super) fn bind_read_only(from: &Path, to: &Path) -> Result<()> {
     mount(from, to, MS_BIND | MS_REC)?;

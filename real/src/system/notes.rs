@@ -2,6 +2,7 @@
 //! done, and failures.
 
 use super::programs::Program;
+use super::remains::Remains;
 
 /// A thread of a simulated process.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -121,9 +122,21 @@ pub(crate) enum DeviceCall {
     Close,
 }
 
-/// A program has crashed or hangs. The text says how.
+/// A program has crashed or hangs. The text says how, in one line. The rest is what its process has left.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Failure(pub(crate) Program, pub(crate) String);
+pub(crate) struct Failure(pub(crate) Program, pub(crate) String, pub(crate) Option<Box<Remains>>);
+
+impl Failure {
+    /// Returns a failure of which only the reason is known.
+    pub(crate) fn new(program: Program, why: String) -> Failure {
+        Failure(program, why, None)
+    }
+
+    /// Returns the lines that help to find the cause: see [`Remains::report`]. `None`: there are none.
+    pub(crate) fn report(&self) -> Option<String> {
+        self.2.as_ref().map(|remains| remains.report(self.0.name())).filter(|report| !report.is_empty())
+    }
+}
 
 impl std::fmt::Display for Failure {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {

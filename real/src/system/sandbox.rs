@@ -65,10 +65,11 @@ impl Sandbox {
     fn create(build: &Build, library: &[u8]) -> io::Result<Sandbox> {
         let instruments = Arc::new(Instruments::of(build));
         let (control, inside) = UnixStream::pair()?;
-        let first_process = |socket: UnixStream| match make_root(build, library).and_then(|()| linux::restrict()) {
-            Ok(()) => _ = write_text(&socket, READY).and_then(|()| serve(&socket, build)),
-            Err(error) => _ = write_text(&socket, &error.to_string()),
-        };
+        let first_process =
+            |socket: UnixStream| match make_root(build, library, &instruments).and_then(|()| linux::restrict()) {
+                Ok(()) => _ = write_text(&socket, READY).and_then(|()| serve(&socket, build, &instruments)),
+                Err(error) => _ = write_text(&socket, &error.to_string()),
+            };
         let child = linux::fork(&inside, |socket| {
             match linux::enter_namespaces().and_then(|()| linux::fork(&socket, first_process)) {
                 Ok(id) => linux::await_end(id),
@@ -103,8 +104,8 @@ impl Drop for Sandbox {
 }
 
 /// Builds the file system that the programs see, and makes it the root: the machine's programs and libraries, the
-/// build, the preloaded library, and empty files for disks and watchdog.
-fn make_root(build: &Build, library: &[u8]) -> io::Result<()> {
+/// build, the preloaded library, and empty files for disks and watchdog. Only a sanitizer gets `/proc`.
+fn make_root(build: &Build, library: &[u8], instruments: &Instruments) -> io::Result<()> {
     // Any folder will do that exists and contains no file of the build.
     linux::mount_empty(Path::new("/proc"))?;
     std::env::set_current_dir("/proc")?;
@@ -132,11 +133,16 @@ fn make_root(build: &Build, library: &[u8]) -> io::Result<()> {
         fs::write(name, "")?;
         fs::set_permissions(name, std::os::unix::fs::PermissionsExt::from_mode(mode))?;
     }
+    if instruments.has_sanitizer {
+        fs::create_dir("proc")?;
+        linux::mount_processes(Path::new("proc"))
+            .map_err(|error| io::Error::other(format!("a sanitizer needs a /proc of its own: {error}")))?;
+    }
     linux::change_root()
 }
 
 /// Starts the programs that [`Sandbox::start`] asks for, until the socket closes. Runs inside the sandbox.
-fn serve(socket: &UnixStream, build: &Build) -> io::Result<()> {
+fn serve(socket: &UnixStream, build: &Build, instruments: &Instruments) -> io::Result<()> {
     // A build with a C library of its own needs the loader of that library.
     let loader = build.keys().map(String::as_str).find(|name| name.starts_with("ld-linux"));
     loop {
@@ -148,7 +154,8 @@ fn serve(socket: &UnixStream, build: &Build) -> io::Result<()> {
         // With a loader, that is the command, and the program is its first argument.
         let mut files = loader.into_iter().chain(words.next()).map(|name| format!("/build/{name}"));
         let mut command = Command::new(files.next().unwrap_or_default());
-        command.args(files).args(words).env_clear().envs(ENVIRONMENT).stdin(OwnedFd::from(input));
+        command.args(files).args(words).env_clear().envs(ENVIRONMENT).envs(instruments.environment());
+        command.stdin(OwnedFd::from(input));
         command.stdout(OwnedFd::from(output.try_clone()?)).stderr(OwnedFd::from(output.try_clone()?));
         if let Err(error) = command.spawn() {
             let _ = write!(output, "{error}");

@@ -34,7 +34,10 @@ pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: 
     Finding {
         severity: Severity::Bad,
         kind: "Assertion failed",
-        headline: format!("The lease engine stopped itself: {why}"),
+        headline: match case.scenario.external {
+            Some(_) => format!("The run has stopped: {why}"),
+            None => format!("The lease engine stopped itself: {why}"),
+        },
         lead: vec![format!(
             "At {time}, the simulation of {engine} reached a state that must not occur. This is a bug."
         )],

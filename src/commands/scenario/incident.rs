@@ -43,7 +43,7 @@ pub(super) fn report(
     let profile = ProfileName::Sanlock385;
     let seed = remedies::two_owners(&scenario, profile, &|| true).first_seed.unwrap_or(0);
     let case = Case { wanted: Some(Property::Exclusion), ..Case::new(&scenario, profile, seed) };
-    let DescribedRun { run, mut account } =
+    let DescribedRun { run, mut account, .. } =
         DescribedRun::run(&case).ok_or_else(|| Misuse::new("--report: interrupted"))?;
     let lines =
         imported.begins.map(|from| log_lines(files, hosts, from, from + account.end.0 / SECOND, arguments.anonymise));
