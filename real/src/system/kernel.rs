@@ -75,6 +75,14 @@ struct Thread {
     is_woken: bool,
 }
 
+impl Thread {
+    /// Whether it is plain without a look at the kernel that the call of this thread cannot be answered. Most threads
+    /// wait like that most of the time. A main thread may get an order.
+    fn surely_waits(&self, id: ThreadId) -> bool {
+        id.number != 0 && matches!(self.message.call, Call::Sleep | Call::Wait) && !self.is_woken && !self.has_expired
+    }
+}
+
 /// The reply to a call: its result, and the bytes that go with it.
 type Reply = (i64, Vec<u8>);
 
@@ -220,7 +228,8 @@ impl Kernel {
     pub(crate) fn run_one_thread(&mut self, may_run: &dyn Fn(ThreadId) -> bool) -> Result<bool, Failure> {
         // The threads change while one runs, so look up each by the id of the one before.
         let mut after = Bound::Unbounded;
-        while let Some((&id, _)) = self.threads.range((after, Bound::Unbounded)).next() {
+        while let Some((&id, _)) = self.threads.range((after, Bound::Unbounded)).find(|(id, it)| !it.surely_waits(**id))
+        {
             let mut has_run = false;
             while may_run(id)
                 && let Some(reply) = self.try_call(id)
@@ -424,7 +433,7 @@ fn try_file_call(thread: &Thread, id: i32, process: &mut Process, files: &mut Fi
     let Message { call, arguments: [first, second, third, ..], ref bytes } = thread.message;
     let result = match (call, process.descriptor(first).and_then(|file| *file)) {
         // A poll waits until a descriptor is ready or its time is over.
-        (Call::Poll, _) => return Some(poll(bytes, process, files)).filter(|reply| reply.0 > 0 || thread.has_expired),
+        (Call::Poll, _) => return poll(bytes, process, files, thread.has_expired),
         // The last argument of `add` and `add_pair` says whether the new file blocks.
         (Call::Socket, _) => process.add_descriptor(files.add(Kind::Socket, true)),
         (Call::Counter, _) => process.add_descriptor(files.add(Kind::Counter(0), first == 0)),
@@ -467,20 +476,26 @@ fn try_file_call(thread: &Thread, id: i32, process: &mut Process, files: &mut Fi
 }
 
 /// Carries out `poll` without waiting. `entries` are the bytes of an array of `pollfd`. Returns how many descriptors
-/// are ready, and the array with the events filled in.
-fn poll(entries: &[u8], process: &mut Process, files: &Files) -> Reply {
-    let (mut ready, mut entries) = (0, entries.to_vec());
+/// are ready, and the array with the events filled in. `None`: none is ready, and the time is not over.
+fn poll(entries: &[u8], process: &mut Process, files: &Files, has_expired: bool) -> Option<Reply> {
     // An entry has four bytes for the descriptor, two for the wanted events, and two for those that are found.
-    for [a, b, c, d, low, high, found @ ..] in entries.as_chunks_mut::<8>().0 {
-        let number = i32::from_ne_bytes([*a, *b, *c, *d]);
-        let events = match process.descriptor(number.into()) {
-            Some(Some(file)) => files.poll(*file, u16::from_ne_bytes([*low, *high])),
+    let mut events_of = |&[a, b, c, d, low, high, ..]: &[u8; 8]| {
+        let number = i32::from_ne_bytes([a, b, c, d]);
+        match process.descriptor(number.into()) {
+            Some(Some(file)) => files.poll(*file, u16::from_ne_bytes([low, high])),
             // A real or negative descriptor is never ready.
             _ if number < FIRST_DESCRIPTOR => 0,
             _ => POLLNVAL,
-        };
-        *found = events.to_ne_bytes();
+        }
+    };
+    if !has_expired && entries.as_chunks().0.iter().all(|entry| events_of(entry) == 0) {
+        return None;
+    }
+    let (mut ready, mut entries) = (0, entries.to_vec());
+    for entry in entries.as_chunks_mut().0 {
+        let events = events_of(entry);
+        entry[6..].copy_from_slice(&events.to_ne_bytes());
         ready += i64::from(events != 0);
     }
-    (ready, entries)
+    Some((ready, entries))
 }
