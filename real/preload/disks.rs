@@ -124,9 +124,10 @@ fn expand_runs(mut runs: &[u8], mut buffer: &mut [u8]) {
         let [count, size, length] = [(); 3].map(|()| take_number(&mut runs) as usize);
         let (bytes, sectors);
         ((bytes, runs), (sectors, buffer)) = (runs.split_at(length), buffer.split_at_mut(count * size));
-        sectors.fill(0);
-        if length > 0 {
-            sectors.chunks_mut(size).for_each(|sector| sector[..length].copy_from_slice(bytes));
+        // A run may be larger than the processor's cache, so it is written in one pass.
+        for sector in sectors.chunks_mut(if length > 0 { size } else { usize::MAX }) {
+            sector[..length].copy_from_slice(bytes);
+            sector[length..].fill(0);
         }
     }
 }
