@@ -25,7 +25,14 @@ jobs:
         run: cargo install --locked --git "$URL" leaselab
       - name: Allow user namespaces, which Ubuntu restricts
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - run: leaselab gate --sanlock after/src/sanlock --baseline before/src/sanlock --report pages
+      - name: Keep the results of the baseline
+        uses: actions/cache@v5
+        with: { path: cache, key: "leaselab-${{ github.event.pull_request.base.sha }}" }
+      # To accept intended differences, run the same gate with --accept, and commit leaselab.accepted.
+      - name: Compare the two builds
+        run: |
+          touch after/leaselab.accepted
+          leaselab gate --sanlock after/src/sanlock --baseline before/src/sanlock --cache cache --strict --accepted after/leaselab.accepted --report pages
       - if: always()
         uses: actions/upload-artifact@v7
         with: { name: leaselab, path: pages }

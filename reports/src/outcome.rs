@@ -12,6 +12,16 @@ use model::history::Property;
 use scenarios::ProfileName;
 use text::number::{counted, grouped};
 
+/// The headline of a run or a conversation that a real program has ended by failing.
+#[doc(hidden)]
+pub const CRASH: &str = "sanlock or wdmd crashed or hung";
+
+/// Returns the headline of a check in which an assertion has failed, or a real program.
+#[doc(hidden)]
+pub fn headline_of_assertion(judged: &CheckResult) -> &'static str {
+    if judged.sanlock.is_some() { CRASH } else { "The lease engine stopped itself" }
+}
+
 /// Returns the words for the property that a check has found violated. `None` without a violation, and for a failed
 /// assertion.
 fn broken_rule(judged: &CheckResult) -> Option<Rule> {
@@ -39,7 +49,7 @@ pub fn headline_about(judged: &CheckResult, only: Option<Property>) -> String {
     match judged.verdict {
         _ if judged.unrepeatable.is_some() => "One seed gave two different runs".to_owned(),
         CampaignVerdict::Violated => {
-            broken_rule(judged).map_or("The lease engine stopped itself", |broken| broken.can).to_owned()
+            broken_rule(judged).map_or(headline_of_assertion(judged), |broken| broken.can).to_owned()
         }
         CampaignVerdict::NotExercised => match &judged.not_exercised[..] {
             [one] => format!("Not tested: {one} never happened"),
@@ -90,7 +100,8 @@ pub fn headline_of_red_gate(wrong: usize, all: usize) -> String {
 
 /// Returns the result in a few words, for a table.
 pub fn short(judged: &CheckResult) -> String {
-    let broken = broken_rule(judged).map_or("assertion", |rule| rule.short);
+    let broken =
+        broken_rule(judged).map_or(if judged.sanlock.is_some() { "crash" } else { "assertion" }, |rule| rule.short);
     match (judged.verdict, judged.standing) {
         (CampaignVerdict::Violated, Expectation::Expected) => format!("known: {broken}"),
         (CampaignVerdict::Violated, _) => broken.to_owned(),

@@ -16,7 +16,7 @@ mod real;
 mod report;
 mod xleases;
 
-use self::real::RealGate;
+use self::real::{RealGate, RealOptions, Results};
 use crate::arguments::{Detail, Jobs, ResultFiles, duration};
 use crate::canary;
 use crate::interrupt;
@@ -26,14 +26,11 @@ use crate::sanlock::{self, RealPrograms};
 use crate::screen::{Destination, Screen, is_folder, make_folder};
 use crate::selection::{self, Kind};
 use crate::stopwatch::Stopwatch;
-use ::real::Sanlock;
 use clap::Args;
 use minimum::{Findings, GateOptions};
 use plan::{Depth, Selection};
 use reports::results::CheckResult;
 use reports::table;
-use scenarios::Scenario;
-use scenarios::conversations::conversations;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -49,12 +46,10 @@ pub(crate) struct Arguments {
     quick: bool,
     #[command(flatten)]
     real: RealPrograms,
-    /// With --sanlock: another sanlock program, such as the one before your change. The gate accepts what
-    /// that program also does, and fails on anything new
-    #[arg(long, value_name = "PATH", requires = "sanlock")]
-    baseline: Option<PathBuf>,
+    #[command(flatten)]
+    comparison: RealOptions,
     /// After the fixed minimum, search for this time (60s, 5m) with guided runs, and in generated scenarios. With
-    /// --sanlock: run more seeds
+    /// --sanlock: run more seeds and generated scenarios
     #[arg(long, value_name = "D", value_parser = duration)]
     budget: Option<Duration>,
     /// Stop at the first wrong verdict
@@ -106,9 +101,6 @@ impl Arguments {
     }
 }
 
-/// With `--quick` or named scenarios, a real sanlock is asked only every `SAMPLE`th recorded conversation.
-const SAMPLE: usize = 10;
-
 /// Runs `leaselab gate`: the fixed minimum, with the engine or a real sanlock, and more seeds if there is a budget.
 /// Prints the verdict, and writes the report and the requested files. Returns the exit status: 1 if the gate is red, 3
 /// after an interrupt, otherwise 0.
@@ -116,55 +108,53 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     // Check the arguments, and select the scenarios. A real sanlock cannot run all of them (`impossible`).
     let outputs = Outputs::new(&arguments.files, None)?;
     let programs = arguments.real.open()?;
-    let baseline =
-        arguments.baseline.as_deref().map(|path| Sanlock::open(path, None)).transpose().map_err(Misuse::new)?;
     let options = arguments.options();
-    let (selection, impossible) = match (&arguments.scenarios[..], &programs) {
-        ([], None) => (Selection::catalogue(options.depth), Vec::new()),
-        (words, None) => (Selection::named(selection::scenarios(words, Kind::Any)?, options.depth), Vec::new()),
+    let (selection, real, impossible) = match (&arguments.scenarios[..], programs) {
+        ([], None) => (Selection::catalogue(options.depth), None, Vec::new()),
+        (words, None) => (Selection::named(selection::scenarios(words, Kind::Any)?, options.depth), None, Vec::new()),
         (words, Some(programs)) => {
-            let (possible, impossible) = sanlock::attach(selection::scenarios(words, Kind::Stories)?, programs)?;
-            (Selection::named(possible, options.depth), impossible)
+            let (possible, impossible) = sanlock::attach(selection::scenarios(words, Kind::Stories)?, &programs)?;
+            let real = RealGate::new(programs, (possible, words.is_empty()), &arguments.comparison, options)?;
+            (Selection::named(Vec::new(), options.depth), Some(real), impossible)
         }
     };
-    let (scenarios, report) = (&selection.scenarios, arguments.report_file()?);
+    let report = arguments.report_file()?;
 
-    // Run the fixed minimum.
+    // Run the fixed minimum. The gate of a real build spends its budget here, too.
     interrupt::listen();
-    let watch = Stopwatch::start();
-    let [programs, baseline] = [programs, baseline].map(|sanlock| sanlock.as_ref().map(Sanlock::external));
-    let canary = Scenario { external: programs.clone(), ..canary::scenario() };
-    let sample_step = if arguments.scenarios.is_empty() && !arguments.quick { 1 } else { SAMPLE };
-    let conversations = || conversations().into_iter().step_by(sample_step).collect();
-    let real = programs.map(|programs| RealGate { programs, baseline, conversations: conversations(), options });
+    let (watch, canary) = (Stopwatch::start(), canary::scenario());
+    let results = real.as_ref().map_or_else(Results::default, |real| real.run(arguments.budget));
     let mut findings = match &real {
-        Some(real) => real.run(scenarios, &canary),
+        Some(real) => Findings { checked: real.verdicts(&results), ..Findings::default() },
         None => minimum::run(&selection, &canary, options)?,
     };
     findings.warning.iter().for_each(|warning| screen.warn(warning));
 
     // Spend the budget. Of its verdicts, only wrong violations count.
     let mut extra_runs = 0;
-    if let Some(budget) = arguments.budget.filter(|_| !findings.is_red() && !interrupt::interrupted()) {
-        let searched = match &real {
-            Some(real) => real.more_seeds(scenarios, budget).into_iter().collect(),
-            None => guided::spend(&selection, options, budget),
-        };
+    if let Some(budget) = arguments.budget.filter(|_| real.is_none() && !findings.is_red() && !interrupt::interrupted())
+    {
+        let searched = guided::spend(&selection, options, budget);
         extra_runs = searched.runs;
         findings.checked.extend(searched.wrong);
     }
-    let (seconds, is_red) = (watch.elapsed().as_secs(), findings.is_red());
+    let (red_findings, has_wrong_verdict) = (results.red_findings(), findings.has_wrong_verdict());
+    let (seconds, is_red) = (watch.elapsed().as_secs(), findings.is_red() || !red_findings.is_empty());
+    if let Some(Err(error)) = real.as_ref().map(|real| real.write_accepted(&results)) {
+        screen.report_write_error(&error);
+    }
 
     // Write the pages and the report. The text below names the report only if it was written.
     let Findings { checked, different, guided_runs, .. } = findings;
     let mut judged = checked.iter().map(|checked| checked.judged.clone()).collect::<Vec<CheckResult>>();
+    let other_answers = different.iter().map(ToString::to_string).chain(red_findings.clone()).collect::<Vec<_>>();
     if let Some(folder) = arguments.report.as_deref().filter(|path| is_folder(path))
-        && let Err(error) = pages::write(folder, &checked, &different, &mut judged)
+        && let Err(error) = pages::write(folder, &checked, &other_answers, &results.listed(), &mut judged)
     {
         screen.report_write_error(&error);
     }
     let written = report.as_ref().is_some_and(|report| {
-        let written = report.write_text(&report::in_full(&checked, &different));
+        let written = report.write_text(&(results.in_full() + &report::in_full(&checked, &different)));
         written.map_err(|error| screen.report_write_error(&error)).is_ok()
     });
     let file = report.filter(|_| written);
@@ -172,14 +162,23 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     // Print the verdict, and write the results.
     let interrupted = interrupt::interrupted();
     screen.with_headline(crate::colour::severity_if(is_red, interrupted)).prose(&match (is_red, interrupted) {
-        (true, _) => report::red(&checked, &different, seconds, file.as_ref().map(Destination::path)),
+        (true, _) => report::red(&checked, &different, &red_findings, seconds),
         (false, true) => format!("UNDECIDED: interrupted after {seconds} s, nothing wrong until then\n"),
         (false, false) => match &real {
-            Some(real) => real.green(&checked, extra_runs, seconds),
+            Some(real) => real.green(&results, seconds),
             None => report::green(&checked, &selection, options.depth, guided_runs + extra_runs, seconds),
         },
     })?;
-    sanlock::print_impossible(&impossible, screen)?;
+    if let Some(real) = &real {
+        screen.lines(&real.findings_text(&results, has_wrong_verdict))?;
+    }
+    if is_red || !results.listed().is_empty() {
+        screen.prose(&report::details(file.as_ref().map(Destination::path)))?;
+    }
+    if let Some(real) = real.as_ref().filter(|real| real.is_complete(is_red)) {
+        screen.prose(&real.not_exercised(&results, &checked))?;
+        sanlock::print_impossible(&impossible, screen)?;
+    }
     if arguments.detail.verbose {
         screen.table(&table::campaigns(&judged))?;
         screen.table(&table::worlds(&judged))?;

@@ -62,6 +62,12 @@ impl ChecksPage<'_> {
     /// Returns the whole page as HTML. `command_of` returns the command that repeats only the failing run of a check,
     /// if there is one.
     pub fn text_with_commands(&self, command_of: &dyn Fn(&CheckResult) -> Option<String>) -> String {
+        self.text_with_section(command_of, &Html::default())
+    }
+
+    /// Returns the page of [`ChecksPage::text_with_commands`], with a further section above the table of all checks.
+    #[doc(hidden)]
+    pub fn text_with_section(&self, command_of: &dyn Fn(&CheckResult) -> Option<String>, more: &Html) -> String {
         let mut wrong = self.judged.iter().filter(|check| check.standing != Expectation::Expected).collect::<Vec<_>>();
         wrong.sort_by_key(|judged| outcome::worst_first(judged));
         let (severity, status, headline) = self.top_verdict(&wrong);
@@ -85,11 +91,12 @@ impl ChecksPage<'_> {
         let real = self.judged.iter().find(|check| check.sanlock.is_some());
         let version = real.and_then(|check| check.sanlock.as_deref()?.split(' ').next());
         let body = html!(
-            "<div class=two>{}{}</div>\n<div class=two>{}{}</div>\n{}{}",
+            "<div class=two>{}{}</div>\n<div class=two>{}{}</div>\n{}{}{}",
             section("What went wrong", self.wrong_list(&wrong)),
             section("The worst, step by step", worst.unwrap_or_default()),
             section("Verdicts by engine", self.totals_table()),
             section("See it yourself", self.commands(&wrong, command_of)),
+            more.clone(),
             self.all_checks_section(&wrong),
             engines::section(version)
         );
@@ -259,7 +266,7 @@ impl ChecksPage<'_> {
 fn meaning(judged: &CheckResult) -> String {
     let broken = match judged.property.as_deref().and_then(Property::from_id) {
         Some(property) => format!("{} (property {property}).", rule(property).can),
-        None => "The lease engine stopped itself.".to_owned(),
+        None => format!("{}.", outcome::headline_of_assertion(judged)),
     };
     match (judged.verdict, judged.standing) {
         (CampaignVerdict::Violated, Expectation::Expected) => format!("{broken} The scenario expects this."),

@@ -29,23 +29,23 @@ pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: 
     let why = shown(what.lines().next().unwrap_or_default()).to_string();
     // Up to four causes, and the assertion as the last step.
     let mut steps = causes(&record.facts, &Focus { at, hosts: &[], subject: None, property: None }, 4);
-    steps.push(Fact { at, ..Fact::new(Kind::Violation, "The engine stopped".to_owned()) });
     let (time, engine) = (record.clock.time(at), super::engine(case));
-    Finding {
-        severity: Severity::Bad,
-        kind: "Assertion failed",
-        headline: match case.scenario.external {
-            Some(_) => format!("The run has stopped: {why}"),
-            None => format!("The lease engine stopped itself: {why}"),
-        },
-        lead: vec![format!(
-            "At {time}, the simulation of {engine} reached a state that must not occur. This is a bug."
-        )],
-        steps,
-        hosts: Vec::new(),
-        subject: None,
-        overlap: None,
-    }
+    let (kind, step, headline, lead) = match case.scenario.external {
+        // The message names the program. Its further lines have the stack and the end of the log.
+        Some(_) => {
+            let report = what.lines().skip(1).map(|line| shown(line).to_string());
+            let lead = [format!("That was at {time}, in a run with {engine}.")].into_iter().chain(report);
+            ("Crash", "The program failed", why, lead.collect())
+        }
+        None => (
+            "Assertion failed",
+            "The engine stopped",
+            format!("The lease engine stopped itself: {why}"),
+            vec![format!("At {time}, the simulation of {engine} reached a state that must not occur. This is a bug.")],
+        ),
+    };
+    steps.push(Fact { at, ..Fact::new(Kind::Violation, step.to_owned()) });
+    Finding { severity: Severity::Bad, kind, headline, lead, steps, hosts: Vec::new(), subject: None, overlap: None }
 }
 
 /// Returns the finding of a run that violated a property: headline, lead, and the steps that led to the violation.

@@ -14,6 +14,8 @@ mod compare;
 mod disk;
 mod drawn;
 mod engines;
+mod exchange;
+mod meaning;
 mod text;
 mod timelines;
 
@@ -21,6 +23,7 @@ pub use command::{Areas, BadLine, Client, HOST_IDS, IO_TIMEOUT, Issuer, Line, St
 pub use compare::{Disagreement, answers, compare};
 pub use drawn::Subject;
 pub use engines::Engines;
+pub use exchange::Exchange;
 pub(crate) use text::{answer_in_words, sector_text};
 pub use text::{calls_text, event_text, host_text, index_text, listed, resource_text};
 pub use timelines::{broken_timelines, broken_timelines_in, broken_timelines_with};
@@ -125,26 +128,28 @@ impl Conversation {
     ///
     /// The first answer that differs from the recorded one, or a failed assertion.
     pub fn ask_engine(&self, profile: ProfileName) -> Result<(), Box<Different>> {
-        self.differences(profile, None).into_iter().next().map_or(Ok(()), |first| Err(Box::new(first)))
+        let mut exchanges = self.exchanges(profile, None).into_iter();
+        let Some(Exchange { number, line, expected, found, .. }) = exchanges.find(Exchange::differs) else {
+            return Ok(());
+        };
+        Err(Box::new(Different {
+            place: format!("{}:{number}", self.file),
+            title: self.title.to_owned(),
+            command: line.text,
+            profile,
+            expected: expected.unwrap_or_else(|| "no answer".to_owned()),
+            found: found.unwrap_or_else(|panic| format!("a panic: {panic}")),
+        }))
     }
 
-    /// Repeats the conversation with the `real` sanlock, and compares the answers with the recorded ones. `baseline` is
-    /// another build of sanlock: a difference that it shows, too, is excused.
-    ///
-    /// # Errors
-    ///
-    /// The first answer that differs and is not excused, or a crash.
-    pub fn ask_real(&self, real: &External, baseline: Option<&External>) -> Result<(), Box<Different>> {
-        let differences = |programs| self.differences(ProfileName::Sanlock385, Some(programs));
-        let found = differences(real);
-        // The baseline runs only if there is a difference to excuse.
-        let known = baseline.filter(|_| !found.is_empty()).map(differences).unwrap_or_default();
-        found.into_iter().find(|difference| !known.contains(difference)).map_or(Ok(()), |first| Err(Box::new(first)))
+    /// Repeats the conversation with a `real` sanlock, and returns each line with its answers.
+    pub fn hold_with(&self, real: &External) -> Vec<Exchange> {
+        self.exchanges(ProfileName::Sanlock385, Some(real))
     }
 
-    /// Repeats the conversation with the engine or with `real` programs, and returns all answers that differ from the
-    /// recorded ones. Stops at a crash, or before a line whose answer is [`OTHER`].
-    fn differences(&self, profile: ProfileName, real: Option<&External>) -> Vec<Different> {
+    /// Repeats the conversation with the engine or with `real` programs, and returns each line with its answers. Stops
+    /// at a crash, or before a line whose answer is [`OTHER`].
+    fn exchanges(&self, profile: ProfileName, real: Option<&External>) -> Vec<Exchange> {
         let mut all = Vec::new();
         let areas = Areas { offset: command::MIB, ..Areas::default() };
         // The daemons start with the first line, so that a crash at their start is reported for that line.
@@ -152,20 +157,12 @@ impl Conversation {
         let has_known_answer =
             |line: &Line| line.answers.as_ref().is_none_or(|answers| answers[answer_column(profile)] != OTHER);
         for (number, line) in self.lines(&areas).take_while(|(_, line)| has_known_answer(line)) {
-            let answer = quietly(|| {
+            let found = quietly(|| {
                 engines.get_or_insert_with(|| Engines::with_daemons(profile, real, areas.clone())).carry_out(&line)
             });
-            let has_crashed = answer.is_err();
-            let expected = line.answers.map(|answers| answers[answer_column(profile)].clone());
-            let (expected, found) = match (expected, answer) {
-                (None, Ok(_)) => continue,
-                (Some(expected), Ok(found)) if expected == found => continue,
-                (expected, Ok(found)) => (expected, found),
-                (expected, Err(panic)) => (expected, format!("a panic: {panic}")),
-            };
-            let expected = expected.unwrap_or_else(|| "no answer".to_owned());
-            let (place, title) = (format!("{}:{number}", self.file), self.title.to_owned());
-            all.push(Different { place, title, command: line.text, profile, expected, found });
+            let has_crashed = found.is_err();
+            let expected = line.answers.as_ref().map(|answers| answers[answer_column(profile)].clone());
+            all.push(Exchange { number, line, expected, found, is_allowed: false });
             if has_crashed {
                 break;
             }

@@ -46,8 +46,10 @@ pub(crate) struct AllActors {
     pub(crate) bound_passed: bool,
     /// The current time, and how many entries were processed at it.
     pub(crate) last_progress: (Instant, u32),
-    /// Whether the run continues after any violation, and after its duration if it has no liveness phase.
+    /// Whether the run continues after any violation.
     pub(crate) past_violations: bool,
+    /// Whether the run continues after its duration if it has no liveness phase.
+    pub(crate) past_duration: bool,
     /// The branches that the run has still to take. The next one is last.
     pub(crate) branches: Vec<Branch>,
 }
@@ -67,6 +69,7 @@ impl AllActors {
             bound_passed: false,
             last_progress: (Instant::START, 0),
             past_violations: false,
+            past_duration: false,
             branches: Vec::new(),
         }
     }

@@ -27,7 +27,7 @@ const ROUND: u64 = 20_000_000;
 pub(crate) fn heal(cx: &mut Simulation<'_>) {
     if !cx.case.scenario.run.heal {
         // A run that shows the consequences of a violation goes on past its duration.
-        cx.verdict = (!cx.actors.past_violations).then_some(Verdict::Holds);
+        cx.verdict = (!cx.actors.past_duration).then_some(Verdict::Holds);
         return;
     }
     cx.phase = Phase::Liveness;

@@ -40,6 +40,17 @@ impl Verdict {
             Verdict::Asserted { .. } => Some("assertion"),
         }
     }
+
+    /// Returns a line that is equal for two runs that fail in the same way: the symptom of a violation, or the first
+    /// line of an assertion's message.
+    #[doc(hidden)]
+    pub fn signature(&self) -> String {
+        match self {
+            Verdict::Holds => self.to_string(),
+            Verdict::Violated(violation) => format!("{:?}", violation.symptom),
+            Verdict::Asserted { what, .. } => what.lines().next().unwrap_or_default().to_owned(),
+        }
+    }
 }
 
 impl fmt::Display for Verdict {

@@ -110,6 +110,16 @@ pub struct Summary {
 }
 
 impl Summary {
+    /// Sums up runs that the caller has made.
+    #[doc(hidden)]
+    pub fn of(scenario: &Scenario, profile: ProfileName, outcomes: impl ExactSizeIterator<Item = Outcome>) -> Summary {
+        let seeds = 0..outcomes.len() as u64;
+        let campaign = Campaign { scenario, profile, seeds, jobs: 1, stop_at_violation: false, prepare: None };
+        let mut builder = SummaryBuilder::new(&campaign);
+        outcomes.for_each(|outcome| builder.add(outcome.seed, outcome, None));
+        builder.finish()
+    }
+
     /// Returns what the run of `seed`, whose digest is `digest`, adds to the digest of a campaign.
     pub fn digest_of(seed: u64, digest: u64) -> u64 {
         // These are the constants of SplitMix64. Mixing in the seed makes the sum change if two seeds swap their runs.

@@ -10,8 +10,11 @@
 //! In a *scan*, a daemon's main loop looks at the delta leases of the other hosts, which the last renewal has read. A
 //! *mark* is a point of a trace at which a phase begins or the world is checked.
 
+pub(crate) mod whole;
+
 use crate::run::case::Case;
 use crate::run::marks::Mark;
+use crate::run::outcome::Verdict;
 use crate::trace::replay::{Player, replay_and_record};
 use crate::trace::{Claim, Line, Trace};
 use lease_core::api::{DiskId, EngineEvent, Request, Task};
@@ -64,14 +67,20 @@ pub(crate) fn transfer_to(trace: &Trace, mut moved: Trace) -> Trace {
 
     // Follow these steps with the other daemon. Only the violation of the original may end that run.
     moved.wanted = if let Claim::Violated(property) = trace.verdict { Some(property) } else { trace.wanted };
-    moved.lines = closest_run(&original, &moved.case(), trace.verdict);
+    moved.lines = closest_run(&original, &moved.case(), trace.verdict, &|_| true).1;
     replay_and_record(&moved, &moved.case(), &mut ()).1
 }
 
 /// Follows the original several times, with varied timing and [`Patience`], and returns the lines of the best attempt.
 /// An attempt with the `wanted` result is better than one without. Between equals, the attempt with more answers like
-/// the original's is better.
-fn closest_run(original: &RunLog, case: &Case<'_>, wanted: Claim) -> Vec<Line> {
+/// the original's is better. A failure is the wanted result only if it `fits`. The flag says whether the best attempt
+/// has that result.
+fn closest_run(
+    original: &RunLog,
+    case: &Case<'_>,
+    wanted: Claim,
+    fits: &dyn Fn(&Verdict) -> bool,
+) -> (bool, Vec<Line>) {
     let (mut best_score, mut best_lines) = ((false, 0), Vec::new());
     // A run of the engine costs little, so it gets more attempts than real programs.
     let (variants, rounds) = if case.scenario.external.is_some() { (1, 3) } else { (VARIANTS, 6) };
@@ -84,13 +93,14 @@ fn closest_run(original: &RunLog, case: &Case<'_>, wanted: Claim) -> Vec<Line> {
             let mut follower = Follower::new(original, Player::new(case, &mut own_log), variant);
             let in_vain = follower.run(patience, &absent, wanted);
             let claim = follower.player.verdict().map_or(Claim::Holds, Claim::of);
+            let is_wanted = claim == wanted && follower.player.verdict().is_none_or(fits);
             let lines = std::mem::take(&mut follower.lines);
             drop(follower);
-            let (has_wanted_result, equal_answers) = (claim == wanted, original.equal_answers(&own_log));
+            let (has_wanted_result, equal_answers) = (is_wanted, original.equal_answers(&own_log));
             let has_all_answers = equal_answers >= original.answers.values().map(Vec::len).sum();
             // The same violation is enough. A run that holds must also have all answers of the original.
             if has_wanted_result && (wanted != Claim::Holds || has_all_answers) {
-                return lines;
+                return (true, lines);
             }
             // With the 1, the first attempt always beats the initial score.
             let score = (has_wanted_result, 1 + equal_answers);
@@ -105,7 +115,7 @@ fn closest_run(original: &RunLog, case: &Case<'_>, wanted: Claim) -> Vec<Line> {
             absent.extend(in_vain.into_iter().take(1 + 2 * absent.len()));
         }
     }
-    best_lines
+    (best_score.0, best_lines)
 }
 
 /// Which steps of the original daemon the new daemon must have taken, too, before the next choice is repeated.

@@ -25,14 +25,6 @@ pub(super) struct Searched<'a> {
     pub(super) wrong: Vec<GateCheck<'a>>,
 }
 
-impl<'a> FromIterator<GateCheck<'a>> for Searched<'a> {
-    fn from_iter<I: IntoIterator<Item = GateCheck<'a>>>(all: I) -> Searched<'a> {
-        let mut searched = Searched::default();
-        all.into_iter().for_each(|checked| searched.push(checked));
-        searched
-    }
-}
-
 impl<'a> Searched<'a> {
     /// Adds the result of a campaign.
     fn add(&mut self, subject: Subject<'a>, judged: CheckResult) {

@@ -3,6 +3,7 @@
 //! prevented a violation; finding them takes seconds.
 
 use super::checked::GateCheck;
+use super::real::finding::{Finding, index_section};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::pages::{About, checks_page, page_of};
@@ -12,23 +13,24 @@ use page::{ChecksPage, Purpose};
 use reports::account::Account;
 use reports::outcome;
 use reports::results::CheckResult;
-use scenarios::conversations::Different;
 use std::path::Path;
 
 /// How many pages get remedies, the worst first. One bug can make a hundred verdicts wrong.
 const WITH_REMEDIES: usize = 3;
 
 /// Writes a page for each wrong verdict that has a run, and the index. Notes the paths of the pages in `judged`, which
-/// has copies of the verdicts of `checked` in their order. `different` has the answers that differ from recorded ones.
+/// has copies of the verdicts of `checked` in their order. `other_answers` has a line for each
+/// differing answer that makes the gate red. Each of the `findings` about a real build gets a page, too.
 pub(super) fn write(
     folder: &Path,
     checked: &[GateCheck<'_>],
-    different: &[Different],
+    other_answers: &[String],
+    findings: &[&Finding],
     judged: &mut [CheckResult],
 ) -> Result<(), Misuse> {
     let mut wrong = checked.iter().zip(judged.iter_mut()).filter(|(checked, _)| checked.is_wrong()).collect::<Vec<_>>();
     wrong.sort_by_key(|(_, judged)| outcome::worst_first(judged));
-    let is_undecided = wrong.is_empty() && different.is_empty() && interrupt::interrupted();
+    let is_undecided = wrong.is_empty() && other_answers.is_empty() && interrupt::interrupted();
     let mut worst = None;
     for (rank, (checked, judged)) in wrong.into_iter().enumerate() {
         let Some(run) = checked.violating_run() else { continue };
@@ -41,7 +43,10 @@ pub(super) fn write(
         Destination::new(&page)?.write_text(&text)?;
         judged.page = Some(page.display().to_string());
     }
-    let (again, other_answers) = (command_line(), &different.iter().map(ToString::to_string).collect::<Vec<_>>());
+    for finding in findings {
+        Destination::new(&folder.join(finding.page_file()))?.write_text(&finding.page())?;
+    }
+    let again = command_line();
     let purpose = if is_undecided { Purpose::InterruptedGate } else { Purpose::Gate };
     // These include the scenario of the gate's self-test.
     let scenarios = &checked.iter().map(|checked| checked.scenario.clone()).collect::<Vec<_>>();
@@ -53,5 +58,6 @@ pub(super) fn write(
             .find(|(_, judged)| std::ptr::eq(*judged, check))
             .map(|(checked, _)| checked.again())
     };
-    Destination::new(&folder.join("index.html"))?.write_text(&index.text_with_commands(&command_of))
+    Destination::new(&folder.join("index.html"))?
+        .write_text(&index.text_with_section(&command_of, &index_section(findings)))
 }

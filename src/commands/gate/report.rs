@@ -72,11 +72,15 @@ fn accepted_violations(checked: &[GateCheck<'_>]) -> Option<String> {
 }
 
 /// Returns the text for a gate with wrong verdicts: the account of the worst verdict, and how many verdicts there are
-/// of each kind. `file` is the detailed report, if it was written.
-pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different], seconds: u64, file: Option<&Path>) -> String {
+/// of each kind. `red_findings` has a line for each red finding about a real build.
+pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different], red_findings: &[String], seconds: u64) -> String {
     let mut wrong = checked.iter().filter(|checked| checked.is_wrong()).collect::<Vec<_>>();
     wrong.sort_by_key(|checked| outcome::worst_first(&checked.judged));
-    let mut text = format!("RED after {seconds} s: {}.\n", outcome::headline_of_red_gate(wrong.len(), checked.len()));
+    let headline = match red_findings.len() as u64 {
+        count @ 1.. if wrong.is_empty() => format!("{} of this build went wrong", counted(count, "check")),
+        _ => outcome::headline_of_red_gate(wrong.len(), checked.len()),
+    };
+    let mut text = format!("RED after {seconds} s: {headline}.\n");
     if let Some(worst) = wrong.first() {
         let account = worst.violating_run().and_then(|run| Account::of_run(&*run, &interrupt::may_go_on).ok());
         let engine = outcome::engine_line(worst.profile, worst.judged.sanlock.as_deref());
@@ -85,7 +89,10 @@ pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different], seconds: u
         let verdict = outcome::line(&worst.judged) + &witness_command(worst.scenario, &worst.judged);
         let _ = writeln!(text, "\n{description}\n{verdict}Again: {}\n", worst.again());
     }
-    text += &advice_to_keep(&wrong).or_else(|| advice_to_pin(&wrong)).unwrap_or_default();
+    // The advice is about seeds of the engine.
+    if wrong.iter().all(|checked| checked.judged.sanlock.is_none()) {
+        text += &advice_to_keep(&wrong).or_else(|| advice_to_pin(&wrong)).unwrap_or_default();
+    }
     // Count the wrong verdicts by their short result, such as "two owners".
     let kinds = wrong.chunk_by(|one, two| outcome::short(&one.judged) == outcome::short(&two.judged));
     for kind in kinds.clone().take(KINDS_MAX) {
@@ -100,8 +107,13 @@ pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different], seconds: u
     if let Some(first) = different.first() {
         let _ = writeln!(text, "{:>5}  answers or timelines differ, the first: {first}", different.len());
     }
+    text
+}
+
+/// Says where the details are. `file` is the detailed report, if it was written.
+pub(super) fn details(file: Option<&Path>) -> String {
     let details = file.map_or_else(|| format!("{} --report pages", command_line()), |file| file.display().to_string());
-    text + &format!("Details: {details}\n")
+    format!("Details: {details}\n")
 }
 
 /// Says how to get a small scenario file from a generated scenario with a violation. `None`: there is none.

@@ -32,8 +32,51 @@ fn the_gate_catches_each_mistake_and_passes_the_daemon_without_one() {
         let finding = wrong.find(|it| it["property"] == property).unwrap_or_else(|| panic!("{mistake}: no {property}"));
         assert!(read(&here.join(finding["page"].as_str().unwrap())).contains("the real sanlock"));
     }
-    says(here, &gate("answer --baseline ./answer"), 0, "GREEN");
-    says(here, &gate("answer --baseline ./none"), 1, "RED");
+    says(here, &gate("answer --quick --baseline ./answer --cache cache"), 0, "GREEN");
+    says(here, &gate("answer --fail-fast --baseline ./none --cache cache"), 1, "RED");
+}
+
+#[test]
+fn a_difference_is_reviewed_and_counts_as_accepted_until_it_changes() {
+    if !sanlock_is_installed() {
+        return;
+    }
+    let here = &folder("real-review");
+    ["none", "code", "other-code"].into_iter().for_each(|mistake| with_mistake(here, mistake));
+    let gate =
+        |rest: &str| format!("gate --only garbage-mid-hold:1 --baseline ./none --cache cache --sanlock ./{rest}");
+    says(here, &gate("none --strict"), 0, "The run is as the baseline's");
+    says(here, &gate("code --report pages"), 0, "An answer differs from the baseline's");
+    assert!(read(&here.join("pages/garbage-mid-hold_1.html")).contains("owned by another (-244)"));
+    says(here, &gate("code --strict"), 1, "RED");
+    says(here, &gate("code --strict --accepted known"), 2, "cannot read known");
+    says(here, &gate("code --strict --accepted known --accept"), 0, "GREEN");
+    says(here, &gate("code --strict --accepted known"), 0, "GREEN");
+    says(here, &gate("other-code --strict --accepted known"), 1, "RED");
+
+    // A damaged cache changes no verdict, and a line without a difference is dropped.
+    let files = |folder| std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    assert_eq!(
+        files(here.join("cache")).flat_map(files).map(|file| std::fs::write(file, "1\n2\n").unwrap()).count(),
+        1
+    );
+    says(here, &gate("none --strict --accepted known --accept"), 0, "GREEN");
+    assert!(!read(&here.join("known")).contains("garbage-mid-hold"));
+    std::fs::write(here.join("known"), "\npower-loss:1 12\n").unwrap();
+    says(here, &gate("none --accepted known"), 2, "known:2: expected a name and two fingerprints");
+}
+
+#[test]
+fn a_differing_conversation_is_explained_and_a_crash_cannot_be_accepted() {
+    if !sanlock_is_installed() {
+        return;
+    }
+    let here = &folder("real-conversation");
+    ["answer", "crash"].into_iter().for_each(|mistake| with_mistake(here, mistake));
+    let gate = |rest: &str| format!("gate --only conversation-holds-0 --sanlock ./{rest}");
+    says(here, "gate --fail-fast --sanlock ./answer", 1, "The client got success.");
+    says(here, &gate("crash --accepted known --accept"), 1, "sanlock or wdmd crashed");
+    says(here, &gate("crash --only conversation-hold-0"), 2, "did you mean conversation-holds-0?");
 }
 
 #[test]

@@ -38,5 +38,8 @@ ssize_t send(int socket, const void *bytes, size_t length, int flags) {
     static int refusals;
     int32_t *head = (int32_t *)bytes;
     if (is("answer") && length == 32 && head[6] == -243 && ++refusals == 1) head[6] = 0;
+    /* These two change only the code, to another one that is true. */
+    if (is("code") && length == 32 && head[6] == -243) head[6] = -244;
+    if (is("other-code") && length == 32 && head[6] == -243) head[6] = -245;
     return NEXT(send)(socket, bytes, length, flags);
 }

@@ -249,3 +249,13 @@ fn the_watchdog_counts_down_only_for_a_lockspace_that_expires() {
         assert_eq!(armed(tell), Some(Symptom::WatchdogWithoutNeed), "{what}");
     }
 }
+
+#[test]
+fn an_acquire_gets_no_unknown_code_and_none_that_only_ends_a_ballot() {
+    let wrong = [-212, -213, -999].map(|code| Err(Refusal::from_code(code)));
+    check(p_holds, acquire(Terms::default()), Err(Refusal::Exists), &wrong);
+    for reply in wrong {
+        let found = symptom(|s| exchange(s, Q, &acquire(Terms::default()), reply));
+        assert_eq!(found, Some(Symptom::UntrueRefusal));
+    }
+}

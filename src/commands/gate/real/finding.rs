@@ -1,0 +1,121 @@
+//! A *finding* is the result of one named check of a real build, with all that leads to its cause. A conversation has
+//! one, and so has the comparison of a run with the baseline's. Violated properties are verdicts of scenarios instead.
+
+use lease_core::printable::shown;
+use std::fmt::Write as _;
+use text::html;
+use text::html::{Document, Html, Tone, command, link, section};
+use text::wrap;
+
+/// How a finding counts. The worst comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(in crate::commands::gate) enum Standing {
+    /// A crash, or another fault that no maintainer intends. It makes the gate red, and cannot be accepted.
+    Broken,
+    /// A difference that makes the gate red until it is accepted.
+    Wrong,
+    /// A difference that is listed for review. With `--strict`, it counts as [`Standing::Wrong`].
+    Review,
+    /// A difference that the file of `--accepted` names.
+    Accepted,
+    /// The check has found nothing. Only `--only` shows it.
+    Passed,
+}
+
+/// The result of a named check.
+#[derive(Clone, Debug)]
+pub(in crate::commands::gate) struct Finding {
+    /// One word, which selects the check for `--only` and in the file of `--accepted`.
+    pub(super) name: String,
+    pub(super) standing: Standing,
+    /// What was found, without a full stop. It names no single check, because findings are grouped by it.
+    pub(super) headline: String,
+    /// What that means, and its harm. Each element is a paragraph. The first one should make sense alone.
+    pub(super) details: Vec<String>,
+    /// What was asked and answered, up to and including the line that is wrong.
+    pub(super) transcript: Vec<String>,
+    /// The lines that follow the wrong one.
+    pub(super) aftermath: Vec<String>,
+    /// The [`fingerprint`]s of what was expected and of what was found.
+    pub(super) fingerprints: [u64; 2],
+    /// The command that repeats only this check.
+    pub(super) command: String,
+}
+
+/// Returns a hash (FNV-1a) of these texts, which is the same on each computer and in each release.
+pub(super) fn fingerprint(texts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> u64 {
+    let add = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3);
+    texts.into_iter().fold(0xcbf2_9ce4_8422_2325, |hash, text| text.as_ref().iter().chain(b"\n").fold(hash, add))
+}
+
+impl Finding {
+    /// Whether the finding makes the gate red.
+    pub(super) fn is_red(&self) -> bool {
+        self.standing <= Standing::Wrong
+    }
+
+    /// Describes the finding with the last `lines` lines before the wrong one. `None`: with its whole transcript.
+    pub(super) fn text(&self, lines: Option<usize>) -> String {
+        let mut text = wrap::paragraph(&format!("{} ({}).", self.headline, shown(&self.name)), "", "");
+        for line in self.details.iter().flat_map(|paragraph| paragraph.lines()) {
+            text += &wrap::paragraph(&shown(line).to_string(), "", "  ");
+        }
+        let skipped = lines.map_or(0, |lines| self.transcript.len().saturating_sub(lines));
+        if skipped > 0 {
+            let _ = writeln!(text, "  ({skipped} earlier lines)");
+        }
+        let aftermath = self.aftermath.iter().filter(|_| lines.is_none());
+        for line in self.transcript[skipped..].iter().chain(aftermath) {
+            let line = shown(line).to_string();
+            let _ = writeln!(text, "  {}", if lines.is_some() { wrap::cut(&line, 2 * wrap::WIDTH) } else { line });
+        }
+        text + &format!("Again: {}\n", self.command)
+    }
+
+    /// Returns the name of the finding's page in the folder of `--report`.
+    pub(in crate::commands::gate) fn page_file(&self) -> String {
+        format!("{}.html", self.name.replace(|it: char| !it.is_alphanumeric() && it != '-', "_"))
+    }
+
+    /// Returns the finding as a whole HTML page.
+    pub(in crate::commands::gate) fn page(&self) -> String {
+        let (tone, status) = match self.standing {
+            Standing::Broken | Standing::Wrong => (Tone::Bad, "Red: do not merge"),
+            Standing::Review => (Tone::Warning, "For review"),
+            Standing::Accepted => (Tone::Advice, "Accepted"),
+            Standing::Passed => (Tone::Good, "Passed"),
+        };
+        let block = |lines: &[String]| match lines {
+            [] => Html::default(),
+            _ => {
+                let text = lines.iter().flat_map(|it| it.lines()).map(|line| format!("{}\n", shown(line)));
+                html!("<pre style='white-space:pre-wrap;overflow-wrap:anywhere'>{}</pre>", text.collect::<String>())
+            }
+        };
+        // A stack or a report of a sanitizer must keep its lines.
+        let (lead, reports) = self.details.iter().cloned().partition::<Vec<_>, _>(|it| !it.contains('\n'));
+        let body = html!(
+            "{}{}{}{}",
+            section("See it yourself", command(&self.command)),
+            section("What the program has reported", block(&reports)),
+            section("What led to it", block(&self.transcript)),
+            section("What followed", block(&self.aftermath))
+        );
+        let about = ["Gate with a real sanlock", &self.name];
+        Document { tone, about, status, headline: &self.headline, lead: &lead, body }.text()
+    }
+}
+
+/// Returns the section of the index page that links to the pages of the findings. Empty without findings.
+pub(in crate::commands::gate) fn index_section(findings: &[&Finding]) -> Html {
+    let item = |finding: &&Finding| {
+        let note = match finding.standing {
+            Standing::Review => " (for review)",
+            Standing::Accepted => " (accepted)",
+            _ => "",
+        };
+        html!("<li>{}: {}{}</li>\n", link(&finding.page_file(), &finding.name), finding.headline.as_str(), note)
+    };
+    let list = html!("<ul>{}</ul>", findings.iter().map(item).collect::<Html>());
+    section("Findings and differences", if findings.is_empty() { Html::default() } else { list })
+}

@@ -1,0 +1,237 @@
+//! The gate (the checks that a change must pass) for a build of the real sanlock. It fails (is *red*) if the build does
+//! something wrong that its *baseline*, another build, does not do. Without a baseline, 3.8.5 takes its place: as
+//! recorded answers, and as the engine. An expected violation need not show: the build may have fixed it.
+//!
+//! | file | job |
+//! |---|---|
+//! | `plan` | which checks a gate makes, and their order |
+//! | `conversation` | holds a *conversation*: commands with the answers that 3.8.5 has given |
+//! | `run`, `conduct`, `cache` | makes a run, excuses known violations, and compares it with the baseline's |
+//! | `finding`, `accepted` | the result of a named check, and the differences that a maintainer has accepted |
+//! | `verdicts`, `summary` | the verdict of each scenario, and the texts |
+
+mod accepted;
+mod cache;
+mod conduct;
+mod conversation;
+pub(super) mod finding;
+mod plan;
+mod run;
+mod summary;
+mod verdicts;
+
+use super::minimum::GateOptions;
+use crate::canary;
+use crate::interrupt;
+use crate::misuse::Misuse;
+use crate::progress::Progress;
+use crate::sanlock;
+use crate::selection::{is_own, quoted, word};
+use crate::stopwatch::Stopwatch;
+use accepted::Accepted;
+use cache::Cache;
+use clap::Args;
+use finding::{Finding, Standing};
+use plan::{Check, Plan};
+use real::Sanlock;
+use reports::outcome::CRASH;
+use reports::results::{CheckResult, Expectation};
+use run::JudgedRun;
+use scenarios::Scenario;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+/// The options that only a gate with a real sanlock has.
+#[derive(Args, Debug)]
+pub(super) struct RealOptions {
+    /// With --sanlock: another sanlock program, such as the one before your change. The gate excuses what that program
+    /// also does, fails on any new violation, and lists the runs that differ for review
+    #[arg(long, value_name = "PATH", requires = "sanlock")]
+    baseline: Option<PathBuf>,
+    /// Also fail if an answer, a write, a kill or a reset differs from the baseline's, unless it is accepted
+    #[arg(long, requires = "baseline")]
+    strict: bool,
+    /// With --sanlock: the file with the differences that you have reviewed and accepted
+    #[arg(long, value_name = "FILE", requires = "sanlock")]
+    accepted: Option<PathBuf>,
+    /// Accept all differences of this gate, and write them to the file of --accepted. Violations and crashes stay red
+    #[arg(long, requires = "accepted")]
+    accept: bool,
+    /// With --sanlock: make only this check, and print all its steps. NAME is from a finding, or SCENARIO:SEED
+    #[arg(long, value_name = "NAME", requires = "sanlock", conflicts_with = "budget")]
+    only: Vec<String>,
+    /// The folder that keeps the results of the baseline; by default leaselab in `$XDG_CACHE_HOME` or in ~/.cache
+    #[arg(long, value_name = "DIR", requires = "baseline")]
+    cache: Option<PathBuf>,
+}
+
+/// The build to compare with.
+struct Baseline {
+    programs: Sanlock,
+    cache: Cache,
+    /// `--baseline` with its path, to append to a command.
+    option: String,
+}
+
+/// The real programs that a gate tests, and what it compares them with.
+pub(super) struct RealGate {
+    /// The sanlock and wdmd under test.
+    build: Sanlock,
+    baseline: Option<Baseline>,
+    plan: Plan,
+    /// The checks that `--only` names. Empty: those of the plan are made.
+    only: Vec<Check>,
+    /// The deliberately broken scenario that tests the checks.
+    canary: Scenario,
+    accepted: Option<Accepted>,
+    /// Whether all differences count as accepted, and are written to the file.
+    accepts_all: bool,
+    /// Whether a difference from the baseline's run makes the gate red.
+    is_strict: bool,
+    options: GateOptions,
+}
+
+/// What a gate has found out about a build.
+#[derive(Default)]
+pub(super) struct Results {
+    /// The verdict of the canary. `None` with `--only`.
+    self_test: Option<CheckResult>,
+    runs: Vec<JudgedRun>,
+    /// One for each check that was made, in order.
+    findings: Vec<Finding>,
+    /// How many conversations went as expected.
+    conversations: u64,
+}
+
+impl Results {
+    /// Returns the findings of all checks that have not simply passed, the worst first.
+    pub(super) fn listed(&self) -> Vec<&Finding> {
+        let mut listed = self.findings.iter().filter(|it| it.standing != Standing::Passed).collect::<Vec<_>>();
+        listed.sort_by_key(|finding| finding.standing);
+        listed
+    }
+
+    /// Returns a line for each finding that makes the gate red, the worst first.
+    pub(super) fn red_findings(&self) -> Vec<String> {
+        self.listed().iter().filter(|it| it.is_red()).map(|it| format!("{} ({})", it.headline, it.name)).collect()
+    }
+
+    fn is_red(&self) -> bool {
+        self.self_test.as_ref().is_some_and(|judged| judged.standing == Expectation::Unexpected)
+            || self.findings.iter().any(Finding::is_red)
+            || self.runs.iter().any(JudgedRun::is_wrong)
+    }
+}
+
+impl JudgedRun {
+    fn is_wrong(&self) -> bool {
+        self.is_new || self.unrepeatable.is_some()
+    }
+}
+
+impl RealGate {
+    /// Opens the baseline and the files that the user has `given`. `scenarios` are those that the `build` can run:
+    /// of the whole catalogue, or of the user's choice.
+    pub(super) fn new(
+        build: Sanlock,
+        (scenarios, is_catalogue): (Vec<Scenario>, bool),
+        given: &RealOptions,
+        options: GateOptions,
+    ) -> Result<RealGate, Misuse> {
+        let accepted = given.accepted.as_deref().map(|path| Accepted::read(path, given.accept)).transpose()?;
+        let plan = Plan::new(scenarios, is_catalogue, build.external());
+        let only = given.only.iter().map(|name| plan.named(name)).collect::<Result<_, _>>()?;
+        let baseline = given.baseline.as_deref().map(|path| {
+            let programs = Sanlock::open(path, None).map_err(Misuse::new)?;
+            let cache = Cache::open(given.cache.as_deref(), programs.external().0.name());
+            Ok::<_, Misuse>(Baseline {
+                programs,
+                cache,
+                option: format!(" --baseline {}", quoted(&path.to_string_lossy())),
+            })
+        });
+        let (baseline, canary) =
+            (baseline.transpose()?, Scenario { external: Some(build.external()), ..canary::scenario() });
+        let (accepts_all, is_strict) = (given.accept, given.strict);
+        Ok(RealGate { build, baseline, plan, only, canary, accepted, accepts_all, is_strict, options })
+    }
+
+    /// Makes the checks of the plan, and then further runs until the `budget` is spent.
+    pub(super) fn run(&self, budget: Option<Duration>) -> Results {
+        let checks = if self.only.is_empty() { self.plan.minimum(self.options.depth) } else { self.only.clone() };
+        let progress = Progress::new("checks", Some(checks.len() as u64 + 1));
+        let self_test = self.only.is_empty().then(|| self.test_the_checks(&progress));
+        let mut results = Results { self_test, ..Results::default() };
+        if !(self.options.fail_fast && results.is_red()) {
+            self.make_all(checks.into_iter(), &progress, &mut results);
+        }
+        drop(progress);
+        if let Some(budget) = budget.filter(|_| !results.is_red()) {
+            let watch = Stopwatch::start();
+            let in_time = self.plan.further().take_while(|_| watch.elapsed() < budget);
+            self.make_all(in_time, &Progress::new("seeds", None), &mut results);
+        }
+        results
+    }
+
+    /// Makes checks on all threads, and adds their results in order. With `--fail-fast`, ends after the first one that
+    /// makes the gate red.
+    fn make_all(&self, checks: impl Iterator<Item = Check> + Send, progress: &Progress, results: &mut Results) {
+        let is_over = AtomicBool::new(false);
+        let go_on = || interrupt::may_begin() && !is_over.load(Ordering::Relaxed);
+        let made = scenarios::map_in_parallel(checks, self.options.jobs, &go_on, |check| {
+            let (run, finding) = self.make(&check)?;
+            let is_last = self.options.fail_fast && (finding.is_red() || run.as_ref().is_some_and(JudgedRun::is_wrong));
+            is_over.fetch_or(is_last, Ordering::Relaxed);
+            progress.add(1);
+            Some((matches!(check, Check::Conversation(_)), run, finding, is_last))
+        });
+        for (is_conversation, run, finding, is_last) in made.into_iter().flatten() {
+            results.conversations += u64::from(is_conversation && finding.standing == Standing::Passed);
+            results.runs.extend(run);
+            results.findings.push(finding);
+            // What other threads have made meanwhile is dropped, so that their number does not matter.
+            if is_last {
+                break;
+            }
+        }
+    }
+
+    /// Makes one check, and applies `--strict` and `--accepted` to its finding. `None`: the user has interrupted it.
+    fn make(&self, check: &Check) -> Option<(Option<JudgedRun>, Finding)> {
+        let (run, mut finding) = match check {
+            Check::Conversation(conversation) => (None, self.converse(conversation)),
+            Check::Run(seed) => self.judge_run(seed).map(|(run, finding)| (Some(run), finding))?,
+        };
+        let is_accepted = self.accepts_all || self.accepted.as_ref().is_some_and(|file| file.names(&finding));
+        match finding.standing {
+            Standing::Wrong | Standing::Review if is_accepted => finding.standing = Standing::Accepted,
+            Standing::Review if self.is_strict => finding.standing = Standing::Wrong,
+            _ => {}
+        }
+        // Only `--only` shows these lines, and they would fill the memory.
+        if self.only.is_empty() && finding.standing == Standing::Passed {
+            finding.transcript = Vec::new();
+        }
+        Some((run, finding))
+    }
+
+    /// Whether the gate has made all checks of its plan, so that it can say what they have not exercised.
+    pub(super) fn is_complete(&self, is_red: bool) -> bool {
+        self.only.is_empty() && !(is_red && self.options.fail_fast) && !interrupt::interrupted()
+    }
+
+    /// With `--accept`, writes the differences to the file of `--accepted`.
+    pub(super) fn write_accepted(&self, results: &Results) -> Result<(), Misuse> {
+        let file = self.accepted.as_ref().filter(|_| self.accepts_all);
+        file.map_or(Ok(()), |file| file.renew(&results.findings.iter().collect::<Vec<_>>()))
+    }
+
+    /// Returns the command that repeats only the check with this name. `scenario` is the one that it runs, if any.
+    fn command(&self, name: &str, scenario: Option<&Scenario>) -> String {
+        let file = scenario.filter(|it| is_own(it) || it.name == canary::NAME).map(|it| format!(" {}", word(it)));
+        let baseline = self.baseline.as_ref().map_or("", |baseline| &baseline.option);
+        format!("leaselab gate{}{}{baseline} --only {}", file.unwrap_or_default(), sanlock::given(), quoted(name))
+    }
+}

@@ -1,0 +1,181 @@
+//! What the gate asks of a real build, and in which order. All of it follows from the scenarios, never from time.
+//!
+//! The quick gate's checks come first in the deep gate, too, because they find most for their cost.
+
+use super::conversation;
+use crate::commands::gate::plan::Depth;
+use crate::misuse::Misuse;
+use crate::sanlock::PROFILE;
+use crate::selection::is_generated;
+use lease_core::printable::shown;
+use model::external::External;
+use scenarios::conversations::{Conversation, conversations};
+use scenarios::{Case, Scenario, generated_like, generated_template, nearest, seed_of_generated};
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::sync::Arc;
+
+/// The seeds of each scenario. The quick gate runs only the first, and so do long scenarios of the catalogue.
+pub(super) const SEEDS: Range<u64> = 1..4;
+/// With `--quick` or named scenarios, only every `SAMPLE`th conversation is held.
+const SAMPLE: usize = 10;
+/// The [`cost`] of all scenarios of the catalogue that the quick gate runs.
+const QUICK_COST: u64 = 60_000;
+/// About how long the recovery phase of a run takes, in simulated seconds.
+const RECOVERY_SECONDS: u64 = 250;
+/// How many generated scenarios the quick and the deep gate draw.
+const GENERATED_QUICK: u64 = 10;
+const GENERATED_DEEP: u64 = 50;
+/// The size of the field for a name.
+const NAME_BYTES: usize = 48;
+/// How many runs are made twice, to see that a seed gives the same run each time.
+const REPEATED: usize = 3;
+
+/// One seed of a scenario.
+#[derive(Clone)]
+pub(super) struct Seed {
+    pub(super) scenario: Arc<Scenario>,
+    pub(super) seed: u64,
+    /// Whether the run is made twice.
+    pub(super) is_repeated: bool,
+}
+
+/// One check of a build.
+#[derive(Clone)]
+pub(super) enum Check {
+    Conversation(Conversation),
+    Run(Seed),
+}
+
+impl Check {
+    fn run(scenario: &Arc<Scenario>, seed: u64) -> Check {
+        Check::Run(Seed { scenario: Arc::clone(scenario), seed, is_repeated: false })
+    }
+}
+
+/// Returns the name of a run, as one word.
+pub(super) fn name_of_run(scenario: &Scenario, seed: u64) -> String {
+    format!("{}:{seed}", scenario.name.replace(|it: char| it.is_whitespace() || it.is_control() || it == '#', "_"))
+}
+
+/// The scenarios from which a gate chooses.
+pub(super) struct Plan {
+    pub(super) scenarios: Vec<Arc<Scenario>>,
+    /// The template of the generated scenarios. `None`: the user has named the scenarios, so none is generated.
+    template: Option<Scenario>,
+}
+
+impl Plan {
+    /// Takes scenarios that the `build` can run.
+    pub(super) fn new(scenarios: Vec<Scenario>, is_catalogue: bool, build: External) -> Plan {
+        let template = is_catalogue.then(|| Scenario { external: Some(build), ..generated_template() });
+        Plan { scenarios: scenarios.into_iter().map(Arc::new).collect(), template }
+    }
+
+    /// Returns the checks that need no time budget.
+    pub(super) fn minimum(&self, depth: Depth) -> Vec<Check> {
+        let is_catalogue = self.template.is_some();
+        let mut by_cost = self.scenarios.iter().collect::<Vec<_>>();
+        by_cost.sort_by_key(|scenario| cost(scenario));
+        let (quick, others) = if is_catalogue { choose_quick(&by_cost) } else { (by_cost.clone(), Vec::new()) };
+        let numbered = conversations().into_iter().enumerate();
+        let (sample, rest) = numbered.partition::<Vec<_>, _>(|(index, _)| index.is_multiple_of(SAMPLE));
+        let conversation = |(_, conversation)| Check::Conversation(conversation);
+
+        let mut checks = sample.into_iter().map(conversation).collect::<Vec<_>>();
+        checks.extend(quick.into_iter().enumerate().map(|(index, scenario)| {
+            Check::Run(Seed { scenario: Arc::clone(scenario), seed: SEEDS.start, is_repeated: index < REPEATED })
+        }));
+        checks.extend((0..GENERATED_QUICK).filter_map(|seed| self.generated(seed)));
+        if depth == Depth::Deep {
+            checks.extend(rest.into_iter().filter(|_| is_catalogue).map(conversation));
+            let (long, short) = others.into_iter().partition::<Vec<_>, _>(|scenario| is_long(scenario));
+            checks.extend(short.into_iter().map(|scenario| Check::run(scenario, SEEDS.start)));
+            by_cost.retain(|scenario| !(is_catalogue && is_long(scenario)));
+            for seed in SEEDS.skip(1) {
+                checks.extend(by_cost.iter().map(|scenario| Check::run(scenario, seed)));
+            }
+            checks.extend((GENERATED_QUICK..GENERATED_DEEP).filter_map(|seed| self.generated(seed)));
+            checks.extend(long.into_iter().map(|scenario| Check::run(scenario, SEEDS.start)));
+        }
+        checks
+    }
+
+    /// Returns endless further runs for a budget: the next seed of each scenario in turn, and after each a generated
+    /// scenario.
+    pub(super) fn further(&self) -> impl Iterator<Item = Check> + Send {
+        let seeds = (SEEDS.end..).flat_map(|seed| self.scenarios.iter().map(move |it| Check::run(it, seed)));
+        seeds.zip(GENERATED_DEEP..).flat_map(|(check, seed)| [check].into_iter().chain(self.generated(seed)))
+    }
+
+    /// Returns the run of the scenario that this seed draws. `None` without a template, or if it is left out.
+    fn generated(&self, seed: u64) -> Option<Check> {
+        let scenario = Arc::new(generated_like(self.template.as_ref()?, seed));
+        let is_possible = Case::new(&scenario, PROFILE, seed).lacks().is_none();
+        (is_possible && can_be_judged(&scenario)).then(|| Check::run(&scenario, seed))
+    }
+
+    /// Returns the check that `--only` names.
+    pub(super) fn named(&self, name: &str) -> Result<Check, Misuse> {
+        let run = name.rsplit_once(':').and_then(|(scenario, seed)| {
+            let seed = seed.parse().ok()?;
+            let listed = self.scenarios.iter().find(|it| name_of_run(it, seed) == name).cloned();
+            let drawn = || Some(Arc::new(generated_like(self.template.as_ref()?, seed_of_generated(scenario)?)));
+            Some(Check::run(&listed.or_else(drawn)?, seed))
+        });
+        let held = || conversations().into_iter().find(|it| conversation::name(it) == name).map(Check::Conversation);
+        run.or_else(held).ok_or_else(|| {
+            let mut names = conversations().iter().map(conversation::name).collect::<Vec<_>>();
+            names.extend(self.scenarios.iter().map(|scenario| name_of_run(scenario, SEEDS.start)));
+            let hint = nearest(name, names.iter().map(String::as_str)).map(|near| format!("; did you mean {near}?"));
+            Misuse::new(format_args!(
+                "--only: expected SCENARIO:SEED or the name of a finding, found \"{}\"{}",
+                shown(name),
+                hint.unwrap_or_default()
+            ))
+        })
+    }
+
+    /// Whether a run of this scenario counts for the common verdict of all generated scenarios. Returns their template
+    /// if so.
+    pub(super) fn template_of(&self, scenario: &Scenario) -> Option<&Scenario> {
+        self.template.as_ref().filter(|_| is_generated(scenario))
+    }
+}
+
+/// Whether the engine can tell what is known of 3.8.5 in a generated scenario. It cannot if a resource's name fills its
+/// field, or if its value (LVB) lies in the next area: real daemons then violate I-ANS and I-LVB where it does not.
+fn can_be_judged(scenario: &Scenario) -> bool {
+    scenario.resources.iter().all(|resource| resource.name.len() < NAME_BYTES && resource.geometry.lvb_fits())
+}
+
+/// Whether a scenario is about VMs or pools. These take long, and ask little of the daemon that others do not.
+fn is_long(scenario: &Scenario) -> bool {
+    !scenario.vms.is_empty() || scenario.pool.is_some() || scenario.hosted.is_some()
+}
+
+/// Estimates the work of one run, in simulated seconds of all hosts together.
+fn cost(scenario: &Scenario) -> u64 {
+    let seconds = scenario.run.duration.low.midpoint(scenario.run.duration.high) / 1_000_000;
+    scenario.hosts.len() as u64 * (seconds + if scenario.run.heal { RECOVERY_SECONDS } else { 0 })
+}
+
+/// Splits scenarios, which are sorted by cost, into those of the quick gate and the others. The quick gate first takes
+/// each scenario that has a fault, a command or a known bug that no cheaper one has, and then the cheapest of the rest.
+fn choose_quick<'a>(by_cost: &[&'a Arc<Scenario>]) -> (Vec<&'a Arc<Scenario>>, Vec<&'a Arc<Scenario>>) {
+    let (mut seen, mut spent) = (BTreeSet::new(), 0);
+    let (varied, alike) = by_cost.iter().copied().partition::<Vec<_>, _>(|scenario| {
+        let faults = scenario.faults.iter().filter(|(_, wish)| wish.is_some()).map(|(fault, _)| fault.id());
+        let commands = scenario.script.iter().map(|event| event.word);
+        let before = seen.len();
+        if !is_long(scenario) {
+            seen.extend(faults.chain(commands).map(str::to_owned).chain(scenario.bugs.iter().cloned()));
+        }
+        seen.len() > before
+    });
+    varied.into_iter().chain(alike).partition(|scenario| {
+        let fits = !is_long(scenario) && spent + cost(scenario) <= QUICK_COST;
+        spent += if fits { cost(scenario) } else { 0 };
+        fits
+    })
+}

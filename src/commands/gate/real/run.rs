@@ -1,0 +1,167 @@
+//! Makes one run with the build under test, compares it with the baseline's run, and decides which of its failures are
+//! known. A *failure* is a violated property or a crash, and its *signature* says in which way it failed.
+//!
+//! The *reference* is the baseline, or without one the engine's `sanlock_3_8_5`. A failure is known if the reference
+//! has one with the same signature, in the same seed or with the same faults and requests (*choices*).
+
+use super::cache::Remembered;
+use super::conduct::Conduct;
+use super::finding::{Finding, Standing};
+use super::plan::{Seed, name_of_run};
+use super::{Baseline, CRASH, RealGate};
+use crate::interrupt;
+use crate::sanlock::PROFILE;
+use lease_core::api::Request;
+use model::external::External;
+use model::history::{Property, Symptom};
+use model::{Event, Instant};
+use scenarios::{Case, Outcome, Scenario, Verdict, WholeRun};
+use std::sync::Arc;
+
+/// How long after the answer to a conversion its violation may show, in microseconds.
+const AFTER_CONVERSION: u64 = 10_000_000;
+
+/// A run that was judged.
+pub(super) struct JudgedRun {
+    pub(super) scenario: Arc<Scenario>,
+    /// Its verdict is the first failure that is not known, or else the first known one.
+    pub(super) outcome: Outcome,
+    /// Whether that verdict is a failure that is not known.
+    pub(super) is_new: bool,
+    /// Says how a second run of the seed differed, if it did.
+    pub(super) unrepeatable: Option<String>,
+}
+
+/// A run with its conduct.
+struct Observed {
+    run: WholeRun,
+    conduct: Conduct,
+}
+
+impl Observed {
+    /// Runs a case to its end. `None`: the user has interrupted it.
+    fn of(case: &Case<'_>) -> Option<Observed> {
+        let run = WholeRun::of(case, &interrupt::may_go_on);
+        (!run.outcome.stopped).then(|| Observed { conduct: Conduct::of(&run.events, &case.setup), run })
+    }
+
+    fn remembered(&self) -> Remembered {
+        Remembered { conduct: self.conduct.fingerprint(), failures: signatures(&self.run) }
+    }
+}
+
+fn signatures(run: &WholeRun) -> Vec<String> {
+    run.failures.iter().map(Verdict::signature).collect()
+}
+
+/// Returns the scenario with other programs. `None`: with the engine.
+fn with_programs(scenario: &Scenario, external: Option<External>) -> Scenario {
+    Scenario { external, ..scenario.clone() }
+}
+
+impl Baseline {
+    /// Returns what the baseline does in a case, and its conduct if it had to run. It runs unless the cache says that
+    /// it does the same as the build did (`own`). `None`: the user has interrupted it.
+    fn result(&self, case: &Case<'_>, own: &Remembered) -> Option<(Remembered, Option<Conduct>)> {
+        if let Some(same) = self.cache.get(case.scenario, case.seed).filter(|stored| stored == own) {
+            return Some((same, None));
+        }
+        let observed = Observed::of(case)?;
+        let remembered = observed.remembered();
+        self.cache.put(case.scenario, case.seed, &remembered);
+        Some((remembered, Some(observed.conduct)))
+    }
+}
+
+impl RealGate {
+    /// Makes a run and judges it. The finding is its comparison with the baseline, or a crash that no verdict shows.
+    /// `None`: the user has interrupted it.
+    pub(super) fn judge_run(&self, planned: &Seed) -> Option<(JudgedRun, Finding)> {
+        let (scenario, seed) = (&*planned.scenario, planned.seed);
+        let case = Case { blind: self.options.blind, ..Case::new(scenario, PROFILE, seed) };
+        let own = Observed::of(&case)?;
+        let remembered = own.remembered();
+        let again = if planned.is_repeated { Some(Observed::of(&case)?) } else { None };
+        let unrepeatable = again.filter(|again| again.run.outcome.digest != own.run.outcome.digest).map(|again| {
+            let first = again.conduct.lines().into_iter().zip(own.conduct.lines()).find(|(one, other)| one != other);
+            let place = first.map_or(String::new(), |(one, other)| format!(": \"{one}\" instead of \"{other}\""));
+            format!("seed {seed} did not go the same way when it was run again{place}")
+        });
+
+        // Ask the reference. A baseline that lacks a setting of the scenario leaves that to the engine.
+        let of_baseline = self.baseline.as_ref().map(|it| (it, with_programs(scenario, Some(it.programs.external()))));
+        let of_baseline = of_baseline.filter(|(_, scenario)| Case::new(scenario, PROFILE, seed).lacks().is_none());
+        let (baseline, reference) = of_baseline.unzip();
+        let reference = reference.unwrap_or_else(|| with_programs(scenario, None));
+        let reference = Case::new(&reference, PROFILE, seed);
+        let (expected, conduct) = match baseline {
+            Some(baseline) => baseline.result(&reference, &remembered)?,
+            None if own.run.failures.is_empty() => (remembered.clone(), None),
+            None => (Remembered { failures: Observed::of(&reference)?.remembered().failures, ..remembered }, None),
+        };
+        let is_known = |index: usize, failure: &Verdict| {
+            expected.failures.contains(&failure.signature())
+                || baseline.is_none()
+                    && (index > 0 && comes_from_conversion(failure, &own.run)
+                        || is_witnessed(failure, reference.scenario))
+                || own.run.fails_alike(failure, &reference)
+        };
+        let new = own.run.failures.iter().enumerate().position(|(index, failure)| !is_known(index, failure));
+
+        let name = name_of_run(scenario, seed);
+        let mut finding = Finding {
+            command: self.command(&name, Some(scenario)),
+            name,
+            standing: Standing::Passed,
+            headline: if baseline.is_some() { "The run is as the baseline's" } else { "The run has ended" }.to_owned(),
+            details: Vec::new(),
+            transcript: own.conduct.lines(),
+            aftermath: Vec::new(),
+            fingerprints: [expected.conduct, remembered.conduct],
+        };
+        let mut outcome = own.run.outcome.clone();
+        let late_crash = new.filter(|new| *new > 0).and_then(|new| match &own.run.failures[new] {
+            Verdict::Asserted { at, what } => Some((at, what)),
+            _ => None,
+        });
+        if let Some((at, what)) = late_crash {
+            // `simulate` would end at the known violation, so only the gate can show this crash again.
+            (finding.standing, finding.headline) = (Standing::Broken, CRASH.to_owned());
+            finding.details = vec![what.clone(), format!("That was at {at} s, after a known violation.")];
+        } else if let Some(difference) = conduct.and_then(|conduct| own.conduct.difference_from(&conduct)) {
+            finding.aftermath = finding.transcript.split_off(difference.lines);
+            (finding.standing, finding.headline) = (Standing::Review, difference.headline);
+            finding.details = difference.details;
+        }
+        let new = new.filter(|_| late_crash.is_none());
+        if let Some(new) = new {
+            let earlier = own.run.failures[..new].iter().filter_map(|it| Property::from_id(it.property()?));
+            (outcome.verdict, outcome.passed) = (own.run.failures[new].clone(), earlier.collect());
+        }
+        let scenario = Arc::clone(&planned.scenario);
+        Some((JudgedRun { scenario, outcome, is_new: new.is_some(), unrepeatable }, finding))
+    }
+}
+
+/// Whether a failure has the symptom of the weak point that its scenario is about. The scenario names a seed for that
+/// weak point, its *witness*, which the engine runs here.
+fn is_witnessed(failure: &Verdict, of_engine: &Scenario) -> bool {
+    let shown = |seed| signatures(&WholeRun::of(&Case::new(of_engine, PROFILE, seed), &interrupt::may_go_on));
+    let witnesses = of_engine.expected(PROFILE).witnesses().iter();
+    let mut seeds = witnesses.filter(|it| Some(it.property.id()) == failure.property()).filter_map(|it| it.seed);
+    seeds.any(|seed| shown(seed).contains(&failure.signature()))
+}
+
+/// Whether a failure is one that 3.8.5 has when several clients of a host use a lease and one converts it (the weak
+/// point `local_holders`). That is a race of threads, which the engine cannot repeat late in a busy run. A scenario
+/// has no witness for it there, because witnesses show only the first violation of a run.
+fn comes_from_conversion(failure: &Verdict, run: &WholeRun) -> bool {
+    use Symptom::{RequestRefusedWithoutReason, TwoOwnersOnOneHost, UntrueAnswer};
+    let Verdict::Violated(violation) = failure else { return false };
+    let is_conversion = |(at, event): &(Instant, Event)| {
+        matches!(event, Event::Told { host, request: Request::Convert { .. }, .. } if violation.hosts.contains(host))
+            && (*at..=at.after_micros(AFTER_CONVERSION)).contains(&violation.at)
+    };
+    matches!(violation.symptom, TwoOwnersOnOneHost | UntrueAnswer | RequestRefusedWithoutReason)
+        && run.events.iter().any(is_conversion)
+}

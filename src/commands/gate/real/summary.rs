@@ -1,0 +1,116 @@
+//! The texts of a gate with a real build, for the terminal and for the report.
+
+use super::finding::{Finding, Standing};
+use super::{RealGate, Results};
+use crate::commands::gate::checked::GateCheck;
+use crate::commands::gate::plan::Depth;
+use crate::sanlock;
+use lease_core::printable::shown;
+use reports::results::Counts;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+use text::number::counted;
+
+/// How many lines of a transcript the terminal shows.
+const LINES_SHOWN: usize = 8;
+/// How many groups of findings, and how many names in a list, the terminal shows.
+const LISTED: usize = 6;
+
+impl RealGate {
+    /// Returns the text for a green gate.
+    pub(in crate::commands::gate) fn green(&self, results: &Results, seconds: u64) -> String {
+        let name = sanlock::title(&self.build.external());
+        let mut text = format!("GREEN after {seconds} s: {name} did nothing wrong that is new.\n");
+        if !results.runs.is_empty() {
+            let scenarios = results.runs.iter().map(|run| &run.scenario.name).collect::<BTreeSet<_>>().len();
+            let known = results.runs.iter().filter(|run| !run.outcome.verdict.holds()).count();
+            let (runs, scenarios) = (counted(results.runs.len() as u64, "run"), counted(scenarios as u64, "scenario"));
+            let _ =
+                writeln!(text, "It made {runs} of {scenarios}, and showed known weak points in {known} of the runs.");
+        }
+        if results.conversations > 0 {
+            let reference = if self.baseline.is_some() { "the baseline" } else { "3.8.5" };
+            let conversations = counted(results.conversations, "conversation");
+            let _ = writeln!(text, "It answered {conversations} as {reference} did.");
+        }
+        if self.baseline.is_some() && results.listed().is_empty() {
+            text += "No answer, write, kill or reset differs from the baseline's.\n";
+        }
+        text
+    }
+
+    /// Describes the worst finding, and counts the others by their headlines. With `--only`, describes each in full.
+    pub(in crate::commands::gate) fn findings_text(&self, results: &Results, has_wrong_verdict: bool) -> String {
+        if !self.only.is_empty() {
+            return results.findings.iter().map(|finding| format!("\n{}", finding.text(None))).collect();
+        }
+        let (accepted, open) =
+            results.listed().into_iter().partition::<Vec<_>, _>(|it| it.standing == Standing::Accepted);
+        let mut text = String::new();
+        // Beside a wrong verdict, a mere difference would only distract.
+        if let Some(worst) = open.first().filter(|worst| worst.is_red() || !has_wrong_verdict) {
+            let _ = write!(text, "\n{}", worst.text(Some(LINES_SHOWN)));
+        }
+        let (red, for_review) = open.iter().partition::<Vec<&Finding>, _>(|finding| finding.is_red());
+        text += &(grouped("Findings that make the gate red", &red) + &grouped("Differences for review", &for_review));
+        if open.iter().any(|finding| finding.standing != Standing::Broken) {
+            text += "If a difference is intended, run the gate with --accepted FILE --accept, and\ncommit that file.\n";
+        }
+        if !accepted.is_empty() {
+            let _ = writeln!(text, "Accepted: {}.", counted(accepted.len() as u64, "difference"));
+        }
+        text
+    }
+
+    /// Says what this gate has not tested. Empty if it has tested all that it knows.
+    pub(in crate::commands::gate) fn not_exercised(&self, results: &Results, checked: &[GateCheck<'_>]) -> String {
+        let (mut gaps, mut total) = (Vec::new(), Counts::default());
+        for check in checked {
+            total.add(&check.judged.counts);
+            let events = check.judged.counts.events.iter().filter(|event| event.seeds == 0);
+            let words = events.map(|event| event.word.as_str()).collect::<BTreeSet<_>>();
+            gaps.extend(words.into_iter().map(|word| format!("{word} in {}", shown(&check.scenario.name))));
+        }
+        let silent = total.enabled.keys().filter(|fault| total.fired.get(*fault).is_none_or(|times| *times == 0));
+        gaps.splice(0..0, silent.map(|fault| format!("the fault {fault}")));
+        let mut text = String::new();
+        if !gaps.is_empty() {
+            let more = gaps.len().saturating_sub(LISTED);
+            let more = if more > 0 { format!(", and {more} more (see --json)") } else { String::new() };
+            gaps.truncate(LISTED);
+            let _ = writeln!(text, "Not exercised, because it happened in no run: {}{more}.", gaps.join(", "));
+        }
+        if self.options.depth == Depth::Quick {
+            let has_run = |name: &String| results.runs.iter().any(|run| run.scenario.name == *name);
+            let left_out = self.plan.scenarios.iter().filter(|scenario| !has_run(&scenario.name)).count() as u64;
+            let left_out =
+                if left_out > 0 { format!(", without {}", counted(left_out, "scenario")) } else { String::new() };
+            let _ = writeln!(text, "This was the quick gate{left_out}. Run it without --quick before you merge.");
+        }
+        text
+    }
+}
+
+impl Results {
+    /// Returns all findings and differences for the report, each with its whole transcript up to the difference.
+    pub(in crate::commands::gate) fn in_full(&self) -> String {
+        self.listed().iter().map(|it| Finding { aftermath: Vec::new(), ..(*it).clone() }.text(None) + "\n").collect()
+    }
+}
+
+/// Counts findings by their headlines, the most frequent first. Empty without findings.
+fn grouped(title: &str, findings: &[&Finding]) -> String {
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    findings.iter().for_each(|finding| groups.entry(&finding.headline).or_default().push(&finding.name));
+    let mut groups = groups.into_iter().collect::<Vec<_>>();
+    groups.sort_by_key(|(_, names)| std::cmp::Reverse(names.len()));
+    let mut text = if groups.is_empty() { String::new() } else { format!("\n{title}:\n") };
+    for (headline, names) in groups.iter().take(LISTED) {
+        let more = if names.len() > 1 { " and others" } else { "" };
+        let _ = writeln!(text, "{:>5}  {headline}: {}{more}", names.len(), shown(names[0]));
+    }
+    if let others @ 1.. = groups.iter().skip(LISTED).map(|(_, names)| names.len()).sum::<usize>() {
+        let _ = writeln!(text, "{others:>5}  others");
+    }
+    text
+}

@@ -1,0 +1,98 @@
+//! Sums up the runs of a real build to one verdict for each scenario.
+
+use super::plan::{Plan, SEEDS};
+use super::run::JudgedRun;
+use super::{RealGate, Results};
+use crate::campaigns::{self, CampaignOptions, Seeds, Subject, violated_property};
+use crate::commands::gate::checked::GateCheck;
+use crate::interrupt;
+use crate::progress::Progress;
+use crate::sanlock::PROFILE;
+use reports::results::{CampaignEvidence, CampaignVerdict, CheckResult, Counts, Expectation, Extent};
+use scenarios::{Case, Expected, Scenario, Summary};
+
+impl RealGate {
+    /// Runs the canary, a deliberately broken scenario. The result is unexpected if no violation is found there.
+    pub(super) fn test_the_checks(&self, progress: &Progress) -> CheckResult {
+        let usual = CampaignOptions::new(Seeds::Range(SEEDS), 1);
+        let options = CampaignOptions { together: true, blind: self.options.blind, ..usual };
+        let subject = Subject { scenario: &self.canary, profile: PROFILE };
+        let mut judged = campaigns::run_with(&[subject], &options, progress).remove(0);
+        if judged.property.is_some() {
+            // If the build fails here in another way, it does so in other runs, too, where the reference is asked.
+            judged.standing = Expectation::Expected;
+        } else if !interrupt::interrupted() {
+            judged.standing = Expectation::Unexpected;
+            "the self-test failed: leaselab missed a deliberately broken run".clone_into(&mut judged.why);
+        }
+        judged
+    }
+
+    /// Returns the verdict of the canary, and one for each scenario that has run. Generated scenarios share one, unless
+    /// they have a new failure.
+    pub(in crate::commands::gate) fn verdicts<'a>(&'a self, results: &'a Results) -> Vec<GateCheck<'a>> {
+        let check = |scenario, judged| GateCheck::of_campaign(Subject { scenario, profile: PROFILE }, judged);
+        let self_test = results.self_test.iter().map(|judged| check(&self.canary, judged.clone()));
+        let groups = by_scenario(&results.runs, &self.plan).into_iter();
+        self_test.chain(groups.map(|(scenario, runs)| check(scenario, self.judge(scenario, &runs)))).collect()
+    }
+
+    /// Judges the runs of a scenario. If one has a new failure, the verdict is about that run alone.
+    fn judge(&self, scenario: &Scenario, runs: &[&JudgedRun]) -> CheckResult {
+        let new = runs.iter().find(|run| run.is_new);
+        let runs = new.map_or(runs, std::slice::from_ref);
+        let summary = Summary::of(scenario, PROFILE, runs.iter().map(|run| run.outcome.clone()));
+        let breaches = summary.violating.iter().filter_map(|(property, seeds)| {
+            let first = summary.violations.iter().find(|outcome| outcome.verdict.property() == Some(property))?;
+            Some(violated_property(first, *seeds))
+        });
+        let evidence = CampaignEvidence {
+            scenario: &scenario.name,
+            profile: PROFILE.id(),
+            // A new failure is wrong even if the scenario expects its property.
+            expected: if new.is_some() { &Expected::Holds } else { scenario.expected(PROFILE) },
+            breaches: breaches.collect(),
+            stale: Vec::new(),
+            extent: if new.is_some() { Extent::OneSeed } else { Extent::Part },
+            stopped: None,
+            first_seed: runs[0].outcome.seed,
+            digest: if let [one] = runs { one.outcome.digest } else { summary.digest },
+            unrepeatable: runs.iter().find_map(|run| run.unrepeatable.clone()),
+            limits: Case::new(scenario, PROFILE, runs[0].outcome.seed).limits,
+            seconds: 0.0,
+            counts: Counts::of(scenario, &summary),
+        };
+        let sanlock = Some(self.build.external().0.name().to_owned());
+        let mut judged = CheckResult { sanlock, advice: None, ..evidence.judge() };
+        let reference = if self.baseline.is_some() { "the baseline" } else { "the engine's sanlock_3_8_5" };
+        match new {
+            Some(run) => {
+                judged.why = format!("{}; {reference} does not fail in this way", run.outcome.verdict);
+            }
+            None if judged.unrepeatable.is_none() => mark_as_expected(&mut judged, reference),
+            None => {}
+        }
+        judged
+    }
+}
+
+/// Groups runs by the scenario whose verdict they count for, in the order of the scenarios' names.
+fn by_scenario<'a>(runs: &'a [JudgedRun], plan: &'a Plan) -> Vec<(&'a Scenario, Vec<&'a JudgedRun>)> {
+    let mut groups = std::collections::BTreeMap::new();
+    for run in runs {
+        let scenario = plan.template_of(&run.scenario).filter(|_| !run.is_new).unwrap_or(&run.scenario);
+        groups.entry((&scenario.name, &scenario.file)).or_insert((scenario, Vec::new())).1.push(run);
+    }
+    groups.into_values().collect()
+}
+
+/// Makes a result count as expected, because it has no new violation. Rewords the reason for a known violation that the
+/// scenario does not name. If an expected violation did not show, changes the verdict from undecided to holds.
+fn mark_as_expected(judged: &mut CheckResult, reference: &str) {
+    match (&judged.property, judged.standing) {
+        (Some(property), Expectation::Unexpected) => judged.why = format!("{property} is violated, as by {reference}"),
+        (None, _) if judged.verdict == CampaignVerdict::Undecided => judged.verdict = CampaignVerdict::Holds,
+        _ => {}
+    }
+    judged.standing = Expectation::Expected;
+}
