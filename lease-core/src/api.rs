@@ -1,11 +1,13 @@
 //! The API of the engine: all of its inputs and outputs, as plain values.
 //!
 //! **How to use it.** Call [`Engine::handle`](crate::Engine::handle) with the host's current time and one [`Input`].
-//! Then carry out *all* [`Output`]s that it has appended, in order. The rules:
+//! Then carry out *all* [`Output`]s that it has appended, in order. For compare-and-write leases, call
+//! [`Engine::step`](crate::Engine::step) instead, which appends [`Order`]s. The rules:
 //!
 //! * `now` never goes back.
 //! * Each [`Slot`] with a read or write gets exactly one [`Input::IoDone`], which may arrive at any later time. The
-//!   engine has its own deadlines, but it never cancels an I/O: the slot remains occupied until the completion arrives.
+//!   engine has its own deadlines, but it never cancels a read or a plain write: the slot remains occupied until the
+//!   completion arrives.
 //! * If a task has requested [`Output::WakeWithin`], it is woken once within that range. The exceptions: the task is
 //!   stalled, or a later `WakeWithin` or `NoWake` of the same task has replaced the request. A superfluous wake-up is
 //!   harmless.
@@ -19,10 +21,12 @@
 mod data;
 mod declared;
 mod events;
+mod orders;
 mod parts;
 
 pub use declared::{Killpath, Restricted, Setting};
 pub use events::{Coverage, EngineEvent, TakeoverReason};
+pub use orders::{Order, Orders, errno};
 pub use parts::{
     EventChange, EventTerms, Holding, HostState, HostStatus, IndexChange, IndexOperation, Mode, Orphan, Owner,
     ReceivedEvent, Terms,
@@ -340,6 +344,16 @@ pub enum Request {
         /// Whether to answer when the daemon ends, or with a refusal (-16). Otherwise the answer comes at once, and is
         /// [`Answer::Done`] even if the shutdown is refused.
         wait: bool,
+    },
+    /// Declare one generation of another host dead (`sanlock client set_host -F DEAD_EXT`), so that its leases are free
+    /// at once. The caller must have fenced that host. Answer: [`Answer::Done`].
+    MarkDead {
+        /// The name of the lockspace.
+        lockspace: Name,
+        /// The host id of the dead host.
+        host_id: HostId,
+        /// The generation under which it owns that id (-280).
+        generation: Generation,
     },
 }
 

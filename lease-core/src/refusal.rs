@@ -124,6 +124,10 @@ refusals! {
         AcquireShRetry = -246 "shared retries used up";
         /// -247: the owner may be dead, and the client does not want to wait until that is certain.
         AcquireOwnedRetry = -247 "would have to wait";
+        /// -248: the generation in the owner's delta lease is lower than the one in the leader.
+        AcquireGenerationBack = -248 "owner's generation went back";
+        /// -249: the owner is silent, but its leases do not expire.
+        AcquireNoTimeout = -249 "owner does not expire";
         /// -250: the leader does not have the version to release.
         ReleaseLver = -250 "other version";
         /// -251: this host does not own the leader, so it cannot release it.
@@ -134,6 +138,8 @@ refusals! {
         RenewDiff = -261 "record changed";
         /// -262: another host uses the host id.
         HostIdBusy = -262 "host id busy";
+        /// -263: another host has marked this host dead.
+        RenewMarkedDead = -263 "marked dead";
         /// -270: there is no request record.
         RequestMagic = -270 "no request record there";
         /// -271: the format of the request record has another major version.
@@ -152,6 +158,14 @@ refusals! {
         RindexOffset = -277 "offset in an index";
         /// -278: another name is recorded for the offset.
         RindexDiff = -278 "other name at the offset";
+        /// -280: the host to mark dead has another generation.
+        HostGeneration = -280 "other generation";
+        /// -285: a compare-and-write found other contents in the sector.
+        CawMiscompare = -285 "miscompare";
+        /// -286: a compare-and-write has failed or timed out. It may have taken effect.
+        CawError = -286 "compare-and-write failed";
+        /// -288: the disk refuses compare-and-write as an illegal request.
+        CawIllegal = -288 "compare-and-write refused";
     }
 }
 

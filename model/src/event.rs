@@ -75,8 +75,14 @@ pub enum Event {
         /// The true time from issue to completion, in microseconds.
         took: u64,
     },
-    /// A ghost I/O has disappeared. What had not landed by then never will.
+    /// A ghost I/O or an aborted one has disappeared. What had not landed by then never will.
     Vanished { disk: DiskId, io: IoId },
+    /// The write that is issued next, under this number, is a compare-and-write.
+    Compares { host: Host, disk: DiskId, io: IoId },
+    /// A compare-and-write has found other contents in the sector at byte `offset`, and has written nothing.
+    Miscompared { host: Host, disk: DiskId, io: IoId, offset: u64 },
+    /// The kernel has aborted a compare-and-write whose time was over. It vanishes next.
+    Aborted { host: Host, slot: Slot, disk: DiskId, io: IoId },
     /// An event inside an engine.
     Engine { host: Host, event: EngineEvent },
     /// A request has reached a daemon.
@@ -253,6 +259,9 @@ impl Event {
             | Event::WriteIssued { host, .. }
             | Event::Landed { host, .. }
             | Event::Completed { host, .. }
+            | Event::Compares { host, .. }
+            | Event::Miscompared { host, .. }
+            | Event::Aborted { host, .. }
             | Event::Engine { host, .. }
             | Event::Asked { host, .. }
             | Event::Told { host, .. }

@@ -8,7 +8,7 @@
 use crate::action::Part;
 use crate::event::Ping;
 use crate::setup::{Host, HostSet, HostSetup};
-use lease_core::api::{ClientId, Holding, Input, LsId, Output, WatchdogMessage};
+use lease_core::api::{ClientId, Holding, Input, LsId, Order, Output, WatchdogMessage};
 use lease_core::numbers::{Second, Time};
 use lease_core::profile::Config;
 use std::fmt;
@@ -117,6 +117,8 @@ pub enum Stimulus {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Effect {
     Output(Output),
+    /// A compare-and-write, or its abort.
+    Order(Order),
     /// What the daemon says that its clients hold, after one of its tasks has written to a disk and is idle again.
     Holdings(Vec<(ClientId, Holding)>),
     WdmdReceived {

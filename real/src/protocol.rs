@@ -54,6 +54,7 @@ enum Command {
     EndEvent = 31,
     SetEvent = 32,
     SetConfig = 33,
+    SetHost = 41,
     FormatIndex = 35,
     UpdateIndex = 36,
     LookupIndex = 37,
@@ -209,6 +210,11 @@ pub(crate) fn encode_request(request: &Request, process: i32, memberships: &BTre
             let event = encode_u64s(&[host_id.0, event.generation, event.event, event.data]);
             Command::SetEvent.message(flags, no_data, &[&encode_lockspace(lockspace, None), &event])
         }
+        Request::MarkDead { lockspace, host_id, generation } => Command::SetHost.message(
+            0,
+            no_data,
+            &[&encode_lockspace(lockspace, None), &encode_u64s(&[host_id.0, generation.0])],
+        ),
         Request::RegEvent { lockspace } => {
             // The zeros are an empty event.
             Command::RegEvent.message(0, no_data, &[&encode_lockspace(lockspace, None), &[0; 32]])

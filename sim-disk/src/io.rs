@@ -6,7 +6,7 @@
 //! although no host waits for it.
 
 use crate::disk::{PathId, SnapshotId};
-use crate::platter::Run;
+use crate::platter::{Bytes, Run};
 use crate::progress::Progress;
 use alloc::vec::Vec;
 
@@ -170,6 +170,23 @@ pub struct Io {
     pub(crate) data: Vec<Run>,
     /// Whether no host waits for this write any more.
     pub(crate) ghost: bool,
+    /// `None`: a read or a plain write.
+    pub(crate) comparison: Option<Comparison>,
+}
+
+/// The errno with which a compare-and-write fails if the sector had other contents: EILSEQ.
+pub const MISCOMPARE: u16 = 84;
+
+/// How far a compare-and-write has come.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[non_exhaustive]
+pub enum Comparison {
+    /// The write will land if the sector has these contents.
+    Expects(Bytes),
+    /// The sector had the expected contents, and the write has landed.
+    Matched,
+    /// The sector had other contents, and nothing was written.
+    Miscompared,
 }
 
 impl Io {
@@ -213,6 +230,12 @@ impl Io {
     #[inline]
     pub fn is_ghost(&self) -> bool {
         self.ghost
+    }
+
+    /// How far the I/O has come, if it is a compare-and-write.
+    #[inline]
+    pub fn comparison(&self) -> Option<&Comparison> {
+        self.comparison.as_ref()
     }
 
     /// Which bytes have landed or were sampled.

@@ -10,7 +10,7 @@ use super::lockspace::{List, Lockspace};
 use super::{Command, CommandStart, Engine};
 use crate::Refusal;
 use crate::api::{
-    Answer, ClientId, Coverage, EngineEvent, Killpath, LsId, Output, Outputs, RequestId, Restricted, Setting,
+    Answer, ClientId, Coverage, EngineEvent, Killpath, LsId, Orders, Output, RequestId, Restricted, Setting,
 };
 use crate::format::Name;
 use crate::numbers::Time;
@@ -94,7 +94,7 @@ impl Engine {
     /// Handles a request to end the daemon. A forced shutdown removes all lockspaces. Without `force`, the shutdown is
     /// refused if there are lockspaces. Only a client that wants to `wait` receives this refusal: any other is answered
     /// with success at once.
-    pub(super) fn shut_down(&mut self, now: Time, id: RequestId, force: bool, wait: bool, out: &mut Outputs) {
+    pub(super) fn shut_down(&mut self, now: Time, id: RequestId, force: bool, wait: bool, out: &mut Orders) {
         let is_accepted = force || self.shutdown.is_some() || !self.has_lockspaces();
         if is_accepted {
             let shutdown = self.shutdown.get_or_insert_default();
@@ -114,7 +114,7 @@ impl Engine {
 
     /// Marks all lockspaces for removal, which the main loop carries out. Stops the joins in progress, which then fail
     /// (daemon §2).
-    fn remove_all_lockspaces(&mut self, now: Time, out: &mut Outputs) {
+    fn remove_all_lockspaces(&mut self, now: Time, out: &mut Orders) {
         let Engine { lockspaces, config, io, .. } = self;
         for (index, lockspace) in lockspaces.iter_mut().enumerate() {
             let Some(lockspace) = lockspace else { continue };
@@ -131,7 +131,7 @@ impl Engine {
 
     /// Ends the daemon in a tick of the main loop, if a shutdown was requested and nothing is left to do. Answers the
     /// clients that wait for the end. If something is left, checks again in a second.
-    pub(super) fn end_if_idle(&mut self, now: Time, out: &mut Outputs) {
+    pub(super) fn end_if_idle(&mut self, now: Time, out: &mut Orders) {
         let Some(shutdown) = &self.shutdown else { return };
         let background_is_busy = self.background.running.is_some() || self.background.examining.is_some();
         let idle = self.workers.iter().all(Option::is_none) && self.queue.is_empty() && !background_is_busy;

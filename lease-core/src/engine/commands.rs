@@ -16,7 +16,7 @@ use super::{
 };
 use crate::Refusal;
 use crate::api::{
-    Answer, ClientId, Coverage, EngineEvent, LsId, Mode, Orphan, Output, Outputs, Place, PreviousRun, Request,
+    Answer, ClientId, Coverage, EngineEvent, LsId, Mode, Orders, Orphan, Output, Place, PreviousRun, Request,
     RequestId, Task, Terms,
 };
 use crate::format::Name;
@@ -34,7 +34,7 @@ impl Engine {
         id: RequestId,
         client: ClientId,
         request: Request,
-        out: &mut Outputs,
+        out: &mut Orders,
     ) {
         let answer = match &request {
             Request::Inquire => self.inquire(client),
@@ -53,6 +53,8 @@ impl Engine {
             }
             Request::RegEvent { lockspace } => self.add_listener(lockspace, client).map(|()| Answer::Done),
             Request::EndEvent { lockspace } => self.remove_listener(lockspace, client).map(|()| Answer::Done),
+            // sanlock 3 does not know the command.
+            Request::MarkDead { .. } => Err(Refusal::Invalid),
             Request::SetKillpath(killpath) => self.set_killpath(client, killpath),
             Request::Restrict(signals) => self.restrict(client, *signals),
             Request::SetConfig { lockspace, setting } => self.set_config(now, lockspace, *setting),
@@ -89,14 +91,14 @@ impl Engine {
 
     /// Queues a command, and starts the queued commands for which a worker is free.
     #[inline(always)]
-    pub(super) fn queue_command(&mut self, now: Time, queued: Queued, out: &mut Outputs) {
+    pub(super) fn queue_command(&mut self, now: Time, queued: Queued, out: &mut Orders) {
         self.queue.push_back(queued);
         self.start_queued_commands(now, out);
     }
 
     /// Gives waiting commands to free workers.
     #[inline]
-    pub(super) fn start_queued_commands(&mut self, now: Time, out: &mut Outputs) {
+    pub(super) fn start_queued_commands(&mut self, now: Time, out: &mut Orders) {
         while !self.queue.is_empty()
             && let Some(worker) = self.free_worker()
         {
@@ -127,7 +129,7 @@ impl Engine {
         worker: u8,
         id: RequestId,
         result: Result<Answer, Refusal>,
-        out: &mut Outputs,
+        out: &mut Orders,
     ) {
         out.push(Output::Reply { id, result });
         self.end_worker_command(now, worker, out);
@@ -135,7 +137,7 @@ impl Engine {
 
     /// Marks a worker as free, cancels its wake-up, drops free workers beyond the configured number, and starts the
     /// commands that wait.
-    pub(super) fn end_worker_command(&mut self, now: Time, worker: u8, out: &mut Outputs) {
+    pub(super) fn end_worker_command(&mut self, now: Time, worker: u8, out: &mut Orders) {
         self.workers[usize::from(worker)] = None;
         let workers = usize::from(self.config.parameters.workers);
         while self.workers.len() > workers && self.workers.last().is_some_and(Option::is_none) {
@@ -148,7 +150,7 @@ impl Engine {
     /// Takes the first command from the queue and starts it on `worker`. If the command has its answer at once, sends
     /// the reply, and the worker stays free.
     #[inline(never)]
-    pub(super) fn start_first_command(&mut self, now: Time, worker: u8, out: &mut Outputs) {
+    pub(super) fn start_first_command(&mut self, now: Time, worker: u8, out: &mut Orders) {
         let Queued { id, client, request } = self.queue.pop_front().expect("a command waits");
         let exclusive = is_exclusive(&request);
         let context = CommandContext { now, worker, id, client, out };
@@ -186,6 +188,7 @@ impl Engine {
             | Request::SetLvb { .. }
             | Request::GetLvb { .. }
             | Request::Examine { .. }
+            | Request::MarkDead { .. }
             | Request::SetEvent { .. }
             | Request::RegEvent { .. }
             | Request::EndEvent { .. }

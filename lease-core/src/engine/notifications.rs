@@ -16,7 +16,7 @@ use super::lockspace::{List, Lockspace};
 use super::observe::ScanParameters;
 use super::{Engine, Key};
 use crate::Refusal;
-use crate::api::{ClientId, Coverage, EventChange, EventTerms, LsId, Output, Outputs, ReadData, ReceivedEvent};
+use crate::api::{ClientId, Coverage, EventChange, EventTerms, LsId, Orders, Output, ReadData, ReceivedEvent};
 use crate::format::{Bitmap, HostEvent, Name};
 use crate::mutants::Mutant;
 use crate::numbers::{Generation, HostId, Numbers, Second, Span, Time, Visit};
@@ -301,7 +301,7 @@ impl Engine {
     }
 
     /// Examines the requests in the lockspaces in which the last scan found a notification for this host.
-    pub(super) fn examine_where_notified(&mut self, now: Time, notified: &[LsId], out: &mut Outputs) {
+    pub(super) fn examine_where_notified(&mut self, now: Time, notified: &[LsId], out: &mut Orders) {
         for id in notified {
             if let Some(lockspace) = self.lockspaces.get(usize::from(id.0)).and_then(Option::as_ref) {
                 let name = lockspace.name;
@@ -318,7 +318,7 @@ impl Engine {
         now: Time,
         lockspace: &Name,
         resource: Option<&Name>,
-        out: &mut Outputs,
+        out: &mut Orders,
     ) {
         let wanted = |key: &Key| key.0.same(lockspace) && resource.is_none_or(|resource| key.1.same(resource));
         let held = self.resources.held().map(|(_, won)| won.token.key).filter(wanted);

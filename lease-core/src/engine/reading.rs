@@ -13,7 +13,7 @@ use super::lockspace;
 use super::resource::Key;
 use super::{Command, CommandContext, CommandStart, DEFAULT_IO_TIMEOUT, Engine};
 use crate::Refusal;
-use crate::api::{Answer, Outputs, Owner, Place, ReadData, RequestId, Task};
+use crate::api::{Answer, Orders, Owner, Place, ReadData, RequestId, Task};
 use crate::format::{DeltaLease, Geometry, Leader, ModeBlock, Name};
 use crate::numbers::{HostId, Numbers, Span, Stamp, Time, Visit};
 use alloc::boxed::Box;
@@ -190,7 +190,7 @@ impl Engine {
         worker: u8,
         mut reading: Box<Reading>,
         stimulus: Stimulus,
-        out: &mut Outputs,
+        out: &mut Orders,
     ) {
         let cx = &mut Cx { now, config: &self.config, io: &mut self.io, out };
         let ended = stimulus.io_outcome(reading.awaited_io_mut(), cx);

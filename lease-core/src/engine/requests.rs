@@ -17,7 +17,7 @@ use super::resource::{Key, Token};
 use super::{Command, CommandContext, CommandStart, Engine, is_instance_current};
 use crate::Refusal;
 use crate::api::{
-    Answer, ClientId, Coverage, EngineEvent, Killpath, Mode, Output, Outputs, Place, ReadData, RequestId, Signal, Task,
+    Answer, ClientId, Coverage, EngineEvent, Killpath, Mode, Orders, Output, Place, ReadData, RequestId, Signal, Task,
 };
 use crate::format::{Leader, RequestRecord, SectorKind};
 use crate::numbers::{HostId, Lver, Numbers, Time, Visit};
@@ -255,7 +255,7 @@ impl Engine {
         worker: u8,
         mut call: Box<Call>,
         stimulus: Stimulus,
-        out: &mut Outputs,
+        out: &mut Orders,
     ) {
         let is_current = is_instance_current(&self.lockspaces, &self.config, &call.token);
         let cx = &mut Cx { now, config: &self.config, io: &mut self.io, out };
@@ -279,7 +279,7 @@ impl Engine {
 
     /// Lets the next renewals notify the owner of the resource that `call` has written a request. If this host is the
     /// owner, it examines the request itself instead, if the profile says so.
-    fn notify_owner(&mut self, now: Time, call: &Call, out: &mut Outputs) {
+    fn notify_owner(&mut self, now: Time, call: &Call, out: &mut Orders) {
         let Call { owner, ref token, .. } = *call;
         if owner == token.host && self.config.profile.own_request == OwnRequest::Examined {
             // A host does not read its own bit, so it examines the request directly.
@@ -295,7 +295,7 @@ impl Engine {
 
     /// Starts the next examination of a request, if there is one to do. Returns whether it did. Skips the resources
     /// that are no longer held, or whose lockspace is failing.
-    pub(super) fn start_next_examination(&mut self, now: Time, out: &mut Outputs) -> bool {
+    pub(super) fn start_next_examination(&mut self, now: Time, out: &mut Orders) -> bool {
         while let Some(key) = self.background.to_examine.pop_first() {
             let held = self.resources.held().find(|(_, won)| won.token.key == key).map(|(_, won)| won.token.clone());
             let Some(token) = held.filter(|token| is_instance_current(&self.lockspaces, &self.config, token)) else {
@@ -311,7 +311,7 @@ impl Engine {
 
     /// Continues the examination of a request: reacts to the record that was read, and clears it if the profile says
     /// so. Then the resource thread takes its next job. Errors are ignored.
-    pub(super) fn run_examine(&mut self, now: Time, mut examine: Box<Examine>, stimulus: Stimulus, out: &mut Outputs) {
+    pub(super) fn run_examine(&mut self, now: Time, mut examine: Box<Examine>, stimulus: Stimulus, out: &mut Orders) {
         let cx = &mut Cx { now, config: &self.config, io: &mut self.io, out };
         let Some(ended) = stimulus.io_outcome(examine.awaited_io_mut(), cx) else {
             self.background.examining = Some(examine);

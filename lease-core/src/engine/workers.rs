@@ -15,7 +15,7 @@ use super::resource::{Holder, Token};
 use super::shared::Downgrade;
 use super::{Command, Engine, is_instance_current};
 use crate::Refusal;
-use crate::api::{Answer, ClientId, Coverage, EngineEvent, LsId, Output, Outputs, RequestId, Task};
+use crate::api::{Answer, ClientId, Coverage, EngineEvent, LsId, Orders, Output, RequestId, Task};
 use crate::mutants::Mutant;
 use crate::numbers::Time;
 use crate::profile::Grant;
@@ -24,7 +24,7 @@ use alloc::boxed::Box;
 impl Engine {
     /// Continues the command of a worker after a completion or a wake-up. If the command ends, answers the client.
     #[inline(never)]
-    pub(super) fn run_worker(&mut self, now: Time, worker: u8, stimulus: Stimulus, out: &mut Outputs) {
+    pub(super) fn run_worker(&mut self, now: Time, worker: u8, stimulus: Stimulus, out: &mut Orders) {
         let Some(command) = self.workers.get_mut(usize::from(worker)).and_then(Option::take) else { return };
         // The command is out of its worker here. Each arm puts it back unless it has ended.
         match command {
@@ -65,7 +65,7 @@ impl Engine {
     /// Continues an acquire, or a conversion to exclusive. If the acquire fails with something left on disk, starts the
     /// clean-up on the same worker. When both have ended, answers the client.
     #[inline(always)]
-    fn run_acquire(&mut self, now: Time, worker: u8, mut acquire: Box<Acquire>, stimulus: Stimulus, out: &mut Outputs) {
+    fn run_acquire(&mut self, now: Time, worker: u8, mut acquire: Box<Acquire>, stimulus: Stimulus, out: &mut Orders) {
         let mutant_ignores_loss = self.config.mutated(Mutant::GrantIgnoresLostLockspace);
         let is_current = mutant_ignores_loss || is_instance_current(&self.lockspaces, &self.config, &acquire.token);
         // The lockspace may have been left meanwhile, and another one may have its number.
@@ -106,7 +106,7 @@ impl Engine {
         worker: u8,
         mut downgrade: Box<Downgrade>,
         stimulus: Stimulus,
-        out: &mut Outputs,
+        out: &mut Orders,
     ) {
         let cx = &mut Cx { now, config: &self.config, io: &mut self.io, out };
         let ended = stimulus.io_outcome(downgrade.awaited_io_mut(), cx);
@@ -132,7 +132,7 @@ impl Engine {
         client: Option<ClientId>,
         mut release: Box<Release>,
         stimulus: Stimulus,
-        out: &mut Outputs,
+        out: &mut Orders,
     ) {
         let cx = &mut Cx { now, config: &self.config, io: &mut self.io, out };
         let ended = stimulus.io_outcome(release.awaited_io_mut(), cx);
@@ -184,14 +184,7 @@ impl Engine {
     /// Answers the client of an acquire or a conversion that has ended. A lease that was won is granted, unless the
     /// client is gone or the lockspace is failing: then the lease is released. Frees the worker.
     #[inline(never)]
-    fn on_acquire_ended(
-        &mut self,
-        now: Time,
-        worker: u8,
-        acquire: Acquire,
-        outcome: AcquireOutcome,
-        out: &mut Outputs,
-    ) {
+    fn on_acquire_ended(&mut self, now: Time, worker: u8, acquire: Acquire, outcome: AcquireOutcome, out: &mut Orders) {
         let Acquire { request: id, client, client_gone, token, terms, converts, .. } = acquire;
         if let Some(shared) = converts {
             let converter = (!client_gone).then_some(client);

@@ -126,7 +126,8 @@ impl DeltaLease {
 
     /// Returns the record, if magic, major version and checksum are correct.
     pub(super) fn decode(bytes: &[u8]) -> Option<DeltaLease> {
-        record::decode(bytes, magic::DELTA, VERSION).map(DeltaLease::from_record)
+        let mut known = [VERSION, super::kind::DELTA_5].into_iter();
+        known.find_map(|version| record::decode(bytes, magic::DELTA, version)).map(DeltaLease::from_record)
     }
 
     /// Returns the bytes of the whole sector including the bitmap, without trailing zeros.

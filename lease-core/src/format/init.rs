@@ -5,7 +5,7 @@
 //! them.
 
 use super::bytes::trimmed;
-use super::{DeltaLease, Geometry, Leader, Name, RINDEX_LEASE, RequestRecord, RindexHeader, magic};
+use super::{DeltaLease, Geometry, Leader, LeaseFormat, Name, RINDEX_LEASE, RequestRecord, RindexHeader, magic};
 use alloc::sync::Arc;
 use alloc::vec;
 use alloc::vec::Vec;
@@ -16,7 +16,12 @@ pub type Runs = Vec<(u32, Arc<[u8]>)>;
 /// Returns the two writes that initialise a lockspace. The first write covers the whole area, but with magic 0 in the
 /// first record, so that no host can join yet. The second write gives sector 0 the correct magic, which commits.
 pub fn lockspace(geometry: Geometry, name: Name, io_timeout: u16) -> (Runs, Arc<[u8]>) {
-    let lease = DeltaLease::fresh(geometry, name, io_timeout);
+    lockspace_as(LeaseFormat::Sanlock3, geometry, name, io_timeout)
+}
+
+/// Returns the writes of [`lockspace`] for any kind of lease.
+pub fn lockspace_as(format: LeaseFormat, geometry: Geometry, name: Name, io_timeout: u16) -> (Runs, Arc<[u8]>) {
+    let lease = format.of_delta(DeltaLease::fresh(geometry, name, io_timeout));
     let record = trimmed(&lease.encode());
     let mut area: Runs = vec![
         (1, trimmed(&lease.encode_as(0))),
@@ -30,8 +35,13 @@ pub fn lockspace(geometry: Geometry, name: Name, io_timeout: u16) -> (Runs, Arc<
 /// Returns the write that initialises a resource. It covers the whole area: a free leader, an empty request, and zeros.
 /// If `num_hosts` is 0 or too large for the geometry, all hosts take part.
 pub fn resource(geometry: Geometry, space: Name, resource: Name, num_hosts: u64) -> Runs {
+    resource_as(LeaseFormat::Sanlock3, geometry, space, resource, num_hosts)
+}
+
+/// Returns the write of [`resource`] for any kind of lease.
+pub fn resource_as(format: LeaseFormat, geometry: Geometry, space: Name, resource: Name, num_hosts: u64) -> Runs {
     vec![
-        (1, Leader::fresh(geometry, space, resource, num_hosts).sector()),
+        (1, format.of_leader(Leader::fresh(geometry, space, resource, num_hosts)).sector()),
         (1, RequestRecord::FRESH.sector()),
         (run_count(geometry.sectors() - 2), Arc::default()),
     ]

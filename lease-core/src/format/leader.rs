@@ -119,7 +119,7 @@ impl Leader {
 
     /// Returns the record, if it has this magic number and the correct major version and checksum.
     pub(super) fn decode(bytes: &[u8], magic: u32) -> Option<Leader> {
-        record::decode(bytes, magic, VERSION)
+        [VERSION, super::kind::LEADER_5].into_iter().find_map(|version| record::decode(bytes, magic, version))
     }
 
     /// Whether the owner holds the lease only briefly, in order to share it.

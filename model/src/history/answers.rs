@@ -218,6 +218,7 @@ fn judge_refusal(case: &Case<'_>, why: Refusal) -> Verdict {
         Request::GetLvb { .. } => leases::may_refuse_value(case, 0, why),
         Request::SetKillpath(killpath) => leases::may_refuse_killpath(case, killpath, why),
         Request::Restrict(_) | Request::Examine { .. } => false,
+        Request::MarkDead { .. } => why == Refusal::Invalid,
         Request::AddLockspace { name, host_id, place, .. } => {
             lockspaces::may_refuse_join(case, name, *host_id, *place, why)
         }

@@ -18,7 +18,7 @@ pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::WriteIssued]);
 
 /// The flags of a delta lease or a leader that state the size of its area.
 const ALIGN_FLAGS: u32 = 0xf0;
-/// The first minor version of the format that has these flags.
+/// The first minor version of the format that has these flags. The major versions of sanlock 5 always have them.
 const STATES_SIZE: u32 = 4;
 
 /// Checks that a written sector is a valid record for its place, with the right names, sizes and owner. Skips writes
@@ -27,7 +27,8 @@ pub(super) fn check_write(at: Instant, written: &DecodedWrite, ledger: &Ledger, 
     let Some(role) = written.role else { return Ok(()) };
     let (geometry, kind) = (role.geometry, role.kind);
     // A writer keeps the version and the flags that it finds (ondisk §2).
-    let states_size = |version: u32, flags: u32| match version & 0xffff < STATES_SIZE {
+    let states_size = |version: u32, flags: u32| match version & 0xffff < STATES_SIZE && matches!(version >> 16, 3 | 6)
+    {
         true => flags & ALIGN_FLAGS == 0,
         false => flags & ALIGN_FLAGS == geometry.leader_flag(),
     };

@@ -260,8 +260,13 @@ mod tests {
         fn new() -> Story {
             let geometry = Geometry::S512A1M;
             let index = IndexSetup { lockspace: LockspaceIx(0), place: PLACE, geometry, max_resources: 8 };
-            let space =
-                LockspaceSetup { name: name("LS"), place: Place { offset: 0, ..PLACE }, geometry, io_timeout: 10 };
+            let space = LockspaceSetup {
+                format: Default::default(),
+                name: name("LS"),
+                place: Place { offset: 0, ..PLACE },
+                geometry,
+                io_timeout: 10,
+            };
             let mut disk = Disk::new(512, 11 * 2048);
             let path = disk.add_path();
             let (area, _) = init::rindex(geometry, name("LS"), MIB, 8);

@@ -45,7 +45,7 @@ macro_rules! kinds {
 
 kinds! {
     Chosen
-    ReadIssued WriteIssued Landed Sampled Completed Vanished
+    ReadIssued WriteIssued Landed Sampled Completed Vanished Compares Miscompared Aborted
     Engine Asked Told UseBegins UseChanges UseEnds
     Signalled SelfSignalled Notified KillpathRun Spawned Ended HungUp
     Watchdog Tested Pinged DeviceStopped

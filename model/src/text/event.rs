@@ -71,6 +71,16 @@ impl fmt::Display for Line<'_> {
                 write!(f, "{}: {what}{lost} after {took} s (d{} io {})", label(*host), disk.0, io.0)
             }
             Event::Vanished { disk, io } => write!(f, "a ghost vanishes (d{} io {})", disk.0, io.0),
+            Event::Compares { host, disk, io } => {
+                write!(f, "{} uses compare-and-write (d{} io {})", label(*host), disk.0, io.0)
+            }
+            Event::Miscompared { host, disk, io, offset } => {
+                let place = setup.place_text(*disk, *offset, setup.disks[usize::from(disk.0)].sector_size.into());
+                write!(f, "a compare-and-write of {} finds {place} changed (d{} io {})", label(*host), disk.0, io.0)
+            }
+            Event::Aborted { host, disk, io, slot: _ } => {
+                write!(f, "{}: a compare-and-write times out and is aborted (d{} io {})", label(*host), disk.0, io.0)
+            }
             Event::Engine { host, event } => {
                 write!(f, "{} ", label(*host))?;
                 write_engine_event(f, event)

@@ -203,6 +203,11 @@ pub(super) fn parse_after_verb(
             let event = HostEvent { generation, event, data: words.number("the data of an event")? };
             Request::SetEvent { lockspace, host_id, event, terms: parse_event_terms(words) }
         }
+        "mark-dead" => Request::MarkDead {
+            lockspace: words.name(space)?,
+            host_id: HostId(words.number("a host id")?),
+            generation: lease_core::numbers::Generation(words.number("a generation")?),
+        },
         "reg-event" => Request::RegEvent { lockspace: words.name(space)? },
         "end-event" => Request::EndEvent { lockspace: words.name(space)? },
         "owners" => {

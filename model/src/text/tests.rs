@@ -40,6 +40,7 @@ fn setup() -> Setup {
         drift_ppm: 0,
     };
     let space = |text: &str, offset: u64| LockspaceSetup {
+        format: Default::default(),
         name: name(text),
         place: Place { disk: D, offset },
         geometry,

@@ -221,6 +221,9 @@ impl fmt::Display for RequestWords<'_> {
                 let to = EscapedName(*lockspace);
                 write!(f, "set-event {to} {host_id} {generation} {event} {data}{}", EventWords(*terms))
             }
+            Request::MarkDead { lockspace, host_id, generation } => {
+                write!(f, "mark-dead {} {host_id} {generation}", EscapedName(*lockspace))
+            }
             Request::RegEvent { lockspace } => write!(f, "reg-event {}", EscapedName(*lockspace)),
             Request::EndEvent { lockspace } => write!(f, "end-event {}", EscapedName(*lockspace)),
             Request::ReadOwners { lockspace, resource, geometry, .. } => {

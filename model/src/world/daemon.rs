@@ -95,7 +95,7 @@ impl World {
         let Some(engine) = &mut self.hosts[usize::from(host.0)].engine else {
             return self.feed_external(host, input(), sink);
         };
-        engine.handle(self.clocks[usize::from(host.0)].at(self.now), input(), &mut self.outputs);
+        engine.step(self.clocks[usize::from(host.0)].at(self.now), input(), &mut self.outputs);
         self.after_input(host, sink);
     }
 
@@ -142,8 +142,12 @@ impl World {
 
     /// Executes all outputs of an engine in order, and empties the list. An exit and a reply also set `exits` and
     /// `replied`, on which the world acts later in the step.
-    pub(super) fn execute_outputs(&mut self, host: Host, outputs: &mut Outputs, sink: &mut dyn Sink) {
-        for output in outputs.iter_mut() {
+    pub(super) fn execute_outputs(&mut self, host: Host, outputs: &mut Orders, sink: &mut dyn Sink) {
+        for order in outputs.iter_mut() {
+            let Order::Output(output) = order else {
+                self.execute_rare_order(host, order, sink);
+                continue;
+            };
             match *output {
                 Output::Read { .. } | Output::Write { .. } => self.issue(host, output, sink),
                 Output::WakeWithin { task, earliest, latest } => {
@@ -198,11 +202,8 @@ impl World {
         if self.host(host).programs.is_some() {
             return self.stimulate(host, Stimulus::StartDaemon(config), sink);
         }
-        let mut outputs = std::mem::take(&mut self.outputs);
-        let engine = Engine::boot(config, last_life, self.clock(host), &mut outputs);
-        self.host_mut(host).engine = Some(engine);
-        self.execute_outputs(host, &mut outputs, sink);
-        self.outputs = outputs;
+        // A start has no outputs.
+        self.host_mut(host).engine = Some(Engine::boot(config, last_life, self.clock(host), &mut Outputs::new()));
         self.take_feedback(host, sink);
     }
 

@@ -11,7 +11,7 @@ use crate::history::Facts;
 use crate::instant::Instant;
 use crate::notice::Notice;
 use crate::setup::Host;
-use lease_core::api::{ClientId, Holding, Output};
+use lease_core::api::{ClientId, Holding, Orders, Output};
 use lease_core::format::{SectorKind, trimmed};
 
 /// The fields of a host block (ondisk §4). Between them, sanlock writes whatever its memory contains, which may be an
@@ -66,8 +66,15 @@ impl World {
     /// Carries out one effect of a host's external programs. Drops the effects of a daemon that is gone.
     fn carry_out_effect(&mut self, host: Host, effect: Effect, sink: &mut dyn Sink) {
         match effect {
-            Effect::Output(_) | Effect::Holdings(_) if !self.daemon_up(host) => {}
-            Effect::Output(output) => self.execute_outputs(host, &mut vec![self.without_padding(output)], sink),
+            Effect::Output(_) | Effect::Order(_) | Effect::Holdings(_) if !self.daemon_up(host) => {}
+            Effect::Output(output) => {
+                self.carry_out_effect(host, Effect::Order(self.without_padding(output).into()), sink)
+            }
+            Effect::Order(order) => {
+                let mut orders = Orders::new();
+                orders.push(order);
+                self.execute_outputs(host, &mut orders, sink);
+            }
             Effect::Holdings(holdings) => self.compare_external_holdings(host, &holdings),
             Effect::WdmdReceived { lockspace, message } => {
                 self.emit(&Event::Watchdog { host, lockspace, message }, sink);

@@ -16,7 +16,7 @@ use crate::notice::Notice;
 use crate::pool::first_volume;
 use crate::setup::{Host, Setup};
 use crate::xleases::volume::Write;
-use lease_core::api::{DiskId, Input, IoResult, Output, Place, ReadData, Slot, Task};
+use lease_core::api::{DiskId, Input, IoResult, Order, Output, Place, ReadData, Slot, Task, errno};
 use lease_core::format::{Geometry, init};
 use lease_core::numbers::Time;
 use sim_disk::{
@@ -362,6 +362,9 @@ impl Storage {
         if is_finished {
             self.ios[usize::from(id.0)].take(io);
         }
+        if landed.count == 0 {
+            return Event::Miscompared { host: issued.host, disk: id, io, offset: landed.start * size };
+        }
         Event::Landed {
             host: issued.host,
             disk: id,
@@ -404,6 +407,31 @@ impl Storage {
         Ok(match bytes {
             None => Event::ReadIssued { host, task, slot, disk: id, io, offset, length },
             Some(bytes) => Event::WriteIssued { host, task, slot, disk: id, io, offset, length, bytes: bytes.clone() },
+        })
+    }
+
+    /// Puts a compare-and-write in flight, like [`Storage::issue`]. Its event is that of a write.
+    fn issue_compare_and_write(&mut self, now: Instant, host: Host, order: &Order) -> Result<Event, (Slot, IoResult)> {
+        let Order::CompareAndWrite { task, slot, disk: id, offset, length, ref expected, ref bytes } = *order else {
+            unreachable!("only a compare-and-write is issued here")
+        };
+        let disk = self.disks.get_mut(usize::from(id.0)).ok_or((slot, IoResult::NoDevice))?;
+        // The command covers one sector of the disk.
+        if length != u64::from(disk.sector_size()) || !offset.is_multiple_of(length) {
+            return Err((slot, IoResult::Failed(errno::UNSUPPORTED)));
+        }
+        let io = disk.issue_compare_and_write(path_of(host), offset / length, expected, bytes.clone());
+        let io = io.expect("each host has a path, and a record fits into its sector");
+        self.ios[usize::from(id.0)].put(io, IssuedIo { host, task, slot, at: now, ghost: None });
+        Ok(Event::WriteIssued { host, task, slot, disk: id, io, offset, length, bytes: bytes.clone() })
+    }
+
+    /// Returns the disk and the number of the I/O that a host's daemon has in this slot.
+    fn in_slot(&self, host: Host, slot: Slot) -> Option<(DiskId, IoId)> {
+        (0..).zip(&self.ios).find_map(|(disk, table)| {
+            let mut ios = table.iter();
+            let (io, _) = ios.find(|(_, issued)| (issued.host, issued.slot, issued.ghost) == (host, slot, None))?;
+            Some((DiskId(disk), io))
         })
     }
 
@@ -519,13 +547,41 @@ impl World {
     /// the engine instead.
     #[inline(always)]
     pub(super) fn issue(&mut self, host: Host, output: &Output, sink: &mut dyn Sink) {
-        // Within the fault model, older writes of a host no longer land once it has issued an I/O after its boot.
-        if std::mem::take(&mut self.host_mut(host).before_first_io) && self.limits.within_fault_model {
-            self.end_ghosts(host, |_, ghost| matches!(ghost, Ghost::OfHost { .. }), sink);
-        }
+        self.end_ghosts_of_last_boot(host, sink);
         match self.storage.issue(self.now, host, output) {
             Ok(ref event) => self.emit(event, sink),
             Err((slot, result)) => self.feedback.push_back(Input::IoDone { slot, result }),
+        }
+    }
+
+    /// Issues or aborts a compare-and-write.
+    #[inline(never)]
+    pub(super) fn execute_rare_order(&mut self, host: Host, order: &Order, sink: &mut dyn Sink) {
+        if let Order::Abort { slot } = *order {
+            // The kernel may have refused the I/O, and then its result is on the way.
+            let Some((disk, io)) = self.storage.in_slot(host, slot) else { return };
+            self.emit(&Event::Aborted { host, slot, disk, io }, sink);
+            let vanished = self.storage.vanish(disk, io);
+            self.emit(&vanished, sink);
+            return self.feedback.push_back(Input::IoDone { slot, result: IoResult::Failed(errno::TIMED_OUT) });
+        }
+        self.end_ghosts_of_last_boot(host, sink);
+        match self.storage.issue_compare_and_write(self.now, host, order) {
+            Ok(ref event) => {
+                if let Event::WriteIssued { disk, io, .. } = *event {
+                    self.emit(&Event::Compares { host, disk, io }, sink);
+                }
+                self.emit(event, sink);
+            }
+            Err((slot, result)) => self.feedback.push_back(Input::IoDone { slot, result }),
+        }
+    }
+
+    /// Within the fault model, older writes of a host no longer land once it has issued an I/O after its boot.
+    #[inline(always)]
+    fn end_ghosts_of_last_boot(&mut self, host: Host, sink: &mut dyn Sink) {
+        if std::mem::take(&mut self.host_mut(host).before_first_io) && self.limits.within_fault_model {
+            self.end_ghosts(host, |_, ghost| matches!(ghost, Ghost::OfHost { .. }), sink);
         }
     }
 
@@ -624,7 +680,7 @@ fn formatted_platters(setup: &Setup) -> Vec<Platter> {
     };
     for space in &setup.lockspaces {
         // Two writes format a lockspace: the second one makes its first record valid.
-        let (area, commit) = init::lockspace(space.geometry, space.name, space.io_timeout);
+        let (area, commit) = init::lockspace_as(space.format, space.geometry, space.name, space.io_timeout);
         write(space.place.disk, space.place.offset, space.geometry, &area);
         write(space.place.disk, space.place.offset, space.geometry, &[(1, commit)]);
     }
@@ -635,8 +691,8 @@ fn formatted_platters(setup: &Setup) -> Vec<Platter> {
         write(index.place.disk, index.place.offset, index.geometry, &area);
     }
     for resource in &setup.resources {
-        let space = setup.lockspaces[usize::from(resource.lockspace.0)].name;
-        let area = init::resource(resource.geometry, space, resource.name, resource.num_hosts);
+        let space = &setup.lockspaces[usize::from(resource.lockspace.0)];
+        let area = init::resource_as(space.format, resource.geometry, space.name, resource.name, resource.num_hosts);
         write(resource.place.disk, resource.place.offset, resource.geometry, &area);
     }
     for (place, geometry, record) in &setup.written {

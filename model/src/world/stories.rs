@@ -48,6 +48,7 @@ fn two_hosts() -> Setup {
     Setup {
         disks: vec![DiskSetup { sector_size: 512, sectors: 3 * 2048 }],
         lockspaces: vec![LockspaceSetup {
+            format: Default::default(),
             name: name("LS"),
             place: Place { disk: D, offset: 0 },
             geometry,

@@ -262,6 +262,7 @@ fn lay_out(scenario: &Scenario, profile: ProfileName, hosts: Vec<HostSetup>) -> 
             .lockspaces
             .iter()
             .map(|area| LockspaceSetup {
+                format: Default::default(),
                 name: to_name(&area.name),
                 place: Place { disk: DiskId(area.storage), offset: area.offset },
                 geometry: area.geometry,

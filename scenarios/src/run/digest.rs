@@ -55,6 +55,9 @@ impl Digest {
                 }
             }
             Event::Vanished { disk, io } => self.fold_all([8, disk.0.into(), io.0.into()]),
+            Event::Compares { host, disk, io } => self.fold_all([80, host.0.into(), disk.0.into(), io.0.into()]),
+            Event::Miscompared { disk, io, .. } => self.fold_all([81, disk.0.into(), io.0.into()]),
+            Event::Aborted { disk, io, .. } => self.fold_all([82, disk.0.into(), io.0.into()]),
             Event::Asked { host, process, request: _ } => self.fold_all([9, host.0.into(), asker_number(*process)]),
             Event::Told { host, process, request: _, result } => {
                 self.fold_all([10, host.0.into(), asker_number(*process)]);

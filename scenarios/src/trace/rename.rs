@@ -123,7 +123,9 @@ impl Renaming {
     /// Replaces the names of lockspaces and resources in a request.
     fn rename_request(&self, request: &mut Request) {
         match request {
-            Request::AddLockspace { name, .. } | Request::RemLockspace { name, .. } => self.rename_lockspace(name),
+            Request::AddLockspace { name, .. }
+            | Request::RemLockspace { name, .. }
+            | Request::MarkDead { lockspace: name, .. } => self.rename_lockspace(name),
             Request::Acquire { lockspace, resource, .. }
             | Request::Convert { lockspace, resource, .. }
             | Request::SetLvb { lockspace, resource, .. }

@@ -55,6 +55,7 @@ pub(super) fn setup(hosts: usize, (renewal, failure, fire): (u64, u64, u64)) -> 
     Setup {
         disks: vec![DiskSetup { sector_size: 512, sectors: 2 * 2048 }],
         lockspaces: vec![LockspaceSetup {
+            format: Default::default(),
             name: name("LS"),
             place: Place { disk: DiskId(0), offset: 0 },
             geometry,

@@ -136,6 +136,7 @@ impl Case<'_> {
             Request::SetEvent { lockspace, .. } => format!("set an event in {lockspace}"),
             Request::RegEvent { lockspace } => format!("pass on the events of {lockspace}"),
             Request::EndEvent { lockspace } => format!("stop passing on the events of {lockspace}"),
+            Request::MarkDead { lockspace, host_id, .. } => format!("mark host {host_id} dead in {lockspace}"),
             Request::Shutdown { .. } => "shut down".to_owned(),
             Request::Call { resource, .. } => format!("request {resource} from its owner"),
             Request::ReadOwners { resource, .. } => format!("read the owners of {resource}"),

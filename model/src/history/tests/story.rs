@@ -74,7 +74,13 @@ pub(super) fn two_hosts() -> Setup {
     };
     Setup {
         disks: vec![DiskSetup { sector_size: 512, sectors: 4096 }],
-        lockspaces: vec![LockspaceSetup { name: name("LS"), place: place(0), geometry: GEOMETRY, io_timeout: 10 }],
+        lockspaces: vec![LockspaceSetup {
+            format: Default::default(),
+            name: name("LS"),
+            place: place(0),
+            geometry: GEOMETRY,
+            io_timeout: 10,
+        }],
         indices: Vec::new(),
         pool: None,
         vms: Vec::new(),

@@ -154,6 +154,7 @@ impl HostScope<'_> {
             // No other command can express these, so the request is sent as it is. `None`: the agent sends it.
             Request::Call { .. }
             | Request::Examine { .. }
+            | Request::MarkDead { .. }
             | Request::Index { .. }
             | Request::GetHosts { .. }
             | Request::ReadOwners { .. }
