@@ -106,15 +106,16 @@ impl Answers<'_> {
             lines += &format!("Its behaviours are changed:{}.\n", behaviours::given());
         }
         lines.extend(self.options.mutant.map(|mutant| format!("It has the deliberate bug {}.\n", mutant.name())));
-        let known = scenario.expected(ProfileName::Sanlock385).witnesses();
+        let sanlock = scenario.sanlock_profile();
+        let known = scenario.expected(sanlock).witnesses();
         let worst = known.iter().map(|witness| witness.property).min_by_key(|it| reports::account::rule(*it).rank);
         let is_misleading = profile == ProfileName::Hardened && judged.property.is_none() && !is_own(scenario);
         if let Some(worst) = worst.filter(|_| is_misleading) {
             lines += &format!(
-                "sanlock 3.8.5 violates a property here ({}): leaselab simulate {} --profile {} --property {worst}\n",
+                "sanlock {} violates a property here ({}): leaselab simulate {} --profile {sanlock} --property {worst}\n",
+                sanlock.release().unwrap_or_default(),
                 reports::account::rule(worst).short,
                 word(scenario),
-                ProfileName::Sanlock385
             );
         }
         lines

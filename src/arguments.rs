@@ -194,10 +194,10 @@ pub(crate) fn named_path() -> impl TypedValueParser<Value = PathBuf> {
 }
 
 /// Checks the arguments that `--root-causes` shares between `check` and `simulate`: the profile must be
-/// `sanlock_3_8_5`, and `--trace` must name an existing folder. Returns that folder, or `None` without `--trace`.
+/// that of a release of sanlock, and `--trace` must name an existing folder. Returns that folder, or `None` without `--trace`.
 pub(crate) fn check_root_causes_arguments(profile: ProfileName, trace: Option<&Path>) -> Result<Option<&Path>, Misuse> {
     let wanted = ProfileName::Sanlock385;
-    if profile != wanted {
+    if !profile.is_sanlock() {
         return Err(Misuse::new(format_args!("--root-causes: expected --profile {wanted}, found {profile}")));
     }
     match trace.filter(|folder| !folder.is_dir()) {

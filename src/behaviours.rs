@@ -25,14 +25,19 @@ fn behaviour(word: &str) -> Result<String, UnknownBehaviour> {
     name.map(str::to_owned).ok_or_else(|| UnknownBehaviour(word.to_owned()))
 }
 
+/// Whether an option that is meant for the profile `wanted` applies under `profile`. All releases of sanlock are alike.
+pub(crate) fn fits(profile: ProfileName, wanted: ProfileName) -> bool {
+    profile == wanted || profile.is_sanlock() && wanted.is_sanlock()
+}
+
 impl BehaviourOptions {
     /// Returns the scenario with these behaviours. Fails if an option does not fit the profile under which it runs.
     pub(crate) fn apply(&self, scenario: Scenario, profile: ProfileName) -> Result<Scenario, Misuse> {
         let mut options = String::new();
         for (flag, names, wanted) in
-            [("--with", &self.with, ProfileName::Sanlock385), ("--without", &self.without, ProfileName::Hardened)]
+            [("--with", &self.with, scenario.sanlock_profile()), ("--without", &self.without, ProfileName::Hardened)]
         {
-            if !names.is_empty() && profile != wanted {
+            if !names.is_empty() && !fits(profile, wanted) {
                 return Err(Misuse::new(format_args!("{flag}: expected --profile {wanted}, found {profile}")));
             }
             options.extend(names.iter().map(|name| format!(" {flag} {name}")));

@@ -13,9 +13,6 @@ use scenarios::{Case, ProfileName, Scenario, Trace, Verdict, generated_like, see
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-/// The profile whose hosts run the real programs, and whose expectations apply to them.
-pub(crate) const PROFILE: ProfileName = ProfileName::Sanlock385;
-
 /// `--sanlock` and `--wdmd` with the paths of the opened programs, as a part of a command line.
 static OPTIONS: OnceLock<String> = OnceLock::new();
 
@@ -62,10 +59,12 @@ pub(crate) fn given() -> &'static str {
     OPTIONS.get().map_or("", String::as_str)
 }
 
-/// Fails if the `--profile` that is given beside `--sanlock` is not [`PROFILE`].
+/// Fails if the `--profile` that is given beside `--sanlock` is no release of sanlock.
 pub(crate) fn check_profile(given: Option<ProfileName>) -> Result<(), Misuse> {
-    match given.filter(|profile| *profile != PROFILE) {
-        Some(found) => Err(Misuse::new(format_args!("--profile: expected {PROFILE} with --sanlock, found {found}"))),
+    match given.filter(|profile| !profile.is_sanlock()) {
+        Some(found) => Err(Misuse::new(format_args!(
+            "--profile: expected sanlock_3_8_5 or sanlock_5_1 with --sanlock, found {found}"
+        ))),
         None => Ok(()),
     }
 }
@@ -99,7 +98,7 @@ pub(crate) fn attach(scenarios: Vec<Scenario>, sanlock: &Sanlock) -> Result<(Vec
             scenario = generated_like(&scenario, seed);
         }
         // Settings can be ranges, from which each seed draws. So try several seeds.
-        match (0..20).find_map(|seed| Case::new(&scenario, PROFILE, seed).lacks()) {
+        match (0..20).find_map(|seed| Case::new(&scenario, scenario.sanlock_profile(), seed).lacks()) {
             Some(why) => others.push(format!("{} cannot run on this sanlock: {why}", scenario.name)),
             None => possible.push(scenario),
         }

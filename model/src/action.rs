@@ -161,6 +161,8 @@ pub enum Action {
     PowerOn { host: Host },
     /// A host that is off is reinstalled. From its next boot on, it uses another host name.
     Rename { host: Host, name: Name },
+    /// sanlock 5 is installed on a host, which runs it from the next start of its daemon.
+    Upgrade { host: Host },
     /// The daemon is killed. Its clients continue to run.
     KillDaemon { host: Host },
     /// The daemon starts again without a reboot. This is possible only after the I/Os of the killed daemon have ended,

@@ -72,11 +72,16 @@ pub(crate) fn is_confirmed(scenario: &str) -> bool {
 }
 
 /// Returns a sentence that says whether real daemons show the violation of this run, too, and the command that checks
-/// it. `None` unless the engine violated a property under `sanlock_3_8_5` in an unchanged scenario of the catalogue,
+/// it. `None` unless the engine violated a property as a release of sanlock in an unchanged scenario of the catalogue,
 /// and a release was tried.
 pub fn of_run(run: &Trace) -> Option<(String, String)> {
-    let Trace { scenario, profile: ProfileName::Sanlock385, mutant: None, verdict: Claim::Violated(property), .. } =
-        run
+    let Trace {
+        scenario,
+        profile: ProfileName::Sanlock385 | ProfileName::Sanlock51,
+        mutant: None,
+        verdict: Claim::Violated(property),
+        ..
+    } = run
     else {
         return None;
     };

@@ -164,6 +164,7 @@ pub fn engine_line(profile: ProfileName, real: Option<&str>) -> String {
     let engine = match (real.and_then(|name| name.split(' ').next()), profile) {
         (Some(version), _) => &format!("the real sanlock {}", shown(version)),
         (None, ProfileName::Sanlock385) => "sanlock_3_8_5, leaselab's reimplementation of sanlock 3.8.5",
+        (None, ProfileName::Sanlock51) => "sanlock_5_1, leaselab's reimplementation of sanlock 5.1.1",
         (None, ProfileName::Hardened) => "hardened, sanlock without its weak points. It exists only in leaselab",
         (None, ProfileName::WithoutLeases) => "without_leases, in which VMs start without their leases",
     };

@@ -150,7 +150,7 @@ impl Changes {
                     if flag == "--without" { format!("; --no-reduction takes {reductions}") } else { String::new() };
                 return Err(Misuse::new(format_args!("{flag}: {error}{hint}")));
             };
-            match profile == wanted {
+            match crate::behaviours::fits(profile, wanted) {
                 true => Ok(name.to_owned()),
                 false => Err(Misuse::new(format_args!("{flag}: expected --profile {wanted}, found {profile}"))),
             }

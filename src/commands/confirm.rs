@@ -11,7 +11,7 @@ use crate::misuse::Misuse;
 use crate::pages::{About, page_of};
 use crate::progress::Progress;
 use crate::run_files::refresh_story;
-use crate::sanlock::{self, PROFILE, RealPrograms};
+use crate::sanlock::{self, RealPrograms};
 use crate::screen::{Destination, Screen};
 use crate::selection::{self, Kind};
 use crate::{interrupt, traces};
@@ -159,14 +159,20 @@ fn runs_to_confirm(arguments: &Arguments, sanlock: &Sanlock) -> Result<Vec<(Stri
     if arguments.all {
         let scenarios = selection::scenarios(&arguments.subjects, Kind::Stories)?;
         let all = scenarios.iter().flat_map(|scenario| {
-            scenario.expected(PROFILE).witnesses().iter().map(|one| run_of(scenario, Some(one.property)))
+            scenario
+                .expected(scenario.sanlock_profile())
+                .witnesses()
+                .iter()
+                .map(|one| run_of(scenario, Some(one.property)))
         });
         return all.collect();
     }
     // No arguments: all scenarios of the catalogue that expect the property, by default two owners.
     if arguments.subjects.is_empty() {
         let property = arguments.property.unwrap_or(Property::Exclusion);
-        let all = scenarios::catalogue().into_iter().filter(|scenario| scenario.expected(PROFILE).names(property.id()));
+        let all = scenarios::catalogue()
+            .into_iter()
+            .filter(|scenario| scenario.expected(scenario.sanlock_profile()).names(property.id()));
         return all.map(|scenario| run_of(&scenario, Some(property))).collect();
     }
     // Otherwise each argument is a trace, or selects scenarios.
@@ -190,11 +196,11 @@ fn runs_to_confirm(arguments: &Arguments, sanlock: &Sanlock) -> Result<Vec<(Stri
 /// property is named or expected: then the run of seed 0 is returned.
 fn violating_run(scenario: &Scenario, property: Option<Property>, seed: Option<u64>) -> Result<Trace, Misuse> {
     let expected = scenario
-        .expected(PROFILE)
+        .expected(scenario.sanlock_profile())
         .witnesses()
         .iter()
         .find(|witness| property.is_none_or(|wanted| wanted == witness.property));
-    let case = |seed, wanted| Case { wanted, ..Case::new(scenario, PROFILE, seed) };
+    let case = |seed, wanted| Case { wanted, ..Case::new(scenario, scenario.sanlock_profile(), seed) };
     // Search only if there is no given seed, and a property to search for.
     let (None, Some(wanted)) = (seed, property.or(expected.map(|witness| witness.property))) else {
         return Ok(record(&case(seed.unwrap_or(0), property)).1);

@@ -123,6 +123,7 @@ impl IndexArguments {
         // `without_leases` differs from `hardened` only for virtual machines.
         let profile = match self.profile {
             ProfileName::Sanlock385 => Profile::SANLOCK_3_8_5,
+            ProfileName::Sanlock51 => Profile::SANLOCK_5_1,
             ProfileName::Hardened | ProfileName::WithoutLeases => Profile::HARDENED,
         };
         let result = index::operate(&self.image, Index::parse(&self.index)?, self.operation()?, profile)?;

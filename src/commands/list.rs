@@ -102,6 +102,9 @@ struct ListedScenario {
     /// The expected result under this profile, as in the next two fields.
     hardened: String,
     sanlock_3_8_5: String,
+    /// `None`: the scenario does not need sanlock 5.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sanlock_5_1: Option<String>,
     /// `None` for scenarios without VMs.
     #[serde(skip_serializing_if = "Option::is_none")]
     without_leases: Option<String>,
@@ -194,7 +197,11 @@ fn listing() -> Listing {
         beyond: scenario.beyond,
         hosts: scenario.hosts.len(),
         hardened: scenario.expected(ProfileName::Hardened).to_string(),
-        sanlock_3_8_5: scenario.expected(ProfileName::Sanlock385).to_string(),
+        sanlock_3_8_5: match scenario.can_run_under(ProfileName::Sanlock385) {
+            true => scenario.expected(ProfileName::Sanlock385).to_string(),
+            false => "-".to_owned(),
+        },
+        sanlock_5_1: scenario.needs_sanlock_5().then(|| scenario.expected(ProfileName::Sanlock51).to_string()),
         without_leases: (!scenario.vms.is_empty()).then(|| scenario.expected(ProfileName::WithoutLeases).to_string()),
         name: scenario.name,
     });
@@ -377,13 +384,16 @@ impl Listing {
         let cells = |cells: &[&str]| cells.iter().map(|cell| (*cell).to_owned()).collect::<Vec<_>>();
         let fault_model = |beyond: bool| if beyond { "beyond" } else { "within" };
         let scenario = |it: &ListedScenario| {
-            cells(&[&it.name, fault_model(it.beyond), &it.hardened, &it.sanlock_3_8_5, &it.title])
+            let sanlock = it.sanlock_5_1.as_ref().map_or(it.sanlock_3_8_5.clone(), |result| format!("5.1: {result}"));
+            cells(&[&it.name, fault_model(it.beyond), &it.hardened, &sanlock, &it.title])
         };
         let world = |it: &ListedWorld| {
             let states = it.unique_states.map_or("-".to_owned(), |states| states.to_string());
             let length = if it.long { "long" } else { "short" };
             let [sanlock, hardened, without] =
                 ProfileName::ALL.map(|profile| it.expected.get(profile.id()).map_or("-", String::as_str));
+            let of_5_1 = it.expected.get(ProfileName::Sanlock51.id()).map(|result| format!("5.1: {result}"));
+            let sanlock = of_5_1.as_deref().unwrap_or(sanlock);
             cells(&[&it.name, fault_model(it.beyond), length, &states, hardened, sanlock, without, &it.title])
         };
         let property = |it: &ListedProperty| cells(&[it.name, it.violation, it.title]);

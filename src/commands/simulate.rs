@@ -122,14 +122,15 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    /// Returns the profile that the arguments choose: that of `--profile`, or `sanlock_3_8_5` with `--sanlock`.
-    fn chosen_profile(&self) -> Option<ProfileName> {
-        self.profile.or(self.real.are_given().then_some(sanlock::PROFILE))
+    /// Returns the profile that the arguments choose: that of `--profile`, or with `--sanlock` that of the scenario's
+    /// release.
+    fn chosen_profile(&self, scenario: &Scenario) -> Option<ProfileName> {
+        self.profile.or(self.real.are_given().then(|| scenario.sanlock_profile()))
     }
 
     /// Returns the profile whose result for a scenario determines the exit status.
     fn profile_of(&self, scenario: &Scenario) -> ProfileName {
-        self.chosen_profile().unwrap_or_else(|| scenario.usual_profile())
+        self.chosen_profile(scenario).unwrap_or_else(|| scenario.usual_profile())
     }
 
     /// Returns the seeds and the options of the campaigns. With `--shard`, the seeds are only those of that part.
@@ -288,6 +289,12 @@ fn select_scenarios(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<String>
     };
     let with_behaviours = |scenario: Scenario| {
         let profile = arguments.profile_of(&scenario);
+        if profile == ProfileName::Sanlock385 && scenario.needs_sanlock_5() {
+            let name = &scenario.name;
+            return Err(Misuse::new(format_args!(
+                "--profile: expected sanlock_5_1 or hardened for {name}, which needs sanlock 5, found {profile}"
+            )));
+        }
         arguments.behaviours.apply(scenario, profile)
     };
     let scenarios = scenarios.into_iter().map(with_behaviours).collect::<Result<Vec<_>, _>>()?;

@@ -59,7 +59,7 @@ pub(crate) struct Arguments {
 impl Arguments {
     /// Returns the profile of `--profile`, or else that of the scenario, or else the one that hosts run.
     fn profile_of(&self, scenario: &Scenario) -> ProfileName {
-        self.profile.or(scenario.profile).unwrap_or(ProfileName::Sanlock385)
+        self.profile.or(scenario.profile).unwrap_or_else(|| scenario.sanlock_profile())
     }
 }
 

@@ -136,6 +136,7 @@ verbs! {
         "power-loss" PowerLoss {}
         "power-on" PowerOn {}
         "rename" Rename { name }
+        "upgrade" Upgrade {}
         "kill-daemon" KillDaemon {}
         "start-daemon" StartDaemon {}
         "kill-wdmd" KillWdmd {}

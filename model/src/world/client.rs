@@ -50,6 +50,7 @@ impl World {
                     | Request::Call { place, .. }
                     | Request::ReadOwners { place, .. }
                     | Request::ReadLockspace { place, .. } => self.storage.check_place(*place)?,
+                    Request::MarkDead { .. } => self.check_fencing(request)?,
                     _ => {}
                 }
                 Ok(FREE)
@@ -99,6 +100,9 @@ impl World {
     pub(super) fn carry_out_client_action(&mut self, action: &Action, sink: &mut dyn Sink) -> Option<Host> {
         match *action {
             Action::Ask { host, process, ref request } => {
+                if let Request::MarkDead { .. } = request {
+                    self.note_fencing(request);
+                }
                 self.send_request(host, process, request, sink);
                 Some(host)
             }

@@ -55,6 +55,11 @@ impl Guests {
         self.writes.values().any(|write| (write.host, write.process, write.ghost) == (host, process, None))
     }
 
+    /// Whether a write of any guest of the host is in flight, be it a ghost or not.
+    pub(super) fn has_writes_of(&self, host: Host) -> bool {
+        self.writes.values().any(|write| write.host == host)
+    }
+
     /// Passes the latest landing time of each ghost write to `instants`, which may change it. Skips ghosts that may
     /// land at any time.
     pub(super) fn visit_instants(&mut self, instants: &mut dyn FnMut(&mut Instant)) {

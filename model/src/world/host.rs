@@ -46,6 +46,10 @@ pub(super) struct HostState {
     pub(super) children: Vec<(Process, Vec<Use>)>,
     /// The new host name, if the host was reinstalled.
     pub(super) name: Option<Name>,
+    /// Whether sanlock 5 was installed during the run.
+    pub(super) is_upgraded: bool,
+    /// Whether the host was marked dead since it booted, because its access to a disk is revoked.
+    pub(super) is_locked_out: bool,
     /// How many resources the daemon held or worked on after the last step. If fewer remain, the world checks that the
     /// host's records no longer claim the resources that the daemon has given up.
     pub(super) claims: usize,

@@ -35,6 +35,10 @@ impl World {
                 true => Err(Illegal::On),
                 false => Ok(FREE),
             },
+            Action::Upgrade { host } => match self.existing_host(host)?.is_upgraded {
+                true => Err(Illegal::SoAlready),
+                false => Ok(FREE),
+            },
             Action::Rename { host, name } => {
                 if self.existing_host(host)?.on {
                     return Err(Illegal::On);
@@ -104,6 +108,10 @@ impl World {
                 self.power_on(host, sink);
                 Some(host)
             }
+            Action::Upgrade { host } => {
+                self.host_mut(host).is_upgraded = true;
+                None
+            }
             Action::Rename { host, name } => {
                 self.host_mut(host).name = Some(name);
                 None
@@ -159,7 +167,12 @@ impl World {
         self.end_daemon(host);
         let state = self.host_mut(host);
         // Only the name survives. The list of stalls is kept for its allocation.
-        *state = HostState { stalled: std::mem::take(&mut state.stalled), name: state.name, ..HostState::off() };
+        *state = HostState {
+            stalled: std::mem::take(&mut state.stalled),
+            name: state.name,
+            is_upgraded: state.is_upgraded,
+            ..HostState::off()
+        };
         state.stalled.clear();
         // The clock of a host without power has no effect. It continues so that it always shows a time.
         let clock = &mut self.clocks[usize::from(host.0)];

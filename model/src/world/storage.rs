@@ -27,7 +27,7 @@ use sim_disk::{
 const EINVAL: u16 = 22;
 
 /// The path of a host whose access is revoked. Its I/Os fail with EBADE: a reservation conflict.
-const REVOKED: PathState = PathState::Failing(52);
+pub(super) const REVOKED: PathState = PathState::Failing(52);
 
 /// Within the fault model, disks write this many bytes atomically, even if a write is torn.
 const ATOMIC: u64 = 512;
@@ -509,6 +509,10 @@ impl World {
         | Action::SplitOff { host, .. } = *action
         {
             self.existing_host(host)?;
+        }
+        if let Action::Register { host, .. } = *action {
+            let is_marked = self.host(host).on && self.host(host).is_locked_out;
+            self.limits.check_fault_model(is_marked, "a host that was marked dead gets its access back")?;
         }
         let cost = self.storage.may(at, action, &self.limits)?;
         if let Action::Complete { disk, io, .. } = *action {

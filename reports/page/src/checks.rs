@@ -98,7 +98,7 @@ impl ChecksPage<'_> {
             section("See it yourself", self.commands(&wrong, command_of)),
             more.clone(),
             self.all_checks_section(&wrong),
-            engines::section(version)
+            engines::section(version, &self.profiles().iter().filter_map(|id| id.parse().ok()).collect::<Vec<_>>())
         );
         // The first line of the page says what has run, and how much.
         let origin = format!(
@@ -189,7 +189,8 @@ impl ChecksPage<'_> {
 
     /// Returns the names of the profiles under which any check has run, in the order of the columns.
     fn profiles(&self) -> Vec<&'static str> {
-        let all = [ProfileName::Hardened, ProfileName::Sanlock385, ProfileName::WithoutLeases].map(ProfileName::id);
+        let all = [ProfileName::Hardened, ProfileName::Sanlock385, ProfileName::Sanlock51, ProfileName::WithoutLeases]
+            .map(ProfileName::id);
         all.into_iter().filter(|id| self.judged.iter().any(|check| check.profile == *id)).collect()
     }
 

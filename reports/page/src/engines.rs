@@ -13,31 +13,40 @@ pub(crate) const HARDENED: &str =
 /// Names what has managed the leases in a run, within a sentence.
 pub(crate) fn name(case: &Case<'_>) -> String {
     match (&case.scenario.external, case.profile) {
-        (None, ProfileName::Sanlock385) => format!("leaselab's reimplementation of {}", engine(case)),
+        (None, ProfileName::Sanlock385 | ProfileName::Sanlock51) => {
+            format!("leaselab's reimplementation of {}", engine(case))
+        }
         (None, ProfileName::Hardened) => format!("{}, which exists only within leaselab", engine(case)),
         _ => engine(case),
     }
 }
 
 /// Returns the section that explains the names of the engines. `real` is the version of the real sanlock, if that has
-/// run.
-pub(crate) fn section(real: Option<&str>) -> Html {
-    let sanlock = match real {
-        Some(version) => html!(
-            "On this page, the real program: sanlock {} ran unmodified on each host with this profile. Time, disks and \
-             watchdog devices were simulated.",
-            version
-        ),
-        None => html!(
-            "leaselab&rsquo;s reimplementation of sanlock 3.8.5, with its weak points. No real sanlock ran for this \
-             page. <code>leaselab confirm</code> tries a finding with an installed sanlock."
-        ),
-    };
+/// run. `profiles` are those of the page. If none is a release of sanlock, the section explains `sanlock_3_8_5`.
+pub(crate) fn section(real: Option<&str>, profiles: &[ProfileName]) -> Html {
+    let mut releases =
+        ProfileName::EVERY.iter().filter(|it| it.is_sanlock() && profiles.contains(it)).collect::<Vec<_>>();
+    if releases.is_empty() {
+        releases.push(&ProfileName::Sanlock385);
+    }
+    let releases = releases.into_iter().map(|profile| {
+        let sanlock = match real {
+            Some(version) => html!(
+                "On this page, the real program: sanlock {} ran unmodified on each host with this profile. Time, disks \
+                 and watchdog devices were simulated.",
+                version
+            ),
+            None => html!(
+                "leaselab&rsquo;s reimplementation of sanlock {}, with its weak points. No real sanlock ran for this \
+                 page. <code>leaselab confirm</code> tries a finding with an installed sanlock.",
+                profile.release().unwrap_or_default()
+            ),
+        };
+        html!("<dt>{}</dt> <dd>{}</dd>\n", *profile, sanlock)
+    });
     let terms = html!(
-        "<dl class=terms><dt>{}</dt> <dd>{}</dd>\n\
-         <dt>{}</dt> <dd>The protocol of sanlock with all known weak points fixed. {}</dd></dl>",
-        ProfileName::Sanlock385,
-        sanlock,
+        "<dl class=terms>{}<dt>{}</dt> <dd>The protocol of sanlock with all known weak points fixed. {}</dd></dl>",
+        releases.collect::<Html>(),
         ProfileName::Hardened,
         HARDENED
     );

@@ -229,7 +229,7 @@ impl Trials<'_> {
             // The engine already has all known fixes.
             (None, ProfileName::Hardened) if scenario.behaviours.without.is_empty() => None,
             (None, ProfileName::Hardened) => try_hardened(),
-            (None, ProfileName::Sanlock385) => {
+            (None, ProfileName::Sanlock385 | ProfileName::Sanlock51) => {
                 // Prefer the fix of one weak point. It also gives the cause, and may have advice for operators.
                 let single = self.find_weak_point(property, run, without).and_then(|point| {
                     let text =

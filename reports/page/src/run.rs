@@ -70,7 +70,7 @@ impl RunPage<'_> {
             self.events_section(&timeline),
             self.certainty_section(),
             self.reproduction_section(),
-            engines::section(self.real().as_deref()),
+            engines::section(self.real().as_deref(), &[self.head.sanlock_profile()]),
         ];
         // The first line of the page says where the run is from, and which clock its times use.
         let engine = engines::name(&case);

@@ -23,7 +23,7 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
         section("All figures", html!("{}{}", caption, figures_table(comparison, &figures, winner))),
         section("Before you change a timeout", warning),
         section("See it yourself", command(again)),
-        crate::engines::section(None),
+        crate::engines::section(None, &[]),
     ];
     let advice = comparison.advice.iter().map(|advice| advice.text.clone());
     let lead = comparison.danger().into_iter().chain(advice).chain([format!("The scenario: {}", shown(title))]);

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 /// the hardened engine.
 pub(super) const fn answer_column(profile: ProfileName) -> usize {
     match profile {
-        ProfileName::Sanlock385 => 0,
+        ProfileName::Sanlock385 | ProfileName::Sanlock51 => 0,
         ProfileName::Hardened | ProfileName::WithoutLeases => 1,
     }
 }

@@ -2,7 +2,7 @@
 //! text, so a trace contains them.
 //!
 //! A *behaviour* is a point in which the lease engine, wdmd (the watchdog daemon), libvirt or vdsm has two variants:
-//! the real one, and a safe one. A *profile* chooses all of them: `sanlock_3_8_5` the real ones, `hardened` and
+//! the real one, and a safe one. A *profile* chooses all of them: `sanlock_3_8_5` and `sanlock_5_1` the real ones, `hardened` and
 //! `without_leases` the safe ones.
 //!
 //! ```toml
@@ -20,7 +20,7 @@ use model::setup::{LateClose, WdmdProfile};
 /// The behaviours that differ from the profile.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Behaviours {
-    /// Behaviours of `hardened` that `sanlock_3_8_5` gets.
+    /// Behaviours of `hardened` that `sanlock_3_8_5` or `sanlock_5_1` gets.
     pub with: Vec<String>,
     /// Behaviours of `hardened` that are replaced by those of 3.8.5.
     pub without: Vec<String>,
@@ -59,14 +59,14 @@ impl Behaviours {
     /// Returns the names of the behaviours that the scenario switches to the other variant under this profile.
     pub fn of(&self, profile: ProfileName) -> &[String] {
         match profile {
-            ProfileName::Sanlock385 => &self.with,
+            ProfileName::Sanlock385 | ProfileName::Sanlock51 => &self.with,
             ProfileName::Hardened | ProfileName::WithoutLeases => &self.without,
         }
     }
 
     /// Returns whether a behaviour of libvirt or vdsm is the safe one under this profile.
     pub(crate) fn is_safe(&self, behaviour: &str, profile: ProfileName) -> bool {
-        let is_safe_by_default = profile != ProfileName::Sanlock385;
+        let is_safe_by_default = !profile.is_sanlock();
         let is_switched = self.of(profile).iter().any(|name| name == behaviour);
         is_switched != is_safe_by_default
     }
@@ -86,8 +86,10 @@ impl Behaviours {
         let of_vdsm_and_libvirt = [SAFE_XLEASES, RESUMED_VERSION, DRAINED_RELEASE];
         let switched = self.of(profile).iter().filter(|name| !of_vdsm_and_libvirt.contains(&name.as_str()));
         match profile {
-            ProfileName::Sanlock385 => {
-                switched.fold((Profile::SANLOCK_3_8_5, WdmdProfile::SANLOCK_3_8_5), |(engine, wdmd), name| {
+            ProfileName::Sanlock385 | ProfileName::Sanlock51 => {
+                let release =
+                    if profile == ProfileName::Sanlock51 { Profile::SANLOCK_5_1 } else { Profile::SANLOCK_3_8_5 };
+                switched.fold((release, WdmdProfile::SANLOCK_3_8_5), |(engine, wdmd), name| {
                     match name == LATE_CLOSE {
                         // `late_close` belongs to wdmd. All other names that are left belong to the engine.
                         true => (engine, wdmd.closing_late(LateClose::Silent)),

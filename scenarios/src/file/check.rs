@@ -43,11 +43,16 @@ pub struct CheckPlan {
     pub tick: u64,
     /// The number of different states under each profile, in the order of [`ProfileName::ALL`]. `None`: unknown.
     pub unique: [Option<u64>; ProfileName::ALL.len()],
+    /// The same under `sanlock_5_1`.
+    pub unique_5_1: Option<u64>,
 }
 
 impl CheckPlan {
     /// Returns the number of different states under this profile, if it is known.
     pub fn unique(&self, profile: ProfileName) -> Option<u64> {
+        if profile == ProfileName::Sanlock51 {
+            return self.unique_5_1;
+        }
         ProfileName::ALL.iter().zip(self.unique).find(|(known, _)| **known == profile).and_then(|(_, count)| count)
     }
 

@@ -3,7 +3,7 @@
 
 use crate::file::profile::ProfileName;
 use crate::file::random::{Range, Signed};
-use lease_core::format::Geometry;
+use lease_core::format::{Geometry, LeaseFormat};
 use model::setup::Device;
 
 /// The configuration of a host.
@@ -28,6 +28,8 @@ pub struct HostPlan {
     pub device: Device,
     /// Whether sanlock uses a watchdog.
     pub use_watchdog: bool,
+    /// Whether the host's joins ask for the watchdog. Only sanlock 5 can join without it.
+    pub join_watchdog: bool,
     /// The time between two renewals, as a multiple of io_timeout: 2 as in sanlock, unless the scenario defines a state
     /// space to search.
     pub renewal_interval: u64,
@@ -36,6 +38,9 @@ pub struct HostPlan {
     pub failure_age: u64,
     /// The engine of this host. `None`: the engine under test.
     pub profile: Option<ProfileName>,
+    /// The release of sanlock with which the host starts, as its profile. Under `hardened` it only limits the formats
+    /// that the host can use. `None`: that of the engine under test.
+    pub release: Option<ProfileName>,
     /// The seconds between two tests by wdmd.
     pub test_interval: u64,
     /// The seconds between SIGTERM and SIGKILL.
@@ -69,6 +74,8 @@ pub struct LockspacePlan {
     /// The byte offset of the area.
     pub offset: u64,
     pub geometry: Geometry,
+    /// The kind of lease of the lockspace and its resources.
+    pub format: LeaseFormat,
 }
 
 /// The configuration of a resource.

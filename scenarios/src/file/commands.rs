@@ -4,7 +4,7 @@
 
 use crate::file::faults::Fault;
 use lease_core::api::{Mode, Restricted, Setting, Terms};
-use lease_core::format::Name;
+use lease_core::format::{LeaseFormat, Name};
 
 /// A command of a scripted client process. Resources are given by their index.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -75,6 +75,23 @@ pub enum AdminCommand {
     Reinstall(Name),
     /// Initialises a resource with a tool that writes this version of the format.
     InitAs { resource: u16, major: u16, minor: u16 },
+    /// Formats areas again, in use or not.
+    Format {
+        lockspace: u8,
+        /// The only area to format. `None`: the lockspace and all its resources.
+        resource: Option<u16>,
+        format: LeaseFormat,
+    },
+    /// Declares another host dead.
+    MarkDead {
+        lockspace: u8,
+        /// The index of that host.
+        dead: u8,
+        /// `None`: the generation that its record has on disk.
+        generation: Option<u64>,
+    },
+    /// Installs sanlock 5. The host runs it from the next start of its daemon.
+    Upgrade,
 }
 
 impl ClientCommand {
@@ -99,6 +116,9 @@ impl AdminCommand {
             AdminCommand::Config(..)
             | AdminCommand::JoinAs { .. }
             | AdminCommand::InitAs { .. }
+            | AdminCommand::Format { .. }
+            | AdminCommand::MarkDead { .. }
+            | AdminCommand::Upgrade
             | AdminCommand::InquireLockspace { .. } => None,
         }
     }

@@ -180,6 +180,10 @@ faults! {
     RepeatOrders = "repeat-orders", Timed, false;
     /// What a host reports to the manager at this moment arrives again after `lasts`.
     RepeatReport = "repeat-report", Timed, false;
+    /// A compare-and-write lands, but is never answered, so its host aborts it.
+    CawUnanswered = "caw-unanswered", Io, false;
+    /// A compare-and-write never reaches the disk, so its host aborts it.
+    CawLost = "caw-lost", Io, false;
 }
 
 /// Earlier names of faults and commands, with the current ones.
@@ -220,9 +224,14 @@ impl Fault {
         Fault::ALL.iter().copied().find(|fault| fault.id() == id)
     }
 
-    /// Returns whether the fault needs virtual machines. Such faults are the last in [`Fault::ALL`], from `CutLink` on.
+    /// Returns whether the fault needs virtual machines. Such faults follow each other in [`Fault::ALL`].
     pub const fn is_about_vms(self) -> bool {
-        self.index() >= Fault::CutLink.index()
+        self.index() >= Fault::CutLink.index() && self.index() <= Fault::RepeatReport.index()
+    }
+
+    /// Returns whether the fault happens only to a compare-and-write.
+    pub const fn is_about_caw(self) -> bool {
+        matches!(self, Fault::CawUnanswered | Fault::CawLost)
     }
 
     /// Returns how long the fault lasts if the scenario does not state `lasts`, in microseconds. Zero for faults that

@@ -59,7 +59,9 @@ use crate::file::profile::ProfileName;
 use crate::file::random::Range;
 use crate::file::reader::{BadScenario, Located, MistakeKind, Names, Reader, Source, line_ends};
 use crate::file::records::RecordPlan;
-use crate::file::scenario::{Expected, RunPlan, Scenario, Style, Witness, Workload, profiles_of};
+use crate::file::scenario::{
+    Expected, RunPlan, Scenario, Style, Witness, Workload, needs_sanlock_5, possible_profiles,
+};
 use crate::file::vms;
 use crate::file::{language, released, typography};
 use cast::{Cast, Plans};
@@ -217,9 +219,10 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         reader.table("incident", |table| Ok((IncidentClock::read(table, &hosts)?, LoggedOutage::read_all(table)?)))?;
     let incident = is_incident.then_some(clock);
     let limits = reader.table("limits", read_limits)?;
-    let profiles = profiles_of(check.as_ref().map(|(_, check)| check), has_vms);
+    let is_new = needs_sanlock_5(&hosts, &lockspaces, &script);
+    let profiles = possible_profiles(check.as_ref().map(|(_, check)| check), has_vms, is_new).collect::<Vec<_>>();
     let (run, profile) =
-        reader.table("run", |table| Ok((read_run(table, has_vms)?, read_profile(table, profiles)?)))?;
+        reader.table("run", |table| Ok((read_run(table, has_vms)?, read_profile(table, &profiles)?)))?;
     refuse_profile_keys(reader, &["profile", "engine"])?;
 
     // The cluster and the expected results must fit the state space.
@@ -227,7 +230,8 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         check
             .check_cluster(&hosts, &resources, &vms)
             .map_err(|(expected, found)| reader.error(*at, "[check]", expected, found))?;
-        let results = [&expect.sanlock, &expect.hardened, &expect.without_leases];
+        let sanlock_5_1 = expect.sanlock_5_1.as_ref().unwrap_or(&expect.sanlock);
+        let results = [&expect.sanlock, sanlock_5_1, &expect.hardened, &expect.without_leases];
         if check.states.is_none() && results.contains(&&Expected::HoldsWithinBound) {
             let expected = "states = N, for \"holds within the bound\" is expected";
             return Err(reader.error(*at, "[check]", expected, "no bound"));
@@ -265,6 +269,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         check: check.map(|(_, check)| check),
         behaviours: reader.table("behaviours", Behaviours::read)?,
         expect_sanlock: expect.sanlock,
+        expect_sanlock_5_1: expect.sanlock_5_1,
         expect_hardened: expect.hardened,
         expect_without_leases: expect.without_leases,
         bugs: expect.bugs,
@@ -288,8 +293,9 @@ struct Allowances {
 struct ExpectTable {
     beyond: bool,
     bugs: Vec<String>,
-    /// This field and the next two: the expected result under each profile.
+    /// This field and the next three: the expected result under each profile.
     sanlock: Expected,
+    sanlock_5_1: Option<Expected>,
     hardened: Expected,
     without_leases: Expected,
     pinned: Vec<u64>,
@@ -301,6 +307,10 @@ fn read_expect_table(table: &mut Reader<'_>, has_check: bool, has_vms: bool) -> 
         beyond: table.flag("beyond", false)?,
         bugs: read_bugs(table)?,
         sanlock: read_expectation(table, "sanlock_3_8_5", has_check)?,
+        sanlock_5_1: {
+            let is_stated = table.has("sanlock_5_1");
+            Some(read_expectation(table, "sanlock_5_1", has_check)?).filter(|_| is_stated)
+        },
         hardened: read_expectation(table, "hardened", has_check)?,
         // Only virtual machines can run without leases.
         without_leases: if has_vms { read_expectation(table, "without_leases", has_check)? } else { Expected::Holds },

@@ -13,18 +13,41 @@ pub enum ProfileName {
     /// Virtual machines start without their leases. This shows why leases are necessary. Only scenarios with virtual
     /// machines have this profile.
     WithoutLeases,
+    /// The engine behaves as sanlock 5.1.1 with both kinds of lease, including its weak points.
+    Sanlock51,
 }
 
 impl ProfileName {
-    /// The profiles with leases, one for each engine.
+    /// The engines under which a scenario in the format of sanlock 3 runs. Ask a scenario for its own:
+    /// [`Scenario::profiles`](crate::Scenario::profiles).
     pub const ENGINES: [ProfileName; 2] = [ProfileName::Sanlock385, ProfileName::Hardened];
 
+    /// The same, and the profile without leases.
     pub const ALL: [ProfileName; 3] = [ProfileName::Sanlock385, ProfileName::Hardened, ProfileName::WithoutLeases];
+
+    /// Every profile, in the order in which results list them.
+    pub const EVERY: &[ProfileName] =
+        &[ProfileName::Sanlock385, ProfileName::Sanlock51, ProfileName::Hardened, ProfileName::WithoutLeases];
+
+    /// Whether the profile is that of a release of sanlock.
+    pub const fn is_sanlock(self) -> bool {
+        self.release().is_some()
+    }
+
+    /// Returns the release of sanlock that the profile behaves as. `None`: the engine is the hardened one.
+    pub const fn release(self) -> Option<&'static str> {
+        match self {
+            ProfileName::Sanlock385 => Some("3.8.5"),
+            ProfileName::Sanlock51 => Some("5.1.1"),
+            ProfileName::Hardened | ProfileName::WithoutLeases => None,
+        }
+    }
 
     /// Returns the name on the command line, in scenarios and in results.
     pub const fn id(self) -> &'static str {
         match self {
             ProfileName::Sanlock385 => "sanlock_3_8_5",
+            ProfileName::Sanlock51 => "sanlock_5_1",
             ProfileName::Hardened => "hardened",
             ProfileName::WithoutLeases => "without_leases",
         }
@@ -46,14 +69,16 @@ impl FromStr for ProfileName {
         let bare = |text: &str| text.to_lowercase().replace([' ', '_', '-', '.'], "");
         let in_sentences = |profile| match profile {
             ProfileName::Sanlock385 => "3.8.5",
+            ProfileName::Sanlock51 => "sanlock 5.1.1",
             ProfileName::Hardened => "the hardened engine",
             ProfileName::WithoutLeases => "VMs without leases",
         };
         // Earlier versions wrote "machines" in place of "VMs".
         let wanted = bare(text).replace("machineswithout", "vmswithout");
-        ProfileName::ALL
-            .into_iter()
+        ProfileName::EVERY
+            .iter()
+            .copied()
             .find(|profile| [profile.id(), in_sentences(*profile)].map(bare).contains(&wanted))
-            .ok_or_else(|| format!("expected sanlock_3_8_5, hardened or without_leases, found {text:?}"))
+            .ok_or_else(|| format!("expected sanlock_3_8_5, sanlock_5_1, hardened or without_leases, found {text:?}"))
     }
 }

@@ -219,6 +219,11 @@ impl<'a> Reader<'a> {
         self.rest.get(key).is_some_and(|(_, value)| matches!(value.get_ref(), DeValue::Table(_)))
     }
 
+    /// Returns whether this key has the value `false`, and was not read yet.
+    pub(crate) fn holds_false(&self, key: &str) -> bool {
+        self.rest.get(key).is_some_and(|(_, value)| matches!(value.get_ref(), DeValue::Boolean(false)))
+    }
+
     /// Returns the value of this key, if it is a text and was not read yet.
     pub(crate) fn peek_text(&self, key: &str) -> Option<&str> {
         self.rest.get(key)?.1.get_ref().as_str()

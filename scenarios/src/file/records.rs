@@ -107,7 +107,7 @@ impl RecordPlan {
         let flags = |usual: u32| if minor < STATES_SIZE { 0 } else { usual };
         match self.kind {
             Kind::Delta { lockspace, name, io_timeout, event } => {
-                let LockspacePlan { name: ref space, storage, offset, geometry } = lockspaces[lockspace];
+                let LockspacePlan { name: ref space, storage, offset, geometry, format } = lockspaces[lockspace];
                 let fresh = DeltaLease::fresh(geometry, to_name(space), io_timeout);
                 let lease = DeltaLease {
                     version: version(fresh.version),
@@ -120,7 +120,7 @@ impl RecordPlan {
                     ..fresh
                 };
                 let place = Place { disk: DiskId(storage), offset: offset + geometry.delta_offset(id) };
-                vec![(place, geometry, lease.sector(&Bitmap::EMPTY))]
+                vec![(place, geometry, format.of_delta(lease).sector(&Bitmap::EMPTY))]
             }
             Kind::Leader { resource, is_shared } => {
                 let area = &resources[resource];
@@ -142,7 +142,7 @@ impl RecordPlan {
                     write_timestamp: stamp,
                     ..fresh
                 };
-                let mut sectors = vec![(place(0), geometry, leader.sector())];
+                let mut sectors = vec![(place(0), geometry, space.format.of_leader(leader).sector())];
                 if is_shared {
                     let mode = ModeBlock { flags: ModeBlock::SHARED, generation };
                     let (mbal, flags) = (Mbal(id.0), HostBlock::RELEASED);

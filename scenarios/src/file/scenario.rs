@@ -20,7 +20,7 @@ use crate::file::reader::BadScenario;
 use crate::file::records::RecordPlan;
 use crate::file::vms::{ManagerPlan, StoragePlan, VmCommand, VmPlan};
 use lease_core::api::{EventTerms, IndexOperation, Request};
-use lease_core::format::{Geometry, HostEvent};
+use lease_core::format::{Geometry, HostEvent, LeaseFormat};
 use model::action::Part;
 use model::history::Property;
 use model::limits::Budget;
@@ -124,9 +124,11 @@ pub struct Scenario {
     pub check: Option<CheckPlan>,
     /// Behaviours that differ from the profile.
     pub behaviours: Behaviours,
-    /// Real programs for the hosts that have the profile `sanlock_3_8_5`. They are not a part of the text.
+    /// Real programs for the hosts that have the profile of a release of sanlock. They are not a part of the text.
     pub external: Option<model::external::External>,
     pub expect_sanlock: Expected,
+    /// `None`: as under `sanlock_3_8_5`.
+    pub expect_sanlock_5_1: Option<Expected>,
     pub expect_hardened: Expected,
     pub expect_without_leases: Expected,
     /// The known bugs that the scenario is about: see [`crate::KNOWN_BUGS`].
@@ -432,6 +434,17 @@ pub enum IoOutcome {
         /// Not before the I/O takes effect.
         answer: Range,
     },
+    /// The disk serves a read in two pieces. The times are in microseconds after its issue.
+    Split {
+        /// The sector of the area at which the second piece begins. The outcome waits for a read that spans it.
+        cut: u64,
+        /// When the sectors before the cut are read.
+        head: Range,
+        /// When the other sectors are read.
+        tail: Range,
+        /// Not before both pieces are read.
+        answer: Range,
+    },
     /// An I/O fault happens to the I/O.
     Struck(Fault),
 }
@@ -497,15 +510,36 @@ impl Scenario {
     pub fn expected(&self, profile: ProfileName) -> &Expected {
         match profile {
             ProfileName::Sanlock385 => &self.expect_sanlock,
+            ProfileName::Sanlock51 => self.expect_sanlock_5_1.as_ref().unwrap_or(&self.expect_sanlock),
             ProfileName::Hardened => &self.expect_hardened,
             ProfileName::WithoutLeases => &self.expect_without_leases,
         }
     }
 
-    /// Returns the profiles under which the scenario can run. Only a scenario with virtual machines can run without
-    /// leases. If the scenario has a `[check]` table, the kind of its state space decides.
+    /// Returns the profile of the release of sanlock that the scenario is about: `sanlock_5_1` if the scenario needs
+    /// that release or names the profile in `[run]`, and otherwise `sanlock_3_8_5`.
+    pub fn sanlock_profile(&self) -> ProfileName {
+        let is_new = self.profile == Some(ProfileName::Sanlock51) || self.needs_sanlock_5();
+        if is_new { ProfileName::Sanlock51 } else { ProfileName::Sanlock385 }
+    }
+
+    /// Whether the scenario uses a format or a command that sanlock 3 does not have, or names a host's release.
+    pub fn needs_sanlock_5(&self) -> bool {
+        needs_sanlock_5(&self.hosts, &self.lockspaces, &self.script)
+    }
+
+    /// Whether the scenario can run under this profile. Only a scenario with virtual machines can run without leases.
+    /// If the scenario has a `[check]` table, the kind of its state space decides.
+    pub fn can_run_under(&self, profile: ProfileName) -> bool {
+        possible_profiles(self.check.as_ref(), !self.vms.is_empty(), self.needs_sanlock_5()).any(|it| it == profile)
+    }
+
+    /// Returns the profiles that the scenario is about: all under which it can run, except `sanlock_5_1` if the file
+    /// neither needs nor names it.
     pub fn profiles(&self) -> impl Iterator<Item = ProfileName> + use<> {
-        profiles_of(self.check.as_ref(), !self.vms.is_empty()).iter().copied()
+        let has_5_1 = self.expect_sanlock_5_1.is_some() || self.sanlock_profile() == ProfileName::Sanlock51;
+        possible_profiles(self.check.as_ref(), !self.vms.is_empty(), self.needs_sanlock_5())
+            .filter(move |profile| has_5_1 || *profile != ProfileName::Sanlock51)
     }
 
     /// Returns the profiles under which a gate judges the scenario: the one that its file names, or else all that it
@@ -528,11 +562,33 @@ impl Scenario {
     }
 }
 
+/// Whether a scenario with these hosts, lockspaces and events needs sanlock 5.
+pub(crate) fn needs_sanlock_5(hosts: &[HostPlan], lockspaces: &[LockspacePlan], script: &[ScriptedEvent]) -> bool {
+    let is_new = |event: &ScriptedEvent| match event.command {
+        Command::Admin(AdminCommand::Format { format, .. }) => format != LeaseFormat::Sanlock3,
+        Command::Admin(AdminCommand::MarkDead { .. } | AdminCommand::Upgrade)
+        | Command::Ask(_, Request::MarkDead { .. }) => true,
+        _ => false,
+    };
+    lockspaces.iter().any(|lockspace| lockspace.format != LeaseFormat::Sanlock3)
+        || hosts.iter().any(|host| host.release.is_some() || !host.join_watchdog)
+        || script.iter().any(is_new)
+}
+
 /// Returns the profiles under which a scenario with this state space, and with or without machines, can run.
-pub(crate) fn profiles_of(check: Option<&CheckPlan>, has_vms: bool) -> &'static [ProfileName] {
-    match check {
+pub(crate) fn possible_profiles(
+    check: Option<&CheckPlan>,
+    has_vms: bool,
+    needs_sanlock_5: bool,
+) -> impl Iterator<Item = ProfileName> + use<> {
+    let of_sanlock_3: &[ProfileName] = match check {
         Some(check) => check.profiles(),
         None if has_vms => &ProfileName::ALL,
         None => &ProfileName::ENGINES,
-    }
+    };
+    ProfileName::EVERY.iter().copied().filter(move |profile| match profile {
+        ProfileName::Sanlock385 if needs_sanlock_5 => false,
+        ProfileName::Sanlock51 => of_sanlock_3.contains(&ProfileName::Sanlock385),
+        _ => of_sanlock_3.contains(profile),
+    })
 }

@@ -17,7 +17,7 @@ use lease_core::api::{DiskId, Place};
 use lease_core::format::{Bitmap, DeltaLease, Geometry, Leader, Name};
 use lease_core::mutants::Mutant;
 use lease_core::numbers::{Generation, HostId, Lver, Time};
-use lease_core::profile::{Config, Parameters};
+use lease_core::profile::{Config, Formats, Parameters};
 use model::external::ExternalSetup;
 use model::history::Property;
 use model::setup::{
@@ -97,12 +97,12 @@ impl<'a> Case<'a> {
         World::new(Arc::new(self.setup.clone()), self.limits).with_external(self.external())
     }
 
-    /// Returns the scenario's real programs, and the hosts that run them: those with the profile `sanlock_3_8_5`.
+    /// Returns the scenario's real programs, and the hosts that run them: those with the profile of a release.
     /// `None`: the scenario has no real programs.
     pub fn external(&self) -> Option<ExternalSetup> {
         let (programs, mut hosts) = (self.scenario.external.clone()?, HostSet::default());
         let numbered = (0..=u8::MAX).map(Host).zip(&self.scenario.hosts);
-        let real = numbered.filter(|(_, plan)| plan.profile.unwrap_or(self.profile) == ProfileName::Sanlock385);
+        let real = numbered.filter(|(_, plan)| plan.profile.unwrap_or(self.profile).is_sanlock());
         real.for_each(|(host, _)| hosts.insert(host));
         Some(ExternalSetup { programs, hosts, seed: self.seed })
     }
@@ -112,7 +112,7 @@ impl<'a> Case<'a> {
     pub fn lacks(&self) -> Option<String> {
         let ExternalSetup { programs, hosts, .. } = self.external()?;
         if hosts.is_empty() {
-            return Some("none of its hosts has the profile sanlock_3_8_5".to_owned());
+            return Some(format!("none of its hosts has the profile {}", self.scenario.sanlock_profile()));
         }
         let mut numbered = (0..=u8::MAX).map(Host).zip(&self.setup.hosts);
         numbered.find_map(|(host, setup)| programs.0.lacks(setup).filter(|_| hosts.contains(host)))
@@ -172,7 +172,11 @@ fn draw_hosts(scenario: &Scenario, profile: ProfileName, seed: u64) -> (Vec<Host
             io_timeout,
         });
         let own_profile = plan.profile.unwrap_or(profile);
-        let (engine, wdmd) = scenario.behaviours.profiles(own_profile);
+        let release = plan.release.filter(|_| plan.profile.is_none() && profile.is_sanlock());
+        let (mut engine, wdmd) = scenario.behaviours.profiles(release.unwrap_or(own_profile));
+        if plan.release == Some(ProfileName::Sanlock385) && !own_profile.is_sanlock() {
+            engine.formats = Formats::Sanlock3;
+        }
         hosts.push(HostSetup {
             label: plan.label.clone(),
             config: Config {
@@ -181,6 +185,7 @@ fn draw_hosts(scenario: &Scenario, profile: ProfileName, seed: u64) -> (Vec<Host
                 parameters: Parameters {
                     watchdog_fire_timeout: watchdog,
                     use_watchdog: plan.use_watchdog,
+                    join_watchdog: plan.join_watchdog,
                     kill_grace: plan.kill_grace,
                     renewal_interval: plan.renewal_interval,
                     join_confirmation: if host_ids_are_shared {
@@ -262,7 +267,7 @@ fn lay_out(scenario: &Scenario, profile: ProfileName, hosts: Vec<HostSetup>) -> 
             .lockspaces
             .iter()
             .map(|area| LockspaceSetup {
-                format: Default::default(),
+                format: area.format,
                 name: to_name(&area.name),
                 place: Place { disk: DiskId(area.storage), offset: area.offset },
                 geometry: area.geometry,
@@ -311,7 +316,7 @@ fn initial_records(scenario: &Scenario) -> Vec<(Place, Geometry, Arc<[u8]>)> {
         let lockspace = &scenario.lockspaces[usize::from(resource.lockspace)];
         let fresh =
             Leader::fresh(resource.geometry, to_name(&lockspace.name), to_name(&resource.name), resource.num_hosts);
-        let leader = Leader { lver: Lver(resource.version), ..fresh };
+        let leader = lockspace.format.of_leader(Leader { lver: Lver(resource.version), ..fresh });
         (place(lockspace.storage, resource.offset), resource.geometry, leader.sector())
     });
     let joined = |host: &&HostPlan| host.generation > 0;
@@ -325,7 +330,11 @@ fn initial_records(scenario: &Scenario) -> Vec<(Place, Geometry, Arc<[u8]>)> {
                 ..DeltaLease::fresh(lockspace.geometry, to_name(&lockspace.name), host.io_timeout.low as u16)
             };
             let offset = lockspace.offset + lockspace.geometry.delta_offset(host_id);
-            (place(lockspace.storage, offset), lockspace.geometry, lease.sector(&Bitmap::default()))
+            (
+                place(lockspace.storage, offset),
+                lockspace.geometry,
+                lockspace.format.of_delta(lease).sector(&Bitmap::default()),
+            )
         })
     });
     let stated = scenario.records.iter().flat_map(|record| record.sectors(&scenario.lockspaces, &scenario.resources));

@@ -17,10 +17,9 @@ use crate::run::messages::Reply;
 use crate::run::network::{LinkFault, Packet};
 use crate::run::queue::Entry;
 use crate::run::steps::{QueuedStep, Undo};
-use crate::run::{hosts, io_outcomes, network, operator};
+use crate::run::{formatting, hosts, io_outcomes, network, operator};
 use lease_core::api::{DiskId, LsId, Setting, Task};
-use lease_core::format::{Leader, Name, RequestRecord};
-use lease_core::numbers::HostId;
+use lease_core::format::Name;
 use model::action::Part;
 use model::setup::{Host, LockspaceIx, ResourceIx};
 use model::{Action, Illegal, Instant};
@@ -144,7 +143,7 @@ pub(crate) fn inject_into(cx: &mut Simulation<'_>, fault: Fault, host: Host, las
         }
         Fault::Init => {
             let resource = cx.dice.faults.below(cx.case.setup.resources.len() as u64) as u16;
-            initialise(cx, ResourceIx(resource))
+            formatting::initialise(cx, ResourceIx(resource))
         }
         Fault::ProcessStop => {
             let alive = cx.world.processes(host).map(|(process, _)| process).collect::<Vec<_>>();
@@ -252,25 +251,6 @@ fn flip_bit(cx: &mut Simulation<'_>, offset: u64, bit: u64) -> Result<(), Illega
         bytes.pop();
     }
     cx.act(Action::Edit { disk: DiskId(0), offset, bytes: Arc::from(bytes) })
-}
-
-/// Initialises a resource on disk like `sanlock direct init`, as far as the hosts of this cluster can see it: a free
-/// leader, an empty request record, and no host blocks.
-pub(crate) fn initialise(cx: &mut Simulation<'_>, resource: ResourceIx) -> Result<(), Illegal> {
-    let area = &cx.case.setup.resources[usize::from(resource.0)];
-    let space = cx.case.setup.lockspaces[usize::from(area.lockspace.0)].name;
-    let (disk, start) = (area.place.disk, area.place.offset);
-    let sector = u64::from(area.geometry.sector());
-    let leader = Leader::fresh(area.geometry, space, area.name, area.num_hosts).sector();
-    let lockspace = usize::from(area.lockspace.0);
-    let host_ids = cx.case.scenario.hosts.iter().map(|host| HostId(host.host_id_in(lockspace)));
-    let block_offsets = host_ids.map(|host_id| area.geometry.block_offset(host_id));
-    let empty_blocks = block_offsets.map(|offset| (offset, Arc::default())).collect::<Vec<_>>();
-    let head = [(0, leader), (sector, RequestRecord::FRESH.sector())];
-    for (offset, bytes) in head.into_iter().chain(empty_blocks) {
-        cx.act(Action::Edit { disk, offset: start + offset, bytes })?;
-    }
-    Ok(())
 }
 
 /// Chooses a record that may be in use: one of the first sectors of a lockspace or a resource. Returns its byte offset.

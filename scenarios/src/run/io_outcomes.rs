@@ -27,6 +27,9 @@ use std::sync::Arc;
 
 const EIO: u16 = 5;
 
+/// A time after which a host has aborted a compare-and-write, in microseconds: more than the longest io_timeout.
+const AFTER_ABORT: u64 = 600_000_000;
+
 /// Gives access to the [`Ios`] of a run.
 pub(crate) trait HasIos: Actors {
     fn ios(&self) -> &Ios;
@@ -321,6 +324,14 @@ fn steps_of_fault(
             let answered = soon.after_micros(latency);
             Steps::new().then(soon, land(Landing::Whole)).then(answered, Step::End(Ending::LostAnswer(EIO)))
         }
+        // The answers of these two arrive only if the host is stalled and has not aborted the command.
+        Fault::CawUnanswered if is_compare_and_write(cx, disk, io) => {
+            let ends = soon.after_micros(AFTER_ABORT);
+            Steps::new().then(soon, land(Landing::Whole)).then(ends, Step::End(Ending::LostAnswer(EIO)))
+        }
+        Fault::CawLost if is_compare_and_write(cx, disk, io) => {
+            Steps::new().then(soon.after_micros(AFTER_ABORT), Step::End(Ending::Refused(EIO)))
+        }
         Fault::ShortIo => Steps::new().then(soon, Step::End(Ending::Short)),
         Fault::SplitRead if !write && sectors > 1 => {
             // Records are near the start of the area. So half of the splits are there.
@@ -366,6 +377,11 @@ fn steps_of_fault(
     })
 }
 
+/// Whether an I/O in flight is a compare-and-write.
+fn is_compare_and_write(cx: &Context<'_, impl HasIos>, disk: DiskId, io: IoId) -> bool {
+    cx.world.disk(disk).io(io).is_ok_and(|io| io.comparison().is_some())
+}
+
 /// Draws the steps of a write that lands in two parts, split at `bytes`. One part lands at `soon`. The other one lands
 /// at `late`, or never: then the write is answered with an error. `latency` is the latency of the answer.
 fn torn_write_steps(
@@ -403,7 +419,23 @@ fn scripted_outcome(
     let start = cx.world.disk(disk).io(io).ok()?.start();
     let sector = u64::from(cx.case.setup.disks[usize::from(disk.0)].sector_size);
     let record = cx.case.setup.record_at(disk, start * sector);
+    // Where a read has to be cut, counted from its start, for the cut to be at this sector of its area.
+    let within_read = |cut: u64| {
+        let setup = &cx.case.setup;
+        let (place, geometry) = match record?.0 {
+            setup::Area::Lockspace(index) => (setup.lockspace(index).place, setup.lockspace(index).geometry),
+            setup::Area::Resource(index) => (setup.resource(index).place, setup.resource(index).geometry),
+        };
+        let cut = ((place.offset + cut * u64::from(geometry.sector())) / sector).checked_sub(start)?;
+        (1..sectors).contains(&cut).then_some(cut)
+    };
+    let mut cut_at = 0;
     let index = cx.actors.ios().rules.iter().position(|rule| {
+        let fits = match rule.fate {
+            IoOutcome::Split { cut, .. } => within_read(cut).map(|cut| cut_at = cut).is_some(),
+            IoOutcome::Struck(fault) if fault.is_about_caw() => is_compare_and_write(cx, disk, io),
+            _ => true,
+        };
         let is_in_area = match (rule.area, record) {
             (Area::Any, _) => true,
             (Area::Delta, Some((setup::Area::Lockspace(_), _))) => true,
@@ -413,7 +445,7 @@ fn scripted_outcome(
             (Area::Index, None) => cx.case.setup.index_at(disk, start * sector).is_some(),
             _ => false,
         };
-        rule.host == host.0 && rule.write == write && is_in_area
+        rule.host == host.0 && rule.write == write && is_in_area && fits
     })?;
     if cx.actors.ios().rules[index].skip > 0 {
         cx.actors.ios_mut().rules[index].skip -= 1;
@@ -426,6 +458,18 @@ fn scripted_outcome(
             let answer = cx.dice.script.within(answer).max(effect);
             cx.happened[usize::from(rule.event)] = true;
             Some(steps_at(cx, write, effect, answer))
+        }
+        IoOutcome::Split { head, tail, answer, .. } => {
+            let [head, tail, answer] =
+                [head, tail, answer].map(|time| cx.now.after_micros(cx.dice.script.within(time)));
+            let mut pieces = [(head, 0, cut_at), (tail, cut_at, sectors - cut_at)];
+            pieces.sort_unstable();
+            let sample =
+                |steps: Steps, (at, from, count)| steps.then(at, Step::Sample(Sampling::Sectors { from, count }));
+            cx.happened[usize::from(rule.event)] = true;
+            Some(
+                pieces.into_iter().fold(Steps::new(), sample).then(answer.max(head).max(tail), Step::End(Ending::Done)),
+            )
         }
         IoOutcome::Struck(fault) => {
             let planned = PlannedFault { rate: 1, lasts: fault.usual_length(), hosts: HostSet::ALL };

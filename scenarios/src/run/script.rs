@@ -4,6 +4,7 @@
 //! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
 //! (`Illegal`). An *entry* is an item of the run's queue, which is scheduled for a time.
 
+use crate::file::commands::AdminCommand;
 use crate::file::faults::Fault;
 use crate::file::scenario::{Anchor, Command, ScriptedEvent};
 use crate::file::vms::VmCommand;
@@ -13,7 +14,7 @@ use crate::run::context::Phase;
 use crate::run::io_outcomes::Rule;
 use crate::run::queue::Entry;
 use crate::run::steps::QueuedStep;
-use crate::run::{hosts, injection, operator};
+use crate::run::{formatting, hosts, injection, operator};
 use lease_core::api::{DiskId, Request};
 use lease_core::format::Name;
 use model::action::Part;
@@ -58,6 +59,7 @@ pub(crate) fn step(cx: &mut Simulation<'_>, entry: Entry, index: u16) {
                     | Command::Rollback
                     | Command::Edit(..)
                     | Command::Init(_)
+                    | Command::Admin(AdminCommand::Format { .. })
                     | Command::Fault(Fault::CutAll)
                     | Command::Pool(_)
                     | Command::Hosted(_)
@@ -206,7 +208,7 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
         Command::HangUp(number) => processes::hang_up(cx, host, Process(*number)),
         Command::Garbage(number) => cx.act(Action::Garble { host, process: Process(*number) }),
         Command::Refuse { write } => injection::fail_ios(cx, host, *write, lasts),
-        Command::Init(resource) => injection::initialise(cx, ResourceIx(*resource)),
+        Command::Init(resource) => formatting::initialise(cx, ResourceIx(*resource)),
         Command::Fault(fault) => {
             let usual_length = cx.dice.script.within(fault.usual_length());
             injection::inject_into(cx, *fault, host, lasts.unwrap_or(usual_length))

@@ -38,7 +38,7 @@ pub fn retest(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool)
     let (profile, mutant, external) = match engine {
         EngineUnderTest::Recorded => (trace.profile, trace.mutant, trace.scenario.external.clone()),
         EngineUnderTest::Profile(profile) => (*profile, None, None),
-        EngineUnderTest::Real(real) => (ProfileName::Sanlock385, None, Some(real.clone())),
+        EngineUnderTest::Real(real) => (trace.sanlock_profile(), None, Some(real.clone())),
     };
     let is_same_kind = profile == trace.profile && external.is_some() == trace.scenario.external.is_some();
     let wanted = if let Claim::Violated(property) = trace.verdict { Some(property) } else { trace.wanted };

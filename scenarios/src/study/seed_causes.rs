@@ -101,7 +101,12 @@ impl Evidence for CauseSearch<'_> {
 
     /// Runs the seeds under 3.8.5 with these behaviours enabled, up to the first violation.
     fn search(&self, enabled_behaviours: Names<'_>) -> Result<Summary, String> {
-        Ok(self.run_seeds(&self.scenario_with(enabled_behaviours)?, ProfileName::Sanlock385, self.seeds.clone(), true))
+        Ok(self.run_seeds(
+            &self.scenario_with(enabled_behaviours)?,
+            self.scenario.sanlock_profile(),
+            self.seeds.clone(),
+            true,
+        ))
     }
 
     /// Describes the first violation of a campaign, and finds the behaviours that fix it. `candidates` has the
@@ -130,7 +135,7 @@ impl Evidence for CauseSearch<'_> {
                 .copied()
                 .filter(|name| !cause.closed_by.contains(name))
                 .collect::<Vec<_>>();
-            cause.without = self.count_violations(&self.scenario_with(&kept)?, ProfileName::Sanlock385).0;
+            cause.without = self.count_violations(&self.scenario_with(&kept)?, self.scenario.sanlock_profile()).0;
             // Only one cause at a time: two may each be superfluous only as long as the other stays.
             if cause.without.is_empty() && unneeded.is_empty() {
                 unneeded.extend(cause.closed_by.iter().filter(|name| !known.contains(name)));
@@ -144,11 +149,11 @@ impl CauseSearch<'_> {
     /// Finds all causes, and counts the failing seeds before their fixes, after them, and under `hardened`.
     fn analysis(&self) -> Result<SeedAnalysis, String> {
         let unchanged = self.scenario_with(&[])?;
-        let (before, all_were_run_before) = self.count_violations(&unchanged, ProfileName::Sanlock385);
+        let (before, all_were_run_before) = self.count_violations(&unchanged, self.scenario.sanlock_profile());
         let hardened = sum(&self.count_violations(&unchanged, ProfileName::Hardened).0);
         let Round { causes, enabled_behaviours, .. } = analyse(self, &Behaviours::names().collect::<Vec<_>>())?;
         let (open, all_were_run) =
-            self.count_violations(&self.scenario_with(&enabled_behaviours)?, ProfileName::Sanlock385);
+            self.count_violations(&self.scenario_with(&enabled_behaviours)?, self.scenario.sanlock_profile());
         let (story, seeds) = (self.scenario.name.clone(), self.seeds.clone());
         Ok(SeedAnalysis {
             story,
@@ -170,7 +175,7 @@ impl CauseSearch<'_> {
         enabled_behaviours: Names<'_>,
         [first, last]: [Names<'_>; 2],
     ) -> Result<SeedCause, String> {
-        let (_, trace) = record(&Case::new(scenario, ProfileName::Sanlock385, found.seed));
+        let (_, trace) = record(&Case::new(scenario, self.scenario.sanlock_profile(), found.seed));
         let mut tried = 0;
         let mut go_on = || {
             tried += 1;
@@ -218,8 +223,9 @@ impl CauseSearch<'_> {
                 continue;
             }
             let seeds = found.seed..self.seeds.end.min(found.seed + COMPARED);
-            let violated =
-                self.run_seeds(&self.scenario_with(&with_this_one)?, ProfileName::Sanlock385, seeds, false).violating;
+            let violated = self
+                .run_seeds(&self.scenario_with(&with_this_one)?, self.scenario.sanlock_profile(), seeds, false)
+                .violating;
             let same_violations =
                 found.verdict.property().and_then(|property| violated.get(property)).copied().unwrap_or(0);
             // Between equals, the behaviour with fewer violations of any kind wins.

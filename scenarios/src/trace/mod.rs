@@ -159,6 +159,11 @@ pub struct BadTrace {
 }
 
 impl Trace {
+    /// Returns the profile under which a real sanlock repeats the run: that of the run, if it is a release of sanlock.
+    pub fn sanlock_profile(&self) -> ProfileName {
+        if self.profile.is_sanlock() { self.profile } else { self.scenario.sanlock_profile() }
+    }
+
     /// Returns the case of the trace: the settings from which a replay builds the world before the first action.
     pub fn case(&self) -> Case<'_> {
         let mut case = Case::new(&self.scenario, self.profile, self.seed).with(self.mutant);

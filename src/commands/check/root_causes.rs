@@ -140,5 +140,11 @@ fn command_line(arguments: &Arguments) -> String {
     if let Some(states) = states {
         more += &format!(" --states {states}");
     }
-    root_causes_command("check", &arguments.scenarios, ProfileName::Sanlock385, &more, output.as_deref())
+    root_causes_command(
+        "check",
+        &arguments.scenarios,
+        arguments.profile.unwrap_or(ProfileName::Sanlock385),
+        &more,
+        output.as_deref(),
+    )
 }

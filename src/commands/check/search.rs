@@ -164,7 +164,7 @@ fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &Case<'_>) -
     // A scenario with a state space contains no ranges, so the seed does not matter.
     let case = Case::new(scenario, *profile, 0).with(*mutant);
     let bad = |what: String| Misuse::new(format_args!("{}: {what}", scenario.file));
-    if !scenario.profiles().any(|possible| possible == *profile) {
+    if !scenario.can_run_under(*profile) {
         let possible = scenario.profiles().map(ProfileName::id).collect::<Vec<_>>().join(" or ");
         return Err(bad(format!("expected --profile {possible} for this world, found {profile}")));
     }

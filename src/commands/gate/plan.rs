@@ -228,7 +228,8 @@ impl<'a> Steps<'a> {
             simulated.map(move |scenario| Subject { scenario, profile })
         };
         let simulated =
-            [ProfileName::Hardened, ProfileName::Sanlock385, ProfileName::WithoutLeases].map(subjects_under);
+            [ProfileName::Hardened, ProfileName::Sanlock385, ProfileName::Sanlock51, ProfileName::WithoutLeases]
+                .map(subjects_under);
         // Sort them by what they expect. Of the subjects that must hold, the main ones come first, above all where
         // their seeds draw faults.
         let (with_witnesses, holding) =
@@ -267,7 +268,7 @@ fn searches(scenarios: &[Scenario]) -> impl Iterator<Item = Subject<'_>> {
     all.filter(|subject| {
         let has_vdsm = matches!(subject.scenario.check, Some(CheckPlan { plan: Plan::Pool(_), .. }));
         let is_named = subject.scenario.profile.is_some();
-        subject.profile != ProfileName::Sanlock385 || subject.expects_violation() || has_vdsm || is_named
+        !subject.profile.is_sanlock() || subject.expects_violation() || has_vdsm || is_named
     })
 }
 

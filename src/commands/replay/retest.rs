@@ -65,12 +65,12 @@ fn engine_under_test(arguments: &Arguments, trace: &Trace, real: Option<&Sanlock
         (Some(real), profile) => {
             sanlock::check_profile(profile)?;
             let mut as_real = trace.clone();
-            as_real.profile = sanlock::PROFILE;
+            as_real.profile = trace.sanlock_profile();
             let refuse = |why| Misuse::new(format_args!("{file} cannot run on this sanlock: {why}"));
             sanlock::can_run(&as_real, real).map(|()| EngineUnderTest::Real(real.external())).map_err(refuse)
         }
         (None, None) => Ok(EngineUnderTest::Recorded),
-        (None, Some(profile)) if !trace.scenario.profiles().any(|possible| possible == profile) => {
+        (None, Some(profile)) if !trace.scenario.can_run_under(profile) => {
             let possible = trace.scenario.profiles().map(|it| it.id()).collect::<Vec<_>>().join(" or ");
             Err(Misuse::new(format_args!("--profile: expected {possible} for {file}, found {profile}")))
         }

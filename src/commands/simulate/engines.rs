@@ -14,7 +14,7 @@ use crate::stopwatch::Stopwatch;
 use crate::worse;
 use reports::outcome;
 use reports::results::{Expectation, ViolatedProperty};
-use scenarios::{ProfileName, Scenario};
+use scenarios::Scenario;
 
 /// Without a budget, the search for a worse violation ends after about this many actions.
 const WORSE_ACTIONS: u64 = 30_000_000;
@@ -75,7 +75,7 @@ fn has_two_engines(scenario: &Scenario, arguments: &Arguments, options: &Campaig
         || options.blind
         || options.mutant.is_some()
         || !behaviours::given().is_empty();
-    !needs_one_engine && arguments.chosen_profile().or(scenario.profile).is_none() && is_own(scenario)
+    !needs_one_engine && arguments.chosen_profile(scenario).or(scenario.profile).is_none() && is_own(scenario)
 }
 
 /// Returns a scenario under each engine that it runs with, the deciding one first.
@@ -84,7 +84,7 @@ pub(super) fn subjects_of<'a>(
     arguments: &Arguments,
     options: &CampaignOptions,
 ) -> impl Iterator<Item = Subject<'a>> + use<'a> {
-    let in_production = has_two_engines(scenario, arguments, options).then_some(ProfileName::Sanlock385);
+    let in_production = has_two_engines(scenario, arguments, options).then(|| scenario.sanlock_profile());
     [arguments.profile_of(scenario)].into_iter().chain(in_production).map(move |profile| Subject { scenario, profile })
 }
 

@@ -42,7 +42,7 @@ pub extern "C" fn answer() -> *const u8 {
 #[unsafe(no_mangle)]
 pub extern "C" fn run(_length: usize, hardened: u32, seed: u64) -> usize {
     let text = match scenario_in_buffer() {
-        Ok(scenario) => page::run_as_json(&Case::new(&scenario, profile_of_flag(hardened), seed)),
+        Ok(scenario) => page::run_as_json(&Case::new(&scenario, profile_of_flag(&scenario, hardened), seed)),
         Err(bad) => format!("!{bad}"),
     };
     ANSWER.set(text.into_bytes());
@@ -55,7 +55,7 @@ pub extern "C" fn run(_length: usize, hardened: u32, seed: u64) -> usize {
 #[unsafe(no_mangle)]
 pub extern "C" fn likelihood(_length: usize, hardened: u32, seed: u64, part: u32, parts: u32) -> f64 {
     let share = |scenario: Scenario| {
-        let case = Case::new(&scenario, profile_of_flag(hardened), seed);
+        let case = Case::new(&scenario, profile_of_flag(&scenario, hardened), seed);
         count_same_failures(&case, u64::from(part), u64::from(parts.max(1)), TRIES) as f64 / TRIES as f64
     };
     scenario_in_buffer().map_or(0.0, share)
@@ -67,7 +67,8 @@ fn scenario_in_buffer() -> Result<Scenario, String> {
     Scenario::parse("edited", "the scenario", &text).map_err(|bad| bad.to_string())
 }
 
-/// Returns the profile that the page has chosen: 1 is `hardened`, any other number `sanlock_3_8_5`.
-fn profile_of_flag(hardened: u32) -> ProfileName {
-    if hardened == 1 { ProfileName::Hardened } else { ProfileName::Sanlock385 }
+/// Returns the profile that the page has chosen: 1 is `hardened`, any other number that of the scenario's
+/// release of sanlock.
+fn profile_of_flag(scenario: &Scenario, hardened: u32) -> ProfileName {
+    if hardened == 1 { ProfileName::Hardened } else { scenario.sanlock_profile() }
 }

@@ -65,19 +65,21 @@ impl CheckPlan {
         let long = table.flag("long", false)?;
         let followed = table.flag("followed", true)?;
         // The number of states, for each profile under which this state space can be searched.
-        let unique = table.table("unique", |unique| {
+        let (unique, unique_5_1) = table.table("unique", |unique| {
             let mut counts = [None; ProfileName::ALL.len()];
             let all = counts.iter_mut().zip(ProfileName::ALL);
             for (count, profile) in all.filter(|(_, profile)| profiles_of(&plan).contains(profile)) {
                 *count = unique.number(profile.id(), Range::new(1, u64::MAX))?.map(|found| found.value);
             }
-            Ok(counts)
+            let key = ProfileName::Sanlock51.id();
+            let of_5_1 = if unique.has(key) { unique.number(key, Range::new(1, u64::MAX))? } else { None };
+            Ok((counts, of_5_1.map(|found| found.value)))
         })?;
         let plan = match table.texts("without")? {
             None => plan,
             Some(names) => without_reductions(plan, table, &names)?,
         };
-        Ok(CheckPlan { plan, states, long, followed, tick: tick.map_or(1, |found| found.value), unique })
+        Ok(CheckPlan { plan, states, long, followed, tick: tick.map_or(1, |found| found.value), unique, unique_5_1 })
     }
 }
 

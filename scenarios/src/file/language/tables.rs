@@ -34,6 +34,12 @@ const RESULT: Kind = Text("an expected result");
 const SECTOR: Kind = Word(&[("512", ""), ("4096", "")]);
 const ALIGN: Kind = Word(&[("1M", ""), ("2M", ""), ("4M", ""), ("8M", "")]);
 const PROFILE: Kind = Word(&[("sanlock_3_8_5", ""), ("hardened", ""), ("without_leases", "")]);
+const RUN_PROFILE: Kind = Word(&[("sanlock_3_8_5", ""), ("sanlock_5_1", ""), ("hardened", ""), ("without_leases", "")]);
+pub(super) const LEASES: Kind =
+    Word(&[("classic", "Delta leases and Disk Paxos."), ("caw", "The compare-and-write leases of sanlock 5.")]);
+pub(super) const FORMAT: Kind =
+    Word(&[("sanlock-3", "Every release can use the area."), ("sanlock-5", "Older releases refuse the area.")]);
+pub(super) const OLDEST_FORMAT: Missing = Follows("the oldest format that has such leases", "\"sanlock-3\"");
 
 /// All sections, in the order of the manual.
 pub static SECTIONS: &[Section] = sections! {
@@ -92,7 +98,8 @@ pub static SECTIONS: &[Section] = sections! {
         /// `beyond = true` it may also be 1 or 2.
         "io_timeout": SecondsOrRange(3, 255), Is("10");
         /// The time from the watchdog's last ping to the reset of the host. Hosts may have different values only with
-        /// `beyond = true`.
+        /// `beyond = true`. With `watchdog = false`, the host joins without its watchdog, as sanlock 5 can. That needs
+        /// leases without a timeout, or `beyond = true`.
         "watchdog": SecondsOrRange(2, 600), Is("60");
         /// How well the watchdog device works. All words but `exact` need `beyond = true`.
         "device": Word(&[
@@ -119,6 +126,9 @@ pub static SECTIONS: &[Section] = sections! {
         "read_extend": Seconds(0, 600), Means("the io_timeout");
         /// When the host is switched on.
         "starts": Duration, Is("\"0s..20s\"");
+        /// The release of sanlock with which the host starts, for a cluster that is being upgraded. Under `hardened`,
+        /// a host with 3.8.5 has all fixes, but not the formats of sanlock 5.
+        "release": Word(&[("3.8.5", ""), ("5.1.1", "")]), Means("that of the engine under test");
     }
     "host" in ["host"] {
         /// What the file, traces and all output call this host. A label has at most 255 bytes, and no control
@@ -134,7 +144,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// How often the host has joined before the run.
         "generation": Number(0, 1 << 60), Is("0");
         /// The engine of this host, if it differs from the engine under test. Use it for a cluster of mixed versions.
-        "profile": Word(&[("sanlock_3_8_5", ""), ("hardened", "")]), Means("the engine under test");
+        "profile": Word(&[("sanlock_3_8_5", ""), ("sanlock_5_1", ""), ("hardened", "")]), Means("the engine under test");
     }
 
     "disk" in ["disk"] {
@@ -161,6 +171,12 @@ pub static SECTIONS: &[Section] = sections! {
         "name": Name(48), Follows("`LS`, `LS2` and so on", "\"LS\"");
         /// The disk that has the lockspace and its resources.
         "storage": STORAGE, FIRST_STORAGE;
+        /// The kind of lease of the lockspace and its resources.
+        "leases": LEASES, Is("\"classic\"");
+        /// Whether the leases of a silent host expire. If not, they stay until another host marks it dead.
+        "timeout": Flag, Is("true");
+        /// The release whose format the lockspace and its resources have.
+        "format": FORMAT, OLDEST_FORMAT;
     }
     "resource" in ["resource"] {
         /// The name of the resource.
@@ -458,7 +474,7 @@ pub static SECTIONS: &[Section] = sections! {
 
     "run" in ["run"] {
         /// The profile that the scenario is about. `without_leases` needs a `[[vm]]`.
-        "profile": PROFILE, Means("see [Profiles](#profiles)");
+        "profile": RUN_PROFILE, Means("see [Profiles](#profiles)");
         /// How long clients work and faults happen.
         "duration": Duration, Is("\"300s..900s\"");
         /// Whether a recovery phase follows `duration`. In a file with a `[[vm]]` it must be `false`.
@@ -469,6 +485,8 @@ pub static SECTIONS: &[Section] = sections! {
     "expect" in ["expect"] {
         /// The result under the profile `sanlock_3_8_5`.
         "sanlock_3_8_5": RESULT, Is("\"holds\"");
+        /// The result under the profile `sanlock_5_1`.
+        "sanlock_5_1": RESULT, Means("as under `sanlock_3_8_5`");
         /// The result under the profile `hardened`.
         "hardened": RESULT, Is("\"holds\"");
         /// The result under the profile `without_leases`. Only a file with a `[[vm]]` has this key.
@@ -482,7 +500,7 @@ pub static SECTIONS: &[Section] = sections! {
         "pinned": List("seeds"), Is("[]");
     }
     "behaviours" in ["behaviours"] {
-        /// The safe behaviours that `sanlock_3_8_5` gets, as in `["own_vote"]`.
+        /// The safe behaviours that `sanlock_3_8_5` or `sanlock_5_1` gets, as in `["own_vote"]`.
         "with": List("behaviours"), Is("[]");
         /// The safe behaviours that are taken away from `hardened`.
         "without": List("behaviours"), Is("[]");

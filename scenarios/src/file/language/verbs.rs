@@ -59,10 +59,10 @@ impl Verb {
         [PROCESS, LOCKSPACE, RESOURCE].into_iter().flatten().filter(move |_| is_tolerant)
     }
 
-    /// Returns whether the verb is beyond the fault model. `init-as` is no fault, but overwrites a leader as `init`
-    /// does.
+    /// Returns whether the verb is beyond the fault model. `init-as` and `format` are no faults, but overwrite a
+    /// leader as `init` does.
     pub fn is_beyond(&self) -> bool {
-        self.name == "init-as" || Fault::named(self.name).is_some_and(Fault::beyond)
+        matches!(self.name, "init-as" | "format") || Fault::named(self.name).is_some_and(Fault::beyond)
     }
 }
 
@@ -209,6 +209,11 @@ const VERBS: &[Verb] = verbs! {
             "effect": Duration, Means("required without `outcome`");
             /// How long after its issue the I/O is answered.
             "answer": Duration, Means("required without `outcome`");
+            /// The sector of the area at which a read is cut in two pieces. `effect` is then the time at which the
+            /// sectors before the cut are read. The event waits for a read that has sectors on both sides.
+            "cut": Number(1, 2_047), Means("the read is served in one piece");
+            /// How long after its issue the sectors from `cut` on are read.
+            "tail": Duration, Means("required with `cut`");
         }
         /// The host's clock gets another rate.
         "drift": Needed [] {
@@ -246,6 +251,17 @@ const VERBS: &[Verb] = verbs! {
             "major": Number(0, 65_535), Is("6");
             /// The minor version of the format.
             "minor": Number(0, 65_535), Is("4");
+        }
+        /// A lockspace and all its resources are formatted again, whether or not they are in use.
+        "format": Needless [LOCKSPACE] {
+            /// The only area to format.
+            "resource": tables::RESOURCE, Means("the lockspace and all its resources");
+            /// The new kind of lease.
+            "leases": tables::LEASES, Is("\"classic\"");
+            /// Whether the leases of a silent host expire.
+            "timeout": Flag, Is("true");
+            /// The release whose format the areas get.
+            "format": tables::FORMAT, tables::OLDEST_FORMAT;
         }
     }
     Administrators {
@@ -288,6 +304,16 @@ const VERBS: &[Verb] = verbs! {
         "reinstall": Needed [] {
             /// The new host name.
             "name": Name(47), Required;
+        }
+        /// The administrator installs sanlock 5.1.1. The host runs it from the next start of its daemon.
+        "upgrade": Needed [] {}
+        /// The administrator declares another host dead, which frees its leases at once. Without `beyond = true`, this
+        /// happens only if that host is off and none of its writes is under way, or if its access is revoked.
+        "mark-dead": Needed [LOCKSPACE] {
+            /// The host that is marked dead.
+            "dead": HOST, Required;
+            /// The generation that its host id must have.
+            "generation": Number(1, 1 << 60), Means("the generation that is on disk");
         }
         /// The administrator asks the owner of a resource to give it up.
         "request": Needed [RESOURCE] {

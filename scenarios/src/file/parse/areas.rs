@@ -8,7 +8,7 @@ use crate::file::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
 use crate::file::random::Range;
 use crate::file::reader::{Located, Names, Reader};
 use crate::file::vms::{StoragePlan, read_storage_index};
-use lease_core::format::{Geometry, Name};
+use lease_core::format::{Geometry, LeaseFormat, Name};
 use std::collections::{BTreeMap, BTreeSet};
 
 const MIB: u64 = 1 << 20;
@@ -100,12 +100,33 @@ pub(super) fn read_lockspaces(
             return Err(table.error(table.at(), "name", "a name of its own", format!("{name:?} again")));
         }
         areas.add(table, &name, offset, geometry)?;
-        Ok(LockspacePlan { name, storage, offset, geometry })
+        Ok(LockspacePlan { name, storage, offset, geometry, format: read_format(table)? })
     })?;
     if lockspaces.is_empty() {
-        lockspaces.push(LockspacePlan { name: "LS".to_owned(), storage: 0, offset: 0, geometry: disk });
+        lockspaces.push(LockspacePlan {
+            name: "LS".to_owned(),
+            storage: 0,
+            offset: 0,
+            geometry: disk,
+            format: LeaseFormat::Sanlock3,
+        });
     }
     Ok(lockspaces)
+}
+
+/// Reads the kind of lease with which an area is formatted. The format is that of sanlock 3 if it has such leases.
+pub(super) fn read_format(table: &mut Reader<'_>) -> Read<LeaseFormat> {
+    let caw = table.word("leases", &[("classic", false), ("caw", true)])?.is_some_and(|found| found.value);
+    let timeout = table.flag("timeout", true)?;
+    let needs_sanlock_5 = caw || !timeout;
+    let is_new = match table.word("format", &[("sanlock-3", false), ("sanlock-5", true)])? {
+        Some(Located { value: false, at }) if needs_sanlock_5 => {
+            let expected = format!("\"sanlock-5\" with {}", if caw { "leases = \"caw\"" } else { "timeout = false" });
+            return Err(table.error(at, "format", expected, "\"sanlock-3\""));
+        }
+        found => found.map_or(needs_sanlock_5, |found| found.value),
+    };
+    Ok(if is_new { LeaseFormat::Sanlock5 { caw, timeout } } else { LeaseFormat::Sanlock3 })
 }
 
 fn lockspace_names(lockspaces: &[LockspacePlan]) -> Names<'_> {

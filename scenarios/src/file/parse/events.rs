@@ -36,6 +36,7 @@ impl Cast<'_> {
                 return Err(table.error(found.at, "outcome", expected, found.value));
             }
             Some(found) => IoOutcome::Struck(found.value),
+            None if table.has("cut") || table.has("tail") => read_split(table, write.value)?,
             None => {
                 let effect = table.durations("effect")?;
                 let answer = table.durations("answer")?;
@@ -48,4 +49,20 @@ impl Cast<'_> {
         };
         Ok(Command::Io { write: write.value, area, fate, skip })
     }
+}
+
+/// Reads the keys of a read that the disk serves in two pieces. `write`: whether the event is about a write.
+fn read_split(table: &mut Reader<'_>, write: bool) -> Read<IoOutcome> {
+    if write {
+        return Err(table.error(table.at(), "io", "\"read\" with cut and tail", "\"write\""));
+    }
+    // The largest areas have 2,048 sectors.
+    let Some(cut) = table.number("cut", Range::new(1, 2_047))? else {
+        return Err(table.error(table.at(), "cut", "the sector at which the tail begins", "nothing"));
+    };
+    let mut time = |key| match table.durations(key)? {
+        Some(found) => Ok(found.value),
+        None => Err(table.error(table.at(), key, "a duration, for a cut needs effect, tail and answer", "nothing")),
+    };
+    Ok(IoOutcome::Split { cut: cut.value, head: time("effect")?, tail: time("tail")?, answer: time("answer")? })
 }

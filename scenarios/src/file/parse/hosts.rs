@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use toml::de::{DeTable, DeValue};
 
 /// The keys of other tables whose values refer to hosts.
-const HOST_KEYS: [&str; 5] = ["host", "hosts", "of", "to", "on"];
+const HOST_KEYS: [&str; 6] = ["host", "hosts", "of", "to", "on", "dead"];
 
 /// The maximum length of a host name. sanlock writes so many bytes of it into a lease, followed by a zero.
 const HOST_NAME: usize = Name::LENGTH - 1;
@@ -36,10 +36,12 @@ fn default_host(index: usize, label: String) -> HostPlan {
         watchdog: None,
         device: Device::Exact,
         use_watchdog: true,
+        join_watchdog: true,
         test_interval: 10,
         renewal_interval: 2,
         failure_age: 8,
         profile: None,
+        release: None,
         kill_grace: 40,
         drift_ppm: Signed { low: 0, high: 0 },
         clock: Range::secs(uptime_secs, uptime_secs + 50_000),
@@ -98,7 +100,7 @@ pub(super) fn read_hosts(
     let beyond = allowed.beyond;
 
     // `[cluster]` has the defaults for all hosts.
-    let (count, cluster) = reader.table("cluster", |table| read_cluster(table, allowed))?;
+    let (count, cluster) = reader.table("cluster", |table| read_cluster(table, allowed, lockspaces))?;
     // A host keeps its own name, label, host id and clock, and takes all other values from `[cluster]`.
     let with_defaults = |index: usize, label: String| {
         let own = default_host(index, label);
@@ -131,9 +133,9 @@ pub(super) fn read_hosts(
         if let Some(name) = host.name("name", HOST_NAME)? {
             plan.host_name = name.value;
         }
-        let profiles = ProfileName::ENGINES.map(|profile| (profile.id(), profile));
+        let profiles = [ProfileName::Sanlock385, ProfileName::Sanlock51, ProfileName::Hardened].map(|it| (it.id(), it));
         plan.profile = host.word("profile", &profiles)?.map(|found| found.value);
-        read_host_keys(host, &mut plan, allowed)?;
+        read_host_keys(host, &mut plan, allowed, lockspaces)?;
         used.add(host, &plan, lockspaces, allowed)?;
         let has_other_watchdog = *first_watchdog.get_or_insert(plan.watchdog) != plan.watchdog;
         if has_other_watchdog && !beyond {
@@ -158,7 +160,11 @@ pub(super) fn read_hosts(
 }
 
 /// Reads the table `[cluster]`. Returns the number of hosts if the table states it, and the defaults for all hosts.
-fn read_cluster(table: &mut Reader<'_>, allowed: Allowances) -> Read<(Option<Located<u64>>, HostPlan)> {
+fn read_cluster(
+    table: &mut Reader<'_>,
+    allowed: Allowances,
+    lockspaces: &[LockspacePlan],
+) -> Read<(Option<Located<u64>>, HostPlan)> {
     let count = table.number("hosts", Range::new(1, HOSTS_MAX as u64))?;
     // Index and label are stand-ins: `read_hosts` replaces all values that follow from them.
     let mut usual = default_host(0, String::new());
@@ -168,7 +174,7 @@ fn read_cluster(table: &mut Reader<'_>, allowed: Allowances) -> Read<(Option<Loc
         overwrite(&mut usual.renewal_interval, table.number("renewal_interval", Range::new(1, 16))?);
         overwrite(&mut usual.failure_age, table.number("failure_age", Range::new(2, 64))?);
     }
-    read_host_keys(table, &mut usual, allowed)?;
+    read_host_keys(table, &mut usual, allowed, lockspaces)?;
     // Each host assumes that the watchdogs of all other hosts fire after the same time as its watchdog. So the default
     // is a common value for all hosts.
     usual.watchdog = Some(usual.watchdog.unwrap_or(Range::exactly(60)));
@@ -248,7 +254,12 @@ fn overwrite<T>(usual: &mut T, found: Option<Located<T>>) {
 
 /// Reads into `plan` the keys that `[cluster]` has for all hosts, and `[[host]]` for a single one. A missing key leaves
 /// its value as it is. Values outside the fault model are errors, unless `allowed.beyond` is set.
-fn read_host_keys(table: &mut Reader<'_>, plan: &mut HostPlan, allowed: Allowances) -> Read<()> {
+fn read_host_keys(
+    table: &mut Reader<'_>,
+    plan: &mut HostPlan,
+    allowed: Allowances,
+    lockspaces: &[LockspacePlan],
+) -> Read<()> {
     let beyond = allowed.beyond;
     let io_timeouts = if beyond || allowed.has_check { Range::new(1, 255) } else { Range::new(3, 255) };
     // If a state space is searched, these times are plain numbers of ticks, its unit of time.
@@ -257,7 +268,22 @@ fn read_host_keys(table: &mut Reader<'_>, plan: &mut HostPlan, allowed: Allowanc
         false => table.seconds(key, Range::new(low, high)),
     };
     overwrite(&mut plan.io_timeout, seconds(table, "io_timeout", io_timeouts.low, io_timeouts.high)?);
-    plan.watchdog = seconds(table, "watchdog", 2, 600)?.map(|found| found.value).or(plan.watchdog);
+    let releases = [("3.8.5", ProfileName::Sanlock385), ("5.1.1", ProfileName::Sanlock51)];
+    plan.release = table.word("release", &releases)?.map(|found| found.value).or(plan.release);
+    let watchdog_at = table.position("watchdog").unwrap_or(table.at());
+    if table.holds_false("watchdog") {
+        plan.join_watchdog = table.flag("watchdog", true)?;
+        // Other hosts take an expired lease only because the watchdog has reset its owner by then.
+        if !beyond && lockspaces.iter().any(|lockspace| lockspace.format.has_timeout()) {
+            let expected = "seconds, or timeout = false in each [[lockspace]], or [expect] beyond = true";
+            return Err(table.error(watchdog_at, "watchdog", expected, "false"));
+        }
+    } else if let Some(found) = seconds(table, "watchdog", 2, 600)? {
+        (plan.watchdog, plan.join_watchdog) = (Some(found.value), true);
+    }
+    if !plan.join_watchdog && plan.profile.or(plan.release) == Some(ProfileName::Sanlock385) {
+        return Err(table.error(watchdog_at, "watchdog", "seconds, for 3.8.5 cannot join without it", "false"));
+    }
     let devices = [
         ("exact", Device::Exact),
         ("late", Device::Late { percent: 200 }),

@@ -147,6 +147,17 @@ impl HostScope<'_> {
                 let to = plans.hosts.iter().position(|host| host.host_id_in(lockspace.into()) == host_id.0);
                 to.map_or(Command::Ask(None, request), |to| Command::SetEvent { lockspace, to: to as u8, event, terms })
             }
+            Request::MarkDead { lockspace, host_id, generation } => {
+                let lockspace = self.lockspace_index(&lockspace)?;
+                // As with an event, the request is sent as it is if no other host has this host id.
+                let mut others = (0..).zip(plans.hosts).filter(|(index, _)| *index != self.host);
+                others.find(|(_, host)| host.host_id_in(lockspace.into()) == host_id.0).map_or(
+                    Command::Ask(None, request),
+                    |(dead, _)| {
+                        Command::Admin(AdminCommand::MarkDead { lockspace, dead, generation: Some(generation.0) })
+                    },
+                )
+            }
             Request::Index { place, direct: false, operation, .. } => {
                 let index = plans.indices.iter().position(|index| self.place(index.lockspace, index.offset) == place);
                 Command::Index(index.ok_or("expected the place of an [[index]], found another")? as u8, operation)
@@ -154,7 +165,6 @@ impl HostScope<'_> {
             // No other command can express these, so the request is sent as it is. `None`: the agent sends it.
             Request::Call { .. }
             | Request::Examine { .. }
-            | Request::MarkDead { .. }
             | Request::Index { .. }
             | Request::GetHosts { .. }
             | Request::ReadOwners { .. }

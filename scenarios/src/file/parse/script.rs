@@ -6,9 +6,9 @@
 //! `beyond` means that the scenario may leave the fault model, the faults that `hardened` must withstand.
 
 use super::cast::Cast;
-use super::keys;
 use super::requests::is_request_line;
 use super::{ANY, EIO, Read};
+use super::{areas, keys};
 use crate::file::commands::AdminCommand;
 use crate::file::commands::{ClientCommand, Program};
 use crate::file::faults::Fault;
@@ -25,9 +25,41 @@ impl Cast<'_> {
     /// Reads all `[[event]]` tables, in the order of the file. Adds remarks about daemons that never start again.
     pub(super) fn read_script(&self, reader: &mut Reader<'_>) -> Read<Vec<ScriptedEvent>> {
         let verbs = verbs().iter().map(|verb| (verb.name, verb)).collect::<Vec<_>>();
-        let script = reader.array("event", |_, event| self.read_event(event, &verbs))?;
+        let places = reader.array("event", |_, event| Ok((event.at(), self.read_event(event, &verbs)?)))?;
+        let (places, script): (Vec<_>, Vec<_>) = places.into_iter().unzip();
+        self.check_dead_marks(reader, &script, &places)?;
         self.remark_on_daemons(reader, &script);
         Ok(script)
+    }
+
+    /// Checks that the script fences each host that it marks dead, unless the scenario may leave the fault model.
+    /// `places` has the byte offset of each event. The world checks later whether the host is fenced at that moment.
+    fn check_dead_marks(&self, reader: &Reader<'_>, script: &[ScriptedEvent], places: &[usize]) -> Read<()> {
+        for (event, at) in script.iter().zip(places).filter(|_| !self.beyond) {
+            let Command::Admin(AdminCommand::MarkDead { dead, .. }) = event.command else { continue };
+            let fences = |other: &ScriptedEvent| {
+                matches!(other.command.fault(), Some(Fault::PowerLoss | Fault::Reinstall | Fault::Revoke))
+                    && other.host.is_none_or(|host| host == dead)
+            };
+            if !script.iter().any(fences) {
+                let label = &self.plans.hosts[usize::from(dead)].label;
+                let expected = format!("a power-loss or revoke that fences host {label}, or [expect] beyond = true");
+                return Err(reader.error(*at, "[[event]] mark-dead", expected, "no such event"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads the keys of `do = "mark-dead"`. `host` is the index of the host that writes the mark.
+    fn read_mark_dead(&self, table: &mut Reader<'_>, host: u8) -> Read<Command> {
+        let (lockspace, at) = (self.read_lockspace(table)?, table.position("dead").unwrap_or(table.at()));
+        let dead = match self.read_host(table, "dead")? {
+            Some(dead) if dead == host => return Err(table.error(at, "dead", "another host", "the host itself")),
+            Some(dead) => dead,
+            None => return Err(table.error(at, "dead", "the host that is marked dead", "nothing")),
+        };
+        let generation = table.number("generation", Range::new(1, 1 << 60))?.map(|found| found.value);
+        Ok(Command::Admin(AdminCommand::MarkDead { lockspace, dead, generation }))
     }
 
     /// Adds a remark for each event that ends a daemon for good: the event has no `lasts`, and no event of the script
@@ -270,6 +302,15 @@ impl Cast<'_> {
             "writes-fail" => Command::Refuse { write: true },
             "init" => Command::Init(self.read_resource(table)?),
             "io" => self.read_io_command(table)?,
+            "mark-dead" => self.read_mark_dead(table, host)?,
+            "upgrade" => Command::Admin(AdminCommand::Upgrade),
+            "format" => {
+                let resource = table.named("resource", &self.resources)?.map(|found| found.value);
+                let named = self.read_lockspace(table)?;
+                let lockspace = resource.map_or(named, |resource| self.plans.resources[resource].lockspace);
+                let (resource, format) = (resource.map(|resource| resource as u16), areas::read_format(table)?);
+                Command::Admin(AdminCommand::Format { lockspace, resource, format })
+            }
             "killpath" | "stop-process" | "resume-process" | "leave-child" | "join-as" | "reinstall" | "init-as" => {
                 self.read_rare_command(table, word)?
             }

@@ -9,9 +9,10 @@ use crate::file::commands::{AdminCommand, ClientCommand};
 use crate::run::clients::state::{ClientState, HasClients};
 use crate::run::clients::{agents, killpath, processes};
 use crate::run::context::Context;
-use crate::run::hosts;
+use crate::run::{formatting, hosts};
 use lease_core::api::{Request, Setting, Terms};
 use lease_core::format::Leader;
+use lease_core::numbers::Generation;
 use model::action::Part;
 use model::setup::{Host, LockspaceIx, Process, ResourceIx};
 use model::{Action, Illegal};
@@ -94,6 +95,16 @@ pub(crate) fn admin_command(
         // `true`: only if nothing in the lockspace is in use.
         AdminCommand::LeaveUnused(lockspace) => agents::ask_leave(cx, host, LockspaceIx(*lockspace), true),
         AdminCommand::Reinstall(name) => cx.act(Action::Rename { host, name: *name }),
+        AdminCommand::Upgrade => cx.act(Action::Upgrade { host }),
+        AdminCommand::MarkDead { lockspace, dead, generation } => {
+            ask_mark_dead(cx, host, LockspaceIx(*lockspace), Host(*dead), generation.map(Generation))
+        }
+        AdminCommand::Format { resource: Some(resource), format, .. } => {
+            formatting::format_resource(cx, ResourceIx(*resource), *format)
+        }
+        AdminCommand::Format { lockspace, format, .. } => {
+            formatting::format_lockspace(cx, LockspaceIx(*lockspace), *format)
+        }
         AdminCommand::InitAs { resource, major, minor } => {
             let area = cx.case.setup.resource(ResourceIx(*resource));
             let (space, name) = cx.case.setup.names(ResourceIx(*resource));
@@ -123,6 +134,20 @@ fn join_as(
     let place = lease_core::api::Place { offset: offset.unwrap_or(area.place.offset), ..area.place };
     let host_id = host_id.map_or(own.host_id, lease_core::numbers::HostId);
     let request = Request::AddLockspace { name: area.name, host_id, place, io_timeout: own.io_timeout };
+    cx.act(Action::Ask { host, process: None, request })
+}
+
+/// Asks the daemon to mark the host `dead` as dead. Without `generation`, takes the one that is on disk.
+pub(crate) fn ask_mark_dead(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    lockspace: LockspaceIx,
+    dead: Host,
+    generation: Option<Generation>,
+) -> Result<(), Illegal> {
+    let host_id = cx.case.setup.hosts[usize::from(dead.0)].memberships[usize::from(lockspace.0)].host_id;
+    let generation = generation.or_else(|| cx.world.generation_on_disk(lockspace, host_id)).unwrap_or(Generation(0));
+    let request = Request::MarkDead { lockspace: cx.case.setup.lockspace(lockspace).name, host_id, generation };
     cx.act(Action::Ask { host, process: None, request })
 }
 

@@ -5,7 +5,6 @@
 use super::conversation;
 use crate::commands::gate::plan::Depth;
 use crate::misuse::Misuse;
-use crate::sanlock::PROFILE;
 use crate::selection::is_generated;
 use lease_core::printable::shown;
 use model::external::External;
@@ -111,7 +110,7 @@ impl Plan {
     /// Returns the run of the scenario that this seed draws. `None` without a template, or if it is left out.
     fn generated(&self, seed: u64) -> Option<Check> {
         let scenario = Arc::new(generated_like(self.template.as_ref()?, seed));
-        let is_possible = Case::new(&scenario, PROFILE, seed).lacks().is_none();
+        let is_possible = Case::new(&scenario, scenario.sanlock_profile(), seed).lacks().is_none();
         (is_possible && can_be_judged(&scenario)).then(|| Check::run(&scenario, seed))
     }
 

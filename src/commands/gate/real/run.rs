@@ -10,7 +10,6 @@ use super::finding::{Finding, Standing};
 use super::plan::{Seed, name_of_run};
 use super::{Baseline, CRASH, RealGate};
 use crate::interrupt;
-use crate::sanlock::PROFILE;
 use lease_core::api::Request;
 use model::external::External;
 use model::history::{Property, Symptom};
@@ -78,7 +77,7 @@ impl RealGate {
     /// `None`: the user has interrupted it.
     pub(super) fn judge_run(&self, planned: &Seed) -> Option<(JudgedRun, Finding)> {
         let (scenario, seed) = (&*planned.scenario, planned.seed);
-        let case = Case { blind: self.options.blind, ..Case::new(scenario, PROFILE, seed) };
+        let case = Case { blind: self.options.blind, ..Case::new(scenario, scenario.sanlock_profile(), seed) };
         let own = Observed::of(&case)?;
         let remembered = own.remembered();
         let again = if planned.is_repeated { Some(Observed::of(&case)?) } else { None };
@@ -90,10 +89,11 @@ impl RealGate {
 
         // Ask the reference. A baseline that lacks a setting of the scenario leaves that to the engine.
         let of_baseline = self.baseline.as_ref().map(|it| (it, with_programs(scenario, Some(it.programs.external()))));
-        let of_baseline = of_baseline.filter(|(_, scenario)| Case::new(scenario, PROFILE, seed).lacks().is_none());
+        let of_baseline =
+            of_baseline.filter(|(_, scenario)| Case::new(scenario, scenario.sanlock_profile(), seed).lacks().is_none());
         let (baseline, reference) = of_baseline.unzip();
         let reference = reference.unwrap_or_else(|| with_programs(scenario, None));
-        let reference = Case::new(&reference, PROFILE, seed);
+        let reference = Case::new(&reference, scenario.sanlock_profile(), seed);
         let (expected, conduct) = match baseline {
             Some(baseline) => baseline.result(&reference, &remembered)?,
             None if own.run.failures.is_empty() => (remembered.clone(), None),
@@ -146,8 +146,10 @@ impl RealGate {
 /// Whether a failure has the symptom of the weak point that its scenario is about. The scenario names a seed for that
 /// weak point, its *witness*, which the engine runs here.
 fn is_witnessed(failure: &Verdict, of_engine: &Scenario) -> bool {
-    let shown = |seed| signatures(&WholeRun::of(&Case::new(of_engine, PROFILE, seed), &interrupt::may_go_on));
-    let witnesses = of_engine.expected(PROFILE).witnesses().iter();
+    let shown = |seed| {
+        signatures(&WholeRun::of(&Case::new(of_engine, of_engine.sanlock_profile(), seed), &interrupt::may_go_on))
+    };
+    let witnesses = of_engine.expected(of_engine.sanlock_profile()).witnesses().iter();
     let mut seeds = witnesses.filter(|it| Some(it.property.id()) == failure.property()).filter_map(|it| it.seed);
     seeds.any(|seed| shown(seed).contains(&failure.signature()))
 }

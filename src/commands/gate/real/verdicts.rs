@@ -7,7 +7,6 @@ use crate::campaigns::{self, CampaignOptions, Seeds, Subject, violated_property}
 use crate::commands::gate::checked::GateCheck;
 use crate::interrupt;
 use crate::progress::Progress;
-use crate::sanlock::PROFILE;
 use reports::results::{CampaignEvidence, CampaignVerdict, CheckResult, Counts, Expectation, Extent};
 use scenarios::{Case, Expected, Scenario, Summary};
 
@@ -16,7 +15,7 @@ impl RealGate {
     pub(super) fn test_the_checks(&self, progress: &Progress) -> CheckResult {
         let usual = CampaignOptions::new(Seeds::Range(SEEDS), 1);
         let options = CampaignOptions { together: true, blind: self.options.blind, ..usual };
-        let subject = Subject { scenario: &self.canary, profile: PROFILE };
+        let subject = Subject { scenario: &self.canary, profile: self.canary.sanlock_profile() };
         let mut judged = campaigns::run_with(&[subject], &options, progress).remove(0);
         if judged.property.is_some() {
             // If the build fails here in another way, it does so in other runs, too, where the reference is asked.
@@ -31,7 +30,9 @@ impl RealGate {
     /// Returns the verdict of the canary, and one for each scenario that has run. Generated scenarios share one, unless
     /// they have a new failure.
     pub(in crate::commands::gate) fn verdicts<'a>(&'a self, results: &'a Results) -> Vec<GateCheck<'a>> {
-        let check = |scenario, judged| GateCheck::of_campaign(Subject { scenario, profile: PROFILE }, judged);
+        let check = |scenario: &'a scenarios::Scenario, judged| {
+            GateCheck::of_campaign(Subject { scenario, profile: scenario.sanlock_profile() }, judged)
+        };
         let self_test = results.self_test.iter().map(|judged| check(&self.canary, judged.clone()));
         let groups = by_scenario(&results.runs, &self.plan).into_iter();
         self_test.chain(groups.map(|(scenario, runs)| check(scenario, self.judge(scenario, &runs)))).collect()
@@ -41,16 +42,16 @@ impl RealGate {
     fn judge(&self, scenario: &Scenario, runs: &[&JudgedRun]) -> CheckResult {
         let new = runs.iter().find(|run| run.is_new);
         let runs = new.map_or(runs, std::slice::from_ref);
-        let summary = Summary::of(scenario, PROFILE, runs.iter().map(|run| run.outcome.clone()));
+        let summary = Summary::of(scenario, scenario.sanlock_profile(), runs.iter().map(|run| run.outcome.clone()));
         let breaches = summary.violating.iter().filter_map(|(property, seeds)| {
             let first = summary.violations.iter().find(|outcome| outcome.verdict.property() == Some(property))?;
             Some(violated_property(first, *seeds))
         });
         let evidence = CampaignEvidence {
             scenario: &scenario.name,
-            profile: PROFILE.id(),
+            profile: scenario.sanlock_profile().id(),
             // A new failure is wrong even if the scenario expects its property.
-            expected: if new.is_some() { &Expected::Holds } else { scenario.expected(PROFILE) },
+            expected: if new.is_some() { &Expected::Holds } else { scenario.expected(scenario.sanlock_profile()) },
             breaches: breaches.collect(),
             stale: Vec::new(),
             extent: if new.is_some() { Extent::OneSeed } else { Extent::Part },
@@ -58,7 +59,7 @@ impl RealGate {
             first_seed: runs[0].outcome.seed,
             digest: if let [one] = runs { one.outcome.digest } else { summary.digest },
             unrepeatable: runs.iter().find_map(|run| run.unrepeatable.clone()),
-            limits: Case::new(scenario, PROFILE, runs[0].outcome.seed).limits,
+            limits: Case::new(scenario, scenario.sanlock_profile(), runs[0].outcome.seed).limits,
             seconds: 0.0,
             counts: Counts::of(scenario, &summary),
         };

@@ -1,0 +1,57 @@
+//! What the fault model demands of a dead mark: the marked host is fenced (sanlock-5 §5).
+//!
+//! A host is *fenced* if it is off and none of its writes can still land, or if the lockspace's disk refuses all its
+//! I/O. A host of the second kind still runs, so it must not get its access back before it has gone down.
+
+use super::World;
+use super::storage::{REVOKED, path_of};
+use crate::illegal::Illegal;
+use crate::setup::{Host, LockspaceIx};
+use lease_core::api::Request;
+use lease_core::format::DeltaLease;
+use lease_core::numbers::{Generation, HostId};
+
+impl World {
+    /// Returns the generation that a host id has on disk. `None`: its record is not intact.
+    pub fn generation_on_disk(&self, lockspace: LockspaceIx, host_id: HostId) -> Option<Generation> {
+        let area = self.setup.lockspace(lockspace);
+        let platter = self.disk(area.place.disk).platter();
+        let sector = (area.place.offset + area.geometry.delta_offset(host_id)) / u64::from(platter.sector_size());
+        Some(DeltaLease::read(platter.sector(sector), &area.name).ok()?.owner_generation)
+    }
+
+    /// Returns the hosts that a request would mark dead, each with the lockspace. None for any other request, and for a
+    /// generation that is over.
+    fn hosts_to_mark(&self, request: &Request) -> Vec<(Host, LockspaceIx)> {
+        let Request::MarkDead { lockspace, host_id, generation } = request else { return Vec::new() };
+        let Some(lockspace) = self.setup.lockspace_named(lockspace) else { return Vec::new() };
+        let has_id = |host: &Host| {
+            let memberships = &self.setup.hosts[usize::from(host.0)].memberships;
+            memberships.iter().any(|member| (member.lockspace, member.host_id) == (lockspace, *host_id))
+        };
+        let is_over = || self.generation_on_disk(lockspace, *host_id).is_some_and(|on_disk| *generation < on_disk);
+        self.hosts().filter(|host| has_id(host) && !is_over()).map(|host| (host, lockspace)).collect()
+    }
+
+    /// Whether the disk of a lockspace refuses all I/O of a host.
+    fn is_revoked(&self, host: Host, lockspace: LockspaceIx) -> bool {
+        self.disk(self.setup.lockspace(lockspace).place.disk).path(path_of(host)) == Ok(REVOKED)
+    }
+
+    /// Refuses a dead mark for a host that is not fenced, unless the run may leave the fault model.
+    pub(super) fn check_fencing(&self, request: &Request) -> Result<(), Illegal> {
+        let is_silent =
+            |host| !self.is_up(host) && self.storage.ghosts(host).next().is_none() && !self.guests.has_writes_of(host);
+        let is_fenced = |(host, lockspace)| is_silent(host) || self.is_revoked(host, lockspace);
+        let all_fenced = self.hosts_to_mark(request).into_iter().all(is_fenced);
+        self.limits.check_fault_model(!all_fenced, "a host is marked dead without fencing")
+    }
+
+    /// Notes which running hosts a dead mark relies on to stay without their access.
+    pub(super) fn note_fencing(&mut self, request: &Request) {
+        for (host, lockspace) in self.hosts_to_mark(request) {
+            let is_locked_out = self.is_up(host) && self.is_revoked(host, lockspace);
+            self.host_mut(host).is_locked_out |= is_locked_out;
+        }
+    }
+}
