@@ -7,10 +7,11 @@
 
 use crate::action::Part;
 use crate::event::Ping;
-use crate::setup::{Host, HostSet, HostSetup};
+use crate::setup::{Host, HostSet, HostSetup, Setup};
 use lease_core::api::{ClientId, Holding, Input, LsId, Order, Output, WatchdogMessage};
+use lease_core::format::LeaseFormat;
 use lease_core::numbers::{Second, Time};
-use lease_core::profile::Config;
+use lease_core::profile::{Config, Formats};
 use std::fmt;
 use std::sync::Arc;
 
@@ -24,6 +25,59 @@ pub trait Programs: Send + Sync {
 
     /// Returns a host on which nothing runs yet. `seed` decides when its wdmd tests.
     fn boot(&self, host: Host, seed: u64) -> Box<dyn ExternalHost>;
+
+    /// Like [`Programs::boot`], on a host that sees each disk as the device with its index. Other disks are files.
+    fn boot_with(&self, host: Host, seed: u64, _devices: &[Device]) -> Box<dyn ExternalHost> {
+        self.boot(host, seed)
+    }
+
+    /// Returns the newest formats that these programs can use.
+    fn formats(&self) -> Formats {
+        Formats::Sanlock3
+    }
+
+    /// Like [`Programs::lacks`], for a host of this world, whose lockspaces may need newer programs.
+    fn lacks_in(&self, world: &Setup, host: Host) -> Option<String> {
+        let newer = world.lockspaces.iter().find(|lockspace| lockspace.format != LeaseFormat::Sanlock3);
+        let newer = newer.filter(|_| self.formats() < Formats::Sanlock5).map(|lockspace| match lockspace.format {
+            format if format.is_caw() => "it has no compare-and-write leases, which came with sanlock 5",
+            format if !format.has_timeout() => "it has no leases without a timeout, which came with sanlock 5",
+            _ => "it cannot use the format of sanlock 5",
+        });
+        newer.map(str::to_owned).or_else(|| self.lacks(&world.hosts[usize::from(host.0)]))
+    }
+}
+
+/// What a disk is to the programs of a host.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Device {
+    /// A plain file, which has no compare-and-write.
+    File,
+    /// A SCSI disk. sanlock 5.1.1 cannot write a dead mark on it by compare-and-write.
+    ScsiDisk { sector_size: u32 },
+    /// A linear logical volume on a SCSI disk, as LVM has it.
+    LogicalVolume { sector_size: u32 },
+}
+
+impl Device {
+    /// Returns the device on which leases of this format lie.
+    pub const fn for_format(format: LeaseFormat, sector_size: u32) -> Device {
+        if format.is_caw() { Device::LogicalVolume { sector_size } } else { Device::File }
+    }
+
+    /// Returns the device for each disk of a world.
+    pub fn all_of(world: &Setup) -> Vec<Device> {
+        let mut devices = vec![Device::File; world.disks.len()];
+        let format_of = |lockspace: u8| world.lockspaces[usize::from(lockspace)].format;
+        let lockspaces = world.lockspaces.iter().map(|lockspace| (lockspace.place, lockspace.format));
+        let resources = world.resources.iter().map(|resource| (resource.place, format_of(resource.lockspace.0)));
+        for (place, format) in lockspaces.chain(resources).filter(|(_, format)| format.is_caw()) {
+            let disk = usize::from(place.disk.0);
+            devices[disk] = Device::for_format(format, world.disks[disk].sector_size);
+        }
+        devices
+    }
 }
 
 /// A reference to [`Programs`]. Two references are equal if their programs have the same name.
@@ -52,6 +106,10 @@ impl Programs for NameOnly {
 
     fn lacks(&self, _: &HostSetup) -> Option<String> {
         Some(format!("sanlock {} was not given", self.0))
+    }
+
+    fn lacks_in(&self, world: &Setup, host: Host) -> Option<String> {
+        self.lacks(&world.hosts[usize::from(host.0)])
     }
 
     fn boot(&self, _: Host, _: u64) -> Box<dyn ExternalHost> {

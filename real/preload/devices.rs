@@ -1,26 +1,40 @@
 //! Replaces the C functions with which a real sanlock finds out what its disks are, and reads small files such as those
 //! of sysfs. The simulated kernel says which disks are block devices, and has the texts of the files.
 
-use crate::call::{Call, DISKS};
+use crate::call::{Call, DISKS, DeviceKind, SCSI_MAJOR, VOLUME_MAJOR};
 use crate::channel::{ask, reply};
 use crate::files::new_memory_file;
 use crate::{Global, disks, text};
 
-/// The major number of a SCSI disk. The minor number is that of the disk.
-const MAJOR: u64 = 8;
+/// The SCSI disk that is disk N, or that lies beneath it, has this path, followed by N.
+const SCSI_DISKS: &str = "/dev/sd";
 const BLOCK_DEVICE: u32 = 0o060_660;
 /// The places of `st_mode` and `st_rdev` in a `stat`, in bytes.
 const MODE_AND_DEVICE: [usize; 2] = if cfg!(target_arch = "x86_64") { [24, 40] } else { [16, 32] };
 
-/// The sector size of each disk that the kernel was asked about.
-static SECTOR_SIZES: [Global<Option<u32>>; 256] = [const { Global::new(None) }; 256];
+/// The kernel's description of each disk that it was asked about.
+static DESCRIPTIONS: [Global<Option<i64>>; 256] = [const { Global::new(None) }; 256];
+
+/// Returns the result of [`Call::DescribeDisk`].
+unsafe fn description(disk: u8) -> i64 {
+    let known = &DESCRIPTIONS[usize::from(disk)];
+    let description = known.get().unwrap_or_else(|| ask(Call::DescribeDisk, &[disk.into()], &[]));
+    known.set(Some(description));
+    description
+}
 
 /// Returns the sector size of a disk that is a block device. Zero: it is a plain file.
 pub(crate) unsafe fn sector_size(disk: u8) -> u32 {
-    let known = &SECTOR_SIZES[usize::from(disk)];
-    let size = known.get().unwrap_or_else(|| ask(Call::DescribeDisk, &[disk.into()], &[]) as u32);
-    known.set(Some(size));
-    size
+    description(disk) as u32
+}
+
+pub(crate) unsafe fn kind(disk: u8) -> DeviceKind {
+    DeviceKind::ALL[(description(disk) >> 32) as usize]
+}
+
+/// Returns the disk whose SCSI disk has this path. `None`: the path is that of no SCSI disk.
+pub(crate) fn scsi_disk_at(path: &[u8]) -> Option<u8> {
+    core::str::from_utf8(path.strip_prefix(SCSI_DISKS.as_bytes())?).ok()?.parse().ok()
 }
 
 /// Returns the disk at a path. `None`: the path is that of no disk.
@@ -49,7 +63,8 @@ pub(crate) unsafe fn open_text(call: Call, path: &[u8]) -> i32 {
 unsafe fn describe(disk: Option<u8>, facts: *mut u8, result: i32) -> i32 {
     if let Some(disk) = disk.filter(|disk| result == 0 && sector_size(*disk) > 0) {
         facts.add(MODE_AND_DEVICE[0]).cast::<u32>().write(BLOCK_DEVICE);
-        facts.add(MODE_AND_DEVICE[1]).cast::<u64>().write(MAJOR << 8 | u64::from(disk));
+        let major = if kind(disk) == DeviceKind::Volume { VOLUME_MAJOR } else { SCSI_MAJOR };
+        facts.add(MODE_AND_DEVICE[1]).cast::<u64>().write(u64::from(major) << 8 | u64::from(disk));
     }
     result
 }

@@ -2,7 +2,7 @@
 //! ones. A disk is an empty file in the sandbox, and its I/O goes to the simulated kernel: `post` sends that kernel a call, and `ask` also waits for the
 //! reply. A *context* is libaio's queue of I/Os.
 
-use crate::call::{Call, FIRST_DESCRIPTOR, FOR_EVER, Mishap};
+use crate::call::{Call, DeviceKind, FIRST_DESCRIPTOR, FOR_EVER, Mishap, VOLUME_START};
 use crate::channel::{ask, monotonic_clock, post, process_id, reply};
 use crate::mishaps::strikes;
 use crate::threads::CURRENT;
@@ -32,6 +32,9 @@ pub(crate) struct ControlBlock {
 /// For each real descriptor of a disk, the number of the disk and the position of the next synchronous I/O.
 static DISKS: [Global<Option<(u8, i64)>>; FIRST_DESCRIPTOR as usize] =
     [const { Global::new(None) }; FIRST_DESCRIPTOR as usize];
+/// For each real descriptor of a disk, the offset that stands for the first byte of the simulated disk. It is zero,
+/// except on the SCSI disk beneath a logical volume.
+static STARTS: [Global<i64>; FIRST_DESCRIPTOR as usize] = [const { Global::new(0) }; FIRST_DESCRIPTOR as usize];
 /// How many contexts were made.
 static CONTEXTS: Global<i64> = Global::new(0);
 /// The thread that has collected the last result, and the descriptor and the offset of that I/O.
@@ -41,7 +44,22 @@ static COLLECTED: Global<(usize, i32, i64)> = Global::new((0, -1, 0));
 /// `file`.
 pub(crate) fn remember_disk(file: i32, disk: Option<u8>) -> i32 {
     DISKS.get(file as usize).into_iter().for_each(|entry| entry.set(disk.map(|disk| (disk, 0))));
+    STARTS.get(file as usize).into_iter().for_each(|start| start.set(0));
     file
+}
+
+/// Like [`remember_disk`], for the SCSI disk that is this disk or lies beneath it.
+pub(crate) unsafe fn remember_scsi_disk(file: i32, disk: u8) -> i32 {
+    if remember_disk(file, Some(disk)) >= 0 && devices::kind(disk) == DeviceKind::Volume {
+        STARTS[file as usize].set(VOLUME_START);
+    }
+    file
+}
+
+/// Returns the arguments of [`Call::ReadDisk`] for an I/O.
+fn arguments_of(context: i64, disk: u8, block: &ControlBlock) -> [i64; 5] {
+    let offset = block.offset - STARTS[block.file as usize].get();
+    [context, &raw const *block as i64, disk.into(), offset, block.length as i64]
 }
 
 /// Returns the disk that a descriptor stands for, if any.
@@ -64,7 +82,7 @@ unsafe fn context_numbered(number: i64) -> i64 {
 /// Passes an I/O to the kernel, which knows it by the address of its control block. A write goes without its trailing
 /// zeros.
 unsafe fn submit(context: i64, disk: u8, block: &ControlBlock) {
-    let arguments = [context, &raw const *block as i64, disk.into(), block.offset, block.length as i64];
+    let arguments = arguments_of(context, disk, block);
     if block.operation == WRITE {
         let bytes = from_raw_parts(block.buffer, block.length);
         let end = bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
@@ -94,11 +112,30 @@ unsafe fn transfer(operation: u16, file: i32, buffer: *mut u8, length: usize, of
     let context = context_numbered(-1 - CURRENT.get() as i64);
     let block = ControlBlock { data: 0, key: 0, operation, priority: 0, file, buffer, length, offset };
     submit(context, disk_of(file).unwrap_or(0), &block);
+    with_errno(await_result(context)) as isize
+}
+
+/// Carries out a compare-and-write, and has it aborted after `limit` microseconds. `sectors` has the expected sector,
+/// and then the new one. Returns the size of a sector, or a negative errno.
+pub(crate) unsafe fn compare_and_write(file: i32, disk: u8, offset: i64, sectors: &[u8], limit: i64) -> i64 {
+    let context = context_numbered(-1 - CURRENT.get() as i64);
+    let (buffer, length) = (sectors.as_ptr().cast_mut(), sectors.len() / 2);
+    let block = ControlBlock { data: 0, key: 0, operation: WRITE, priority: 0, file, buffer, length, offset };
+    post(Call::CompareAndWrite, &arguments_of(context, disk, &block), sectors);
+    if let Ok([_, _, result, _]) = collect(context, limit) {
+        return result;
+    }
+    post(Call::AbortIo, &[context], &[]);
+    await_result(context)
+}
+
+/// Waits for the result of a synchronous I/O, without a time limit.
+unsafe fn await_result(context: i64) -> i64 {
     loop {
         // No signal interrupts such an I/O.
         if let Ok([_, _, result, _]) = collect(context, FOR_EVER) {
             COLLECTED.set((0, -1, 0));
-            return with_errno(result) as isize;
+            return result;
         }
     }
 }
@@ -171,8 +208,7 @@ replace! {
     }
     // These three act on a disk. `lseek` knows only positions from its start.
     fn lseek(file: i32, offset: i64, whence: i32) -> i64 where (whence == 0 && disk_of(file).is_some()) {
-        remember_disk(file, disk_of(file));
-        advance(file, offset as usize);
+        DISKS[file as usize].set(disk_of(file).map(|disk| (disk, offset)));
         offset
     }
     fn pread(file: i32, buffer: *mut u8, length: usize, offset: i64) -> isize where (disk_of(file).is_some()) {

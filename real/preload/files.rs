@@ -6,13 +6,14 @@
 
 use crate::call::{Call, FIRST_DESCRIPTOR, FOR_EVER, Mishap};
 use crate::channel::{WRITABLE, ask, post, reply};
-use crate::devices::{disk_at, is_simulated_path, open_text};
+use crate::devices::{disk_at, is_simulated_path, open_text, scsi_disk_at};
 use crate::mishaps::strikes;
-use crate::{Global, disks, process, text, with_errno};
+use crate::{Global, disks, process, scsi, text, with_errno};
 use core::slice::from_raw_parts;
 
 const EINTR: i64 = -4;
 const EMFILE: i64 = -24;
+const ENOTTY: i64 = -25;
 const O_CREAT: i32 = 0o100;
 const STDOUT: i32 = 1;
 const O_NONBLOCK: i32 = 0o4000;
@@ -83,6 +84,10 @@ replace! {
     // memory.
     fn open(path: *const u8, flags: i32, mode: u32) -> i32 {
         let original = original!(open: fn(*const u8, i32, u32) -> i32);
+        if let Some(disk) = scsi_disk_at(text(path)) {
+            // Any file of the sandbox supplies a descriptor.
+            return disks::remember_scsi_disk(open(c"/disks/0".as_ptr().cast(), flags, mode), disk);
+        }
         match disk_at(text(path)) {
             Some(_) if strikes(Mishap::Descriptor) => with_errno(EMFILE),
             // The empty file is opened read-only, and only supplies a descriptor.
@@ -227,8 +232,13 @@ replace! {
         if command == F_SETFL { with_errno(ask(Call::SetNonBlocking, &arguments, &[])) } else { 0 }
     }
     fn fcntl64(file: i32, command: i32, argument: i64) -> i32 { fcntl(file, command, argument) }
-    // Controls the watchdog device, the only simulated file with an `ioctl`, and stores its timeout in `seconds`.
-    fn ioctl(file: i32, request: u64, seconds: *mut i32) -> i32 where (is_simulated(file)) {
+    // Passes a SCSI command to a disk. Or controls the watchdog device, and stores its timeout in the argument.
+    fn ioctl(file: i32, request: u64, argument: *mut u8) -> i32 where (is_simulated(file) || request == scsi::SG_IO) {
+        if request == scsi::SG_IO {
+            let Some(disk) = disks::disk_of(file) else { return with_errno(ENOTTY) };
+            return scsi::pass_through(file, disk, &mut *argument.cast());
+        }
+        let seconds = argument.cast::<i32>();
         let given = seconds.as_ref().map_or(0, |seconds| i64::from(*seconds));
         // The lowest byte of the request is its number. The kernel returns the timeout, but `ioctl` returns 0.
         let result = with_errno(ask(Call::ControlWatchdog, &[(request & 0xff) as i64, given], &[]));

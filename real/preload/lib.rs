@@ -53,6 +53,7 @@ mod orders;
 mod passing;
 mod process;
 mod sanitizers;
+mod scsi;
 mod shortcuts;
 mod threads;
 mod time;

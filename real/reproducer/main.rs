@@ -7,10 +7,13 @@
 //! disk D serves IO                       a write lands, or a read takes its data
 //! disk D returns IO (COUNT BYTES)...     the data of a torn or stale read
 //! host H boot | start PROGRAM WORD... | kill PROGRAM | configure BYTES
+//! host H attach D KIND SECTOR | file PATH BYTES      a disk is a block device; a file in /sys
 //! host H clock MICROS | step-wall-clock MICROS | wake THREAD | run STALLED-THREAD...
 //! host H connect C PID | send C BYTES | close C | complete SLOT [RESULT]
-//! host H expect C RESULT | issues SLOT D IO read|write OFFSET LENGTH | pings | signals      what must have happened
+//! host H expect C RESULT | issues SLOT D IO read|write|compare-and-write OFFSET LENGTH | pings | signals
 //! ```
+//!
+//! The last line says what must have happened.
 //!
 //! In BYTES, `%` begins two hexadecimal digits, and `(N)` stands for N zeros. C is a client's connection. An I/O in
 //! flight has two numbers: its SLOT on its host, and IO on its disk.
@@ -19,10 +22,12 @@
 #[path = "../src/system/mod.rs"]
 mod system;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
+use system::call::DeviceKind;
+use system::disks::without_trailing_zeros;
 use system::kernel::Kernel;
 use system::notes::{Failure, FileId, Io, Note, ThreadId};
 use system::programs::{self, Program};
@@ -63,6 +68,8 @@ struct Disk {
     ios: BTreeMap<u16, Io>,
     /// The data that each read will return, by the number of the I/O.
     data: BTreeMap<u16, Runs>,
+    /// The numbers of the compare-and-writes that have found other contents than they expected.
+    miscompared: BTreeSet<u16>,
 }
 
 /// Plays the lines of a script.
@@ -181,6 +188,11 @@ impl Player {
             ["clock", micros] => kernel.now = parse_number(micros),
             ["step-wall-clock", micros] => kernel.wall_offset += parse_number::<i64>(micros),
             ["configure", word] => kernel.configuration = parse_text(word),
+            ["attach", disk, kind, size] => {
+                let kind = DeviceKind::from_word(kind).expect("script.txt: expected a kind of disk");
+                kernel.equipment.attach(parse_number(disk), kind, parse_number(size));
+            }
+            ["file", path, word] => _ = kernel.equipment.texts.insert(path.to_owned(), parse_text(word)),
             ["start", name, ref words @ ..] => {
                 let words: Vec<String> = words.iter().map(|word| parse_text(word)).collect();
                 kernel
@@ -224,13 +236,19 @@ impl Player {
             // Check the I/O in this slot, and hand it to its disk under the number that the script uses.
             ["issues", slot, disk, id, ref expected @ ..] => {
                 let io = issued.remove(&parse_number(slot)).ok_or(differs("no I/O"))?;
-                let found =
-                    format!("{} {} {}", if io.written.is_some() { "write" } else { "read" }, io.offset, io.length);
+                let kind = match (&io.expected, &io.written) {
+                    (Some(_), _) => "compare-and-write",
+                    (None, Some(_)) => "write",
+                    (None, None) => "read",
+                };
+                let found = format!("{kind} {} {}", io.offset, io.length);
                 if found != expected.join(" ") {
                     return Err(differs(&found));
                 }
                 slots.insert(io.slot, (parse_number(disk), parse_number(id)));
-                self.disks.entry(parse_number(disk)).or_default().ios.insert(parse_number(id), io);
+                let disk = self.disks.entry(parse_number(disk)).or_default();
+                disk.miscompared.remove(&parse_number(id));
+                disk.ios.insert(parse_number(id), io);
             }
             // A line with a result is a failed I/O, which has no sectors.
             ["complete", slot, failure] => {
@@ -239,6 +257,9 @@ impl Player {
             ["complete", slot] => {
                 let (disk, id) = slots[&parse_number(slot)];
                 let disk = self.disks.entry(disk).or_default();
+                if disk.miscompared.contains(&id) {
+                    return Err(differs("a miscompare"));
+                }
                 // Only a read has data.
                 let data = disk.data.remove(&id).filter(|_| disk.ios[&id].written.is_none());
                 kernel.disks.complete(parse_number(slot), None, disk.sector_size, &data.unwrap_or_default());
@@ -268,7 +289,10 @@ impl Disk {
             ["serves", id] => {
                 let (io, size) = (&self.ios[&parse_number(id)], u64::from(self.sector_size));
                 let places = io.offset / size..(io.offset + io.length) / size;
-                if let Some(bytes) = &io.written {
+                let found = self.sectors.get(&places.start).map_or(&[][..], |bytes| without_trailing_zeros(bytes));
+                if io.expected.as_ref().is_some_and(|expected| expected != found) {
+                    self.miscompared.insert(parse_number(id));
+                } else if let Some(bytes) = &io.written {
                     // A write lacks its trailing zeros, so its remaining sectors become empty.
                     let pieces = bytes.chunks(size as usize).map(<[u8]>::to_vec).chain(std::iter::repeat(Vec::new()));
                     self.sectors.extend(places.zip(pieces));

@@ -1,14 +1,17 @@
 //! A build of the real sanlock and wdmd that is ready to run on simulated hosts, and the settings that it can have. The
 //! programs run in a sandbox of namespaces, with a preloaded library that passes their calls to a simulated kernel.
 
+use crate::abilities;
 use crate::host::RealHost;
 use crate::journal::{Journal, JournalledKernel};
+use crate::system::call::DeviceKind;
+use crate::system::equipment::PRODUCT_UUID;
 use crate::system::kernel::Kernel;
 use crate::system::notes::{Failure, Note};
 use crate::system::programs::{self, Program};
 use crate::system::sandbox::Sandbox;
-use lease_core::profile::{Parameters, Profile};
-use model::external::{External, ExternalHost, Programs};
+use lease_core::profile::{Formats, Parameters, Profile};
+use model::external::{Device, External, ExternalHost, Programs};
 use model::setup::{Host, HostSetup, WdmdProfile};
 use std::cell::RefCell;
 use std::path::Path;
@@ -38,6 +41,7 @@ pub struct Sanlock {
     name: String,
     /// Whether sanlock.conf can set the timeout of the watchdog.
     sets_watchdog: bool,
+    formats: Formats,
     sandbox: Arc<Sandbox>,
     /// Collects the script of a reproducer. `None` unless a run is being exported.
     pub(crate) journal: Option<Journal>,
@@ -80,8 +84,9 @@ impl Sanlock {
         }
         let name = format!("{text} {checksum:08x}");
         // If the daemon fails here, the runs will show that.
-        let sets_watchdog = sets_watchdog(&sandbox).unwrap_or(false);
-        Ok(Sanlock { name, sets_watchdog, sandbox, journal: None })
+        let sets_watchdog = abilities::sets_watchdog(&sandbox).unwrap_or(false);
+        let formats = abilities::formats(&sandbox).unwrap_or(Formats::Sanlock3);
+        Ok(Sanlock { name, sets_watchdog, formats, sandbox, journal: None })
     }
 
     /// Returns the lines that help to find the cause of a crash or an endless loop: the report of a sanitizer, the stack
@@ -112,18 +117,15 @@ fn first_output_line(sandbox: &Arc<Sandbox>, program: Program, word: &str) -> Re
     Ok(kernel.notes.into_iter().find_map(printed).unwrap_or_default())
 }
 
-/// Finds out whether sanlock.conf can set the timeout of the watchdog: starts the daemon with an unusual one, and looks
-/// for that number in its log and its status. The version does not tell, because builds between releases keep the old.
-fn sets_watchdog(sandbox: &Arc<Sandbox>) -> Result<bool, Failure> {
-    const UNUSUAL: &str = "47";
-    let mut kernel = Kernel::new(Arc::clone(sandbox));
-    kernel.configuration = format!("watchdog_fire_timeout = {UNUSUAL}\n");
-    for words in ["daemon -D -L -1 -S -1 -h 0 -l 0 -w 0 -e host", "client status -D"] {
-        kernel.start(Program::Sanlock, &words.split(' ').collect::<Vec<_>>())?;
-        while kernel.run_one_thread(&|_| true)? {}
+impl DeviceKind {
+    /// Returns the kind and the sector size of a block device. `None`: the device is a plain file.
+    pub(crate) fn of(device: Device) -> Option<(DeviceKind, u32)> {
+        match device {
+            Device::ScsiDisk { sector_size } => Some((DeviceKind::Scsi, sector_size)),
+            Device::LogicalVolume { sector_size } => Some((DeviceKind::Volume, sector_size)),
+            _ => None,
+        }
     }
-    let has_it = |line: &str| line.split([' ', '=']).any(|word| word == UNUSUAL);
-    Ok(kernel.notes.iter().any(|(_, note)| matches!(note, Note::Printed(line) if has_it(line))))
 }
 
 impl Programs for Sanlock {
@@ -134,7 +136,10 @@ impl Programs for Sanlock {
     /// Returns why the real programs cannot run with this host's settings. `None`: they can.
     fn lacks(&self, host: &HostSetup) -> Option<String> {
         let (given, usual) = (host.config.parameters, Parameters::default());
+        let (profile, is_old) = (host.config.profile, self.formats < Formats::Sanlock5);
         let obstacles = [
+            (is_old && !given.join_watchdog, "it has no joins without the watchdog, which came with sanlock 5"),
+            (is_old && profile == Profile::SANLOCK_5_1, "a host is to run sanlock 5"),
             (given.workers < 2, "sanlock has at least 2 workers"),
             (given.kill_grace > 60, "sanlock's kill_grace is at most 60 s"),
             (given.watchdog_fire_timeout != 60 && !self.sets_watchdog, "the watchdog of this sanlock always has 60 s"),
@@ -142,7 +147,8 @@ impl Programs for Sanlock {
             (given.failure_age != usual.failure_age, "sanlock's failure_age is fixed"),
             (host.test_interval != 10, "wdmd's test_interval is fixed"),
             (
-                host.config.profile != Profile::SANLOCK_3_8_5 || host.wdmd != WdmdProfile::SANLOCK_3_8_5,
+                ![Profile::SANLOCK_3_8_5, Profile::SANLOCK_5_1].contains(&profile)
+                    || host.wdmd != WdmdProfile::SANLOCK_3_8_5,
                 "only the engine has behaviours and mutants",
             ),
         ];
@@ -152,7 +158,22 @@ impl Programs for Sanlock {
     /// Creates a host with a new kernel, on which no program runs yet. The seed and the host's number decide at which
     /// moments its wdmd tests its clients.
     fn boot(&self, host: Host, seed: u64) -> Box<dyn ExternalHost> {
-        let kernel = JournalledKernel::new(self.kernel(), host, self.journal.clone());
+        self.boot_with(host, seed, &[])
+    }
+
+    fn formats(&self) -> Formats {
+        self.formats
+    }
+
+    /// A host with a block device also has a product UUID, which depends only on its number.
+    fn boot_with(&self, host: Host, seed: u64, devices: &[Device]) -> Box<dyn ExternalHost> {
+        let mut kernel = JournalledKernel::new(self.kernel(), host, self.journal.clone());
+        for (disk, device) in (0..=u8::MAX).zip(devices) {
+            DeviceKind::of(*device).into_iter().for_each(|(kind, sector_size)| kernel.attach(disk, kind, sector_size));
+        }
+        if devices.iter().any(|device| *device != Device::File) {
+            kernel.add_file(PRODUCT_UUID, format!("5a4c0c00-0000-4000-8000-{:012x}\n", host.0));
+        }
         Box::new(RealHost::new(kernel, crc32c::crc32c_append(host.0.into(), &seed.to_le_bytes())))
     }
 }

@@ -64,9 +64,16 @@ pub(crate) struct Clients {
     /// The host id and the place of each lockspace. sanlock needs them to find a lockspace, but a request of the
     /// engine's API has only the name.
     memberships: BTreeMap<Name, Membership>,
+    /// Whether joins do without the watchdog.
+    skips_watchdog: bool,
 }
 
 impl Clients {
+    /// Returns no clients yet. `join_watchdog`: whether their joins ask for the watchdog.
+    pub(crate) fn new(join_watchdog: bool) -> Clients {
+        Clients { skips_watchdog: !join_watchdog, ..Clients::default() }
+    }
+
     /// If the client of an input is new, gives it a process id and a connection of its own, and registers it with the
     /// daemon. Returns whether it has sent a registration. The administrator is never registered.
     pub(crate) fn register(&mut self, input: &Input, kernel: &mut JournalledKernel) -> bool {
@@ -116,7 +123,7 @@ impl Clients {
             _ => kernel.connect(process),
         };
         let Some(connection) = connection else { return reply(Err(Refusal::ClientGone)) };
-        kernel.send(connection, &protocol::encode_request(&request, process, &self.memberships));
+        kernel.send(connection, &protocol::encode_request(&request, process, &self.memberships, self.skips_watchdog));
         if let Request::Shutdown { wait: false, .. } = request {
             self.answered.push((connection, None));
             return reply(Ok(Answer::Done));

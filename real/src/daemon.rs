@@ -12,7 +12,7 @@ use crate::journal::JournalledKernel;
 use crate::protocol::u32_at;
 use crate::system::notes::{Failure, Io, Note, ThreadId};
 use crate::system::programs::Program;
-use lease_core::api::{DiskId, Input, Output, Slot, Task};
+use lease_core::api::{DiskId, Input, Order, Output, Slot, Task};
 use lease_core::format::{magic, trimmed};
 use lease_core::numbers::Time;
 use lease_core::profile::Config;
@@ -62,10 +62,10 @@ impl Daemon {
         let words = format!("daemon -D -R 1 -Q 0 -L -1 -S -1 -h 0 -l 0 -w {watchdog} -g {grace} -t {workers} -e");
         let name = String::from_utf8_lossy(config.host_name.text());
         let process = kernel.start(Program::Sanlock, &words.split(' ').chain([&*name]).collect::<Vec<_>>())?;
-        let (clients, events, tasks, functions, timers, writers, last_line) = Default::default();
+        let (events, tasks, functions, timers, writers, last_line) = Default::default();
         Ok(Daemon {
             process,
-            clients,
+            clients: Clients::new(parameters.join_watchdog),
             events,
             tasks,
             functions,
@@ -161,11 +161,26 @@ impl Daemon {
                 self.writers.extend(io.written.is_some().then_some(task));
                 let Io { offset, length, .. } = io;
                 let (slot, disk) = (Slot(io.slot), DiskId(io.disk));
-                out.push(match io.written {
-                    None => Output::Read { task, slot, disk, offset, length },
-                    Some(bytes) => Output::Write { task, slot, disk, offset, length, bytes: without_padding(bytes) },
-                });
+                match (io.written, io.expected) {
+                    (None, _) => out.push(Output::Read { task, slot, disk, offset, length }),
+                    (Some(bytes), None) => {
+                        out.push(Output::Write { task, slot, disk, offset, length, bytes: without_padding(bytes) });
+                    }
+                    (Some(bytes), Some(expected)) => {
+                        let (expected, bytes) = (expected.into(), bytes.into());
+                        effects.push(Effect::Order(Order::CompareAndWrite {
+                            task,
+                            slot,
+                            disk,
+                            offset,
+                            length,
+                            expected,
+                            bytes,
+                        }));
+                    }
+                }
             }
+            Note::Aborts { slot } => effects.push(Effect::Order(Order::Abort { slot: Slot(slot) })),
             Note::Readable(file) => self.clients.receive(file, task, &mut self.events, kernel, effects),
             Note::Signalled { process, signal } => out.extend(self.clients.output_for_signal(process, signal)),
             Note::Executed(words) => out.extend(self.clients.output_for_command(&words)),

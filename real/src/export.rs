@@ -28,7 +28,7 @@ const SOURCES: &[(&str, &str)] = &sources! {
     "src/system/notes.rs" "src/system/passing.rs" "src/system/pinning.rs" "src/system/programs.rs"
     "src/system/sandbox.rs" "src/system/instruments.rs"
     "src/system/mailbox.rs" "src/system/remains.rs" "preload/crashes.rs" "preload/sanitizers.rs" "preload/shortcuts.rs"
-    "preload/zeros.rs"
+    "preload/zeros.rs" "preload/scsi.rs"
 };
 
 impl Sanlock {
@@ -54,7 +54,8 @@ impl Sanlock {
         let (mut recording, journal) = (self.clone(), Journal::default());
         recording.journal = Some(journal.clone());
         let mut world = world.with_external(Some(ExternalSetup { programs: recording.external(), ..external }));
-        let mut script = Script { journal, setup: Arc::clone(world.setup()), sampled: BTreeSet::new() };
+        let mut script =
+            Script { journal, setup: Arc::clone(world.setup()), sampled: BTreeSet::new(), compares: false };
         (0..world.disks().len()).for_each(|disk| script.set_disk(&world, DiskId(disk as u8)));
         for (at, action) in choices {
             let is_plain = script.write_if_plain_io(action, &world);
@@ -76,7 +77,10 @@ impl Sanlock {
 
         // Collect the files.
         let summary: String = summary.iter().map(|line| format!("    {}\n", shown(line))).collect();
-        let readme = include_str!("../reproducer/README.txt").replace("VERSION", self.name()) + &summary;
+        let mut readme = include_str!("../reproducer/README.txt").replace("VERSION", self.name()) + &summary;
+        if world.setup().lockspaces.iter().any(|lockspace| lockspace.format.is_caw()) {
+            readme += include_str!("../reproducer/compare-and-write.txt");
+        }
         let run = include_str!("../reproducer/run.sh").to_owned();
         let own = [("README.md", readme), ("run.sh", run), ("script.txt", script.journal.text())];
         Ok(own.into_iter().chain(SOURCES.iter().map(|&(name, text)| (name, text.to_owned()))).collect())
@@ -90,6 +94,8 @@ struct Script {
     setup: Arc<Setup>,
     /// The I/Os that the reproducer serves from its own disk, so that the script need not state the data of a read.
     sampled: BTreeSet<(DiskId, IoId)>,
+    /// Whether the next write is a compare-and-write.
+    compares: bool,
 }
 
 /// Formats runs of equal sectors as the script's pairs of COUNT and BYTES, each after a blank.
@@ -136,7 +142,11 @@ impl Sink for Script {
         match event {
             Event::ReadIssued { host, slot, disk, io, offset, length, .. }
             | Event::WriteIssued { host, slot, disk, io, offset, length, .. } => {
-                let kind = if let Event::ReadIssued { .. } = event { "read" } else { "write" };
+                let kind = match event {
+                    Event::ReadIssued { .. } => "read",
+                    _ if std::mem::take(&mut self.compares) => "compare-and-write",
+                    _ => "write",
+                };
                 // The number may have belonged to an earlier I/O.
                 self.sampled.remove(&(*disk, *io));
                 self.journal
@@ -147,6 +157,7 @@ impl Sink for Script {
             {
                 self.journal.write(&format!("disk {} returns {}{}", disk.0, io.0, runs_text(runs)));
             }
+            Event::Compares { .. } => self.compares = true,
             Event::Pinged { host, .. } => self.journal.write(&format!("host {} pings", host.0)),
             Event::Signalled { .. }
             | Event::KillpathRun { .. }
@@ -158,6 +169,8 @@ impl Sink for Script {
             | Event::DaemonUp { .. }
             | Event::DaemonDown { .. }
             | Event::WdmdDown { .. }
+            | Event::Miscompared { .. }
+            | Event::Aborted { .. }
             | Event::Stalled { .. }
             | Event::Resumed { .. }
             | Event::PathChanged { .. }

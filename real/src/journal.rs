@@ -3,6 +3,7 @@
 //! A run can be exported as a *reproducer*, which repeats it without leaselab. Then each step is also written into the
 //! *journal*, whose text becomes the reproducer's script. `reproducer/main.rs` describes its lines.
 
+use crate::system::call::DeviceKind;
 use crate::system::kernel::Kernel;
 use crate::system::notes::{Failure, FileId, Note, ThreadId};
 use crate::system::programs::Program;
@@ -93,6 +94,18 @@ impl JournalledKernel {
     pub(crate) fn configure(&mut self, text: String) {
         self.write(|| format!("configure {}", encode_bytes(text.as_bytes())));
         self.kernel.configuration = text;
+    }
+
+    /// Makes a disk a block device of this kind.
+    pub(crate) fn attach(&mut self, disk: u8, kind: DeviceKind, sector_size: u32) {
+        self.write(|| format!("attach {disk} {} {sector_size}", kind.word()));
+        self.kernel.equipment.attach(disk, kind, sector_size);
+    }
+
+    /// Sets the text of a file in /sys.
+    pub(crate) fn add_file(&mut self, path: &str, text: String) {
+        self.write(|| format!("file {path} {}", encode_bytes(text.as_bytes())));
+        self.kernel.equipment.texts.insert(path.to_owned(), text);
     }
 
     /// Starts a program with these arguments, and returns its process id.

@@ -5,6 +5,8 @@
 //! gives the events.
 
 #[cfg(supported)]
+mod abilities;
+#[cfg(supported)]
 mod build;
 #[cfg(supported)]
 mod clients;

@@ -54,13 +54,13 @@ enum Command {
     EndEvent = 31,
     SetEvent = 32,
     SetConfig = 33,
-    SetHost = 41,
     FormatIndex = 35,
     UpdateIndex = 36,
     LookupIndex = 37,
     CreateResource = 38,
     DeleteResource = 39,
     RebuildIndex = 40,
+    SetHost = 44,
 }
 
 impl Command {
@@ -142,15 +142,23 @@ pub(crate) fn is_shutdown(bytes: &[u8]) -> bool {
 
 /// Encodes a request in the name of a process. `memberships` supplies the host id and the place of a lockspace that the
 /// request only names. Daemon §6 lists the flags, the two data words and the payload of each command. A `false` among
-/// the flags is a flag that no request sets, and `None` leaves out a membership or a geometry.
-pub(crate) fn encode_request(request: &Request, process: i32, memberships: &BTreeMap<Name, Membership>) -> Vec<u8> {
+/// the flags is a flag that no request sets, and `None` leaves out a membership or a geometry. `skips_watchdog`:
+/// whether a join does without the watchdog.
+pub(crate) fn encode_request(
+    request: &Request,
+    process: i32,
+    memberships: &BTreeMap<Name, Membership>,
+    skips_watchdog: bool,
+) -> Vec<u8> {
     let (pid, no_data) = (process as u32, [0, 0]);
     let joined_lockspace = |name| encode_lockspace(name, memberships.get(name).copied());
     let plain_resource = |lockspace, name| encode_resource(lockspace, name, Terms::default(), None);
     match request {
-        Request::AddLockspace { name, host_id, place, io_timeout } => {
-            Command::AddLockspace.message(0, [*io_timeout, 0], &[&encode_lockspace(name, Some((*host_id, *place)))])
-        }
+        Request::AddLockspace { name, host_id, place, io_timeout } => Command::AddLockspace.message(
+            flag_bits(&[false, false, skips_watchdog]),
+            [*io_timeout, 0],
+            &[&encode_lockspace(name, Some((*host_id, *place)))],
+        ),
         Request::RemLockspace { name, unused } => {
             Command::RemLockspace.message(flag_bits(&[false, *unused]), no_data, &[&joined_lockspace(name)])
         }
@@ -210,11 +218,11 @@ pub(crate) fn encode_request(request: &Request, process: i32, memberships: &BTre
             let event = encode_u64s(&[host_id.0, event.generation, event.event, event.data]);
             Command::SetEvent.message(flags, no_data, &[&encode_lockspace(lockspace, None), &event])
         }
-        Request::MarkDead { lockspace, host_id, generation } => Command::SetHost.message(
-            0,
-            no_data,
-            &[&encode_lockspace(lockspace, None), &encode_u64s(&[host_id.0, generation.0])],
-        ),
+        Request::MarkDead { lockspace, host_id, generation } => {
+            // The 1 is the operation DEAD_EXT. The host is the structure of `decode_hosts`, of which two fields count.
+            let host = encode_u64s(&[host_id.0, generation.0, 0, 0]);
+            Command::SetHost.message(0, [1, 0], &[&encode_lockspace(lockspace, None), &host])
+        }
         Request::RegEvent { lockspace } => {
             // The zeros are an empty event.
             Command::RegEvent.message(0, no_data, &[&encode_lockspace(lockspace, None), &[0; 32]])

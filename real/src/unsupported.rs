@@ -1,7 +1,7 @@
 //! A stand-in for [`Sanlock`] on systems that cannot run the real sanlock and wdmd. It has the same methods, so that
 //! its callers compile everywhere.
 
-use model::external::{External, ExternalSetup};
+use model::external::{Device, External, ExternalSetup};
 use model::{Action, Instant, World};
 use std::path::Path;
 
@@ -29,6 +29,11 @@ impl Sanlock {
 
     /// Stands in for the method that runs a drill. Cannot be called, because there is no value of this type.
     pub fn drill(&self, _: &crate::Drill) -> crate::DrillReport {
+        match *self {}
+    }
+
+    /// Stands in for the method that formats a disk. Cannot be called, because there is no value of this type.
+    pub fn disk_after(&self, _: Device, _: &[&str], _: u64) -> Result<Vec<u8>, String> {
         match *self {}
     }
 

@@ -6,7 +6,7 @@ use super::World;
 use super::device::Watchdog;
 use super::host::RunningPrograms;
 use crate::event::{Event, Sink};
-use crate::external::{Effect, ExternalSetup, Stimulus};
+use crate::external::{Device, Effect, ExternalSetup, Stimulus};
 use crate::history::Facts;
 use crate::instant::Instant;
 use crate::notice::Notice;
@@ -37,7 +37,11 @@ impl World {
     /// Creates the external programs of a host that boots, with nothing running yet. `None`: the host runs the engine.
     pub(super) fn boot_programs(&self, host: Host) -> Option<Box<RunningPrograms>> {
         let external = self.external.as_ref().filter(|external| external.hosts.contains(host))?;
-        Some(Box::new(RunningPrograms::new(external.programs.0.boot(host, external.seed))))
+        Some(Box::new(RunningPrograms::new(external.programs.0.boot_with(
+            host,
+            external.seed,
+            &Device::all_of(&self.setup),
+        ))))
     }
 
     /// Passes a stimulus to the external programs of a host, and carries out their effects. Ends the daemon if it has

@@ -5,10 +5,13 @@
 
 use super::{Flaw, Trouble};
 use crate::build::Sanlock;
+use crate::protocol::padded;
 use crate::system::call::Order;
 use crate::system::kernel::Kernel;
 use crate::system::notes::{Failure, Io, Note, Usage};
 use crate::system::programs::Program;
+use lease_core::api::errno;
+use lease_core::format::trimmed;
 use sim_disk::{Platter, Run, sector};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -108,6 +111,11 @@ pub(super) struct Bench<'a> {
 /// Whether the process with this label is a daemon.
 fn is_daemon(label: &str) -> bool {
     matches!(label, "daemon" | "wdmd")
+}
+
+/// Returns all bytes of these sectors.
+pub(super) fn bytes_of(runs: &[Run]) -> Vec<u8> {
+    runs.iter().flat_map(|(count, bytes)| padded(bytes, SECTOR as usize).repeat(*count as usize)).collect()
 }
 
 impl<'a> Bench<'a> {
@@ -238,6 +246,10 @@ impl<'a> Bench<'a> {
             }
             (Note::Disarmed, _) if host.watchdog != Watchdog::Fired => host.watchdog = Watchdog::Stopped,
             (Note::HasFailed, _) => self.strike(),
+            (Note::Aborts { slot }, _) => {
+                host.late.retain(|(_, io)| io.slot != slot);
+                host.kernel.disks.complete(slot, Some(-i64::from(errno::TIMED_OUT)), SECTOR, &[] as &[Run]);
+            }
             (Note::Issued(io), _) => self.issue(name, io),
             _ => {}
         }
@@ -274,9 +286,14 @@ impl<'a> Bench<'a> {
         let size = u64::from(SECTOR);
         let (first, count) = (io.offset / size, io.length / size);
         let fits = (io.offset | io.length).is_multiple_of(size) && first + count <= SECTORS;
+        let differs = |expected: &Vec<u8>| **expected != *trimmed(&bytes_of(&self.disk(io.disk).runs(first, count)));
+        let failure = match fits {
+            true => io.expected.as_ref().is_some_and(differs).then_some(-i64::from(errno::MISCOMPARE)),
+            false => Some(EIO),
+        };
         let mut read = Vec::new();
         match &io.written {
-            _ if !fits => {}
+            _ if failure.is_some() => {}
             None => read = self.disk(io.disk).runs(first, count),
             Some(bytes) => {
                 let mut runs: Vec<Run> = bytes.chunks(SECTOR as usize).map(|bytes| (1, sector(bytes))).collect();
@@ -284,7 +301,7 @@ impl<'a> Bench<'a> {
                 self.disk(io.disk).write(first, &runs);
             }
         }
-        self.host(name).kernel.disks.complete(io.slot, (!fits).then_some(EIO), SECTOR, &read);
+        self.host(name).kernel.disks.complete(io.slot, failure, SECTOR, &read);
     }
 }
 

@@ -11,23 +11,31 @@ mod arguments;
 #[cfg(supported)]
 mod bench;
 #[cfg(supported)]
+mod formatting;
+#[cfg(supported)]
 mod rounds;
 #[cfg(supported)]
 mod steps;
 
 use crate::system::call::Mishap;
+use lease_core::profile::Formats;
+use model::external::External;
 
-const FILES: [&str; 6] = [
+const FILES: [&str; 7] = [
     include_str!("../../drills/common.txt"),
     include_str!("../../drills/command-line.txt"),
     include_str!("../../drills/library.txt"),
     include_str!("../../drills/clients.txt"),
     include_str!("../../drills/daemon.txt"),
     include_str!("../../drills/wdmd.txt"),
+    include_str!("../../drills/sanlock-5.txt"),
 ];
 
 /// The word that begins the round of a drill.
 const REPEAT: &str = "repeat";
+
+/// The line of a drill that only builds with the formats of sanlock 5 can run.
+const NEEDS_5: &str = "needs sanlock-5";
 
 /// What goes wrong once in a round.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -80,6 +88,8 @@ pub struct Drill {
     trouble: Option<(Trouble, &'static str)>,
     /// The steps for which sanlock 3.8.5 has a finding.
     known: Vec<&'static str>,
+    /// The formats that a build must have.
+    needs: Formats,
 }
 
 /// A way in which a build fails a drill.
@@ -132,6 +142,11 @@ impl Drill {
     pub fn has_trouble(&self) -> bool {
         self.trouble.is_some()
     }
+
+    /// Whether these programs have all that the drill tests.
+    pub fn suits(&self, programs: &External) -> bool {
+        self.needs <= programs.0.formats()
+    }
 }
 
 /// Returns all drills. One that names troubles comes once without any, and once with each.
@@ -154,6 +169,8 @@ pub fn drills() -> Vec<Drill> {
 /// has a finding for that step and trouble.
 fn variants(title: &'static str, lines: &[&'static str]) -> Vec<Drill> {
     let (name, purpose) = title.split_once(": ").expect("a title has a name and a purpose");
+    let needs = if lines.contains(&NEEDS_5) { Formats::Sanlock5 } else { Formats::Sanlock3 };
+    let lines: Vec<&str> = lines.iter().copied().filter(|line| *line != NEEDS_5).collect();
     let steps: Vec<&str> = lines.iter().filter_map(|line| line.split(" !").next()).collect();
     let end = steps.iter().position(|step| step.starts_with(REPEAT)).unwrap_or(steps.len());
     let troubles = steps.get(end).into_iter().flat_map(|step| step.split(' ').skip(1));
@@ -167,6 +184,7 @@ fn variants(title: &'static str, lines: &[&'static str]) -> Vec<Drill> {
             steps: steps[..end].to_vec(),
             round: steps.get(end + 1..).unwrap_or_default().to_vec(),
             trouble,
+            needs,
             known: known.map(|index| if index == end { REPEAT } else { steps[index] }).collect(),
         }
     };

@@ -18,9 +18,9 @@ const PLACES_MAX: u32 = 400;
 type Usages = BTreeMap<String, Usage>;
 
 impl Sanlock {
-    /// Runs a drill with this build.
+    /// Runs a drill with this build. The report is empty if the drill does not suit the build: see [`Drill::suits`].
     pub fn drill(&self, drill: &Drill) -> DrillReport {
-        run(self, drill)
+        if drill.suits(&self.external()) { run(self, drill) } else { DrillReport::default() }
     }
 }
 

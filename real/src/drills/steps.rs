@@ -4,7 +4,7 @@
 use super::Flaw;
 use super::arguments::{encode_call, number};
 use super::bench::{Bench, Process, SECOND, Stop, Watchdog};
-use crate::system::call::{LIBRARY_CLIENT, Order};
+use crate::system::call::{DeviceKind, LIBRARY_CLIENT, Order};
 use crate::system::equipment::Script;
 use crate::system::files::Driver;
 use crate::system::programs::Program;
@@ -128,7 +128,10 @@ fn act_on_host(bench: &mut Bench<'_>, name: &'static str, words: &[&'static str]
         ["file", path, ref words @ ..] => {
             *equipment.texts.entry(path.to_owned()).or_default() += &(words.join(" ") + "\n")
         }
-        ["block-device", disk, size] => _ = equipment.block_devices.insert(number(disk) as u8, number(size) as u32),
+        [kind @ ("block-device" | "scsi-disk" | "logical-volume"), disk, size] => {
+            let kind = DeviceKind::from_word(kind).expect("each of these words is a kind");
+            equipment.attach(number(disk) as u8, kind, number(size) as u32);
+        }
         ["damage", disk, offset] => bench.disk(number(disk) as u8).flip_bit(8 * number(offset) as u64),
         ["cut"] => host.is_cut_off = true,
         ["heal"] => host.is_cut_off = false,

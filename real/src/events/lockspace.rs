@@ -1,14 +1,14 @@
 //! Follows the thread of one lockspace in a real sanlock: its join, its renewals, and its end.
 //!
-//! The *record* is this host's delta lease. A join writes it and reads it back. A renewal reads all records, and writes
-//! this one with a new stamp. The last write sets it free.
+//! The *record* is this host's delta lease. A join writes it and reads it back, unless it writes by compare-and-write.
+//! A renewal reads all records, and writes this one with a new stamp. The last write sets it free.
 
 use super::Step;
 use super::transfers::Transfer;
 use crate::system::notes::{FileId, Io};
 use lease_core::Refusal;
 use lease_core::api::{EngineEvent, LsId, Task};
-use lease_core::format::{DeltaLease, Name};
+use lease_core::format::{DeltaLease, Name, flag};
 use lease_core::numbers::{Generation, Second, Span, Time};
 
 /// How far the main loop has come with a lockspace.
@@ -29,6 +29,7 @@ enum Progress {
     /// The join has not written the record yet.
     Looking,
     Written,
+    /// The join knows that the record is its own.
     ReadBack,
     /// The join has succeeded. The thread sleeps, or waits for an I/O of a renewal.
     Joined,
@@ -207,7 +208,7 @@ impl Lockspace {
                     let (read, write) = (self.read, transfer.took());
                     events.push(EngineEvent::Renewed { lockspace: self.id, timestamp, read, write });
                 } else {
-                    self.progress = Progress::Written;
+                    self.progress = if transfer.compares() { Progress::ReadBack } else { Progress::Written };
                 }
             }
             (None, None) if is_renewing => {
@@ -226,6 +227,7 @@ impl Lockspace {
         match DeltaLease::read(&sector, &own.space_name) {
             Err(why) => why,
             Ok(found) if owner(&found) != owner(own) => Refusal::RenewOwner,
+            Ok(found) if found.flags & flag::DEAD_EXT != 0 => Refusal::RenewMarkedDead,
             Ok(_) => Refusal::RenewDiff,
         }
     }

@@ -154,6 +154,7 @@ impl Events {
                 collected = transfer;
                 Step::Collected(&collected)
             }
+            Note::IoTimedOut if self.transfers.is_comparing(task) => return,
             Note::IoTimedOut if self.transfers.give_up(task) => Step::TimedOut,
             Note::IoTimedOut => Step::WaitedInVain,
             Note::Sleeps { is_random } => Step::Sleeps { is_random },

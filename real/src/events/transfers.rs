@@ -3,7 +3,7 @@
 
 use crate::system::notes::Io;
 use lease_core::Refusal;
-use lease_core::api::{DiskId, IoResult, Place, ReadData, Slot, Task};
+use lease_core::api::{DiskId, IoResult, Place, ReadData, Slot, Task, errno};
 use lease_core::numbers::{Span, Time};
 use std::borrow::Cow;
 
@@ -25,6 +25,11 @@ impl Transfer {
         Place { disk: DiskId(self.io.disk), offset: self.io.offset }
     }
 
+    /// Whether the I/O is a compare-and-write.
+    pub(super) fn compares(&self) -> bool {
+        self.io.expected.is_some()
+    }
+
     pub(super) fn took(&self) -> Span {
         self.ending.as_ref().map_or_else(Span::default, |(_, took)| *took)
     }
@@ -33,6 +38,10 @@ impl Transfer {
     pub(super) fn error(&self) -> Option<Refusal> {
         match self.ending.as_ref()?.0 {
             IoResult::Read(_) | IoResult::Written => None,
+            // sanlock has codes of its own for the outcomes of a SCSI command (sanlock-5 §6).
+            IoResult::Failed(errno::MISCOMPARE) if self.compares() => Some(Refusal::CawMiscompare),
+            IoResult::Failed(errno::UNSUPPORTED) if self.compares() => Some(Refusal::CawIllegal),
+            _ if self.compares() => Some(Refusal::CawError),
             IoResult::Short => Some(Refusal::ShortIo),
             IoResult::Failed(errno) => Some(Refusal::from_code(-i32::from(errno))),
             IoResult::NoDevice => Some(Refusal::NoDevice),
@@ -72,6 +81,11 @@ impl Transfers {
         let index =
             self.0.iter().position(|each| each.task == task && each.io.slot == slot.0 && each.ending.is_some())?;
         Some(self.0.remove(index)).filter(|transfer| transfer.is_latest)
+    }
+
+    /// Whether a task waits for a compare-and-write. It does not give that up, but takes the result of its abort.
+    pub(super) fn is_comparing(&self, task: Task) -> bool {
+        self.0.iter().any(|each| each.task == task && each.compares())
     }
 
     /// Follows a wait of a task that has reached its time limit. Returns whether that was its first wait for its latest

@@ -2,7 +2,8 @@
 //!
 //! An *attempt* begins with a read of the resource's whole area. If the leader names an owner, the worker reads the
 //! owner's delta lease, and may wait. It then runs ballots: it writes its block with a new ballot number, reads all
-//! blocks, writes its *vote*, and reads them again. At last it writes the leader.
+//! blocks, writes its *vote*, and reads them again. At last it writes the leader. With compare-and-write, there are no
+//! ballots: one such command replaces the leader (sanlock-5 §3).
 
 use super::Step;
 use super::transfers::Transfer;
@@ -22,10 +23,12 @@ enum Phase {
     Looking,
     /// A ballot has written this block.
     Ballot(HostBlock),
-    /// A ballot was aborted, and the next has not begun.
+    /// A ballot was aborted, or a compare-and-write has found another leader. The next has not begun.
     Aborted,
     /// The leader is being written after a ballot.
     Committing,
+    /// A compare-and-write is replacing the leader with one that names this host.
+    Claiming,
     Over,
 }
 
@@ -115,6 +118,17 @@ impl Worker {
                 let Leader { owner_id: owner, owner_generation: generation, .. } = attempt.leader;
                 events.push(EngineEvent::OwnerWait { worker, owner, generation });
             }
+            (Step::Collected(transfer), Phase::Claiming) => {
+                let Leader { lver, owner_id: owner, owner_generation: generation, .. } =
+                    Leader::peek(transfer.io.written.as_deref().unwrap_or_default()).1;
+                attempt.phase = if transfer.error().is_none() { Phase::Over } else { Phase::Aborted };
+                events.extend(transfer.error().is_none().then_some(EngineEvent::Chosen {
+                    worker,
+                    lver,
+                    owner,
+                    generation,
+                }));
+            }
             (Step::Collected(transfer), Phase::Committing) if transfer.error().is_none() => attempt.phase = Phase::Over,
             (Step::Collected(transfer), _) if transfer.error().is_none() || transfer.is_late => {}
             // An I/O has failed. From the vote on, this host may have become the owner, and has to undo that.
@@ -201,6 +215,11 @@ impl Attempt {
             if names_owner && matches!(before, Phase::Ballot(block) if is_vote(&block)) {
                 self.phase = Phase::Committing;
                 events.push(EngineEvent::Chosen { worker, lver, owner, generation });
+            }
+            if names_owner && io.expected.is_some() && before == Phase::Looking {
+                self.phase = Phase::Claiming;
+                let because = self.reason(owner, generation_in(&self.leader.space_name));
+                events.extend(because.map(|because| EngineEvent::Run { worker, because, lver }));
             }
             return names_owner.then_some(lver);
         }

@@ -12,6 +12,30 @@ pub(crate) const BYTES_MAX: usize = 9 << 20;
 /// A wait without a time limit.
 pub(crate) const FOR_EVER: i64 = -1;
 
+/// The major numbers of SCSI disks and of logical volumes. The minor number is that of the disk.
+pub(crate) const SCSI_MAJOR: u32 = 8;
+pub(crate) const VOLUME_MAJOR: u32 = 253;
+/// A logical volume begins at this byte of the SCSI disk beneath it, as the first one of LVM does.
+#[allow(dead_code, reason = "only the library maps offsets")]
+pub(crate) const VOLUME_START: i64 = 1 << 20;
+
+/// What a disk is to the programs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum DeviceKind {
+    File,
+    /// A block device that takes no SCSI commands.
+    Block,
+    /// A SCSI disk.
+    Scsi,
+    /// A linear logical volume on a SCSI disk.
+    Volume,
+}
+
+impl DeviceKind {
+    /// Each kind has its number as its index.
+    pub(crate) const ALL: [DeviceKind; 4] = [DeviceKind::File, DeviceKind::Block, DeviceKind::Scsi, DeviceKind::Volume];
+}
+
 /// The head of a call: the number of bytes that follow, the [`Call`], and five arguments.
 pub(crate) type CallHead = [i64; 7];
 /// The head of a reply: the number of bytes that follow, the thread that continues, its result, the monotonic clock,
@@ -50,6 +74,10 @@ calls! {
     ReadDisk,
     /// The arguments of `ReadDisk`. The bytes are the data without trailing zeros.
     WriteDisk,
+    /// The arguments of `ReadDisk`, for one sector. The bytes are the expected sector, and then the new one.
+    CompareAndWrite,
+    /// Context. The time for its compare-and-write is over.
+    AbortIo,
     /// Process id, signal.
     Kill,
     /// The bytes are the words of the command, each followed by a zero. The process ends.
@@ -121,7 +149,7 @@ calls! {
     Configuration,
     /// The bytes are a path. The reply has the text of that file.
     FileText,
-    /// Disk. Returns its sector size if it is a block device, or zero for a plain file.
+    /// Disk. Returns its sector size, or zero for a plain file, and its [`DeviceKind`] in the upper 32 bits.
     DescribeDisk,
     /// Whether to create wdmd's marker, or else to remove it. Fails if a marker to create exists.
     Marker,

@@ -24,6 +24,10 @@ pub(crate) struct Disks {
     completed: Vec<(PendingIo, Vec<u8>)>,
 }
 
+pub(crate) fn without_trailing_zeros(bytes: &[u8]) -> &[u8] {
+    &bytes[..bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1)]
+}
+
 impl Disks {
     /// Puts a new I/O into the lowest free slot, and returns the I/O as the simulator sees it. The array has the
     /// arguments of the program's call. `written` has the bytes of a write, and is `None` for a read.
@@ -33,7 +37,26 @@ impl Disks {
             self.in_flight.len() - 1
         });
         self.in_flight[slot] = Some(PendingIo { slot: slot as u16, context, block, length });
-        Io { slot: slot as u16, disk: disk as u8, offset: offset as u64, length: length as u64, written }
+        Io {
+            slot: slot as u16,
+            disk: disk as u8,
+            offset: offset as u64,
+            length: length as u64,
+            written,
+            expected: None,
+        }
+    }
+
+    /// Like [`Disks::issue`], for a compare-and-write. `sectors` has the expected sector, and then the new one.
+    pub(super) fn issue_compare_and_write(&mut self, arguments: [i64; 5], sectors: &[u8]) -> Io {
+        let trimmed = |bytes| without_trailing_zeros(bytes).to_vec();
+        let (expected, written) = sectors.split_at(sectors.len() / 2);
+        Io { expected: Some(trimmed(expected)), ..self.issue(arguments, Some(trimmed(written))) }
+    }
+
+    /// Returns the slot of an I/O that a context has in flight.
+    pub(super) fn slot_of(&self, context: i64) -> Option<u16> {
+        self.in_flight.iter().flatten().find(|issued| issued.context == context).map(|issued| issued.slot)
     }
 
     /// Completes the I/O in a slot, if there is one, and keeps the reply for [`Disks::collect`]. `failure`: a negative

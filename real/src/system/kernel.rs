@@ -317,6 +317,8 @@ impl Kernel {
                 }
                 Call::ReadDisk => note(Note::Issued(self.disks.issue(arguments, None))),
                 Call::WriteDisk => note(Note::Issued(self.disks.issue(arguments, Some(bytes)))),
+                Call::CompareAndWrite => note(Note::Issued(self.disks.issue_compare_and_write(arguments, &bytes))),
+                Call::AbortIo => self.disks.slot_of(first).into_iter().for_each(|slot| note(Note::Aborts { slot })),
                 Call::Kill => note(Note::Signalled { process: first as i32, signal: second as i32 }),
                 Call::Execute => {
                     let words = bytes.strip_suffix(&[0]).unwrap_or_default().split(|byte| *byte == 0);

@@ -26,6 +26,8 @@ pub(crate) struct Io {
     pub(crate) length: u64,
     /// The bytes of a write, without trailing zeros. `None`: a read.
     pub(crate) written: Option<Vec<u8>>,
+    /// What a compare-and-write expects in its sector, without trailing zeros. `None`: a read or a plain write.
+    pub(crate) expected: Option<Vec<u8>>,
 }
 
 /// Something that a thread has done.
@@ -60,6 +62,10 @@ pub(crate) enum Note {
     },
     /// The thread has waited for the result of an I/O until its time limit.
     IoTimedOut,
+    /// The time for the compare-and-write in this slot is over. The thread waits until the simulator has completed it.
+    Aborts {
+        slot: u16,
+    },
     /// Something has arrived on a connection of the simulator, or the program has closed it.
     Readable(FileId),
     /// The thread has connected to another program. The file is that program's end of the connection.

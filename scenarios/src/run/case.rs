@@ -114,8 +114,8 @@ impl<'a> Case<'a> {
         if hosts.is_empty() {
             return Some(format!("none of its hosts has the profile {}", self.scenario.sanlock_profile()));
         }
-        let mut numbered = (0..=u8::MAX).map(Host).zip(&self.setup.hosts);
-        numbered.find_map(|(host, setup)| programs.0.lacks(setup).filter(|_| hosts.contains(host)))
+        let all = (0..=u8::MAX).map(Host).take(self.setup.hosts.len());
+        all.filter(|host| hosts.contains(*host)).find_map(|host| programs.0.lacks_in(&self.setup, host))
     }
 
     /// Returns the case with this mutant in every host. Without the feature `mutants`, there are no mutants.

@@ -415,7 +415,7 @@ fn command_number(request: &Request) -> u32 {
         Request::InquireLockspace { .. } => 16,
         Request::SetKillpath(_) => 17,
         Request::SetConfig { .. } => 33,
-        Request::MarkDead { .. } => 41,
+        Request::MarkDead { .. } => 44,
         Request::SetLvb { .. } => 25,
         Request::GetLvb { .. } => 26,
         Request::Convert { .. } => 27,
