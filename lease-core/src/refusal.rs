@@ -82,6 +82,8 @@ refusals! {
         AioTimeout = -202 "I/O timed out";
         /// -203: there is no wdmd, or its fire timeout is wrong.
         WatchdogError = -203 "no watchdog";
+        /// -204: the record is too old a format for a dead mark.
+        Incompatible = -204 "format too old";
         /// -210: a ballot could not read the blocks.
         DblockRead = -210 "block read failed";
         /// -211: a ballot could not write this host's block.
@@ -132,6 +134,10 @@ refusals! {
         ReleaseLver = -250 "other version";
         /// -251: this host does not own the leader, so it cannot release it.
         ReleaseOwner = -251 "other owner";
+        /// -252: what sanlock 5 answers in place of -250.
+        ReleaseOtherVersion = -252 "other version";
+        /// -253: what sanlock 5 answers in place of -251.
+        ReleaseOtherOwner = -253 "other owner";
         /// -260: another owner, generation or name is in the record of this host.
         RenewOwner = -260 "host id taken";
         /// -261: the record of this host has changed although the last renewal succeeded.
@@ -176,7 +182,13 @@ impl Refusal {
     pub const fn is_io(self) -> bool {
         matches!(
             self,
-            Refusal::AioTimeout | Refusal::Errno(_) | Refusal::ShortIo | Refusal::NoDevice | Refusal::NotFound
+            Refusal::AioTimeout
+                | Refusal::Errno(_)
+                | Refusal::ShortIo
+                | Refusal::NoDevice
+                | Refusal::NotFound
+                | Refusal::CawError
+                | Refusal::CawIllegal
         )
     }
 }

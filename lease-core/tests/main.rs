@@ -3,5 +3,6 @@
 mod answered_late;
 mod format;
 mod hosts;
+mod sanlock_5;
 mod sequences;
 mod xleases;

@@ -3,7 +3,8 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
 use sim_disk::{
-    Bytes, Completion, Disk, Ending, IoId, Landing, Op, PathId, PathState, Platter, Run, Sampling, SnapshotId, sector,
+    Bytes, Completion, Disk, Ending, IoId, Landing, MISCOMPARE, Op, PathId, PathState, Platter, Run, Sampling,
+    SnapshotId, sector,
 };
 use std::collections::BTreeMap;
 
@@ -22,6 +23,9 @@ struct PlainIo {
     write: bool,
     short: bool,
     ghost: bool,
+    /// What a compare-and-write expects in its sector.
+    expected: Option<Vec<u8>>,
+    miscompared: bool,
 }
 
 /// The simplest implementation of the same disk. It is slow, but easy to verify.
@@ -55,6 +59,7 @@ impl PlainDisk {
         let torn = matches!(landing, Landing::Torn { .. } | Landing::TornTail { .. });
         let possible = io.write
             && self.flows(&io)
+            && (io.expected.is_none() || matches!(landing, Landing::Whole | Landing::Rotten { .. }))
             && from < to
             && to <= length
             && (!torn || (from, to) != (0, length))
@@ -67,13 +72,17 @@ impl PlainDisk {
         if !possible {
             return false;
         }
+        if io.expected.as_ref().is_some_and(|expected| *expected != self.bytes[target..][..SIZE]) {
+            io.miscompared = true;
+            io.moved.fill(true);
+        }
         for at in from..to {
             if !io.moved[at] {
                 self.bytes[target + at] = io.bytes[at];
                 io.moved[at] = true;
             }
         }
-        if let Landing::Rotten { bit } = landing {
+        if let (Landing::Rotten { bit }, false) = (landing, io.miscompared) {
             self.bytes[target + bit as usize / 8] ^= 1 << (bit % 8);
         }
         if io.ghost && !io.moved.contains(&false) {
@@ -132,6 +141,7 @@ impl PlainDisk {
         let io = self.ios.remove(&id)?;
         Some(match ending {
             Ending::Done if io.short => Plainly::Other(Completion::Short),
+            Ending::Done if io.miscompared => Plainly::Other(Completion::Failed(MISCOMPARE)),
             Ending::Done if io.write => Plainly::Other(Completion::Written),
             Ending::Done => Plainly::Read(io.bytes),
             Ending::Refused(errno) | Ending::LostAnswer(errno) => Plainly::Other(Completion::Failed(errno)),
@@ -165,6 +175,8 @@ fn plain_bytes(runs: &[Run]) -> Vec<u8> {
 #[derive(Clone, Debug)]
 enum Step {
     Issue(PathId, Op),
+    /// The sector, what it should contain (`None`: what it contains now), and its new bytes.
+    CompareAndWrite(PathId, u64, Option<Bytes>, Bytes),
     Land(IoId, Landing),
     Sample(IoId, Sampling),
     Complete(IoId, Ending),
@@ -233,6 +245,8 @@ fn some_step() -> impl Strategy<Value = Step> {
     let edit = (0..SECTORS * SIZE as u64, vec(0..3_u8, 0..3 * SIZE));
     prop_oneof![
         8 => (path(), some_op()).prop_map(|(path, op)| Step::Issue(path, op)),
+        4 => (path(), 0..SECTORS, proptest::option::of(some_bytes()), some_bytes())
+            .prop_map(|(path, start, expected, bytes)| Step::CompareAndWrite(path, start, expected, bytes)),
         8 => (io(), some_landing()).prop_map(|(io, landing)| Step::Land(io, landing)),
         8 => (io(), some_sampling()).prop_map(|(io, sampling)| Step::Sample(io, sampling)),
         6 => (io(), ending).prop_map(|(io, ending)| Step::Complete(io, ending)),
@@ -259,11 +273,37 @@ fn take(step: Step, disk: &mut Disk, plain: &mut PlainDisk) {
             let issued = disk.issue(path, op);
             if let Ok(id) = issued {
                 let (moved, short) = (vec![false; bytes.len()], within < count);
-                let io = PlainIo { path, start: start * SIZE, bytes, moved, write, short, ghost: false };
+                let io = PlainIo {
+                    path,
+                    start: start * SIZE,
+                    bytes,
+                    moved,
+                    write,
+                    short,
+                    ghost: false,
+                    expected: None,
+                    miscompared: false,
+                };
                 assert!(plain.ios.insert(id, io).is_none(), "the number of an I/O in flight was given away");
             }
             assert_eq!(issued.is_ok(), count > 0);
             issued.is_ok()
+        }
+        Step::CompareAndWrite(path, start, expected, bytes) => {
+            let expected = expected.unwrap_or_else(|| disk.platter().sector(start).clone());
+            let id = disk.issue_compare_and_write(path, start, &expected, bytes.clone()).unwrap();
+            let io = PlainIo {
+                path,
+                start: start as usize * SIZE,
+                bytes: plain_bytes(&[(1, bytes)]),
+                moved: vec![false; SIZE],
+                write: true,
+                short: false,
+                ghost: false,
+                expected: Some(plain_bytes(&[(1, expected)])),
+                miscompared: false,
+            };
+            plain.ios.insert(id, io).is_none()
         }
         Step::Land(id, landing) => {
             let may = disk.may_land(id, landing);

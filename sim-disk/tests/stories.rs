@@ -1,8 +1,8 @@
 //! Each test shows one thing that can or cannot happen to an I/O.
 
 use sim_disk::{
-    Bytes, Completion, Disk, Ending, Illegal, IoId, LandedSectors, Landing, Op, PathId, PathState, Platter, Progress,
-    Run, Sampling, SnapshotId, sector,
+    Bytes, Completion, Disk, Ending, Illegal, IoId, LandedSectors, Landing, MISCOMPARE, Op, PathId, PathState, Platter,
+    Progress, Run, Sampling, SnapshotId, sector,
 };
 
 const EIO: u16 = 5;
@@ -55,6 +55,35 @@ fn refuses<T: PartialEq + std::fmt::Debug>(
     let before = disk.clone();
     assert_eq!(ask(disk), Err(illegal));
     assert_eq!(*disk, before, "what was refused changed something");
+}
+
+#[test]
+fn of_two_compare_and_writes_only_the_first_lands() {
+    let (mut disk, a, b) = old_disk();
+    let first = disk.issue_compare_and_write(a, 3, &full(b'o'), full(b'a')).unwrap();
+    let second = disk.issue_compare_and_write(b, 3, &full(b'o'), full(b'b')).unwrap();
+    refuses(&mut disk, Illegal::OutOfRange, |disk| disk.land(second, Landing::Torn { bytes: 512 }));
+    assert_eq!(disk.land(second, Landing::Whole).map(|landed| landed.count), Ok(1));
+    assert_eq!(disk.land(first, Landing::Whole).map(|landed| landed.count), Ok(0));
+    assert_eq!(letters(disk.platter()), "oooboooooooooooo");
+    assert_eq!(disk.complete(first, Ending::Done), Ok(Completion::Failed(MISCOMPARE)));
+    assert_eq!(
+        disk.complete(second, Ending::LostAnswer(EIO)),
+        Ok(Completion::Failed(EIO)),
+        "it has landed all the same"
+    );
+}
+
+#[test]
+fn the_ghost_of_a_compare_and_write_replaces_no_later_write() {
+    let (mut disk, a, b) = old_disk();
+    let ghost = disk.issue_compare_and_write(a, 0, &full(b'o'), full(b'a')).unwrap();
+    disk.orphan(a).unwrap();
+    let later = write(&mut disk, b, 0, &[(1, full(b'b'))]);
+    disk.land(later, Landing::Whole).unwrap();
+    disk.land(ghost, Landing::Whole).unwrap();
+    assert_eq!(letters(disk.platter()), "booooooooooooooo");
+    assert!(disk.io(ghost).is_err(), "the ghost has ended");
 }
 
 #[test]

@@ -22,7 +22,7 @@ use crate::api::{
 use crate::format::Name;
 use crate::mutants::Mutant;
 use crate::numbers::{HostId, Time};
-use crate::profile::{IdleWaits, LostRename, LvbPlace, OrphanOnly};
+use crate::profile::{Formats, IdleWaits, LostRename, LvbPlace, OrphanOnly};
 use alloc::boxed::Box;
 
 impl Engine {
@@ -54,7 +54,7 @@ impl Engine {
             Request::RegEvent { lockspace } => self.add_listener(lockspace, client).map(|()| Answer::Done),
             Request::EndEvent { lockspace } => self.remove_listener(lockspace, client).map(|()| Answer::Done),
             // sanlock 3 does not know the command.
-            Request::MarkDead { .. } => Err(Refusal::Invalid),
+            Request::MarkDead { .. } if self.config.profile.formats == Formats::Sanlock3 => Err(Refusal::Invalid),
             Request::SetKillpath(killpath) => self.set_killpath(client, killpath),
             Request::Restrict(signals) => self.restrict(client, *signals),
             Request::SetConfig { lockspace, setting } => self.set_config(now, lockspace, *setting),
@@ -183,12 +183,14 @@ impl Engine {
             Request::Index { lockspace, place, direct, operation } => {
                 self.start_index_operation(context, lockspace, place, direct, operation)
             }
+            Request::MarkDead { lockspace, host_id, generation } => {
+                self.start_marking(context, lockspace, host_id, generation)
+            }
             Request::Inquire
             | Request::GetHosts { .. }
             | Request::SetLvb { .. }
             | Request::GetLvb { .. }
             | Request::Examine { .. }
-            | Request::MarkDead { .. }
             | Request::SetEvent { .. }
             | Request::RegEvent { .. }
             | Request::EndEvent { .. }

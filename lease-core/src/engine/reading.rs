@@ -59,7 +59,7 @@ impl Reading {
     /// Evaluates the read that has ended, according to the current question. Returns the answer for the client, or
     /// `None` if it has started another read.
     fn on_io_done(&mut self, task: Task, ended: IoOutcome, cx: &mut Cx<'_>) -> Result<Option<Answer>, Refusal> {
-        let data = ended?;
+        let (data, formats) = (ended?, cx.config.profile.formats);
         match &self.question {
             // The area was read with the geometry that the client gave, or with a guess. The leader states the real
             // geometry.
@@ -73,7 +73,7 @@ impl Reading {
                     return Err(Refusal::Invalid);
                 }
                 // This command has no host id that would have to fit the leader's number of hosts.
-                let leader = Leader::read(&first, &key.0, &key.1, HostId::NONE)?;
+                let leader = Leader::read_as(formats, &first, &key.0, &key.1, HostId::NONE)?;
                 let stated = stated?;
                 if stated == *read_by {
                     return Ok(Some(owners_answer(&leader, stated, &data)));
@@ -86,7 +86,7 @@ impl Reading {
             // The geometry shows where the record of the host is. Without a host id, that of host 1 is read.
             Question::Sizes(name, host) => {
                 let (name, host) = (*name, if *host == HostId::NONE { HostId(1) } else { *host });
-                let geometry = lockspace::stated_geometry(&data)?;
+                let geometry = lockspace::stated_geometry(&data, formats)?;
                 if host.0 > geometry.max_hosts() {
                     return Err(Refusal::InvalidHostId);
                 }
@@ -98,7 +98,7 @@ impl Reading {
                 let (_, peeked) = DeltaLease::peek(&bytes);
                 // An empty name accepts any lockspace.
                 let wanted = if name.is_empty() { &peeked.space_name } else { name };
-                let lease = DeltaLease::read(&bytes, wanted)?;
+                let lease = DeltaLease::read_as(formats, &bytes, wanted)?;
                 let (name, io_timeout) = (lease.space_name, u64::from(lease.io_timeout));
                 return Ok(Some(Answer::Space { name, io_timeout, geometry: *geometry }));
             }

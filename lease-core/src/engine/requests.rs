@@ -119,7 +119,8 @@ impl Call {
         match &self.step {
             CallStep::Leader(_) => {
                 let (space, name) = &self.token.key;
-                let leader = Leader::read(&data.sector_at(0, self.token.geometry.sector()), space, name, HostId::NONE)?;
+                let bytes = data.sector_at(0, self.token.geometry.sector());
+                let leader = Leader::read_as(self.token.formats, &bytes, space, name, HostId::NONE)?;
                 if leader.timestamp.is_free() {
                     // No host owns the lease, so there is none to ask. This includes leases that other hosts only
                     // share.

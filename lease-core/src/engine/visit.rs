@@ -42,6 +42,7 @@ impl Visit for Engine {
                 Command::Index(index) => index.visit(numbers),
                 Command::Call(call) => call.visit(numbers),
                 Command::Read(reading) => reading.visit(numbers),
+                Command::Mark(marking) => marking.visit(numbers),
             }
         }
         if let Some(examine) = &mut self.background.examining {

@@ -9,7 +9,7 @@
 
 use super::acquire::{Acquire, AcquireOutcome, Stimulus};
 use super::io::Cx;
-use super::lockspace::{List, Lockspace};
+use super::lockspace::List;
 use super::release::{Release, ReleaseOutcome};
 use super::resource::{Holder, Token};
 use super::shared::Downgrade;
@@ -56,6 +56,7 @@ impl Engine {
             Command::Index(index) => self.run_index(now, worker, index, stimulus, out),
             Command::Call(call) => self.run_call(now, worker, call, stimulus, out),
             Command::Read(reading) => self.run_reading(now, worker, reading, stimulus, out),
+            Command::Mark(marking) => self.run_marking(now, worker, marking, stimulus, out),
             Command::Release { id, client, release } => {
                 self.run_release(now, worker, id, client, release, stimulus, out);
             }
@@ -236,8 +237,7 @@ impl Engine {
             Grant::Listed => true,
             Grant::SameInstance => {
                 let lockspace = self.lockspaces[usize::from(token.lockspace.0)].as_ref();
-                let failure_age = |ls: &Lockspace| self.config.parameters.failure_age(ls.io_timeout);
-                lockspace.is_some_and(|ls| now.second().since(ls.last_success) < failure_age(ls))
+                lockspace.is_some_and(|ls| !ls.has_expired(now.second(), &self.config))
             }
         };
         is_below_failure_age && self.is_instance_current(token)

@@ -100,7 +100,7 @@ impl HostBlock {
     pub(super) fn decode(bytes: &[u8]) -> Option<HostBlock> {
         let (sum, block) = HostBlock::peek(bytes);
         // A default block is encoded as a zero sector, without a checksum.
-        let canonical = sum == HostBlock::computed_checksum(bytes)
+        let canonical = sum == if block.is_mark_alone() { 0 } else { HostBlock::computed_checksum(bytes) }
             && block != HostBlock::default()
             && zero_between(bytes, LENGTH, MODE)
             // The padding between the flags and the generation of the mode block.
@@ -131,6 +131,16 @@ impl HostBlock {
         Fields(bytes).checksum::<CHECKSUM>()
     }
 
+    /// Returns the block without its dblock, as compare-and-write leases have it (sanlock-5 §3).
+    pub(crate) fn mark_alone(self) -> HostBlock {
+        HostBlock { mode: self.mode, ..HostBlock::default() }
+    }
+
+    /// Whether the dblock was never written. It then has no checksum.
+    fn is_mark_alone(&self) -> bool {
+        *self == self.mark_alone()
+    }
+
     /// Whether the host has released the version of this block.
     pub const fn released(&self) -> bool {
         self.flags & HostBlock::RELEASED != 0
@@ -155,7 +165,7 @@ impl HostBlock {
         put(&mut bytes, 24, &self.inp2.0.to_le_bytes());
         put(&mut bytes, 32, &self.inp3.0.to_le_bytes());
         put(&mut bytes, 40, &self.lver.0.to_le_bytes());
-        let sum = checksum(&bytes[..CHECKSUM]);
+        let sum = if self.is_mark_alone() { 0 } else { checksum(&bytes[..CHECKSUM]) };
         put(&mut bytes, CHECKSUM, &sum.to_le_bytes());
         put(&mut bytes, 52, &self.flags.to_le_bytes());
         put(&mut bytes, MODE, &self.mode.flags.to_le_bytes());

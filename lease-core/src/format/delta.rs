@@ -10,6 +10,7 @@ use super::record;
 use super::{Geometry, Leader, Name, magic};
 use crate::Refusal;
 use crate::numbers::{Generation, HostId, Lver, Numbers, Stamp, Visit};
+use crate::profile::Formats;
 use alloc::sync::Arc;
 use core::fmt;
 
@@ -97,17 +98,27 @@ impl DeltaLease {
     }
 
     /// Reads and verifies the record of lockspace `space`, in sanlock's order. This does not verify the owner, the
-    /// sector size, the flags and the io_timeout.
+    /// sector size, the flags and the io_timeout. Like sanlock 3, this refuses newer formats: see
+    /// [`DeltaLease::read_as`].
     ///
     /// # Errors
     ///
     /// The first that applies: -223 there is no delta lease; -224 another major version; -226 another lockspace; -229
     /// wrong checksum.
     pub fn read(bytes: &[u8], space: &Name) -> Result<DeltaLease, Refusal> {
+        DeltaLease::read_as(Formats::Sanlock3, bytes, space)
+    }
+
+    /// Reads and verifies a record that has one of these `formats`.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`DeltaLease::read`].
+    pub fn read_as(formats: Formats, bytes: &[u8], space: &Name) -> Result<DeltaLease, Refusal> {
         if record::magic(bytes) != magic::DELTA {
             return Err(Refusal::LeaderMagic);
         }
-        if !record::is_major(record::version(bytes), VERSION) {
+        if !formats.has_delta(record::version(bytes)) {
             return Err(Refusal::LeaderVersion);
         }
         if !record::space_name(bytes).same(space) {

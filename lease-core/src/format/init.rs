@@ -67,13 +67,24 @@ pub fn cleared(
 /// Returns the two writes that format an index at byte `offset` of its device. Each covers one area: the index itself,
 /// and the private lease of the index, which follows it. If `max_resources` is 0, the index has 4096 entries.
 pub fn rindex(geometry: Geometry, space: Name, offset: u64, max_resources: u32) -> (Runs, Runs) {
+    rindex_as(LeaseFormat::Sanlock3, geometry, space, offset, max_resources)
+}
+
+/// Returns the writes of [`rindex`] for any kind of lease.
+pub fn rindex_as(
+    format: LeaseFormat,
+    geometry: Geometry,
+    space: Name,
+    offset: u64,
+    max_resources: u32,
+) -> (Runs, Runs) {
     let index = vec![
         (1, RindexHeader::fresh(geometry, space, offset, max_resources).sector()),
         (run_count(geometry.sectors() - 1), Arc::default()),
     ];
     let name = Name::from_text(RINDEX_LEASE).expect("is short");
     // With 0 as the number of hosts, all hosts take part in the private lease.
-    (index, resource(geometry, space, name, 0))
+    (index, resource_as(format, geometry, space, name, 0))
 }
 
 /// Converts a number of sectors to the count of a run.

@@ -9,6 +9,7 @@ use super::record;
 use super::{Geometry, Name, magic};
 use crate::Refusal;
 use crate::numbers::{Generation, HostId, Lver, Numbers, Stamp, Visit};
+use crate::profile::Formats;
 use alloc::sync::Arc;
 
 /// The version of new records: major 6, minor 4.
@@ -57,6 +58,9 @@ impl Leader {
     /// Flag: the owner holds the lease only briefly, in order to share it.
     pub const SHORT_HOLD: u32 = 0x1;
 
+    /// Bytes of the record.
+    pub(crate) const LENGTH: usize = record::LENGTH;
+
     /// Returns a record that was never acquired. If `num_hosts` is 0 or too large for the geometry, all hosts take
     /// part.
     pub fn fresh(geometry: Geometry, space: Name, resource: Name, num_hosts: u64) -> Leader {
@@ -83,17 +87,33 @@ impl Leader {
     }
 
     /// Reads and verifies the leader of `space` and `resource` for `host`, in sanlock's order. Operations without a
-    /// host id pass [`HostId::NONE`]. This does not verify the sector size, max_hosts and the flags.
+    /// host id pass [`HostId::NONE`]. This does not verify the sector size, max_hosts and the flags. Like sanlock 3,
+    /// this refuses newer formats: see [`Leader::read_as`].
     ///
     /// # Errors
     ///
     /// The first that applies: -223 there is no lease, or it was cleared; -224 another major version; -226 another
     /// lockspace; -227 another resource; -228 the host id is larger than num_hosts; -229 wrong checksum.
     pub fn read(bytes: &[u8], space: &Name, resource: &Name, host: HostId) -> Result<Leader, Refusal> {
+        Leader::read_as(Formats::Sanlock3, bytes, space, resource, host)
+    }
+
+    /// Reads and verifies a leader that has one of these `formats`.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`Leader::read`].
+    pub fn read_as(
+        formats: Formats,
+        bytes: &[u8],
+        space: &Name,
+        resource: &Name,
+        host: HostId,
+    ) -> Result<Leader, Refusal> {
         if record::magic(bytes) != magic::LEADER {
             return Err(Refusal::LeaderMagic);
         }
-        if !record::is_major(record::version(bytes), VERSION) {
+        if !formats.has_leader(record::version(bytes)) {
             return Err(Refusal::LeaderVersion);
         }
         if !record::space_name(bytes).same(space) {

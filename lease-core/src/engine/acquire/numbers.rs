@@ -31,7 +31,7 @@ impl Visit for Acquire {
                 wait.visit(owner, numbers);
                 numbers.time(due);
             }
-            Step::Commit(leader, _) => leader.visit(numbers),
+            Step::Commit(leader, _) | Step::Swap(leader, _) => leader.visit(numbers),
             Step::Others(others, _) => others.visit(numbers),
             Step::UndoLater(release, _, due) => {
                 numbers.time(due);
@@ -62,6 +62,10 @@ impl Acquire {
             && ballot.own.lver < ballot.lver
         {
             ballot.own = HostBlock::default();
+        }
+        // Once a compare-and-write is issued, the acquire no longer needs the leader that it has read.
+        if matches!(self.step, Step::Swap(..) | Step::Marks(_)) {
+            self.found = None;
         }
         // A pause without a leader was forgotten before. Forget whatever has been added to it since.
         if self.found.is_none() {
@@ -118,10 +122,10 @@ impl Acquire {
     }
 
     /// Returns the version and number of the current ballot, or of the next ballot after an abort. `None`: the acquire
-    /// is starting again or cleaning up, or its ballot was forgotten (version 0).
+    /// is starting again or cleaning up, its ballot was forgotten (version 0), or the lease uses compare-and-write.
     pub(in crate::engine) fn current_ballot(&self) -> Option<(Lver, Mbal)> {
         let over = matches!(self.step, Step::Look(_) | Step::ShareRetry | Step::Undo(..) | Step::UndoLater(..));
-        let ballot = self.ballot.as_ref().filter(|ballot| !over && ballot.lver != Lver(0))?;
+        let ballot = self.ballot.as_ref().filter(|ballot| !over && ballot.lver != Lver(0) && !self.token.is_caw())?;
         Some((ballot.lver, ballot.mbal))
     }
 
@@ -129,7 +133,7 @@ impl Acquire {
     /// version is zero, which marks a forgotten leader.
     pub(in crate::engine) fn awaited_version(&self) -> Option<Lver> {
         let waits =
-            matches!(self.step, Step::Owner(..) | Step::Pause(..) | Step::OwnerLeader(..) | Step::OwnerBlock(_));
+            matches!(self.step, Step::Owner(..) | Step::Pause(..) | Step::OwnerLeader(..) | Step::OwnerBlock(..));
         let found = self.found.as_ref().filter(|_| waits)?;
         (found.lver != Lver(0)).then_some(found.lver)
     }
@@ -219,7 +223,7 @@ impl Acquire {
     /// clean-up that knows no leader forgets its block. See
     /// [`Engine::forget_undecided`](crate::Engine::forget_undecided).
     pub(in crate::engine) fn forget_undecided(&mut self) {
-        let is_before_ballot = matches!(self.step, Step::Look(_) | Step::Owner(..) | Step::OwnerBlock(_));
+        let is_before_ballot = matches!(self.step, Step::Look(_) | Step::Owner(..) | Step::OwnerBlock(..));
         // An acquire that commits has won its ballot.
         let only_compares_leader = self.compared_leader().is_some() && !matches!(self.step, Step::Commit(..));
         if is_before_ballot || only_compares_leader {
@@ -252,7 +256,7 @@ impl Acquire {
     pub(in crate::engine) fn visit_resource(&mut self, numbers: &mut dyn Numbers) {
         self.visit_leaders_and_ballot(numbers);
         match &mut self.step {
-            Step::Commit(leader, _) => leader.visit(numbers),
+            Step::Commit(leader, _) | Step::Swap(leader, _) => leader.visit(numbers),
             Step::Undo(release, _) | Step::ShareFree(release) | Step::UndoLater(release, ..) => release.visit(numbers),
             _ => {}
         }

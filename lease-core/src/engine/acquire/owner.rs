@@ -26,7 +26,7 @@ impl Acquire {
     }
 
     /// Handles the read of the owner's delta lease (paxos-lease §3). Takes the lease if the owner has left, rejoined or
-    /// died. Goes on to [`Acquire::on_owner_alive`] if the owner has renewed. If neither is known yet, pauses before
+    /// died. Goes on to [`Acquire::fail_unless_released`] if the owner has renewed. If neither is known yet, pauses before
     /// the next check, or fails if the client does not want to wait.
     pub(super) fn on_owner_read(
         &mut self,
@@ -48,13 +48,18 @@ impl Acquire {
         if record.owner_id != owner || record.owner_generation > generation {
             return self.take_lease(worker, TakeoverReason::OwnerRejoined, false, cx);
         }
+        // 5.1.1 looks for a dead mark only once it has a stamp to compare.
+        let heeds_mark = wait.stamp.is_some() || !cx.config.profile.follows_5();
+        if record.is_marked_dead() && record.owner_generation == generation && heeds_mark {
+            return self.take_lease(worker, TakeoverReason::OwnerDead, false, cx);
+        }
         let first_sight = wait.stamp.is_none();
         match wait.stamp {
             // The first stamp shows neither life nor death. Only a later read can be compared with it.
             None => wait.stamp = Some(record.timestamp),
             Some(stamp) => {
                 if record.timestamp != stamp || wait.seen_alive_at_last_check {
-                    return self.on_owner_alive(task, cx);
+                    return self.fail_unless_released(task, Refusal::AcquireIdLive, cx);
                 }
                 let since = if cx.config.mutated(Mutant::OwnerAgeFromForeignStamp) {
                     Second(record.timestamp.0)
@@ -62,13 +67,19 @@ impl Acquire {
                     wait.since
                 };
                 if cx.now.second().since(since) > wait.dead_age(&record, &self.token, cx) {
+                    if !record.format().has_timeout() {
+                        return self.fail_for_silent_owner(task, Refusal::AcquireNoTimeout, cx);
+                    }
                     return self.take_lease(worker, TakeoverReason::OwnerDead, false, cx);
                 }
             }
         }
         // Even a client that does not want to wait gets a second read, as in sanlock.
         if self.terms.nowait && !first_sight {
-            return self.fail(Refusal::AcquireOwnedRetry, cx);
+            return match cx.config.profile.follows_5() {
+                true => self.fail_unless_released(task, Refusal::AcquireOwnedRetry, cx),
+                false => self.fail(Refusal::AcquireOwnedRetry, cx),
+            };
         }
         if !wait.announced {
             wait.announced = true;
@@ -104,17 +115,27 @@ impl Acquire {
         Ok(())
     }
 
-    /// Handles an owner that is alive: the acquire fails, or a shared acquire may try again. But if another host wrote
+    /// Handles a silent owner whose leases have no timeout: the acquire fails with `why`. The hardened profile first
+    /// looks whether the owner has released the lease, because no later attempt would get it otherwise.
+    fn fail_for_silent_owner(&mut self, worker: Task, why: Refusal, cx: &mut Cx<'_>) -> Progress {
+        match cx.config.profile.follows_5() {
+            true => self.fail_or_retry(worker, why, cx),
+            false => self.fail_unless_released(worker, why, cx),
+        }
+    }
+
+    /// Handles an owner that may be alive: the acquire fails with `why`, or a shared acquire may try again.
+    /// But if another host wrote
     /// the leader, the owner releases the lease with the flag in its block alone. The acquire then reads that block
     /// first.
-    fn on_owner_alive(&mut self, worker: Task, cx: &mut Cx<'_>) -> Progress {
+    fn fail_unless_released(&mut self, worker: Task, why: Refusal, cx: &mut Cx<'_>) -> Progress {
         let (owner, writer) = (self.found_leader().owner_id, self.found_leader().write_id);
-        if writer == owner || cx.config.mutated(Mutant::ReleasedFlagIgnored) {
-            return self.fail_or_retry(worker, Refusal::AcquireIdLive, cx);
+        if writer == owner || self.token.is_caw() || cx.config.mutated(Mutant::ReleasedFlagIgnored) {
+            return self.fail_or_retry(worker, why, cx);
         }
         let offset = self.token.place.offset + self.token.geometry.block_offset(owner);
         let io = cx.start(worker, Op::read(self.token.place.disk, offset, self.token.sector()), self.token.timeout());
-        self.step = Step::OwnerBlock(io);
+        self.step = Step::OwnerBlock(why, io);
         Ok(())
     }
 

@@ -14,11 +14,12 @@ use crate::Refusal;
 use crate::api::{Coverage, EngineEvent, LsId, Output, ReadData, WatchdogMessage};
 use crate::engine::io::{Cx, Op, lockspace_task};
 use crate::engine::mistakes;
-use crate::format::DeltaLease;
+use crate::format::{Bitmap, DeltaLease};
 use crate::mutants::Mutant;
 use crate::numbers::{Second, Span, Time};
-use crate::profile::{LostHostId, RenewalAge};
+use crate::profile::{Config, LostHostId, RenewalAge};
 use alloc::boxed::Box;
+use alloc::sync::Arc;
 
 impl Lockspace {
     /// Lets the thread sleep until the next renewal is due, or until it notices that it must stop. After a failed
@@ -43,9 +44,19 @@ impl Lockspace {
     }
 
     /// Whether a renewal must be refused because the last successful renewal has reached the failure age. Always false
-    /// if the profile does not check that age.
+    /// if the profile does not check that age, or if the leases have no timeout.
     pub(super) fn renewal_too_old(&self, cx: &Cx<'_>) -> bool {
-        cx.config.profile.renewal_age == RenewalAge::Checked && self.failed_since(self.last_success, cx)
+        cx.config.profile.renewal_age == RenewalAge::Checked && self.has_expired(cx.now.second(), cx.config)
+    }
+
+    /// Returns the second in which the lockspace fails unless it is renewed. `None`: its leases have no timeout.
+    pub(in crate::engine) fn fails_at(&self, config: &Config) -> Option<Second> {
+        self.format.has_timeout().then(|| self.last_success.after(config.parameters.failure_age(self.io_timeout)))
+    }
+
+    /// Whether the lockspace has gone without a renewal for so long that it fails.
+    pub(in crate::engine) fn has_expired(&self, now: Second, config: &Config) -> bool {
+        self.fails_at(config).is_some_and(|second| now >= second)
     }
 
     /// Whether a lockspace that was last renewed in `second` has reached its failure age.
@@ -95,6 +106,9 @@ impl Lockspace {
         let op = Op::read(self.place.disk, self.place.offset, self.geometry.align());
         self.read_issued = cx.now.second();
         let io = cx.start(lockspace_task(id), op, self.timeout());
+        if self.reads_without_limit(cx) {
+            cx.out.push(Output::NoWake { task: lockspace_task(id) });
+        }
         self.thread = Thread::ReadArea { since: cx.now, io };
     }
 
@@ -105,6 +119,8 @@ impl Lockspace {
             true => Ok(self.record.clone()),
             false => self.verify_own_record(&data, cx),
         };
+        let own_sector = || Arc::from(&*data.sector_at(self.host_id.0 - 1, self.geometry.sector()));
+        let expected = self.format.is_caw().then(own_sector);
         // The main loop scans the area even if the renewal fails from here on (delta-lease §3).
         self.image = Some(Image { issued: self.read_issued, read: cx.now.second(), data });
         let found = match verified {
@@ -129,11 +145,12 @@ impl Lockspace {
         // sanlock writes only the lowest byte of the io_timeout (delta-lease §3).
         let record =
             DeltaLease { timestamp: second.stamp(), io_timeout: (self.io_timeout & 0xff) as u16, event, ..found };
-        // This timeout is long on purpose: a renewal that lands late is better than none.
+        // The timeout of a plain write is long on purpose: a renewal that lands late is better than none.
         let parameters = &cx.config.parameters;
         let timeout = parameters.failure_age(self.io_timeout) + parameters.watchdog_fire_timeout;
-        let timeout = Span::from_secs(timeout);
-        let io = self.start_own_write(id, &record, &bitmap, timeout, cx);
+        let timeout = if expected.is_some() { self.timeout() } else { Span::from_secs(timeout) };
+        self.bitmap = (expected.is_some() && bitmap != Bitmap::EMPTY).then(|| Box::new(bitmap));
+        let io = self.start_own_write(id, &record, &bitmap, expected, timeout, cx);
         let (record, read) = (Box::new(record), cx.now.since(since));
         self.thread = Thread::WriteRecord { record, second, read, since: cx.now, io };
         FollowUp::Nothing
@@ -162,19 +179,24 @@ impl Lockspace {
         cx.event(EngineEvent::Renewed { lockspace: id, timestamp, read, write: cx.now.since(since) });
         // The main loop disarms the watchdog before it asks the thread to stop.
         let is_disarmed = self.stop && !cx.config.mutated(Mutant::WatchdogFedWhileLeaving);
-        if !is_disarmed && cx.config.parameters.use_watchdog {
+        if !is_disarmed && cx.config.parameters.is_watched() {
             let message = WatchdogMessage::TestLive { renewal: second, expire: self.expiry(cx) };
             cx.out.push(Output::Watchdog { lockspace: id, message });
         }
         self.sleep_until_renewal(id, cx)
     }
 
-    /// Returns this host's record from the area `data`. Refuses if the record is damaged, names another owner, or
-    /// differs from what the last renewal has successfully written.
+    /// Returns this host's record from the area `data`. Refuses if the record is damaged, is marked dead, names another
+    /// owner, or differs from what the last renewal has successfully written.
     fn verify_own_record(&self, data: &ReadData, cx: &Cx<'_>) -> Result<DeltaLease, Refusal> {
         let bytes = data.sector_at(self.host_id.0 - 1, self.geometry.sector());
-        let found = DeltaLease::read(&bytes, &self.name)?;
+        let found = DeltaLease::read_as(self.formats, &bytes, &self.name)?;
         let mine = &self.record;
+        if found.is_marked_dead() {
+            // The plain write of a classic mark for an earlier generation may land late (sanlock-5 §5).
+            let is_late = !self.format.is_caw() && found.owner_generation < mine.owner_generation;
+            return if is_late { Ok(mine.clone()) } else { Err(Refusal::RenewMarkedDead) };
+        }
         if (found.owner_id, found.owner_generation, found.owner_name)
             != (mine.owner_id, mine.owner_generation, mine.owner_name)
         {
@@ -196,6 +218,7 @@ impl Lockspace {
             why,
             Refusal::RenewOwner
                 | Refusal::RenewDiff
+                | Refusal::RenewMarkedDead
                 | Refusal::LeaderMagic
                 | Refusal::LeaderVersion
                 | Refusal::LeaderSectorSize
