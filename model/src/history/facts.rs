@@ -12,6 +12,7 @@ use crate::setup::{Host, LockspaceIx, LockspaceSetup, ResourceIx, ResourceSetup,
 use lease_core::api::{DiskId, Request};
 use lease_core::format::{DeltaLease, Geometry, HostBlock, Leader, Name, SectorKind};
 use lease_core::numbers::{HostId, Time};
+use lease_core::profile::Formats;
 use sim_disk::{Disk, PathId};
 use std::borrow::Cow;
 
@@ -110,7 +111,7 @@ impl<'a> Facts<'a> {
     pub(super) fn delta(&self, host: Host, lockspace: LockspaceIx, id: HostId) -> Option<DeltaLease> {
         let lockspace = self.lockspace(lockspace);
         let offset = lockspace.place.offset + lockspace.geometry.delta_offset(id);
-        DeltaLease::read(self.bytes(host, lockspace.place.disk, offset)?, &lockspace.name).ok()
+        DeltaLease::read_as(Formats::Sanlock5, self.bytes(host, lockspace.place.disk, offset)?, &lockspace.name).ok()
     }
 
     /// Returns the leader of a resource as `host` would read it, if the record is intact.
@@ -119,7 +120,7 @@ impl<'a> Facts<'a> {
         let space = &self.lockspace(resource.lockspace).name;
         let bytes = self.bytes(host, resource.place.disk, resource.place.offset)?;
         // With `HostId::NONE`, the leader is valid however few hosts it admits.
-        Leader::read(bytes, space, &resource.name, HostId::NONE).ok()
+        Leader::read_as(Formats::Sanlock5, bytes, space, &resource.name, HostId::NONE).ok()
     }
 
     /// Returns the block of a host id in a resource as `host` would read it, if the record is intact.

@@ -10,6 +10,7 @@ use crate::setup::{Host, LockspaceIx};
 use lease_core::api::Request;
 use lease_core::format::DeltaLease;
 use lease_core::numbers::{Generation, HostId};
+use lease_core::profile::Formats;
 
 impl World {
     /// Returns the generation that a host id has on disk. `None`: its record is not intact.
@@ -17,7 +18,7 @@ impl World {
         let area = self.setup.lockspace(lockspace);
         let platter = self.disk(area.place.disk).platter();
         let sector = (area.place.offset + area.geometry.delta_offset(host_id)) / u64::from(platter.sector_size());
-        Some(DeltaLease::read(platter.sector(sector), &area.name).ok()?.owner_generation)
+        Some(DeltaLease::read_as(Formats::Sanlock5, platter.sector(sector), &area.name).ok()?.owner_generation)
     }
 
     /// Returns the hosts that a request would mark dead, each with the lockspace. None for any other request, and for a

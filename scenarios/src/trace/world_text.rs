@@ -10,6 +10,7 @@ use crate::trace::run::Run;
 use crate::trace::{BadTrace, Trace};
 use lease_core::api::{ClientId, DiskId, Holding, Mode};
 use lease_core::format::{DeltaLease, Leader, SectorKind};
+use lease_core::profile::Formats;
 use model::Instant;
 use model::action::Part;
 use model::setup::{Host, Setup};
@@ -134,7 +135,7 @@ fn describe_disk(world: &World, id: DiskId) -> String {
         for host_id in ids {
             let offset = space.place.offset + (host_id.0 - 1) * u64::from(space.geometry.sector());
             text += &format!("  {} host id {host_id}: ", space.name);
-            text += &match DeltaLease::read(record(offset), &space.name) {
+            text += &match DeltaLease::read_as(Formats::Sanlock5, record(offset), &space.name) {
                 Err(why) => format!("damaged: {why}\n"),
                 Ok(lease) if lease.owner_generation.0 == 0 => "never owned\n".to_owned(),
                 Ok(lease) => {
@@ -152,7 +153,13 @@ fn describe_disk(world: &World, id: DiskId) -> String {
         text += &format!("  {space}:{}: ", resource.name);
         // `Leader::read` needs a host id. Take the one in the record itself.
         let (_, leader) = Leader::peek(record(resource.place.offset));
-        text += &match Leader::read(record(resource.place.offset), space, &resource.name, leader.owner_id) {
+        text += &match Leader::read_as(
+            Formats::Sanlock5,
+            record(resource.place.offset),
+            space,
+            &resource.name,
+            leader.owner_id,
+        ) {
             Err(why) => format!("damaged: {why}\n"),
             Ok(leader) if leader.lver.0 == 0 => "never owned\n".to_owned(),
             Ok(Leader { lver, owner_id, owner_generation, timestamp, .. }) => {

@@ -11,6 +11,7 @@ use crate::setup::{Host, ResourceIx, Setup};
 use lease_core::api::{DiskId, Place};
 use lease_core::format::{DeltaLease, Geometry, Leader, ModeBlock, SectorKind};
 use lease_core::numbers::{Generation, HostId};
+use lease_core::profile::Formats;
 
 /// How many former owners of each resource the history remembers.
 const REMEMBERED: usize = 16;
@@ -102,12 +103,12 @@ fn is_ordinary(place: Place, bytes: &[u8], setup: &Setup) -> bool {
     match setup.record_at(place.disk, place.offset) {
         Some((Area::Lockspace(lockspace), SectorKind::Delta(_))) => {
             let area = setup.lockspace(lockspace);
-            let lease = DeltaLease::read(bytes, &area.name);
+            let lease = DeltaLease::read_as(Formats::Sanlock5, bytes, &area.name);
             lease.and_then(|lease| Geometry::from_leader(lease.sector_size, lease.flags)) == Ok(area.geometry)
         }
         Some((Area::Resource(resource), SectorKind::Leader)) => {
             let ((space, name), geometry) = (setup.names(resource), setup.resource(resource).geometry);
-            Leader::read(bytes, &space, &name, HostId::NONE).is_ok_and(|leader| {
+            Leader::read_as(Formats::Sanlock5, bytes, &space, &name, HostId::NONE).is_ok_and(|leader| {
                 Geometry::from_leader(leader.sector_size, leader.flags) == Ok(geometry)
                     && leader.max_hosts == geometry.max_hosts()
                     && leader.timestamp.is_free()
