@@ -166,7 +166,8 @@ fn of_behaviour(point: WeakPoint) -> Name {
     match Scenario::named(point.scenario) {
         Some(scenario) => {
             let verb = if scenario.check.is_some() { "check" } else { "simulate" };
-            name.see(format!("leaselab {verb} {} --profile sanlock_3_8_5", point.scenario), "what can come of it")
+            let profile = scenario.sanlock_profile();
+            name.see(format!("leaselab {verb} {} --profile {profile}", point.scenario), "what can come of it")
         }
         None => name,
     }

@@ -11,7 +11,9 @@ use crate::misuse::{Misuse, plain};
 use crate::reads;
 use inputs::Source;
 use lease_core::printable::is_hidden;
-use scenarios::{Scenario, catalogue, generated, generated_template, nearest, seed_of_generated, worlds};
+use scenarios::{
+    Scenario, catalogue, generated_named, generated_template, generated_template_5, nearest, seed_of_generated, worlds,
+};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -72,8 +74,8 @@ pub(crate) fn scenarios(words: &[String], kind: Kind) -> Result<Vec<Scenario>, M
             found.push(kind.require(scenario)?);
         } else if word == canary::NAME && !path.exists() {
             found.push(kind.require(canary::scenario())?);
-        } else if let Some(seed) = seed_of_generated(word).filter(|_| !path.exists()) {
-            found.push(kind.require(generated(seed))?);
+        } else if let Some(scenario) = generated_named(word).filter(|_| !path.exists()) {
+            found.push(kind.require(scenario)?);
         } else if path.is_dir() {
             let folder = load_folder(path)?.into_iter().filter(|scenario| kind.accepts(scenario)).collect::<Vec<_>>();
             if folder.is_empty() {
@@ -146,8 +148,14 @@ pub(crate) fn is_own(scenario: &Scenario) -> bool {
 
 /// Whether a scenario is a generated one, or their template.
 pub(crate) fn is_generated(scenario: &Scenario) -> bool {
-    let has_such_a_name = seed_of_generated(&scenario.name).is_some() || scenario.name == generated_template().name;
+    let has_such_a_name = seed_of_generated(&scenario.name).is_some()
+        || [generated_template(), generated_template_5()].iter().any(|it| it.name == scenario.name);
     has_such_a_name && scenario.file == scenario.name && !Path::new(&scenario.file).is_file()
+}
+
+/// Returns the options of `simulate` that draw the series to which a generated scenario belongs.
+pub(crate) fn generated_options(scenario: &Scenario) -> &'static str {
+    if scenario.needs_sanlock_5() { "--generated --sanlock-5" } else { "--generated" }
 }
 
 /// Returns the word that selects this scenario on the command line: the quoted path of a user's file, or else the name

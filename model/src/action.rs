@@ -187,6 +187,8 @@ pub enum Action {
     Revoke { host: Host, disk: DiskId },
     /// A host registers again after its access was revoked. This is possible only after its earlier I/Os have ended.
     Register { host: Host, disk: DiskId },
+    /// The next abort of the host does not reach the disk, so the aborted compare-and-write may still land.
+    LoseAbort { host: Host },
     /// CLOCK_MONOTONIC of a host jumps forward by `micros` microseconds.
     JumpClock { host: Host, micros: u64 },
     /// The rate of a host's clock changes.

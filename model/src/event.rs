@@ -17,6 +17,9 @@ use lease_core::api::{
 use lease_core::numbers::{Lver, Second, Time};
 use sim_disk::{Bytes, Completion, Ending, IoId, PathState};
 
+/// The path of a host whose access is revoked. Its I/Os fail with EBADE: a reservation conflict.
+pub(crate) const REVOKED: PathState = PathState::Failing(52);
+
 /// Something that has happened in the world.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 // A tag of its own is faster to match than one that hides in a field.

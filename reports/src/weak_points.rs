@@ -23,11 +23,22 @@ pub struct WeakPoint {
 }
 
 impl WeakPoint {
-    /// Says what goes wrong, as a sentence without its full stop. It begins with "sanlock 3.8.5", unless the flaw
+    /// Whether only the leases of sanlock 5 have the weak point.
+    pub fn is_of_sanlock_5(&self) -> bool {
+        matches!(self.behaviour, "caw_join" | "caw_marks" | "caw_unanswered" | "sharer_expiry")
+    }
+
+    /// Returns the first release with the weak point that leaselab has a profile for.
+    pub fn release(&self) -> &'static str {
+        if self.is_of_sanlock_5() { "5.1.1" } else { "3.8.5" }
+    }
+
+    /// Says what goes wrong, as a sentence without its full stop. It begins with sanlock's release, unless the flaw
     /// begins with the name of another program.
     pub fn sentence(&self) -> String {
         // In the data, a flaw of sanlock begins with a capitalised verb. Names such as wdmd are in lower case.
-        let subject = if self.flaw.starts_with(char::is_uppercase) { "sanlock 3.8.5 " } else { "" };
+        let subject =
+            if self.flaw.starts_with(char::is_uppercase) { &format!("sanlock {} ", self.release()) } else { "" };
         format!("{subject}{}{}", self.flaw[..1].to_lowercase(), &self.flaw[1..])
     }
 }
@@ -65,28 +76,29 @@ pub fn document() -> String {
           `leaselab simulate SCENARIO --profile sanlock_3_8_5`, or with `check` if its name begins with `check-`.\n\
         * A number such as W2 names a section of the [safety argument](../spec/safety-argument.md#3-weak-points), which has the exact\n  \
           order of events.\n\
-        * The last column says whether real 3.8.5 daemons were seen to do it: *two owners* if a lease then had two owners, *yes* if the\n  \
+        * The last column says whether real daemons were seen to do it: *two owners* if a lease then had two owners, *yes* if the\n  \
           test did not go that far, and nothing if there is no record.\n\n";
-    text += &heading(&["behaviour ", "what sanlock 3.8.5 does ", "the fix in `hardened` ", "real daemons "]);
+    text += &heading(&["behaviour ", "what sanlock does ", "the fix in `hardened` ", "real daemons "]);
     for point in all() {
         let name = format!("**{}**", code(point.behaviour));
         let scenario = if point.scenario.is_empty() { String::new() } else { format!("<br>{}", code(point.scenario)) };
         let numbers = if point.numbers.is_empty() { String::new() } else { format!(" ({})", point.numbers) };
-        text += &row(&[&(name + &scenario), &(point.flaw.to_owned() + &numbers), point.fix, point.real_daemons]);
+        let only = if point.is_of_sanlock_5() { " (only sanlock 5: `--profile sanlock_5_1`)" } else { "" };
+        text += &row(&[&(name + &scenario), &(point.flaw.to_owned() + &numbers + only), point.fix, point.real_daemons]);
     }
     text
 }
 
 #[cfg(test)]
 mod tests {
-    use scenarios::{Behaviours, Expected, ProfileName, Scenario};
+    use scenarios::{Behaviours, Expected, Scenario};
 
     #[test]
     fn each_behaviour_has_a_row_and_each_scenario_a_violation() {
         assert_eq!(super::all().map(|it| it.behaviour).collect::<Vec<_>>(), Behaviours::names().collect::<Vec<_>>());
         for name in super::all().map(|it| it.scenario).filter(|name| !name.is_empty()) {
             let scenario = Scenario::named(name).unwrap_or_else(|| panic!("{name} is not in the catalogue"));
-            assert!(matches!(scenario.expected(ProfileName::Sanlock385), Expected::Violated(_)), "{name}");
+            assert!(matches!(scenario.expected(scenario.sanlock_profile()), Expected::Violated(_)), "{name}");
         }
     }
 

@@ -460,3 +460,45 @@ fn names_tell_worlds_from_stories() {
     assert!(scenarios::catalogue().iter().all(|scenario| scenario.check.is_none()), "a story is simulated");
     assert!(scenarios::worlds().iter().all(|scenario| scenario.check.is_some()), "a world is checked");
 }
+
+#[test]
+fn mistakes_in_the_keys_of_sanlock_5_are_named() {
+    check(
+        "[[lockspace]]\nleases = \"caw\"\nformat = \"sanlock-3\"",
+        "x.toml:4: [[lockspace]] format: expected \"sanlock-5\" with leases = \"caw\", found \"sanlock-3\"",
+    );
+    check("[cluster]\nwatchdog = false\n[[lockspace]]\ntimeout = false", "read");
+    check(
+        "[cluster]\nwatchdog = false",
+        "x.toml:3: [cluster] watchdog: expected seconds, or timeout = false in each [[lockspace]], or [expect] beyond = \
+         true, found false",
+    );
+    let mark = "[[event]]\nat = \"9s\"\nhost = \"A\"\ndo = \"mark-dead\"\ndead = \"B\"\n";
+    assert!(answer(mark).contains("expected a power-loss or revoke that fences host B"), "{}", answer(mark));
+    check(&format!("{mark}[expect]\nbeyond = true"), "read");
+}
+
+#[test]
+fn a_scenario_has_the_profile_of_the_release_that_it_needs() {
+    use ProfileName::{Hardened, Sanlock51, Sanlock385};
+    let read = |text: &str| Scenario::parse("x", "x.toml", text).unwrap();
+    let profiles = |text: &str| read(text).profiles().collect::<Vec<_>>();
+    let old = "[expect]\nsanlock_3_8_5 = { I-EX = 1 }";
+    assert_eq!(profiles(old), [Sanlock385, Hardened]);
+    assert!(read(old).can_run_under(Sanlock51) && read(old).expected(Sanlock51).names("I-EX"));
+    assert_eq!(profiles("[expect]\nsanlock_5_1 = \"holds\""), [Sanlock385, Sanlock51, Hardened]);
+    assert_eq!(profiles("[[lockspace]]\nleases = \"caw\""), [Sanlock51, Hardened]);
+}
+
+#[test]
+fn within_the_fault_model_only_a_fenced_host_is_marked_dead() {
+    let happens = |mark_at: &str| {
+        let text = format!(
+            "[[lockspace]]\nleases = \"caw\"\n[run]\nduration = \"100s\"\n\
+             [[event]]\nat = \"{mark_at}\"\nhost = \"A\"\ndo = \"mark-dead\"\ndead = \"B\"\n\
+             [[event]]\nat = \"60s\"\nhost = \"B\"\ndo = \"power-loss\""
+        );
+        simulate(&Scenario::parse("x", "x.toml", &text).unwrap(), ProfileName::Hardened, 0, &mut ()).happened[0]
+    };
+    assert_eq!((happens("50s"), happens("70s")), (false, true));
+}

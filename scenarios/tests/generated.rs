@@ -2,8 +2,8 @@
 
 use scenarios::language::{FAULT, Kind, verbs};
 use scenarios::{
-    Case, Fault, ProfileName, Scenario, generated, generated_like, generated_template, keys, seed_of_generated,
-    shrink_scenario, simulate,
+    Case, Fault, ProfileName, Scenario, generated, generated_like, generated_named, generated_template,
+    generated_template_5, keys, seed_of_generated, shrink_scenario, simulate,
 };
 use std::collections::BTreeSet;
 use toml::{Table, Value};
@@ -14,7 +14,7 @@ const NEVER_DRAWN: [(&str, &str); 9] = [
     ("check host.renewal_interval host.failure_age", "they belong to model checking"),
     ("incident host.label run.bound", "they change no run, or only when it is judged"),
     (
-        "expect.hardened expect.sanlock_3_8_5 expect.without_leases expect.bugs expect.pinned",
+        "expect.hardened expect.sanlock_3_8_5 expect.sanlock_5_1 expect.without_leases expect.bugs expect.pinned",
         "`hardened` must hold in each seed",
     ),
     ("behaviours run.profile host.profile faults.NAME.only", "the command line chooses the engine"),
@@ -51,6 +51,8 @@ fn collect(name: &str, table: &Table, drawn: &mut BTreeSet<String>) {
 fn all_of_the_language_is_drawn() {
     let mut drawn = BTreeSet::new();
     (0..5_000).for_each(|seed| collect("", &generated(seed).text.parse().unwrap(), &mut drawn));
+    let template = generated_template_5();
+    (0..500).for_each(|seed| collect("", &generated_like(&template, seed).text.parse().unwrap(), &mut drawn));
 
     let is_beyond = |word: &str| {
         Fault::named(word).is_some_and(Fault::beyond) || verbs().iter().any(|it| it.name == word && it.is_beyond())
@@ -76,6 +78,9 @@ fn a_name_leads_back_to_its_seed() {
         let scenario = generated(seed);
         assert_eq!(seed_of_generated(&scenario.name), Some(seed));
         assert_eq!(generated_like(&generated_template(), seed), scenario);
+        let of_sanlock_5 = generated_like(&generated_template_5(), seed);
+        assert!(of_sanlock_5.needs_sanlock_5() && !scenario.needs_sanlock_5());
+        assert_eq!(generated_named(&of_sanlock_5.name), Some(of_sanlock_5));
         assert_eq!(Scenario::parse(&scenario.name, &scenario.file, &scenario.text), Ok(scenario));
     }
     for other in ["generated", "generated-", "generated-017", "generated-+17", "generated-17-small", "swarm-17"] {

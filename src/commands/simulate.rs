@@ -28,7 +28,7 @@ use model::history::Property;
 use reports::outcome;
 use reports::parts::{Header, Shard};
 use reports::results::{Expectation, worst};
-use scenarios::{ProfileName, Route, Scenario, generated_template};
+use scenarios::{ProfileName, Route, Scenario};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::PathBuf;
@@ -284,7 +284,7 @@ fn select_scenarios(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<String>
         return Err(Misuse::new("--guided: expected a scenario, such as swarm, or --generated, found neither"));
     }
     let scenarios = match arguments.generated.generated {
-        true => vec![generated_template()],
+        true => vec![arguments.generated.template(arguments.profile)],
         false => selection::scenarios(&arguments.scenarios, Kind::Stories)?,
     };
     let with_behaviours = |scenario: Scenario| {

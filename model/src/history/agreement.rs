@@ -1,7 +1,8 @@
 //! I-AGREE: each version of a resource is committed for at most one owner and generation. Granted versions only grow.
 //! Each ballot number belongs to one host.
 //!
-//! A leader is checked when its write is issued, because a wrong leader is often replaced before it does any harm.
+//! A leader is checked when its write is issued, because a wrong leader is often replaced before it does any harm. A
+//! compare-and-write commits nothing unless it lands, so its leader is checked then.
 //!
 //! A *leader* is the sector that names a resource's owner and version. To *commit* a version is to write its leader
 //! with an owner. A *grant* is a successful acquire of a process. An *instance* is one daemon's use of a host id, from
@@ -16,13 +17,13 @@ use super::written::DecodedWrite;
 use crate::event::Event;
 use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx, Setup};
-use lease_core::api::Mode;
+use lease_core::api::{DiskId, Mode};
 use lease_core::format::{Leader, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Stamp};
 use lease_core::profile::OwnVote;
 
 pub(super) const EVENTS: Kinds =
-    Kinds::of(&[Kind::WriteIssued, Kind::UseBegins, Kind::UseChanges, Kind::Down, Kind::DaemonDown]);
+    Kinds::of(&[Kind::WriteIssued, Kind::Landed, Kind::UseBegins, Kind::UseChanges, Kind::Down, Kind::DaemonDown]);
 
 /// How many versions of a resource the history remembers. No host still uses a leader that it read so many acquires
 /// ago.
@@ -87,7 +88,9 @@ impl Agreement {
         let Some(role) = written.role else { return Ok(()) };
         let Area::Resource(resource) = role.area else { return Ok(()) };
         match (&written.sector, role.kind) {
-            (Sector::Leader(leader), SectorKind::Leader) if !leader.timestamp.is_free() => {
+            (Sector::Leader(leader), SectorKind::Leader)
+                if !leader.timestamp.is_free() && written.expected.is_none() =>
+            {
                 self.check_commit(at, written.host, resource, leader, facts)
             }
             (Sector::HostBlock(block), SectorKind::HostBlock(id)) => {
@@ -110,6 +113,15 @@ impl Agreement {
             }
             _ => Ok(()),
         }
+    }
+
+    /// Checks the leader that a compare-and-write has put at this place. Ignores all other records.
+    fn check_landed(&mut self, at: Instant, by: Host, (disk, offset): (DiskId, u64), facts: &Facts<'_>) -> Verdict {
+        let Some((Area::Resource(resource), SectorKind::Leader)) = facts.setup.record_at(disk, offset) else {
+            return Ok(());
+        };
+        let leader = facts.leader(by, resource).filter(|leader| leader.is_caw() && !leader.timestamp.is_free());
+        leader.map_or(Ok(()), |leader| self.check_commit(at, by, resource, &leader, facts))
     }
 
     /// Whether a version is known to be decided for an owner other than the current instance of `host`. Also true for
@@ -189,6 +201,9 @@ impl Agreement {
             Event::UseBegins { host, process, resource, lver, mode } => (host, process, resource, lver, *mode),
             Event::UseChanges { host, process, resource, lver, mode: mode @ Mode::Exclusive } => {
                 (host, process, resource, lver, *mode)
+            }
+            Event::Landed { host, disk, offset, .. } if ledger.has_compared => {
+                return self.check_landed(at, *host, (*disk, *offset), facts);
             }
             Event::Down { host, .. } | Event::DaemonDown { host } => {
                 self.0.iter_mut().for_each(|commits| commits.by_host[usize::from(host.0)] = Lver(0));

@@ -9,7 +9,7 @@
 //! | `daemons` | what each daemon must have in memory, as far as it follows from its earlier answers |
 //! | `disks` | what has been on the disks, and until when |
 //! | `case` | one answer with all that is known around it, and the reasons that several requests share |
-//! | `leases`, `lockspaces`, `readings`, `indices` | the rules |
+//! | `leases`, `lockspaces`, `dead_marks`, `readings`, `indices` | the rules |
 //! | `holdings` | compares what an engine holds with what its clients use |
 //!
 //! A daemon answers from memory at the moment at which it decides, so those answers are judged by the present. Answers
@@ -18,6 +18,7 @@
 
 mod case;
 mod daemons;
+mod dead_marks;
 mod disks;
 mod effects;
 mod holdings;
@@ -187,6 +188,9 @@ fn judge_success(case: &Case<'_>, answer: &Answer) -> Verdict {
         (Request::SetEvent { lockspace, host_id, event, terms }, Answer::Done) => {
             lockspaces::event_set(case, lockspace, *host_id, event, terms)
         }
+        (Request::MarkDead { lockspace, host_id, generation }, Answer::Done) => {
+            dead_marks::marked(case, lockspace, *host_id, *generation)
+        }
         (Request::Shutdown { wait, .. }, Answer::Done) => lockspaces::shut_down(case, *wait),
         (Request::Call { lockspace, lver, next, force_mode, .. }, Answer::Done) => {
             readings::called(case, lockspace, (*lver, *next, *force_mode))
@@ -218,7 +222,9 @@ fn judge_refusal(case: &Case<'_>, why: Refusal) -> Verdict {
         Request::GetLvb { .. } => leases::may_refuse_value(case, 0, why),
         Request::SetKillpath(killpath) => leases::may_refuse_killpath(case, killpath, why),
         Request::Restrict(_) | Request::Examine { .. } => false,
-        Request::MarkDead { .. } => why == Refusal::Invalid,
+        Request::MarkDead { lockspace, host_id, generation } => {
+            dead_marks::may_refuse(case, lockspace, *host_id, *generation, why)
+        }
         Request::AddLockspace { name, host_id, place, .. } => {
             lockspaces::may_refuse_join(case, name, *host_id, *place, why)
         }

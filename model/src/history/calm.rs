@@ -136,6 +136,12 @@ impl Calm {
                     )?;
                 }
             }
+            // The mark has replaced the record of the host, which is a reason to give everything up.
+            Event::Engine { host, event: EngineEvent::RenewalFailed { lockspace, why } }
+                if means_lost_host_id(*why) && ledger.instance_of(*host, *lockspace).is_some_and(|it| it.is_marked) =>
+            {
+                self.excuse(at, *host);
+            }
             Event::Engine { host, event: EngineEvent::RenewalFailed { why, .. } } if means_lost_host_id(*why) => {
                 let config = &facts.setup.hosts[usize::from(host.0)].config;
                 // Only the owner writes its record. It issues one write at a time and waits for the result, so it must

@@ -37,6 +37,7 @@ pub(super) fn means_lost_host_id(why: Refusal) -> bool {
         why,
         Refusal::RenewOwner
             | Refusal::RenewDiff
+            | Refusal::RenewMarkedDead
             | Refusal::LeaderMagic
             | Refusal::LeaderVersion
             | Refusal::LeaderSectorSize

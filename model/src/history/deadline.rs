@@ -9,6 +9,8 @@
 //! stamp from then on. If the profile makes other hosts wait longer because clocks drift, a process may use its lease
 //! for as much longer.
 //!
+//! Leases without a timeout have this deadline only if the host has joined with its watchdog.
+//!
 //! A *hold* is a resource that one process was granted and still uses. The *ledger* is the history's record of all
 //! holds and instances.
 
@@ -62,7 +64,7 @@ fn executing_holds(host: Host, ledger: &Ledger) -> impl Iterator<Item = &Hold> {
 }
 
 /// Returns the stamp that counts for a hold, and the time on the host's clock at which the process must have stopped.
-/// `None` if no stamp of its instance has reached the disk.
+/// `None` if no stamp of its instance has reached the disk, or if nothing limits the time.
 fn deadline(hold: &Hold, ledger: &Ledger, facts: &Facts<'_>) -> Option<(Second, Time)> {
     let instance = ledger.instance_behind(hold)?;
     if instance.landed == Second::NEVER {
@@ -70,6 +72,9 @@ fn deadline(hold: &Hold, ledger: &Ledger, facts: &Facts<'_>) -> Option<(Second, 
     }
     let config = &facts.setup.hosts[usize::from(hold.host.0)].config;
     let parameters = &config.parameters;
+    if !instance.format.has_timeout() && !parameters.is_watched() {
+        return None;
+    }
     let age = parameters.failure_age(instance.io_timeout) + parameters.watchdog_fire_timeout;
     let allowance = match config.profile.drift_allowance {
         DriftAllowance::None => 0,

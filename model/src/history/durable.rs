@@ -30,6 +30,10 @@ pub(super) fn on_event(at: Instant, event: &Event, ledger: &Ledger, facts: &Fact
         let what = format!("{who} was granted {name} though {label} is not in {space}");
         return Err(Violation::new(Symptom::OwnerNotOnDisk, at, &[*host], what).about(*resource).into());
     };
+    // A fenced host may hand on what it has in memory, but cannot use it.
+    if ledger.holds_of(*host).any(|hold| hold.resource == *resource && ledger.is_fenced(hold, facts)) {
+        return Ok(());
+    }
     let me = (instance.host_id, instance.generation);
     let leader_names_me = facts.leader(*host, *resource).is_some_and(|leader| {
         !leader.timestamp.is_free() && leader.lver == *lver && (leader.owner_id, leader.owner_generation) == me

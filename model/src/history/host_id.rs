@@ -9,7 +9,7 @@
 //!
 //! The *record* is the delta lease of a host id, and its *stamp* the time of the last renewal. An *instance* is one
 //! daemon's use of a host id, from its join until it leaves or dies. A record is *foreign* if it does not name the
-//! daemon's instance. The *ledger* is the history's record of what each host holds and does.
+//! daemon's instance, or has a dead mark. The *ledger* is the history's record of what each host holds and does.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};
@@ -91,6 +91,7 @@ fn own_record(host: Host, id: LsId, ledger: &Ledger, facts: &Facts<'_>) -> Optio
     let mine = |record: &DeltaLease| {
         (record.owner_id, record.owner_generation) == (instance.host_id, instance.generation)
             && record.owner_name.same(&name)
+            && !record.is_marked_dead()
     };
     Some(if found.as_ref().is_some_and(mine) { Ok(()) } else { Err(found) })
 }

@@ -3,8 +3,8 @@
 //!
 //! The deadlines use the host's own clock. While the main loop is stalled, they are postponed.
 //!
-//! A lockspace *fails* at the *failure age*, 8 io_timeouts after its last renewal, or when its host id is lost. The
-//! daemon then begins its *recovery*: during a *grace period* it sends each holder SIGTERM, or runs the *killpath*
+//! A lockspace *fails* at the *failure age*, 8 io_timeouts after its last renewal, or when its host id is lost or
+//! marked dead. Leases without a timeout have no failure age. The daemon then begins its *recovery*: during a *grace period* it sends each holder SIGTERM, or runs the *killpath*
 //! program that the process has named, and afterwards SIGKILL. It also signals a holder when another host asks for the
 //! lease in a *request record*.
 //!
@@ -114,6 +114,11 @@ fn check_failure_age(at: Instant, host: Host, id: LsId, ledger: &Ledger, facts: 
     let parameters = &facts.setup.hosts[usize::from(host.0)].config.parameters;
     let fails = instance.last_success.after(parameters.failure_age(instance.io_timeout));
     let now = facts.now(host, at).second();
+    if !instance.format.has_timeout() {
+        let (label, space) = (facts.label(host), facts.lockspace_name(instance.lockspace));
+        let what = format!("{label} gives {space} up, though it has its host id and its leases have no timeout");
+        return Err(Violation::new(Symptom::WrongKillSequence, at, &[host], what).into());
+    }
     if now < fails {
         let (label, space) = (facts.label(host), facts.lockspace_name(instance.lockspace));
         let what = format!(
@@ -287,6 +292,7 @@ fn next_signal(hold: &Hold, instance: &HostInstance, host: &HostLedger, facts: &
             let first_signal = (client.last_signal < since).then_some((since, Due::FirstSignal));
             Some(first_signal.unwrap_or((kill_from, Due::Kill)))
         }
+        Phase::Joined if !instance.format.has_timeout() => Some((instance.lost?, Due::FirstSignal)),
         // The daemon must notice that the lockspace has failed.
         Phase::Joined => {
             let parameters = &facts.setup.hosts[usize::from(hold.host.0)].config.parameters;

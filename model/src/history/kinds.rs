@@ -13,7 +13,7 @@ macro_rules! kinds {
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
         pub(super) enum Kind {
             $( $name, )*
-            /// A host has a new name. This action causes no event apart from [`Event::Chosen`].
+            /// A host has a new name or a new release. These actions cause no event apart from [`Event::Chosen`].
             Renamed,
             /// The event damages or replaces a medium, or falsifies what is read from it.
             Damage,
@@ -31,7 +31,7 @@ macro_rules! kinds {
             #[inline(always)]
             pub(super) fn of(event: &Event) -> Kind {
                 match event {
-                    Event::Chosen(Action::Rename { .. }) => Kind::Renamed,
+                    Event::Chosen(Action::Rename { .. } | Action::Upgrade { .. }) => Kind::Renamed,
                     Event::Chosen(Action::Pool { step: PoolStep::TakeRole, .. }) => Kind::RoleTaken,
                     Event::Chosen(Action::Belief { .. }) => Kind::Belief,
                     Event::Chosen(Action::Ask { .. }) => Kind::Sent,

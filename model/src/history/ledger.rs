@@ -18,8 +18,9 @@ use crate::action::Part;
 use crate::instant::Instant;
 use crate::setup::{Host, LockspaceIx, Process, ResourceIx, Setup};
 use lease_core::api::{DiskId, LsId, Mode, Request, Restricted, Slot, Task};
-use lease_core::format::Name;
+use lease_core::format::{LeaseFormat, Name};
 use lease_core::numbers::{Generation, HostId, Lver, Second, Stamp, Time};
+use lease_core::profile::Profile;
 use sim_disk::IoId;
 use std::collections::BTreeMap;
 
@@ -28,6 +29,7 @@ pub(super) const EVENTS: Kinds = Kinds::of(&[
     Kind::Renamed,
     Kind::ReadIssued,
     Kind::WriteIssued,
+    Kind::Compares,
     Kind::Landed,
     Kind::Completed,
     Kind::Engine,
@@ -82,6 +84,10 @@ pub(super) struct HostInstance {
     /// Zero until the join issues its write.
     pub(super) generation: Generation,
     pub(super) phase: Phase,
+    /// The kind of lease that the instance's record states. Known once the join issues its write.
+    pub(super) format: LeaseFormat,
+    /// Whether a dead mark for this instance has reached the disk.
+    pub(super) is_marked: bool,
     /// The stamp of the last successful join or renewal.
     pub(super) last_success: Second,
     /// When the last join or renewal succeeded, on the host's clock. `None` after a failed renewal.
@@ -260,6 +266,10 @@ pub(super) struct LandedRecord {
     pub(super) at: Instant,
     /// When the record last changed after its owner had failed, or after it had been free.
     pub(super) revived: Instant,
+    /// Whether the leases of the record's owner expire.
+    pub(super) has_timeout: bool,
+    /// Since when the record has a dead mark. [`Instant::NEVER`]: it has none.
+    pub(super) marked: Instant,
 }
 
 /// What the ledger knows about one host.
@@ -274,6 +284,8 @@ pub(super) struct HostLedger {
     pub(super) stalls: Vec<(Part, Instant)>,
     /// The disks to which the host's path is not open.
     pub(super) closed_paths: Vec<DiskId>,
+    /// The disks that refuse all I/O of the host, because its access is revoked.
+    revoked: Vec<DiskId>,
     /// When the main loop last started or resumed, or the clock changed. On the host's clock.
     pub(super) main_runs_since: Time,
     /// The current instances, and some that have ended. Those that have ended are in the order of their end.
@@ -294,6 +306,10 @@ pub(super) struct HostLedger {
     first_daemon: bool,
     /// The new host name, if the host was reinstalled under another name.
     name: Option<Name>,
+    /// Whether sanlock 5 was installed during the run.
+    is_upgraded: bool,
+    /// The profile of the daemon, if it has started after that.
+    pub(super) upgraded_profile: Option<Profile>,
 }
 
 impl HostLedger {
@@ -377,6 +393,8 @@ pub(super) struct Ledger {
     pub(super) damaged: bool,
     /// Whether any host runs a real daemon.
     pub(super) has_external: bool,
+    /// Whether any host has issued a compare-and-write.
+    pub(super) has_compared: bool,
 }
 
 /// What has ended with an event.
@@ -395,7 +413,14 @@ pub(super) struct Ended {
 impl Ledger {
     pub(super) fn new(setup: &Setup) -> Ledger {
         let hosts = vec![HostLedger::default(); setup.hosts.len()];
-        Ledger { hosts, renamed: Vec::new(), records: Vec::new(), damaged: false, has_external: false }
+        Ledger {
+            hosts,
+            renamed: Vec::new(),
+            records: Vec::new(),
+            damaged: false,
+            has_external: false,
+            has_compared: false,
+        }
     }
 
     pub(super) fn hosts(&self) -> impl Iterator<Item = (Host, &HostLedger)> {
@@ -432,6 +457,14 @@ impl Ledger {
         let has_granted =
             |instance: &&HostInstance| instance.lockspace == hold.lockspace && instance.generation == hold.generation;
         self.host(hold.host).instances.iter().rev().find(has_granted)
+    }
+
+    /// Whether a hold has ended by fencing: its instance is marked dead, and the disk refuses all I/O of its host. The
+    /// process may still run, but can do no harm.
+    #[inline]
+    pub(super) fn is_fenced(&self, hold: &Hold, facts: &Facts<'_>) -> bool {
+        self.host(hold.host).revoked.contains(&facts.resource(hold.resource).place.disk)
+            && self.instance_behind(hold).is_some_and(|instance| instance.is_marked)
     }
 
     /// Returns the holds of all processes, host by host.
@@ -473,8 +506,9 @@ impl HostLedger {
     }
 }
 
-/// Whether the host was told that the I/O succeeded.
+/// Whether the host was told that the I/O succeeded. A miscompare is a proper answer of the disk, and excuses nothing.
 #[inline]
 pub(super) fn io_succeeded(completion: &sim_disk::Completion) -> bool {
-    matches!(completion, sim_disk::Completion::Read(_) | sim_disk::Completion::Written)
+    use sim_disk::Completion::{Failed, Read, Written};
+    matches!(completion, Read(_) | Written | Failed(sim_disk::MISCOMPARE))
 }

@@ -40,6 +40,7 @@ mod host_id;
 mod index;
 mod killing;
 mod kinds;
+mod kinds_of_lease;
 mod ledger;
 mod life;
 mod needless;
@@ -73,9 +74,10 @@ use crate::event::Event;
 use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx, Setup};
 use kinds::{Kind, Kinds};
-use lease_core::api::{ClientId, Holding};
+use lease_core::api::{ClientId, Holding, errno};
 use lease_core::format::Name;
 use ledger::{Ended, Ledger};
+use sim_disk::{Completion, Ending};
 use violation::{Verdict, Violations};
 use written::DecodedWrite;
 
@@ -248,6 +250,7 @@ impl History {
             return;
         }
         match Kind::of(event) {
+            Kind::Aborted => self.on_aborted(at, event, facts),
             // No check needs this event. Tests dispatch it anyway, to verify that: see `assert_events_are_complete`.
             kind if !LISTENED_KINDS.contains(kind) && self.nothing_can_be_overdue() && !cfg!(test) => {}
             // The frequent kinds have their own copy of `dispatch`, for speed.
@@ -262,6 +265,17 @@ impl History {
             Kind::Pinged => self.dispatch_kind::<{ Kind::Pinged as u8 }>(at, event, facts),
             kind => self.dispatch_any(kind, at, event, facts),
         }
+    }
+
+    /// Follows an aborted compare-and-write. For the daemon, and so for all checks, that is an I/O that has failed.
+    #[inline(never)]
+    fn on_aborted(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) {
+        let Event::Aborted { host, slot, disk, io } = *event else { return };
+        let pending = self.ledger.host(host).under_way.iter().find(|pending| pending.slot == slot);
+        let took = pending.map_or(0, |pending| at.micros_since(pending.issued));
+        let (ending, completion) = (Ending::LostAnswer(errno::TIMED_OUT), Completion::Failed(errno::TIMED_OUT));
+        let failed = Event::Completed { host, slot, disk, io, ending, completion, took };
+        self.dispatch_kind::<{ Kind::Completed as u8 }>(at, &failed, facts);
     }
 
     /// Whether no signal and no restart of a machine is awaited. Only then can an event without a listener be skipped.
@@ -456,6 +470,7 @@ listeners! { |h, e|
     Kinds::ALL => h.events.check_overdue(e.at, &h.ledger, e.facts),
     sectors::EVENTS => e.check_write(|written| sectors::check_write(e.at, written, &h.ledger, e.facts)),
     format::EVENTS => e.check_write(|written| format::check_write(e.at, written, &h.ledger, e.facts)),
+    kinds_of_lease::EVENTS => e.check_write(|written| kinds_of_lease::check_write(e.at, written, &h.ledger, e.facts)),
     events::EVENTS => e.check_write(|written| h.events.check_write(e.at, written, &h.ledger, e.facts)),
     agreement::EVENTS => e.check_write(|written| h.agreement.check_write(e.at, written, &h.ledger, e.facts)),
     own_block::EVENTS => match h.calm.is_damaged(&h.ledger) {

@@ -29,10 +29,11 @@ use crate::event::Event;
 use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx};
 use lease_core::api::Task;
-use lease_core::format::{HostBlock, Name, Sector, SectorKind};
+use lease_core::format::{HostBlock, Leader, Name, Sector, SectorKind};
 use lease_core::numbers::{HostId, Lver};
 use lease_core::profile::{
-    DamagedBlock, OutstandingWrite, OwnVote, Profile, RegressedLeader, ReleaseRetry, Retract, SharedFailure,
+    CawUnanswered, DamagedBlock, OutstandingWrite, OwnVote, Profile, RegressedLeader, ReleaseRetry, Retract,
+    SharedFailure,
 };
 use sim_disk::{Completion, Run};
 
@@ -204,7 +205,8 @@ fn members<'a>(resource: ResourceIx, facts: &Facts<'a>) -> impl Iterator<Item = 
 }
 
 /// Checks, after a daemon has given up a resource, that the host's blocks claim only those resources for which `claims`
-/// returns true. A block claims a resource if it says SHARED, or has a vote for the host that may still win.
+/// returns true. A block claims a resource if it says SHARED, or has a vote for the host that may still win. Nor may
+/// the leader of a compare-and-write lease name the host.
 /// `decided_for_another` returns whether a version was decided for another host. Only checked if the profile retries
 /// releases, and in lockspaces that the host is not leaving.
 pub(super) fn check_released(
@@ -215,7 +217,8 @@ pub(super) fn check_released(
     ledger: &Ledger,
     facts: &Facts<'_>,
 ) -> Verdict {
-    if !retries_release(&facts.setup.hosts[usize::from(host.0)].config.profile) {
+    let profile = &facts.setup.hosts[usize::from(host.0)].config.profile;
+    if !retries_release(profile) {
         return Ok(());
     }
     let joined = |instance: &&super::ledger::HostInstance| instance.phase == Phase::Joined && instance.leaves.is_none();
@@ -229,18 +232,22 @@ pub(super) fn check_released(
             let Some(own) = facts.block(host, resource, instance.host_id) else { continue };
             let me = (instance.host_id, instance.generation);
             let votes_for_itself = own.bal.0 != 0 && (own.inp, own.inp2) == me && !own.released();
-            let why = if own.mode.shared() && own.mode.generation == instance.generation {
-                "says SHARED".to_string()
+            let is_owner = |leader: Leader| {
+                leader.is_caw() && !leader.timestamp.is_free() && (leader.owner_id, leader.owner_generation) == me
+            };
+            let resolves = profile.caw_unanswered == CawUnanswered::Resolved && ledger.has_compared;
+            let own_block = format_args!("its own block (host id {}, generation {})", me.0, me.1);
+            let why = if resolves && facts.leader(host, resource).is_some_and(is_owner) {
+                "the leader still names it".to_string()
+            } else if own.mode.shared() && own.mode.generation == instance.generation {
+                format!("{own_block} says SHARED")
             } else if votes_for_itself && !decided_for_another(resource, own.lver) {
-                format!("votes for it in version {} and does not say RELEASED", own.lver)
+                format!("{own_block} votes for it in version {} and does not say RELEASED", own.lver)
             } else {
                 continue;
             };
             let (label, name) = (facts.label(host), facts.resource_name(resource));
-            let what = format!(
-                "{label} has let go of {name}, but its own block (host id {}, generation {}) {why}",
-                instance.host_id, instance.generation
-            );
+            let what = format!("{label} has let go of {name}, but {why}");
             return Err(Violation::new(Symptom::LeaseLooksTaken, at, &[host], what).about(resource).into());
         }
     }

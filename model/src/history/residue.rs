@@ -168,7 +168,7 @@ fn check_host_id_freed(
     let Some(record) = facts.delta(host, instance.lockspace, instance.host_id) else { return Ok(()) };
     let name = ledger.name_of(host, facts);
     let mine = record.owner_generation == instance.generation && record.owner_name.same(&name);
-    if !mine || record.timestamp.is_free() {
+    if !mine || record.timestamp.is_free() || record.is_marked_dead() {
         return Ok(());
     }
     let (label, space) = (facts.label(host), facts.lockspace_name(instance.lockspace));

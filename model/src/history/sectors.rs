@@ -1,6 +1,7 @@
 //! I-SECTOR: a host writes one sector at a time: its own delta lease, its own block, a leader, a request or a value.
 //!
-//! It may only reset another host's block to zeros, and only while no live host uses that host id in the lockspace.
+//! It may only reset another host's block to zeros, and only while no live host uses that host id in the lockspace. It
+//! may write another host's delta lease only to set a dead mark that was requested.
 //!
 //! In a resource, a *block* is one host's sector for ballots, the *leader* names the owner, the *request* asks the
 //! owner for the lease, and the *value* is the data that owners hand on. A *task* is a thread of the daemon. An
@@ -13,7 +14,7 @@ use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use super::written::DecodedWrite;
 use crate::instant::Instant;
-use lease_core::api::Task;
+use lease_core::api::{Request, Task};
 use lease_core::format::{Sector, SectorKind};
 use lease_core::numbers::HostId;
 
@@ -56,7 +57,13 @@ pub(super) fn check_write(at: Instant, written: &DecodedWrite, ledger: &Ledger, 
     };
     // If the host is not in the lockspace at all, that is a violation of another invariant (I-ZOMBIE).
     let is_own = |id: HostId| mine.is_none_or(|instance| instance.host_id == id);
+    let is_requested_mark = |id: HostId| {
+        let asks = |request: &Request| matches!(request, Request::MarkDead { host_id, .. } if *host_id == id);
+        matches!(&written.sector, Sector::Delta { lease, .. } if lease.is_marked_dead())
+            && state.requests.iter().any(|asked| asks(&asked.request))
+    };
     match (role.area, role.kind) {
+        (Area::Lockspace(_), SectorKind::Delta(id)) if is_requested_mark(id) => Ok(()),
         (Area::Lockspace(_), SectorKind::Delta(id)) if !matches!(written.task, Task::Lockspace(_)) => {
             wrong(format!("the delta lease of host id {id} is its lockspace thread's alone"))
         }
@@ -73,8 +80,9 @@ pub(super) fn check_write(at: Instant, written: &DecodedWrite, ledger: &Ledger, 
             let dead_age = |record: &LandedRecord| {
                 facts.setup.hosts[usize::from(written.host.0)].config.dead_age(record.io_timeout) * 1_000_000
             };
-            let is_dead =
-                ledger.last_record(lockspace, id).is_some_and(|record| at.micros_since(record.at) >= dead_age(record));
+            let is_dead = ledger.last_record(lockspace, id).is_some_and(|record| {
+                record.marked <= at || record.has_timeout && at.micros_since(record.at) >= dead_age(record)
+            });
             match ledger.hosts().find(|(_, state)| uses_host_id(state)) {
                 Some((user, _)) if !is_dead => {
                     wrong(format!("that is the sector of host id {id}, which {} uses", facts.label(user)))

@@ -211,11 +211,14 @@ impl DaemonView {
             let read_since_revival = record.revived < self.last.issued;
             let is_wrong = match state {
                 _ if *host_id == self.me => false,
-                HostState::Dead => read_since_revival && silent + SLACK < dead_age,
+                HostState::Dead if record.marked <= at => false,
+                // Without a timeout, only a mark makes a host dead. A mark that was seen may have been replaced since.
+                HostState::Dead => read_since_revival && (silent + SLACK < dead_age || !record.has_timeout),
+                _ if record.marked < self.last.issued => true,
                 // Wrong if it is too early for that, or if the host should be called dead by now.
                 HostState::Fail => {
                     until_last_look && read_since_revival && silent + SLACK < failure_age
-                        || seen_silent > config.dead_age(record.io_timeout) * 1_000_000 + SLACK
+                        || record.has_timeout && seen_silent > config.dead_age(record.io_timeout) * 1_000_000 + SLACK
                 }
                 HostState::Live | HostState::Unknown => seen_silent > failure_age + SLACK,
                 HostState::Free => false,

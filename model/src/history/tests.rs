@@ -7,6 +7,7 @@ mod answers;
 mod events;
 mod own_block;
 mod residue;
+mod sanlock5;
 mod story;
 
 use super::Property;

@@ -8,6 +8,7 @@ use crate::event::Event;
 use crate::setup::{Host, LockspaceIx, ResourceIx};
 use lease_core::api::{DiskId, Task};
 use lease_core::format::{Sector, SectorKind};
+use sim_disk::{Bytes, Comparison};
 
 /// A write that a daemon has issued. Offset and length are in bytes.
 #[derive(Clone, Debug)]
@@ -24,12 +25,14 @@ pub(super) struct DecodedWrite {
     pub(super) lockspace: Option<LockspaceIx>,
     /// The new content, decoded in the format of its place.
     pub(super) sector: Sector,
+    /// The content that a compare-and-write expects. `None`: the write is a plain one.
+    pub(super) expected: Option<Bytes>,
 }
 
 impl DecodedWrite {
     /// Decodes the write that an event issues. `None` for any other event.
     pub(super) fn of(event: &Event, facts: &Facts<'_>) -> Option<DecodedWrite> {
-        let Event::WriteIssued { host, task, disk, offset, length, bytes, .. } = event else { return None };
+        let Event::WriteIssued { host, task, disk, io, offset, length, bytes, .. } = event else { return None };
         let role = facts.sector_role(*disk, *offset);
         // Outside all areas, the write counts as one sector without a format.
         let kind = role.map_or(SectorKind::Unused, |role| role.kind);
@@ -39,6 +42,10 @@ impl DecodedWrite {
         });
         let size = role.map_or(*length as u32, |role| role.geometry.sector());
         let sector = Sector::decode(kind, bytes, size);
+        let expected = match facts.disks.get(usize::from(disk.0)).and_then(|disk| disk.io(*io).ok()?.comparison()) {
+            Some(Comparison::Expects(expected)) => Some(expected.clone()),
+            _ => None,
+        };
         Some(DecodedWrite {
             host: *host,
             task: *task,
@@ -48,6 +55,7 @@ impl DecodedWrite {
             role,
             lockspace,
             sector,
+            expected,
         })
     }
 

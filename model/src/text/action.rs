@@ -137,6 +137,7 @@ verbs! {
         "power-on" PowerOn {}
         "rename" Rename { name }
         "upgrade" Upgrade {}
+        "lose-abort" LoseAbort {}
         "kill-daemon" KillDaemon {}
         "start-daemon" StartDaemon {}
         "kill-wdmd" KillWdmd {}

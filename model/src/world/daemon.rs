@@ -21,16 +21,6 @@ use crate::setup::{Host, Process};
 use lease_core::Engine;
 use lease_core::api::*;
 use lease_core::mutants::Mutant;
-use lease_core::profile::{Formats, Profile};
-
-/// Returns the profile of a host after sanlock 5 was installed on it. Behaviours that were switched stay as they are.
-fn upgraded(mut profile: Profile) -> Profile {
-    if profile == Profile::SANLOCK_3_8_5 {
-        return Profile::SANLOCK_5_1;
-    }
-    profile.formats = Formats::Sanlock5;
-    profile
-}
 
 impl World {
     /// Checks whether a daemon can be woken, killed or started, and returns the faults that the action counts as.
@@ -210,7 +200,7 @@ impl World {
         // A host that was reinstalled has a new name.
         config.host_name = self.host(host).name.unwrap_or(config.host_name);
         if self.host(host).is_upgraded {
-            config.profile = upgraded(config.profile);
+            config.profile = self.setup.hosts[usize::from(host.0)].upgraded_profile();
         }
         if self.host(host).programs.is_some() {
             return self.stimulate(host, Stimulus::StartDaemon(config), sink);

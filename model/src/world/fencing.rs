@@ -4,21 +4,22 @@
 //! I/O. A host of the second kind still runs, so it must not get its access back before it has gone down.
 
 use super::World;
-use super::storage::{REVOKED, path_of};
+use super::storage::path_of;
+use crate::event::REVOKED;
 use crate::illegal::Illegal;
 use crate::setup::{Host, LockspaceIx};
 use lease_core::api::Request;
 use lease_core::format::DeltaLease;
-use lease_core::numbers::{Generation, HostId};
+use lease_core::numbers::HostId;
 use lease_core::profile::Formats;
 
 impl World {
-    /// Returns the generation that a host id has on disk. `None`: its record is not intact.
-    pub fn generation_on_disk(&self, lockspace: LockspaceIx, host_id: HostId) -> Option<Generation> {
+    /// Returns the record that a host id has on disk. `None`: it is not intact.
+    pub fn record_on_disk(&self, lockspace: LockspaceIx, host_id: HostId) -> Option<DeltaLease> {
         let area = self.setup.lockspace(lockspace);
         let platter = self.disk(area.place.disk).platter();
         let sector = (area.place.offset + area.geometry.delta_offset(host_id)) / u64::from(platter.sector_size());
-        Some(DeltaLease::read_as(Formats::Sanlock5, platter.sector(sector), &area.name).ok()?.owner_generation)
+        DeltaLease::read_as(Formats::Sanlock5, platter.sector(sector), &area.name).ok()
     }
 
     /// Returns the hosts that a request would mark dead, each with the lockspace. None for any other request, and for a
@@ -30,8 +31,17 @@ impl World {
             let memberships = &self.setup.hosts[usize::from(host.0)].memberships;
             memberships.iter().any(|member| (member.lockspace, member.host_id) == (lockspace, *host_id))
         };
-        let is_over = || self.generation_on_disk(lockspace, *host_id).is_some_and(|on_disk| *generation < on_disk);
+        let is_over = || {
+            // Zero stands for the present generation.
+            self.record_on_disk(lockspace, *host_id)
+                .is_some_and(|it| (1..it.owner_generation.0).contains(&generation.0))
+        };
         self.hosts().filter(|host| has_id(host) && !is_over()).map(|host| (host, lockspace)).collect()
+    }
+
+    /// Whether a host that runs was marked dead because its access is revoked. It must go down before it registers again.
+    pub fn is_locked_out(&self, host: Host) -> bool {
+        self.host(host).is_locked_out
     }
 
     /// Whether the disk of a lockspace refuses all I/O of a host.

@@ -50,6 +50,8 @@ pub(super) struct HostState {
     pub(super) is_upgraded: bool,
     /// Whether the host was marked dead since it booted, because its access to a disk is revoked.
     pub(super) is_locked_out: bool,
+    /// Whether the next abort of a compare-and-write fails to reach the disk.
+    pub(super) loses_abort: bool,
     /// How many resources the daemon held or worked on after the last step. If fewer remain, the world checks that the
     /// host's records no longer claim the resources that the daemon has given up.
     pub(super) claims: usize,

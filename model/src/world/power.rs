@@ -35,6 +35,11 @@ impl World {
                 true => Err(Illegal::On),
                 false => Ok(FREE),
             },
+            Action::LoseAbort { host } => {
+                self.powered_host(host)?;
+                self.limits.check_fault_model(true, "a compare-and-write lands after its abort")?;
+                costs(Budget::Errors)
+            }
             Action::Upgrade { host } => match self.existing_host(host)?.is_upgraded {
                 true => Err(Illegal::SoAlready),
                 false => Ok(FREE),
@@ -107,6 +112,10 @@ impl World {
             Action::PowerOn { host } => {
                 self.power_on(host, sink);
                 Some(host)
+            }
+            Action::LoseAbort { host } => {
+                self.host_mut(host).loses_abort = true;
+                None
             }
             Action::Upgrade { host } => {
                 self.host_mut(host).is_upgraded = true;

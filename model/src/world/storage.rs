@@ -8,6 +8,7 @@
 use super::World;
 use super::legal::{Cost, FREE, costs};
 use crate::action::Action;
+use crate::event::REVOKED;
 use crate::event::{Event, Sink};
 use crate::illegal::Illegal;
 use crate::instant::Instant;
@@ -25,9 +26,6 @@ use sim_disk::{
 
 /// EINVAL: the kernel refuses a transfer that does not consist of whole sectors.
 const EINVAL: u16 = 22;
-
-/// The path of a host whose access is revoked. Its I/Os fail with EBADE: a reservation conflict.
-pub(super) const REVOKED: PathState = PathState::Failing(52);
 
 /// Within the fault model, disks write this many bytes atomically, even if a write is torn.
 const ATOMIC: u64 = 512;
@@ -426,6 +424,15 @@ impl Storage {
         Ok(Event::WriteIssued { host, task, slot, disk: id, io, offset, length, bytes: bytes.clone() })
     }
 
+    /// Makes an aborted write a ghost that may land at any time. Returns false if it has landed already.
+    fn abandon(&mut self, disk: DiskId, io: IoId) -> bool {
+        let may_land = self.disk_mut(disk).orphan_write(io);
+        if let Some(issued) = self.ios[usize::from(disk.0)].ios[usize::from(io.0)].as_mut().filter(|_| may_land) {
+            issued.ghost = Some(Ghost::OfHost { latest: Instant::NEVER });
+        }
+        may_land
+    }
+
     /// Returns the disk and the number of the I/O that a host's daemon has in this slot.
     fn in_slot(&self, host: Host, slot: Slot) -> Option<(DiskId, IoId)> {
         (0..).zip(&self.ios).find_map(|(disk, table)| {
@@ -511,7 +518,7 @@ impl World {
             self.existing_host(host)?;
         }
         if let Action::Register { host, .. } = *action {
-            let is_marked = self.host(host).on && self.host(host).is_locked_out;
+            let is_marked = self.is_locked_out(host);
             self.limits.check_fault_model(is_marked, "a host that was marked dead gets its access back")?;
         }
         let cost = self.storage.may(at, action, &self.limits)?;
@@ -565,8 +572,12 @@ impl World {
             // The kernel may have refused the I/O, and then its result is on the way.
             let Some((disk, io)) = self.storage.in_slot(host, slot) else { return };
             self.emit(&Event::Aborted { host, slot, disk, io }, sink);
-            let vanished = self.storage.vanish(disk, io);
-            self.emit(&vanished, sink);
+            if std::mem::take(&mut self.host_mut(host).loses_abort) && self.storage.abandon(disk, io) {
+                sink.notice(Notice::Ghost { disk, io, write: true, latest: Instant::NEVER });
+            } else {
+                let vanished = self.storage.vanish(disk, io);
+                self.emit(&vanished, sink);
+            }
             return self.feedback.push_back(Input::IoDone { slot, result: IoResult::Failed(errno::TIMED_OUT) });
         }
         self.end_ghosts_of_last_boot(host, sink);

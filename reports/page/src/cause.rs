@@ -8,14 +8,11 @@ use reports::weak_points::WeakPoint;
 /// Describes a weak point as the cause of a violation. `hosts` are those that the violation is about.
 pub(crate) fn paragraph(point: WeakPoint, setup: &Setup, hosts: &[Host]) -> String {
     let values = blamed(point).map_or(String::new(), |setting| format!(" Here {}.", setting.values(setup, hosts)));
+    let seen = format!("In an earlier test, real sanlock {} daemons made this mistake, too", point.release());
     let real = match point.real_daemons {
         "" => "No earlier test has shown this mistake with real daemons; leaselab confirm tries this run with them.",
-        "two owners" => {
-            "In an earlier test, real sanlock 3.8.5 daemons made this mistake, too, and a lease had two owners."
-        }
-        _ => {
-            "In an earlier test, real sanlock 3.8.5 daemons made this mistake, too. That test did not go as far as two owners; leaselab confirm tries this run with them."
-        }
+        "two owners" => &format!("{seen}, and a lease had two owners."),
+        _ => &format!("{seen}. That test did not go as far as two owners; leaselab confirm tries this run with them."),
     };
     format!("The cause: {}.{values} {real}", point.sentence())
 }
@@ -26,7 +23,7 @@ fn blamed(point: WeakPoint) -> Option<Setting> {
         "owner_io_timeout" | "call_lifetime" => Setting::IoTimeout,
         "peer_fire_timeout" => Setting::WatchdogTimeout,
         "drift_allowance" => Setting::Drift,
-        "lost_host_id" | "join_confirmation" | "held_by_another" => Setting::HostId,
+        "lost_host_id" | "join_confirmation" | "held_by_another" | "caw_join" => Setting::HostId,
         "rejoin" => Setting::HostName,
         _ => return None,
     })

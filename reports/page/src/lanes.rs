@@ -202,6 +202,12 @@ impl Lanes {
                 }
                 self.end_io(at, *disk, *io);
             }
+            Event::Miscompared { disk, io, .. } | Event::Aborted { disk, io, .. } => {
+                let how = if matches!(event, Event::Aborted { .. }) { "aborted" } else { "miscompare" };
+                if let Some(pending) = self.under_way.get_mut(&(*disk, *io)) {
+                    pending.words += &format!(" by compare-and-write: {how}");
+                }
+            }
             Event::Completed { disk, io, .. } | Event::Vanished { disk, io } => self.end_io(at, *disk, *io),
             // Daemons and watchdogs.
             Event::Signalled { host, process, signal } => {

@@ -261,6 +261,9 @@ fn host_of(event: &Event) -> Option<Host> {
         | Event::WriteIssued { host, .. }
         | Event::Landed { host, .. }
         | Event::Completed { host, .. }
+        | Event::Compares { host, .. }
+        | Event::Miscompared { host, .. }
+        | Event::Aborted { host, .. }
         | Event::Engine { host, .. }
         | Event::Asked { host, .. }
         | Event::Told { host, .. }

@@ -162,6 +162,8 @@ pub(super) struct Narrator<'a> {
     is_search: bool,
     /// When each write in flight was issued.
     writes: BTreeMap<(DiskId, IoId), Instant>,
+    /// The last read with each number, if it was one of a compare-and-write lease: its host, and the lease.
+    decisive_reads: BTreeMap<(DiskId, IoId), (Host, ResourceIx)>,
     /// The last renewal of each host that has ever joined.
     renewed: BTreeMap<Host, Instant>,
     /// The hosts that have left, or whose daemon has ended, at least once.
@@ -180,6 +182,7 @@ impl<'a> Narrator<'a> {
             is_incident: case.scenario.incident.is_some(),
             is_search: case.scenario.check.is_some(),
             writes: BTreeMap::new(),
+            decisive_reads: BTreeMap::new(),
             renewed: BTreeMap::new(),
             were_away: BTreeSet::new(),
             reasons: BTreeMap::new(),
@@ -192,6 +195,7 @@ impl<'a> Narrator<'a> {
     /// loss of the storage is dated at the host's last renewal.
     pub(super) fn fact(&mut self, at: Instant, event: &Event, spans: &Spans) -> Option<Fact> {
         let fact = match event {
+            Event::Chosen(Action::Sample { .. }) => self.io_fact(at, event),
             Event::Chosen(action) => self.action_fact(action),
             Event::Engine { host, event } => self.engine_fact(at, *host, event),
             Event::Asked { host, request, .. } => self.request_fact(*host, request),
@@ -234,6 +238,11 @@ impl<'a> Narrator<'a> {
             }
             Action::SetDrift { ppm, .. } => fault(format!("The clock of {} began to drift by {ppm:+} ppm", who())),
             Action::Revoke { .. } => fault(format!("The storage revoked the access of {}", who())),
+            Action::LoseAbort { .. } => fault(format!("An abort of {} did not reach the storage", who())),
+            Action::Upgrade { .. } => Fact::new(Kind::Command, format!("sanlock 5 was installed on {}", who())),
+            Action::Ask { request: lease_core::api::Request::MarkDead { host_id, .. }, .. } => {
+                fault(format!("{:#} was told to mark host id {host_id} dead", who()))
+            }
             Action::SplitOff { .. } => fault(format!("The storage split: {} got its own copy of the disk", who())),
             Action::Rollback { .. } => fault("The disk was rolled back to a snapshot".to_owned()),
             Action::Edit { .. } => fault("A sector of the lease disk was overwritten from outside".to_owned()),
@@ -264,6 +273,27 @@ impl<'a> Narrator<'a> {
                 self.writes.insert((*disk, *io), at);
                 None
             }
+            Event::Aborted { host, .. } => Some(
+                Fact::new(Kind::FailedIo, format!("A compare-and-write of {} timed out", self.names.host(*host)))
+                    .with_detail("sanlock could not know whether it had reached the disk."),
+            ),
+            Event::ReadIssued { host, disk, io, offset, .. } => {
+                // Only a compare-and-write lease relies on a single read.
+                let setup = self.names.0;
+                let is_caw = |lease: &ResourceIx| setup.lockspace(setup.resource(*lease).lockspace).format.is_caw();
+                match setup.resource_at(*disk, *offset).filter(is_caw) {
+                    Some(lease) => self.decisive_reads.insert((*disk, *io), (*host, lease)),
+                    None => self.decisive_reads.remove(&(*disk, *io)),
+                };
+                None
+            }
+            Event::Chosen(Action::Sample { disk, io, sampling: sim_disk::Sampling::Sectors { from, count } }) => {
+                let (host, lease) = self.decisive_reads.remove(&(*disk, *io))?;
+                let (host, name) = (self.names.host(host), self.names.lease(lease));
+                let cut = if *from == 0 { count } else { from };
+                let text = format!("The disk served a read of {name} by {host} in two pieces, cut at sector {cut}");
+                Some(Fact::new(Kind::Fault, text).with_subject(Some(Subject::Lease(lease))))
+            }
             Event::Vanished { disk, io } => {
                 self.writes.remove(&(*disk, *io));
                 None
@@ -284,8 +314,14 @@ impl<'a> Narrator<'a> {
             Event::Completed { host, disk, io, completion, took, .. } => {
                 let operation = if self.writes.remove(&(*disk, *io)).is_some() { "write" } else { "read" };
                 let how = match completion {
-                    Completion::Read(_) | Completion::Written if *took < SLOW => return None,
-                    Completion::Read(_) | Completion::Written => format!("took {}", length(*took)),
+                    Completion::Read(_) | Completion::Written | Completion::Failed(sim_disk::MISCOMPARE)
+                        if *took < SLOW =>
+                    {
+                        return None;
+                    }
+                    Completion::Read(_) | Completion::Written | Completion::Failed(sim_disk::MISCOMPARE) => {
+                        format!("took {}", length(*took))
+                    }
                     _ => "failed".to_owned(),
                 };
                 Some(Fact::new(Kind::FailedIo, format!("A {operation} of {} {how}", self.names.host(*host))))

@@ -8,7 +8,7 @@
 use super::words::{Seconds, coverage_words, part_words, refusal_words};
 use super::{IssuedIo, Routine, SLOW, Story, weight};
 use lease_core::Refusal;
-use lease_core::api::{DiskId, EngineEvent, Mode, Request, Signal, TakeoverReason, WatchdogMessage};
+use lease_core::api::{DiskId, EngineEvent, Mode, Request, Signal, TakeoverReason, WatchdogMessage, errno};
 use lease_core::format::{HostEvent, RequestRecord};
 use model::action::HostReport;
 use model::event::Ping;
@@ -37,6 +37,13 @@ impl Story {
             }
             Event::Completed { host, disk, io, completion, took, .. } => {
                 self.note_completion(at, *host, *disk, *io, completion, *took);
+            }
+            Event::Aborted { host, disk, io, .. } => {
+                // The write stays known, because it may still land if the abort is lost.
+                let issued = self.issued.get(&(*disk, *io)).copied();
+                let took = issued.map_or(0, |issued| at.micros_since(issued.at));
+                self.note_completion(at, *host, *disk, *io, &Completion::Failed(errno::TIMED_OUT), took);
+                self.issued.extend(issued.map(|issued| ((*disk, *io), issued)));
             }
             Event::Vanished { disk, io } => drop(self.issued.remove(&(*disk, *io))),
             // Daemons and their clients.
@@ -277,6 +284,8 @@ impl Story {
             Completion::Read(_) => "a read completes",
             Completion::Written => "a write completes",
             Completion::Short => "an I/O completes short",
+            Completion::Failed(errno::MISCOMPARE) => "a compare-and-write finds the sector changed",
+            Completion::Failed(errno::TIMED_OUT) => "a compare-and-write is aborted",
             Completion::Failed(_) => "an I/O fails",
             Completion::NoDevice => "an I/O finds no device",
         };

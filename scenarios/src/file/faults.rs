@@ -184,6 +184,10 @@ faults! {
     CawUnanswered = "caw-unanswered", Io, false;
     /// A compare-and-write never reaches the disk, so its host aborts it.
     CawLost = "caw-lost", Io, false;
+    /// A compare-and-write times out, and its abort is lost. It reaches the disk up to 30 s later.
+    CawLandsLate = "caw-lands-late", Io, true;
+    /// A host loses power, and another host marks it dead while it is off. It boots after `lasts`.
+    Fence = "fence", Timed, false;
 }
 
 /// Earlier names of faults and commands, with the current ones.
@@ -231,7 +235,7 @@ impl Fault {
 
     /// Returns whether the fault happens only to a compare-and-write.
     pub const fn is_about_caw(self) -> bool {
-        matches!(self, Fault::CawUnanswered | Fault::CawLost)
+        matches!(self, Fault::CawUnanswered | Fault::CawLost | Fault::CawLandsLate)
     }
 
     /// Returns how long the fault lasts if the scenario does not state `lasts`, in microseconds. Zero for faults that
@@ -246,7 +250,7 @@ impl Fault {
             Fault::CutOne | Fault::CutAll | Fault::PathFails | Fault::ReadsFail | Fault::WritesFail | Fault::Revoke => {
                 Range::secs(5, 200)
             }
-            Fault::PowerLoss | Fault::Reinstall => Range::secs(20, 300),
+            Fault::PowerLoss | Fault::Reinstall | Fault::Fence => Range::secs(20, 300),
             Fault::DaemonKill | Fault::Shutdown | Fault::Used => Range::secs(1, 120),
             Fault::ProcessStop => Range::secs(1, 200),
             Fault::TaskStall | Fault::DaemonStall | Fault::WdmdStall => Range::secs(1, 180),

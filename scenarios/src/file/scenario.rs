@@ -567,6 +567,7 @@ pub(crate) fn needs_sanlock_5(hosts: &[HostPlan], lockspaces: &[LockspacePlan], 
     let is_new = |event: &ScriptedEvent| match event.command {
         Command::Admin(AdminCommand::Format { format, .. }) => format != LeaseFormat::Sanlock3,
         Command::Admin(AdminCommand::MarkDead { .. } | AdminCommand::Upgrade)
+        | Command::Fault(Fault::Fence)
         | Command::Ask(_, Request::MarkDead { .. }) => true,
         _ => false,
     };

@@ -6,6 +6,7 @@
 use super::dice::{Dice, SECOND};
 use super::draft::{Draft, Table};
 use super::focus::Focus;
+use super::sanlock5::Leases;
 
 const MIB: u64 = 1 << 20;
 const LABELS: [&str; 4] = ["A", "B", "C", "D"];
@@ -58,6 +59,7 @@ pub(super) struct Resource {
 
 /// What events need to know about the cluster. Times are in milliseconds.
 pub(super) struct Cluster {
+    pub(super) leases: Leases,
     pub(super) hosts: Vec<Host>,
     pub(super) storages: Vec<&'static str>,
     pub(super) lockspaces: Vec<&'static str>,
@@ -78,9 +80,16 @@ pub(super) struct Cluster {
 
 impl Cluster {
     /// Draws a cluster, and adds its tables to `draft`.
-    pub(super) fn draw(dice: &Dice, focus: Focus, is_for_real_programs: bool, draft: &mut Draft) -> Cluster {
+    pub(super) fn draw(
+        dice: &Dice,
+        focus: Focus,
+        leases: Leases,
+        is_for_real_programs: bool,
+        draft: &mut Draft,
+    ) -> Cluster {
         let sizes = if dice.one_in(4) { (4096, dice.pick(&[1, 2, 4, 8, 8]) * MIB) } else { (512, MIB) };
         let mut cluster = Cluster {
+            leases,
             hosts: Vec::new(),
             storages: Vec::new(),
             lockspaces: Vec::new(),
@@ -138,6 +147,7 @@ impl Cluster {
         for (index, name) in self.lockspaces.clone().into_iter().enumerate() {
             let storage = self.storages.get(index).filter(|_| index > 0);
             let table = Table::new("[[lockspace]]").text("name", name).maybe_text("storage", storage);
+            let table = self.leases.of_lockspace(table);
             draft.add(self.with_place(dice, focus, table, index as u64));
         }
     }
@@ -165,8 +175,8 @@ impl Cluster {
 
     /// Sometimes gives the area with this number other sizes than the disk, or an offset beyond 32 bits.
     fn with_place(&mut self, dice: &Dice, focus: Focus, table: Table, number: u64) -> Table {
-        // A pool needs the sizes of the disk, and an index has them.
-        let may_differ = !matches!(focus, Focus::Pool | Focus::Index);
+        // A pool needs the sizes of the disk, and an index has them. A compare-and-write covers one sector of the disk.
+        let may_differ = !matches!(focus, Focus::Pool | Focus::Index) && !self.leases.are_caw();
         let sizes = dice.rarely(8, &[self.sizes, (4096, MIB), (4096, 2 * MIB), (4096, 4 * MIB), (4096, 8 * MIB)]);
         let sizes = sizes.filter(|_| may_differ);
         self.max_id = self.max_id.min(sizes.map_or(u64::MAX, max_id));
@@ -183,7 +193,9 @@ impl Cluster {
         // Ids next to the end of a byte of the bitmap, of a ballot's read, and of the area.
         let last = self.max_id;
         let edges = [1, 2, 6, 7, 8, 9, 14, 15, 16, 17, 128, last - 1, last];
-        let mut ids = if dice.one_in(3) { dice.several(count, &edges) } else { (1..=count as u64).collect() };
+        // A read is seldom cut between the leader and the blocks of the lowest ids.
+        let has_edges = dice.one_in(3) || self.leases.are_caw() && dice.one_in(2);
+        let mut ids = if has_edges { dice.several(count, &edges) } else { (1..=count as u64).collect() };
         if focus == Focus::OneHostId {
             let first = ids[0];
             ids[..dice.pick(&[2, 2, count])].fill(first);
@@ -240,7 +252,7 @@ impl Cluster {
                 table = table.maybe_time("starts", late.filter(|_| index > 0).map(|it| dice.near(&[it * host.n()])));
             }
             self.hosts.push(host);
-            draft.add(table);
+            draft.add(self.leases.of_host(dice, table));
         }
     }
 

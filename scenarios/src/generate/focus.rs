@@ -101,6 +101,7 @@ impl Author<'_> {
                 self.add_vms()
             }
         };
+        self.add_events_of_sanlock_5();
         if self.focus != Focus::Failover {
             self.add_workload(length);
             self.add_faults(length);

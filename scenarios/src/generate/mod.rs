@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `focus.rs` | what a scenario is about, and so which of the following it has |
 //! | `cluster.rs`, `records.rs` | hosts, disks and areas; what is on the disks before the run |
+//! | `sanlock5.rs` | the kinds of lease of sanlock 5, upgrades and dead marks, in a second series of scenarios |
 //! | `workload.rs` | what clients do by themselves, and the faults that happen again and again |
 //! | `mishaps.rs` | single faults at chosen moments, and further faults during the recovery |
 //! | `requests.rs` | requests of scripted clients and administrators |
@@ -22,6 +23,7 @@ mod focus;
 mod mishaps;
 mod records;
 mod requests;
+mod sanlock5;
 pub(crate) mod shrink;
 mod vms;
 mod workload;
@@ -32,21 +34,27 @@ use cluster::Cluster;
 use dice::Dice;
 use draft::{Draft, Table};
 use focus::Focus;
+use sanlock5::Leases;
 
 /// The name of all generated scenarios together, and the beginning of the name of each.
 const NAME: &str = "generated";
+/// The same for the scenarios that need sanlock 5.
+const NAME_5: &str = "generated5";
 
 /// Returns the scenario that this seed draws. Its name is `generated-SEED`, and `hardened` must hold in all its runs.
 ///
 /// A later release may draw another scenario for the same seed. To keep a scenario, keep its [`Scenario::text`].
 pub fn generated(seed: u64) -> Scenario {
-    draw(seed, &Behaviours::default(), false)
+    draw(seed, &Behaviours::default(), false, false)
 }
 
 /// Returns the scenario that this seed draws, with the behaviours and the real programs of `template`. For real
-/// programs, the hosts get only settings that each sanlock has.
+/// programs, the hosts get only settings that each sanlock has. If the template needs sanlock 5, so does the result.
 pub fn generated_like(template: &Scenario, seed: u64) -> Scenario {
-    Scenario { external: template.external.clone(), ..draw(seed, &template.behaviours, template.external.is_some()) }
+    Scenario {
+        external: template.external.clone(),
+        ..draw(seed, &template.behaviours, template.external.is_some(), template.needs_sanlock_5())
+    }
 }
 
 /// Returns the *template*: an empty scenario that stands for all generated ones in a campaign and in its results.
@@ -54,18 +62,30 @@ pub fn generated_template() -> Scenario {
     Scenario::parse(NAME, NAME, "# Generated scenarios: each seed draws one.\n").expect("a comment is a scenario")
 }
 
-/// Returns the seed in a name such as `generated-17`. `None`: no generated scenario has this name.
+/// Returns the template of the second series, whose scenarios have the leases of sanlock 5 or hosts that are upgraded
+/// to it. Their names are `generated5-SEED`.
+pub fn generated_template_5() -> Scenario {
+    let text = "# Generated scenarios for sanlock 5: each seed draws one.\n[[lockspace]]\nleases = \"caw\"\n";
+    Scenario::parse(NAME_5, NAME_5, text).expect("it is a scenario")
+}
+
+/// Returns the generated scenario with this name. `None`: there is none.
+pub fn generated_named(name: &str) -> Option<Scenario> {
+    Some(draw(seed_of_generated(name)?, &Behaviours::default(), false, name.starts_with(NAME_5)))
+}
+
+/// Returns the seed in a name such as `generated-17` or `generated5-17`. `None`: no generated scenario has this name.
 pub fn seed_of_generated(name: &str) -> Option<u64> {
-    let digits = name.strip_prefix(NAME)?.strip_prefix('-')?;
+    let (_, digits) = name.split_once('-').filter(|(series, _)| [NAME, NAME_5].contains(series))?;
     digits.parse().ok().filter(|seed: &u64| seed.to_string() == digits)
 }
 
 /// Draws the text of a scenario, and reads it as any other file is read.
-fn draw(seed: u64, behaviours: &Behaviours, is_for_real_programs: bool) -> Scenario {
+fn draw(seed: u64, behaviours: &Behaviours, is_for_real_programs: bool, is_for_sanlock_5: bool) -> Scenario {
     let dice = Dice::new(seed);
-    let focus = Focus::draw(&dice);
+    let (focus, leases) = if is_for_sanlock_5 { Leases::draw(&dice) } else { (Focus::draw(&dice), Leases::Sanlock3) };
     let mut draft = Draft::default();
-    let cluster = Cluster::draw(&dice, focus, is_for_real_programs, &mut draft);
+    let cluster = Cluster::draw(&dice, focus, leases, is_for_real_programs, &mut draft);
     records::draw(&dice, focus, &cluster, &mut draft);
     let mut author = Author { dice: &dice, focus, cluster: &cluster, draft, heals: focus.may_heal(), orphans: false };
     author.write();
@@ -76,7 +96,7 @@ fn draw(seed: u64, behaviours: &Behaviours, is_for_real_programs: bool) -> Scena
             draft.set("[behaviours]", key, format!("{names:?}"));
         }
     }
-    let name = format!("{NAME}-{seed}");
+    let name = format!("{}-{seed}", if is_for_sanlock_5 { NAME_5 } else { NAME });
     let text = draft.text(&format!("{}\n\nSeed {seed} has drawn this scenario.", focus.title()));
     Scenario::parse(&name, &name, &text).unwrap_or_else(|error| panic!("{error}, in:\n{text}"))
 }

@@ -4,6 +4,7 @@ use super::Author;
 use super::dice::SECOND;
 use super::draft::Table;
 use super::focus::Focus;
+use super::sanlock5::Leases;
 use crate::file::faults::{Fault, Trigger};
 use model::limits::Budget;
 
@@ -58,7 +59,9 @@ impl Author<'_> {
             .maybe("zero_hold_one_in", dice.rarely(2, &[0, 0, 2]))
             .maybe_time("index", (cluster.indices > 0).then(|| dice.pick(&[n, 2 * n])));
         for (key, favourite) in OPTIONS {
-            let is_needed = key == "persistent_one_in" && self.orphans;
+            // Sharers are the part of sanlock 5's protocol that differs most.
+            let shares_more = key == "shared_one_in" && cluster.leases != Leases::Sanlock3 && dice.one_in(3);
+            let is_needed = key == "persistent_one_in" && self.orphans || shares_more;
             let is_drawn = if favourite == focus { !dice.one_in(4) } else { dice.one_in(6) };
             table = table.maybe(key, (is_needed || is_drawn).then(|| dice.pick(&[1, 2, 2, 3, 5])));
         }
@@ -76,6 +79,10 @@ impl Author<'_> {
         let typical = self.typical_faults().iter().copied().filter(|fault| self.allows(*fault)).collect::<Vec<_>>();
         let mut faults = dice.several(dice.pick(&[0, 1, 2, 2, 3, 4]), &typical);
         faults.extend(dice.several(dice.pick(&[0, 0, 1, 2]), &possible));
+        if cluster.leases.are_caw() && self.focus != Focus::Failover {
+            let of_caw = [Fault::CawUnanswered, Fault::CawLost, Fault::SplitRead, Fault::Fence];
+            faults.extend(dice.several(dice.pick(&[0, 1, 1, 2]), &of_caw).into_iter().filter(|it| self.allows(*it)));
+        }
         faults.sort();
         faults.dedup();
         for fault in faults {
@@ -112,6 +119,11 @@ impl Author<'_> {
             // The manager cannot tell that a report is old, with or without leases: see `vm-believed-on-two-hosts`.
             _ if fault == RepeatReport => false,
             _ if fault == Torn && self.cluster.sizes.0 == 512 => false,
+            _ if fault.is_about_caw() => self.cluster.leases.are_caw(),
+            // A classic mark is a plain write, which may land after the host is back: see `late-dead-mark`.
+            _ if fault == Fence => self.cluster.leases.are_caw() && self.focus != Focus::OneHostId,
+            // Under a new name, a host cannot join again before another host has marked its old record dead.
+            _ if fault == Reinstall && !self.cluster.leases.have_timeout() => false,
             // Equal host ids are safe only if the writes of joins and leaves land within N or never (ARCHITECTURE.md).
             // They also need `beyond`, under which the last three faults would break assumptions A7, A1 and A2.
             Focus::OneHostId => {

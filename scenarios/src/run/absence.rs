@@ -2,11 +2,12 @@
 //! lease must be granted.
 //!
 //! When every host is revived, a host that blocks a lease frees it itself. So in half of the seeds, one host that has a
-//! lease on disk stays away. The other hosts must get every lease without it. `cx` is the run in progress.
+//! lease on disk stays away. The other hosts must get every lease without it. If leases have no timeout, the host
+//! is switched off and marked dead. `cx` is the run in progress.
 
 use crate::file::random::RandomStream;
 use crate::run::actors::Simulation;
-use crate::run::{hosts, injection};
+use crate::run::{fencing, hosts, injection};
 use lease_core::format::{HostBlock, Leader};
 use lease_core::numbers::HostId;
 use model::action::Part;
@@ -32,6 +33,7 @@ pub(crate) fn keep_one_host_down(cx: &mut Simulation<'_>) {
     let mut dice = RandomStream::new(cx.case.seed, "absence");
     let absence = match dice.below(6) {
         0 => Absence::Off,
+        1 | 2 if fencing::is_needed(cx) => Absence::Off,
         1 => Absence::Cut,
         2 => Absence::Stopped,
         _ => return,
@@ -59,6 +61,9 @@ pub(crate) fn keep_one_host_down(cx: &mut Simulation<'_>) {
     if matches!(result, Err(Illegal::Spent(_))) {
         cx.absent = None;
         return;
+    }
+    if fencing::is_needed(cx) {
+        fencing::mark_dead_soon(cx, host);
     }
     let state = &cx.hosts[usize::from(host.0)];
     let (power_on, start_daemon) = (state.power_on, state.start_daemon);

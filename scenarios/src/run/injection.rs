@@ -17,7 +17,7 @@ use crate::run::messages::Reply;
 use crate::run::network::{LinkFault, Packet};
 use crate::run::queue::Entry;
 use crate::run::steps::{QueuedStep, Undo};
-use crate::run::{formatting, hosts, io_outcomes, network, operator};
+use crate::run::{fencing, formatting, hosts, io_outcomes, network, operator};
 use lease_core::api::{DiskId, LsId, Setting, Task};
 use lease_core::format::Name;
 use model::action::Part;
@@ -95,6 +95,11 @@ pub(crate) fn inject_into(cx: &mut Simulation<'_>, fault: Fault, host: Host, las
             cut(cx, host, if gone { PathState::Gone } else { PathState::Failing(EIO) }, None, Some(lasts))
         }
         Fault::PowerLoss => hosts::power_loss(cx, host, Some(lasts)),
+        Fault::Fence => {
+            hosts::power_loss(cx, host, Some(lasts))?;
+            fencing::mark_dead_soon(cx, host);
+            Ok(())
+        }
         Fault::DaemonKill => hosts::kill_daemon(cx, host, Some(lasts)),
         Fault::WdmdKill => cx.act(Action::KillWdmd { host }),
         Fault::TaskStall => {
@@ -320,7 +325,7 @@ pub(crate) fn set_paths(
 
 /// Gives a host its access to all disks back, after the fault `revoke`. If its old I/O is still in flight, tries again
 /// later.
-fn register(cx: &mut Simulation<'_>, host: Host) -> Result<(), Illegal> {
+pub(crate) fn register(cx: &mut Simulation<'_>, host: Host) -> Result<(), Illegal> {
     let mut must_wait = false;
     for disk in 0..cx.case.setup.disks.len() {
         match cx.act(Action::Register { host, disk: DiskId(disk as u8) }) {
@@ -353,6 +358,8 @@ pub(crate) fn undo(cx: &mut Simulation<'_>, entry: Entry, undo: Undo) {
         Undo::Resume(host, part) => hosts::resume(cx, host, part),
         Undo::Mend(host, only) => set_paths(cx, host, only, PathState::Open),
         Undo::Register(host) => register(cx, host),
+        Undo::MarkDead(host) => fencing::mark_dead(cx, host),
+        Undo::Reboot(host) => hosts::power_loss(cx, host, Some(RETRY_PAUSE)),
         Undo::Rollback(disk) => cx.act(Action::Rollback { disk }),
         Undo::Unused(host, lockspace) => match commands::ask_set_config(cx, host, lockspace, Setting::Unused) {
             // A stalled daemon cannot receive this, but it remembers that the lockspace is used. So try again

@@ -324,12 +324,15 @@ fn steps_of_fault(
             let answered = soon.after_micros(latency);
             Steps::new().then(soon, land(Landing::Whole)).then(answered, Step::End(Ending::LostAnswer(EIO)))
         }
-        // The answers of these two arrive only if the host is stalled and has not aborted the command.
+        // The answers of these arrive only if the host is stalled and has not aborted the command.
         Fault::CawUnanswered if is_compare_and_write(cx, disk, io) => {
             let ends = soon.after_micros(AFTER_ABORT);
             Steps::new().then(soon, land(Landing::Whole)).then(ends, Step::End(Ending::LostAnswer(EIO)))
         }
-        Fault::CawLost if is_compare_and_write(cx, disk, io) => {
+        Fault::CawLost | Fault::CawLandsLate if is_compare_and_write(cx, disk, io) => {
+            if fault == Fault::CawLandsLate {
+                cx.act(Action::LoseAbort { host }).ok()?;
+            }
             Steps::new().then(soon.after_micros(AFTER_ABORT), Step::End(Ending::Refused(EIO)))
         }
         Fault::ShortIo => Steps::new().then(soon, Step::End(Ending::Short)),
@@ -617,7 +620,12 @@ pub(crate) fn on_ghost(cx: &mut Context<'_, impl HasIos>, disk: DiskId, io: IoId
     forget_io(cx, disk, io);
     let Ok(state) = cx.world.disk(disk).io(io) else { return };
     let host = Host(state.path().0);
-    // In both calls of `plan_io`, `true` marks the I/O as a ghost.
+    // In all calls of `plan_io`, `true` marks the I/O as a ghost.
+    // Only a lost abort leaves a ghost of a daemon that still runs.
+    if state.comparison().is_some() && cx.world.daemon_up(host) {
+        let lands = cx.now.after_micros(cx.dice.ghosts.within(Range::millis(1, 30_000)));
+        return plan_io(cx, host, disk, io, write, true, &[(lands, Step::Land(Landing::Whole))]);
+    }
     if write && maybe_tear_neighbours(cx, host, disk, io) {
         let steps = Steps::new().then(cx.now, Step::Vanish);
         return plan_io(cx, host, disk, io, write, true, steps.as_slice());

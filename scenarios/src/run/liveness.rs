@@ -85,9 +85,10 @@ fn revive_host(cx: &mut Simulation<'_>, host: Host) {
     }
     if !is_up {
         cx.schedule(power_on, soon);
-    } else if !wdmd_runs {
-        // Only a reboot starts wdmd again.
+    } else if !wdmd_runs || cx.world.is_locked_out(host) {
+        // Only a reboot starts wdmd again, or lets a host that was marked dead have its access back.
         if cx.act(Action::PowerLoss { host }).is_ok() {
+            let _ = injection::register(cx, host);
             cx.schedule(power_on, soon);
         }
     } else if !daemon_runs {

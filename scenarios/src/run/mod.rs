@@ -11,6 +11,7 @@ pub(crate) mod case;
 pub(crate) mod clients;
 pub(crate) mod context;
 pub(crate) mod digest;
+mod fencing;
 mod formatting;
 pub(crate) mod hosted;
 pub(crate) mod hosts;

@@ -34,6 +34,7 @@ impl NamedFault {
             | Action::StepWallClock { .. }
             | Action::SetPath { .. }
             | Action::Revoke { .. }
+            | Action::LoseAbort { .. }
             | Action::SplitOff { .. }
             | Action::Rollback { .. }
             | Action::Edit { .. }

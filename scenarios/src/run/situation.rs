@@ -181,6 +181,14 @@ impl<'a> Situation<'a> {
                 let code = result.as_ref().err().map_or(0, |why| why.code().unsigned_abs());
                 (mix(3, u64::from(code) << 1 | u64::from(resources == 0)), process, resources)
             }
+            Event::Miscompared { disk, io, offset, .. } => {
+                view.writes.retain(|write| (write.0, write.1) != (disk, io));
+                (15, None, self.setup.resource_at(disk, offset).map_or(Resources::MAX, only))
+            }
+            Event::Aborted { disk, io, .. } => {
+                let has_landed = view.writes.iter().all(|write| (write.0, write.1) != (disk, io));
+                (mix(16, has_landed.into()), None, Resources::MAX)
+            }
             Event::Signalled { process, signal, .. } => (mix(4, signal as u64), Some(process), Resources::MAX),
             Event::Tested { failing: Some(_), .. } => (5, None, Resources::MAX),
             Event::Down { .. } | Event::DaemonDown { .. } => {

@@ -68,6 +68,10 @@ pub(crate) enum Undo {
     Rollback(DiskId),
     /// The administrator declares that the lockspace is no longer used.
     Unused(Host, LockspaceIx),
+    /// The administrator marks the host dead, if it is still off.
+    MarkDead(Host),
+    /// The administrator switches the host off and on.
+    Reboot(Host),
 }
 
 /// The next step of a machine or of its host's agent.

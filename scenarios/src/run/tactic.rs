@@ -139,11 +139,15 @@ impl Habit {
             Work::Voting | Work::Joining => [3, 6, 12],
             Work::Other => [6, 12, 40],
         };
+        let has_caw = case.setup.lockspaces.iter().any(|lockspace| lockspace.format.is_caw());
         // A fault of one thread or one I/O leaves its host alive, so more can follow from it.
         let weight = |strike: &Strike| match strike.fault.trigger() {
             _ if strike.fault == Fault::TaskStall => 12,
             // After these, the writer does not know what is on the disk.
             _ if matches!(strike.fault, Fault::LateWrite | Fault::LostAnswer) && work == Work::Voting => 16,
+            _ if strike.fault.is_about_caw() && work == Work::Voting => 8,
+            // One read decides who shares a compare-and-write lease.
+            _ if strike.fault == Fault::SplitRead && work == Work::Looking && has_caw => 24,
             Trigger::Io if work != Work::Other => 3,
             trigger => u32::from(trigger == Trigger::Timed),
         };

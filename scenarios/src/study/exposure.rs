@@ -51,6 +51,7 @@ impl Sink for Holders<'_> {
             Event::Completed { host, ending, took, .. } if ending != Ending::Done || took > self.slow => {
                 self.hit(Some(host));
             }
+            Event::Aborted { host, .. } => self.hit(Some(host)),
             // The end of a process and these requests take leases away, too.
             Event::Chosen(Action::Exit { host, process })
                 if self.uses.iter().any(|it| (it.0, it.1) == (host, process)) =>

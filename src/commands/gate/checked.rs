@@ -93,7 +93,11 @@ impl<'a> GateCheck<'a> {
             }
             // No single seed shows what is wrong, so name all seeds that the gate may have run.
             None if is_generated(scenario) => {
-                format!("leaselab simulate --generated --seeds {}{mutant_option}", judged.counts.seeds)
+                format!(
+                    "leaselab simulate {} --seeds {}{mutant_option}",
+                    crate::selection::generated_options(scenario),
+                    judged.counts.seeds
+                )
             }
             None => {
                 format!("leaselab simulate {} --profile {profile} --seeds 0..{SEARCH}{mutant_option}", word(scenario))

@@ -266,7 +266,7 @@ impl<'a> Gate<'a> {
         let options = CampaignOptions { generated: true, ..self.options.campaign(Seeds::Usual(0..0), subject.profile) };
         let first = (depth == Depth::Quick).then(|| GrowingCampaign::new(subject, options));
         let Some(mut campaign) = first.or_else(|| self.begun.remove(&key(subject))) else { return };
-        campaign.grow_to(depth.generated_seeds(), &self.progress);
+        campaign.grow_to(generated.seeds(depth), &self.progress);
         if depth != self.options.depth && !campaign.has_violation() {
             return drop(self.begun.insert(key(subject), campaign));
         }

@@ -13,7 +13,9 @@ use crate::campaigns::Subject;
 use crate::selection::is_own;
 use model::checker::plan::Plan;
 use reports::results::CheckResult;
-use scenarios::{CheckPlan, Expected, Mix, ProfileName, Scenario, catalogue, generated_template, worlds};
+use scenarios::{
+    CheckPlan, Expected, Mix, ProfileName, Scenario, catalogue, generated_template, generated_template_5, worlds,
+};
 use std::sync::OnceLock;
 
 /// How many seeds of each scenario are run at first. Their actions decide how many more the scenario gets.
@@ -34,6 +36,8 @@ const PART_OF_SCRIPTED: u64 = 8;
 const PART_OF_OTHERS: u64 = 20;
 /// Where faults are drawn, the quick gate runs 1/`PART_OF_QUICK` of the seeds.
 const PART_OF_QUICK: u64 = 5;
+/// The generated scenarios for sanlock 5 get 1/`PART_OF_SANLOCK_5` of the seeds of the others.
+const PART_OF_SANLOCK_5: u64 = 5;
 /// A general scenario has at least so many kinds of faults.
 const GENERAL_FAULTS: usize = 8;
 /// How many seeds are searched for an expected violation, and for a fault that has not fired.
@@ -123,6 +127,8 @@ pub(super) struct Selection {
     pub(super) is_catalogue: bool,
     /// The generated scenarios, which go with the catalogue.
     pub(super) generated: Option<Generated>,
+    /// The generated scenarios for sanlock 5, likewise.
+    pub(super) generated_5: Option<Generated>,
 }
 
 /// The generated scenarios of a gate.
@@ -134,6 +140,11 @@ pub(super) struct Generated {
 }
 
 impl Generated {
+    /// Returns how many of these scenarios a gate of this depth runs.
+    pub(super) fn seeds(&self, depth: Depth) -> u64 {
+        depth.generated_seeds() / if self.template.needs_sanlock_5() { PART_OF_SANLOCK_5 } else { 1 }
+    }
+
     /// Returns the subject of a campaign over generated scenarios.
     pub(super) fn subject(&self) -> Subject<'_> {
         Subject { scenario: &self.template, profile: ProfileName::Hardened }
@@ -143,7 +154,7 @@ impl Generated {
     /// the result gets its name. A gate keeps only one such scenario, so it must not search on after that.
     pub(super) fn subject_of(&self, judged: &mut CheckResult) -> Subject<'_> {
         let Some(seed) = judged.seed else { return self.subject() };
-        let scenario = self.violated.get_or_init(|| scenarios::generated(seed));
+        let scenario = self.violated.get_or_init(|| scenarios::generated_like(&self.template, seed));
         judged.scenario.clone_from(&scenario.name);
         Subject { scenario, ..self.subject() }
     }
@@ -160,8 +171,15 @@ impl Selection {
     pub(super) fn catalogue(depth: Depth) -> Selection {
         let (small, mut large) = worlds().into_iter().partition::<Vec<_>, _>(|world| is_small(world, depth));
         large.retain(|world| !matches!(world.expected(world.usual_profile()), Expected::Violated(_)));
-        let generated = Some(Generated { template: generated_template(), violated: OnceLock::new() });
-        Selection { scenarios: catalogue().into_iter().chain(small).collect(), large, is_catalogue: true, generated }
+        let [generated, generated_5] = [generated_template(), generated_template_5()]
+            .map(|template| Some(Generated { template, violated: OnceLock::new() }));
+        Selection {
+            scenarios: catalogue().into_iter().chain(small).collect(),
+            large,
+            is_catalogue: true,
+            generated,
+            generated_5,
+        }
     }
 
     /// Takes the scenarios that the user has named. The deep gate searches their worlds to the end, however large.
@@ -169,7 +187,7 @@ impl Selection {
         let is_judged =
             |scenario: &Scenario| depth == Depth::Deep || scenario.check.is_none() || is_small(scenario, depth);
         let (scenarios, large) = scenarios.into_iter().partition(is_judged);
-        Selection { scenarios, large, is_catalogue: false, generated: None }
+        Selection { scenarios, large, is_catalogue: false, generated: None, generated_5: None }
     }
 }
 
@@ -240,7 +258,13 @@ impl<'a> Steps<'a> {
         let (first_searches, other_searches) = searches(&selection.scenarios).partition::<Vec<_>, _>(is_early_search);
 
         let mut early = main.into_iter().map(Step::FirstSeeds).collect::<Vec<_>>();
-        let generated = |depth| selection.generated.as_ref().map(|generated| Step::Generated(generated, depth));
+        let generated = |depth| {
+            selection
+                .generated
+                .iter()
+                .chain(&selection.generated_5)
+                .map(move |generated| Step::Generated(generated, depth))
+        };
         early.extend(generated(Depth::Quick));
         early.push(Step::Conversations);
         early.extend(selection.scenarios.iter().any(|it| !it.vms.is_empty()).then_some(Step::Ovirt));
@@ -248,7 +272,7 @@ impl<'a> Steps<'a> {
         early.extend(first_searches.into_iter().map(Step::World));
         early.extend(other_profiles.iter().copied().map(Step::FirstSeeds));
 
-        let mut late = generated(depth).filter(|_| depth == Depth::Deep).into_iter().collect::<Vec<_>>();
+        let mut late = generated(depth).filter(|_| depth == Depth::Deep).collect::<Vec<_>>();
         late.extend((selection.is_catalogue && depth == Depth::Deep).then_some(Step::Guided(selection)));
         late.extend(with_drawn_faults.into_iter().map(Step::MoreSeeds));
         late.extend(other_searches.into_iter().filter(|_| depth == Depth::Deep).map(Step::World));
@@ -298,8 +322,8 @@ impl<'a> Step<'a> {
             Step::FirstSeeds(subject) => {
                 (depth.first_seeds(subject) + subject.scenario.pinned.len() as u64) * actions(subject)
             }
-            Step::Generated(_, Depth::Quick) => Depth::Quick.generated_seeds() * USUAL_ACTIONS,
-            Step::Generated(..) => (depth.generated_seeds() - Depth::Quick.generated_seeds()) * USUAL_ACTIONS,
+            Step::Generated(generated, Depth::Quick) => generated.seeds(Depth::Quick) * USUAL_ACTIONS,
+            Step::Generated(generated, _) => (generated.seeds(depth) - generated.seeds(Depth::Quick)) * USUAL_ACTIONS,
             Step::Guided(_) => 12_000_000,
             Step::Conversations => 700_000,
             Step::Ovirt => 300_000 + 150_000 * depth.timeline_seeds(),

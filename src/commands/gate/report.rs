@@ -121,7 +121,8 @@ fn advice_to_keep(wrong: &[&GateCheck<'_>]) -> Option<String> {
     let check = wrong.iter().find(|check| is_generated(check.scenario) && check.judged.guided.is_none())?;
     let (name, seed) = (&check.scenario.name, seed_of_generated(&check.scenario.name)?);
     let mutant = check.mutant.map_or(String::new(), |mutant| format!(" --mutant {}", mutant.name()));
-    Some(format!("To shrink {name} to a scenario to keep: leaselab simulate --generated --seed {seed}{mutant}\n\n"))
+    let options = crate::selection::generated_options(check.scenario);
+    Some(format!("To shrink {name} to a scenario to keep: leaselab simulate {options} --seed {seed}{mutant}\n\n"))
 }
 
 /// Proposes to pin the seed of the worst violation, if the quick gate would find none of the wrong verdicts. `wrong`

@@ -5,7 +5,7 @@ use crate::canary;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
 use crate::selection::did_you_mean;
-use scenarios::{Scenario, generated, seed_of_generated};
+use scenarios::{Scenario, generated_named};
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Show {
@@ -19,8 +19,7 @@ pub(crate) struct Show {
 pub(super) fn run(arguments: &Show, screen: &mut Screen) -> Result<u8, Misuse> {
     let name = arguments.name.as_str();
     let canary = || (name == canary::NAME).then(canary::scenario);
-    let Some(scenario) = Scenario::named(name).or_else(canary).or_else(|| seed_of_generated(name).map(generated))
-    else {
+    let Some(scenario) = Scenario::named(name).or_else(canary).or_else(|| generated_named(name)) else {
         let near = did_you_mean(name);
         return Err(Misuse::new(format_args!(
             "{name}: expected a name of the catalogue (leaselab list), found none{near}"

@@ -10,7 +10,9 @@ use crate::progress::Progress;
 use crate::run_files::again_of_file;
 use crate::screen::{Destination, Screen, is_standard_output};
 use lease_core::printable::shown;
-use scenarios::{Case, Scenario, generated_like, shrink_scenario};
+use scenarios::{
+    Case, ProfileName, Scenario, generated_like, generated_template, generated_template_5, shrink_scenario,
+};
 use std::path::PathBuf;
 use text::number::counted;
 
@@ -19,12 +21,24 @@ pub(super) struct GeneratedArguments {
     /// Let each seed draw its own scenario, which has the name generated-SEED, and shrink the scenario of a violation
     #[arg(long, conflicts_with_all = ["scenarios", "root_causes", "keep_image"])]
     pub(super) generated: bool,
+    /// With --generated: draw the leases of sanlock 5, as generated5-SEED. --profile sanlock_5_1 implies this
+    #[arg(long = "sanlock-5", requires = "generated")]
+    sanlock_5: bool,
     /// With --generated: write the shrunk scenario to this file instead of printing it
     #[arg(long, value_name = "FILE", requires = "generated")]
     keep_scenario: Option<PathBuf>,
 }
 
 impl GeneratedArguments {
+    /// Returns the template of the series that the options and the profile choose.
+    pub(super) fn template(&self, profile: Option<ProfileName>) -> Scenario {
+        if self.sanlock_5 || profile == Some(ProfileName::Sanlock51) {
+            generated_template_5()
+        } else {
+            generated_template()
+        }
+    }
+
     /// Checks that the file of `--keep-scenario` can be written.
     pub(super) fn file(&self) -> Result<Option<Destination>, Misuse> {
         self.keep_scenario.as_deref().map(Destination::new).transpose()

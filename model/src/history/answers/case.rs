@@ -11,9 +11,9 @@ use crate::instant::Instant;
 use crate::setup::{Host, Process, ResourceIx};
 use lease_core::Refusal;
 use lease_core::api::{Place, Request};
-use lease_core::format::{Geometry, Name};
+use lease_core::format::{Geometry, LeaseFormat, Name};
 use lease_core::numbers::HostId;
-use lease_core::profile::{Parameters, Profile};
+use lease_core::profile::{Formats, Parameters, Profile};
 
 /// The shortest io_timeout of the fault model, in seconds. With a shorter one, an I/O times out before it counts as hung.
 const SHORTEST_IO_TIMEOUT: u64 = 3;
@@ -153,7 +153,12 @@ impl<'a> Case<'a> {
     }
 
     pub(super) fn profile(&self) -> &'a Profile {
-        &self.facts.setup.hosts[usize::from(self.host.0)].config.profile
+        self.state.upgraded_profile.as_ref().unwrap_or(&self.facts.setup.hosts[usize::from(self.host.0)].config.profile)
+    }
+
+    /// Whether the daemon can use the formats of sanlock 5.
+    pub(super) fn knows_sanlock_5(&self) -> bool {
+        self.profile().formats != Formats::Sanlock3
     }
 
     pub(super) fn parameters(&self) -> &'a Parameters {
@@ -240,7 +245,7 @@ impl<'a> Case<'a> {
             instance.phase == Phase::Joined
                 && instance.lost.is_none()
                 && instance.began < self.asked
-                && age < self.parameters().failure_age(instance.io_timeout)
+                && (age < self.parameters().failure_age(instance.io_timeout) || !instance.format.has_timeout())
         };
         !self.instance(name).is_some_and(works) || self.may_be(name, &[Standing::Adding])
     }
@@ -274,7 +279,9 @@ impl Case<'_> {
     /// (daemon §1).
     pub(super) fn is_io_error(&self, why: Refusal) -> bool {
         match why {
-            Refusal::AioTimeout | Refusal::NotFound => self.had_io_trouble() || self.may_have_timed_out(),
+            Refusal::AioTimeout | Refusal::NotFound | Refusal::CawError => {
+                self.had_io_trouble() || self.may_have_timed_out()
+            }
             // A real daemon also opens the disk, which is no I/O of the simulation.
             _ if why.is_io() => self.had_io_trouble() || self.ledger.has_external && self.may_have_timed_out(),
             // The errno of the kernel is passed on, even if the daemon has its own meaning for it.
@@ -305,6 +312,7 @@ impl Case<'_> {
             && !self.may_read_anything()
             && self.disks.area(resource).nameless < self.asked
             && area.geometry == setup.lockspace(area.lockspace).geometry
+            && (setup.lockspace(area.lockspace).format == LeaseFormat::Sanlock3 || self.knows_sanlock_5())
             && !self.has_other_sectors(place, area.geometry)
             && setup.index_at(place.disk, place.offset).is_none()
             && setup.xlease(resource).is_none();
@@ -314,7 +322,14 @@ impl Case<'_> {
     /// Whether the area of the request's resource may give this error, from its I/O or from its records.
     pub(super) fn may_refuse_resource_area(&self, why: Refusal) -> bool {
         let is_about_area = is_about_record(why)
-            || matches!(why, Refusal::Invalid | Refusal::ShortIo | Refusal::DblockChecksum | Refusal::LeaderNumHosts);
+            || matches!(
+                why,
+                Refusal::Invalid
+                    | Refusal::ShortIo
+                    | Refusal::DblockChecksum
+                    | Refusal::LeaderNumHosts
+                    | Refusal::CawIllegal
+            );
         self.is_io_error(why) || is_about_area && self.plain_resource().is_none()
     }
 
@@ -328,9 +343,14 @@ impl Case<'_> {
             || match (area, why) {
                 (Some(area), Refusal::InvalidHostId) => host_id.0 > area.geometry.max_hosts(),
                 (Some(area), Refusal::LeaderLockspace) => !name.is_empty() && !name.same(&area.name),
+                (Some(area), Refusal::LeaderVersion) => area.format != LeaseFormat::Sanlock3 && !self.knows_sanlock_5(),
                 (Some(_), _) => false,
                 (None, _) => {
-                    is_about_record(why) || matches!(why, Refusal::InvalidHostId | Refusal::Invalid | Refusal::ShortIo)
+                    is_about_record(why)
+                        || matches!(
+                            why,
+                            Refusal::InvalidHostId | Refusal::Invalid | Refusal::ShortIo | Refusal::CawIllegal
+                        )
                 }
             }
     }

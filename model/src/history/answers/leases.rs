@@ -16,7 +16,9 @@ use lease_core::Refusal;
 use lease_core::api::{Holding, Killpath, Mode, Orphan, Request, Terms};
 use lease_core::format::{Leader, Name};
 use lease_core::numbers::Lver;
-use lease_core::profile::{ConvertDown, DeadShared, LocalHolders, LostRename, LvbPlace, NumHosts, OrphanOnly};
+use lease_core::profile::{
+    ConvertDown, DeadShared, LocalHolders, LostRename, LvbPlace, NumHosts, Original, OrphanOnly,
+};
 
 /// The longest path, and the longest arguments, of a killpath in bytes (daemon §5).
 const KILLPATH_MAX: usize = 127;
@@ -166,6 +168,14 @@ fn may_lose_on_disk(case: &Case<'_>, lockspace: &Name, terms: &Terms, why: Refus
             followed.is_none_or(had_owner) && !(terms.nowait && has_waited_for_owner(case))
         }
         Refusal::AcquireOwnedRetry => terms.nowait && case.plain_resource().is_none_or(had_owner),
+        Refusal::AcquireNoTimeout => {
+            let has_timeout = case.instance(lockspace).is_some_and(|instance| instance.format.has_timeout());
+            case.plain_resource().is_none_or(|resource| !has_timeout && had_owner(resource))
+        }
+        // The daemon has seen a dead mark for an earlier generation of the owner.
+        Refusal::AcquireGenerationBack => {
+            case.profile().original == Original::Sanlock5 && case.plain_resource().is_none_or(had_owner)
+        }
         Refusal::AcquireShRetry => terms.mode == Mode::Shared && case.plain_resource().is_none_or(had_owner),
         Refusal::Again => {
             terms.mode == Mode::Exclusive
@@ -180,7 +190,9 @@ fn may_lose_on_disk(case: &Case<'_>, lockspace: &Name, terms: &Terms, why: Refus
             case.is_io_error(Refusal::AioTimeout) || case.plain_resource().is_none()
         }
         // A shared acquire frees the leader, and so does an exclusive one that finds sharers.
-        Refusal::ReleaseLver | Refusal::ReleaseOwner => may_find_other_leader(case) || case.may_have_late_writes(),
+        Refusal::ReleaseLver | Refusal::ReleaseOwner | Refusal::ReleaseOtherVersion | Refusal::ReleaseOtherOwner => {
+            may_find_other_leader(case) || may_have_been_overtaken(case) || case.may_have_late_writes()
+        }
         _ => false,
     };
     has_reason || case.may_refuse_resource_area(why)
@@ -190,6 +202,14 @@ fn may_lose_on_disk(case: &Case<'_>, lockspace: &Name, terms: &Terms, why: Refus
 /// (paxos-lease §6). Otherwise the flag in the host's block releases the lease.
 fn may_find_other_leader(case: &Case<'_>) -> bool {
     case.ledger.damaged || !all_await_their_writes(case.facts)
+}
+
+/// Whether another host may have taken a compare-and-write lease from this host, which a release then notices.
+fn may_have_been_overtaken(case: &Case<'_>) -> bool {
+    let Some(resource) = case.resource else { return false };
+    let lockspace = case.facts.lockspace(case.facts.resource(resource).lockspace);
+    let is_marked = case.instance(&lockspace.name).is_some_and(|instance| instance.is_marked);
+    lockspace.format.is_caw() && (is_marked || case.is_damaged || case.may_have_failed(&lockspace.name))
 }
 
 // --- Convert ---
@@ -302,7 +322,9 @@ pub(super) fn may_refuse_release(case: &Case<'_>, lockspace: &Name, renames: boo
 /// Whether freeing the leader of the request's resource may end with this code (paxos-lease §6).
 fn may_fail_to_free(case: &Case<'_>, why: Refusal) -> bool {
     match why {
-        Refusal::ReleaseLver | Refusal::ReleaseOwner => may_find_other_leader(case),
+        Refusal::ReleaseLver | Refusal::ReleaseOwner | Refusal::ReleaseOtherVersion | Refusal::ReleaseOtherOwner => {
+            may_find_other_leader(case) || may_have_been_overtaken(case)
+        }
         // Another host may have lowered the number of hosts since the acquire.
         Refusal::LeaderNumHosts => {
             case.facts.setup.hosts.iter().any(|host| host.config.profile.num_hosts == NumHosts::AsStated)

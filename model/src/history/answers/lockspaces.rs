@@ -12,7 +12,7 @@ use crate::instant::Instant;
 use crate::setup::DEFAULT_IO_TIMEOUT;
 use lease_core::Refusal;
 use lease_core::api::{EventChange, EventTerms, Place, Request, Setting};
-use lease_core::format::{HostEvent, Name};
+use lease_core::format::{DeltaLease, HostEvent, Name};
 use lease_core::numbers::{Generation, HostId};
 
 /// For how many io_timeouts an event is in progress (delta-lease §7).
@@ -83,12 +83,18 @@ pub(super) fn may_refuse_join(case: &Case<'_>, name: &Name, host_id: HostId, pla
         Refusal::InProgress => has_same(&[Standing::Adding]),
         Refusal::Again => has_same(&[Standing::Removing]),
         Refusal::WatchdogError => case.parameters().use_watchdog && (!case.daemon.has_wdmd || case.ledger.has_external),
-        // The record must have changed since the join began.
-        Refusal::HostIdBusy => {
+        // The record must have changed since the join began, or have an owner that does not expire.
+        Refusal::HostIdBusy | Refusal::CawMiscompare => {
             case.ledger.damaged
                 || failed().is_none_or(|instance| {
                     let record = case.ledger.last_record(instance.lockspace, host_id);
-                    record.is_some_and(|record| record.at >= instance.began)
+                    let stays_owned = |lease: DeltaLease| {
+                        !lease.format().has_timeout() && !lease.timestamp.is_free() && !lease.is_marked_dead()
+                    };
+                    record.is_some_and(|record| {
+                        record.at >= instance.began || (instance.began..=case.at).contains(&record.marked)
+                    }) || why == Refusal::HostIdBusy
+                        && case.facts.delta(case.host, instance.lockspace, host_id).is_some_and(stays_owned)
                 })
         }
         // A join that is confirmed after the failure age does not count. Clocks count whole seconds, and may drift.
@@ -210,7 +216,7 @@ pub(super) fn may_refuse_setting(case: &Case<'_>, name: &Name, setting: Setting,
 // --- Events ---
 
 /// Whether the lockspace has this host id.
-fn has_host_id(case: &Case<'_>, name: &Name, host_id: HostId) -> bool {
+pub(super) fn has_host_id(case: &Case<'_>, name: &Name, host_id: HostId) -> bool {
     let lockspace = case.facts.lockspace_named(name).map(|lockspace| case.facts.lockspace(lockspace));
     lockspace.is_some_and(|lockspace| (1..=lockspace.geometry.max_hosts()).contains(&host_id.0))
 }

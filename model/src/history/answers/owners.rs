@@ -34,24 +34,31 @@ impl Case<'_> {
             (true, Mode::Exclusive) if io_went_well => &area.holders,
             _ => &area.owners,
         };
-        let justifies = |owner: &Instance| !says_owner_lives || may_have_lived(*owner, resource, self);
+        let justifies = |owner: &Instance| match why {
+            Refusal::AcquireNoTimeout => !self.had_ended(*owner, resource),
+            _ => !says_owner_lives || may_have_lived(*owner, resource, self),
+        };
         owners.another_since(self.asked, self.own_instance(resource), justifies)
+    }
+
+    /// Whether the record of an instance showed before the request arrived that the instance has ended: it has left, was
+    /// replaced, or is marked dead.
+    fn had_ended(&self, (host_id, generation): Instance, resource: ResourceIx) -> bool {
+        self.ledger.last_record(self.facts.resource(resource).lockspace, host_id).is_some_and(|record| {
+            record.generation > generation && record.born < self.asked
+                || record.timestamp.is_free() && record.at < self.asked
+                || record.generation == generation && record.marked < self.asked
+        })
     }
 
     /// Whether another instance has shared the resource since the request arrived (paxos-lease §7.3). A daemon that
     /// reads the sharer's record must not count an instance that had ended before.
     pub(super) fn had_another_sharer(&self, resource: ResourceIx) -> bool {
-        let has_ended = |(host_id, generation): Instance| {
-            self.ledger.last_record(self.facts.resource(resource).lockspace, host_id).is_some_and(|record| {
-                record.generation > generation && record.born < self.asked
-                    || record.timestamp.is_free() && record.at < self.asked
-            })
-        };
         let reads_records = self.profile().shared_liveness == SharedLiveness::DeltaLease;
         self.disks.area(resource).sharers.iter().any(|(sharer, until)| {
             *until >= self.asked
                 && Some(*sharer) != self.own_instance(resource)
-                && !(reads_records && has_ended(*sharer))
+                && !(reads_records && self.had_ended(*sharer, resource))
         })
     }
 }
@@ -69,6 +76,9 @@ fn may_have_lived((host_id, generation): Instance, resource: ResourceIx, case: &
     }
     if record.timestamp.is_free() {
         return record.at >= asked;
+    }
+    if record.marked < asked {
+        return false;
     }
     let Some(instance) = ledger.host(host).current(lockspace) else { return true };
     let (own_io_timeout, config) = (instance.io_timeout, &facts.setup.hosts[usize::from(host.0)].config);

@@ -33,6 +33,7 @@ impl Ledger {
         self.damaged |= damages_medium(event);
         match event {
             Event::Chosen(Action::Rename { host, name }) => self.host_mut(*host).name = Some(*name),
+            Event::Chosen(Action::Upgrade { host }) => self.host_mut(*host).is_upgraded = true,
             // --- I/O ---
             Event::ReadIssued { host, task, slot, disk, io, offset, length } => {
                 // A renewal reads the whole area of its lockspace.
@@ -51,6 +52,7 @@ impl Ledger {
                 let under_way = PendingIo { slot, disk, io, task, issued: at, area_read: None, writes, reads: None };
                 self.host_mut(*host).under_way.push(under_way);
             }
+            Event::Compares { .. } => self.has_compared = true,
             Event::Completed { host, slot, disk, io, completion, took, .. } => {
                 ended.io = self.on_completed(at, *host, (*slot, *disk, *io), completion, *took, facts);
             }
@@ -177,7 +179,8 @@ impl Ledger {
             }
             Event::DaemonUp { host, .. } => {
                 let now = facts.now(*host, at);
-                let host = self.host_mut(*host);
+                let (setup, host) = (&facts.setup.hosts[usize::from(host.0)], self.host_mut(*host));
+                host.upgraded_profile = host.is_upgraded.then(|| setup.upgraded_profile());
                 host.daemon = true;
                 host.main_runs_since = now;
             }
@@ -197,7 +200,9 @@ impl Ledger {
                 self.host_mut(*host).restart_timing(now);
             }
             Event::PathChanged { host, disk, state } => {
-                let closed = &mut self.host_mut(*host).closed_paths;
+                let HostLedger { closed_paths: closed, revoked, .. } = self.host_mut(*host);
+                revoked.retain(|path| path != disk);
+                revoked.extend((*state == crate::event::REVOKED).then_some(*disk));
                 closed.retain(|path| path != disk);
                 if *state != PathState::Open {
                     closed.push(*disk);
@@ -381,10 +386,13 @@ impl Ledger {
         let config = &facts.setup.hosts[usize::from(host.0)].config;
         let Some(record) = facts.delta(host, lockspace, host_id) else { return 0 };
         let found_io_timeout = if record.io_timeout == 0 { io_timeout } else { u64::from(record.io_timeout) };
-        let confirmation = config.join_confirmation(found_io_timeout, io_timeout);
+        // A compare-and-write needs no confirmation, and may take a record with a dead mark.
+        let is_caw = record.format().is_caw();
+        let confirmation = if is_caw { 0 } else { config.join_confirmation(found_io_timeout, io_timeout) };
+        let is_vacant = record.timestamp.is_free() || is_caw && record.is_marked_dead();
         let by_another = !record.owner_name.same(&self.name_of(host, facts));
         // After a boot, nothing runs under a record with the host's own name, so it is as good as a free record.
-        let need_not_wait = record.timestamp.is_free() || !by_another && self.host(host).first_daemon;
+        let need_not_wait = is_vacant || !by_another && self.host(host).first_daemon;
         if need_not_wait { confirmation } else { config.held_age(found_io_timeout, by_another) + confirmation }
     }
 
@@ -401,13 +409,31 @@ impl Ledger {
     ) {
         let (generation, timestamp) = (record.owner_generation, record.timestamp);
         let io_timeout = u64::from(record.io_timeout);
-        let new = LandedRecord { lockspace, host_id, generation, timestamp, io_timeout, born: at, at, revived: at };
+        let (has_timeout, marked) =
+            (record.format().has_timeout(), if record.is_marked_dead() { at } else { Instant::NEVER });
+        let (born, revived) = (at, at);
+        let new = LandedRecord {
+            lockspace,
+            host_id,
+            generation,
+            timestamp,
+            io_timeout,
+            born,
+            at,
+            revived,
+            has_timeout,
+            marked,
+        };
         let is_same_host_id = |last: &&mut LandedRecord| (last.lockspace, last.host_id) == (lockspace, host_id);
         match self.records.iter_mut().find(is_same_host_id) {
-            Some(last) if (last.generation, last.timestamp) == (generation, timestamp) => {}
+            // A dead mark is no sign of life.
+            Some(last) if (last.generation, last.timestamp) == (generation, timestamp) => {
+                last.marked = if record.is_marked_dead() { last.marked.min(at) } else { Instant::NEVER };
+            }
             Some(last) => {
-                let had_failed =
-                    last.timestamp.is_free() || at.micros_since(last.at) >= failure_age * last.io_timeout * 1_000_000;
+                let had_failed = last.timestamp.is_free()
+                    || last.marked <= at
+                    || at.micros_since(last.at) >= failure_age * last.io_timeout * 1_000_000;
                 let born = if last.generation == generation { last.born } else { at };
                 *last = LandedRecord { born, revived: if had_failed { at } else { last.revived }, ..new };
             }
@@ -423,6 +449,13 @@ impl Ledger {
         let Some(record) = facts.delta(host, lockspace, id) else { return };
         let failure_age = facts.setup.hosts[usize::from(host.0)].config.parameters.failure_age;
         self.note_record(at, lockspace, id, &record, failure_age);
+        if record.is_marked_dead() {
+            for instance in self.hosts.iter_mut().flat_map(|host| &mut host.instances) {
+                let has_id = (instance.lockspace, instance.host_id) == (lockspace, id);
+                instance.is_marked |=
+                    has_id && (Generation(1)..=record.owner_generation).contains(&instance.generation);
+            }
+        }
         // Another host may be joining with this host id, and find this record instead of the one at its beginning.
         for other in (0..self.hosts.len() as u8).map(Host).filter(|other| *other != host) {
             let looks = |instance: &HostInstance| {
@@ -442,13 +475,13 @@ impl Ledger {
         }
     }
 
-    /// Takes the generation of a joining instance from the delta lease that it writes.
+    /// Takes the generation and the format of a joining instance from the delta lease that it writes.
     pub(in crate::history) fn on_write(&mut self, written: &DecodedWrite) {
         let (Sector::Delta { lease, .. }, Task::Lockspace(id)) = (&written.sector, written.task) else { return };
         if let Some(instance) = self.host_mut(written.host).instance_mut(id)
             && instance.phase == Phase::Joining
         {
-            instance.generation = lease.owner_generation;
+            (instance.generation, instance.format) = (lease.owner_generation, lease.format());
         }
     }
 

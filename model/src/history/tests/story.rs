@@ -112,11 +112,12 @@ pub(super) struct Story {
 
 impl Story {
     pub(super) fn new(setup: Setup) -> Story {
+        let format = setup.lockspaces[0].format;
         let mut platter = Platter::new(512, 4096);
-        let (area, first) = init::lockspace(GEOMETRY, name("LS"), 10);
+        let (area, first) = init::lockspace_as(format, GEOMETRY, name("LS"), 10);
         platter.write(0, &area);
         platter.write(0, &[(1, first)]);
-        platter.write(AREA / 512, &init::resource(GEOMETRY, name("LS"), name("VM"), 0));
+        platter.write(AREA / 512, &init::resource_as(format, GEOMETRY, name("LS"), name("VM"), 0));
         let mut disk = Disk::from_platter(platter);
         let clocks = setup.hosts.iter().map(|host| {
             disk.add_path();
@@ -221,7 +222,7 @@ impl Story {
             owner_generation: Generation(generation),
             owner_name: self.setup.hosts[usize::from(host.0)].config.host_name,
             timestamp: self.second(host).stamp(),
-            ..DeltaLease::fresh(GEOMETRY, name("LS"), 10)
+            ..self.setup.lockspaces[0].format.of_delta(DeltaLease::fresh(GEOMETRY, name("LS"), 10))
         }
     }
 

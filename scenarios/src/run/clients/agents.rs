@@ -10,7 +10,9 @@ use crate::file::random::Range;
 use crate::run::clients::state::{ClientState, HasClients, Member, Membership};
 use crate::run::clients::{notifications, processes, state};
 use crate::run::context::{Context, Phase};
+use crate::run::hosts;
 use crate::run::queue::Entry;
+use crate::run::steps::Undo;
 use lease_core::Refusal;
 use lease_core::api::{Answer, IndexOperation, Request};
 use lease_core::format::Name;
@@ -177,6 +179,11 @@ pub(crate) fn on_answer(
             } else {
                 member.state = Membership::Out;
                 let entry = member.entry;
+                // Without a timeout, only a reboot shows that no client of an earlier daemon is left.
+                let never_expires = !cx.case.setup.lockspaces[lockspace].format.has_timeout();
+                if *result == Err(Refusal::HostIdBusy) && never_expires && cx.phase == Phase::Liveness {
+                    hosts::undo_after(cx, Undo::Reboot(host), 0);
+                }
                 // Another host may own the host id for ever, so the agent only tries again while clients have work
                 // to do.
                 if *result != Err(Refusal::HostIdBusy) || state::is_work_left(cx) {

@@ -146,7 +146,9 @@ pub(crate) fn ask_mark_dead(
     generation: Option<Generation>,
 ) -> Result<(), Illegal> {
     let host_id = cx.case.setup.hosts[usize::from(dead.0)].memberships[usize::from(lockspace.0)].host_id;
-    let generation = generation.or_else(|| cx.world.generation_on_disk(lockspace, host_id)).unwrap_or(Generation(0));
+    let generation = generation
+        .or_else(|| Some(cx.world.record_on_disk(lockspace, host_id)?.owner_generation))
+        .unwrap_or(Generation(0));
     let request = Request::MarkDead { lockspace: cx.case.setup.lockspace(lockspace).name, host_id, generation };
     cx.act(Action::Ask { host, process: None, request })
 }

@@ -116,6 +116,7 @@ impl CauseWatch {
             }
             Event::Resumed { host, part, .. } => set(host, Trouble::Stalled(part), false),
             Event::Completed { disk, io, ending, .. } => self.end_io(at, (disk, io), ending != Ending::Done),
+            Event::Aborted { disk, io, .. } => self.end_io(at, (disk, io), true),
             Event::Down { host, .. } | Event::DaemonDown { host } => {
                 let of_host = self.in_flight.iter().filter(|(_, (kind, _))| kind.host == host);
                 of_host.map(|(io, _)| *io).collect::<Vec<_>>().into_iter().for_each(|io| self.end_io(at, io, false));

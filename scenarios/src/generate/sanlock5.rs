@@ -1,0 +1,99 @@
+//! Draws what only the scenarios for sanlock 5 have: the kind of lease, upgrades, dead marks and split reads.
+//!
+//! Nothing here draws a number for a scenario in the format of sanlock 3, so those stay as they are.
+
+use super::Author;
+use super::dice::{Dice, SECOND};
+use super::draft::Table;
+use super::focus::Focus;
+use super::mishaps::When;
+
+/// The leases of a generated scenario.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Leases {
+    Sanlock3,
+    /// The format of sanlock 3, on hosts of both releases.
+    Upgraded,
+    Sanlock5 {
+        caw: bool,
+        timeout: bool,
+    },
+}
+
+impl Leases {
+    /// Draws a focus, and leases of sanlock 5 that fit it.
+    pub(super) fn draw(dice: &Dice) -> (Focus, Leases) {
+        let focus = match Focus::draw(dice) {
+            // Indices and pools format their leases as sanlock 3 does, and VMs without leases have none.
+            Focus::Index | Focus::Pool | Focus::VmsWithoutLeases => Focus::Sharing,
+            focus => focus,
+        };
+        if dice.one_in(16) && !focus.has_vms() {
+            return (focus, Leases::Upgraded);
+        }
+        // No manager marks hosts dead, and no host could take over a host id that does not expire.
+        let timeout = !dice.one_in(3) || focus.has_vms() || focus == Focus::OneHostId;
+        (focus, Leases::Sanlock5 { caw: !dice.one_in(if timeout { 8 } else { 3 }), timeout })
+    }
+
+    pub(super) fn are_caw(self) -> bool {
+        matches!(self, Leases::Sanlock5 { caw: true, .. })
+    }
+
+    pub(super) fn have_timeout(self) -> bool {
+        !matches!(self, Leases::Sanlock5 { timeout: false, .. })
+    }
+
+    /// Adds the keys of these leases to the table of a lockspace.
+    pub(super) fn of_lockspace(self, table: Table) -> Table {
+        match self {
+            Leases::Sanlock3 => table,
+            Leases::Upgraded => table.text("format", "sanlock-3"),
+            Leases::Sanlock5 { caw, timeout } => {
+                let table = table.text("format", "sanlock-5").text("leases", if caw { "caw" } else { "classic" });
+                table.maybe("timeout", (!timeout).then_some(false))
+            }
+        }
+    }
+
+    /// Adds the release, or a join without the watchdog, to the table of a host.
+    pub(super) fn of_host(self, dice: &Dice, table: Table) -> Table {
+        match self {
+            Leases::Upgraded => table.text("release", dice.word("3.8.5 3.8.5 5.1.1")),
+            _ if !self.have_timeout() && !dice.one_in(3) => table.with("watchdog", false),
+            _ => table,
+        }
+    }
+}
+
+impl Author<'_> {
+    /// Adds the events that only sanlock 5 has.
+    pub(super) fn add_events_of_sanlock_5(&mut self) {
+        let (dice, cluster) = (self.dice, self.cluster);
+        if cluster.leases == Leases::Sanlock3 || self.focus.has_vms() {
+            return;
+        }
+        let host = dice.among(&cluster.hosts);
+        let when = self.draw_moment(dice.word("join grant renewal"), host);
+        if cluster.leases == Leases::Upgraded {
+            self.add(when.on(host, "upgrade"));
+            self.add_mishap(when.later(1), host, dice.word("shutdown shutdown power-loss kill-daemon"));
+            return;
+        }
+        if cluster.leases.are_caw() && cluster.highest_id() > 1 && dice.one_in(3) {
+            // The cut lies between the leader and the last host's block, which is in the sector after its host id.
+            let (early, late) = (cluster.few_ios(dice), cluster.latency * dice.between(4, 12));
+            let (head, tail) = if dice.one_in(4) { (early, late) } else { (late, early) };
+            let read = when.on(host, "io").text("io", "read").text("area", "leader");
+            let read = read.with("cut", dice.between(1, cluster.highest_id() + 1));
+            self.add(read.time("effect", head).time("tail", tail).time("answer", late));
+        }
+        // A classic mark is a plain write, which may land after the host is back: see `late-dead-mark`.
+        if cluster.leases.are_caw() && self.focus != Focus::OneHostId && dice.one_in(4) {
+            self.add(when.on(host, "power-loss").time("lasts", cluster.long_time(dice, host)));
+            let is_down = When::first("down", host).later(2 * SECOND + cluster.short_time(dice, host));
+            let mark = is_down.on(cluster.other_than(dice, host), "mark-dead").text("dead", host.label);
+            self.add(mark.maybe_text("lockspace", self.draw_lockspace()).maybe("generation", dice.rarely(4, &[1])));
+        }
+    }
+}

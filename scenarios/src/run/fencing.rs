@@ -1,0 +1,45 @@
+//! What an administrator does about hosts whose leases do not expire (sanlock-5 §4, §5): makes sure that such a host is
+//! off, and lets another host mark it dead.
+
+use crate::run::clients::commands;
+use crate::run::clients::state::HasClients;
+use crate::run::context::{Actors, Context};
+use crate::run::hosts;
+use crate::run::steps::Undo;
+use lease_core::format::{DeltaLease, LeaseFormat};
+use model::Illegal;
+use model::setup::{Host, LockspaceIx};
+
+/// The pause before each attempt to mark a host dead, in microseconds. Most ghost writes have ended by then.
+const PAUSE: u64 = 3_000_000;
+
+/// Whether some lockspace has leases without a timeout.
+pub(crate) fn is_needed(cx: &Context<'_, impl Actors>) -> bool {
+    cx.case.setup.lockspaces.iter().any(|lockspace| !lockspace.format.has_timeout())
+}
+
+/// Schedules an attempt to mark a host dead.
+pub(crate) fn mark_dead_soon(cx: &mut Context<'_, impl Actors>, host: Host) {
+    hosts::undo_after(cx, Undo::MarkDead(host), PAUSE);
+}
+
+/// Asks another host to mark a host that is off dead, in each lockspace in which it still looks alive. Looks again
+/// later if there is such a lockspace.
+pub(crate) fn mark_dead(cx: &mut Context<'_, impl HasClients>, dead: Host) -> Result<(), Illegal> {
+    if cx.world.is_up(dead) {
+        return Err(Illegal::On);
+    }
+    let looks_alive = |record: DeltaLease| {
+        record.format() != LeaseFormat::Sanlock3 && !record.timestamp.is_free() && !record.is_marked_dead()
+    };
+    let memberships = cx.case.setup.hosts[usize::from(dead.0)].memberships.iter();
+    let alive = memberships.filter(|it| cx.world.record_on_disk(it.lockspace, it.host_id).is_some_and(looks_alive));
+    let lockspaces = alive.map(|membership| membership.lockspace).collect::<Vec<LockspaceIx>>();
+    if lockspaces.is_empty() {
+        return Ok(());
+    }
+    mark_dead_soon(cx, dead);
+    let running = cx.world.hosts().filter(|host| cx.world.daemon_up(*host)).collect::<Vec<_>>();
+    let host = cx.dice.faults.one_of(&running).ok_or(Illegal::Off)?;
+    lockspaces.into_iter().try_for_each(|lockspace| commands::ask_mark_dead(cx, host, lockspace, dead, None))
+}
