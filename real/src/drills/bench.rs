@@ -39,7 +39,8 @@ impl Stop {
 
 impl From<Failure> for Stop {
     fn from(failure: Failure) -> Stop {
-        Stop::new(Flaw::Crash, failure.to_string())
+        let report = failure.report().iter().flat_map(|text| text.lines()).map(str::to_owned).collect();
+        Stop { flaw: Flaw::Crash, what: failure.to_string(), report }
     }
 }
 

@@ -112,6 +112,14 @@ impl<'a> GateCheck<'a> {
         })
     }
 
+    /// Returns the stack, the log and a sanitizer's report of a real program that has failed in the violating seed, which
+    /// is run again. Empty: there are none.
+    pub(crate) fn crash_report(&self) -> String {
+        let case = violating_case(&self.judged, self.scenario, self.profile, self.mutant);
+        let case = case.filter(|_| self.judged.sanlock.is_some());
+        case.and_then(|case| DescribedRun::run(&case)).map(|run| run.crash).unwrap_or_default()
+    }
+
     /// Returns one line that says what is wrong, and in which scenario.
     pub(crate) fn line(&self) -> String {
         format!("{} ({}): {}", self.scenario.name, self.profile, self.judged.why)

@@ -87,7 +87,7 @@ pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different], red_findin
         let without_run = || format!("{}.\n{engine}", outcome::headline(&worst.judged));
         let description = account.map_or_else(without_run, |account| account.text_with(&engine));
         let verdict = outcome::line(&worst.judged) + &witness_command(worst.scenario, &worst.judged);
-        let _ = writeln!(text, "\n{description}\n{verdict}Again: {}\n", worst.again());
+        let _ = writeln!(text, "\n{description}\n{}{verdict}Again: {}\n", worst.crash_report(), worst.again());
     }
     // The advice is about seeds of the engine.
     if wrong.iter().all(|checked| checked.judged.sanlock.is_none()) {

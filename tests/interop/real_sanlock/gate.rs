@@ -89,6 +89,7 @@ fn a_crash_and_an_endless_loop_are_findings() {
         with_mistake(here, mistake);
         says(here, &format!("simulate power-loss --seed 1 --sanlock ./{mistake}"), 1, words);
     }
+    says(here, "gate power-loss --fail-fast --sanlock ./crash", 1, "io_submit (mistakes.so");
 }
 
 #[test]

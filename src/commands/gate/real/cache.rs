@@ -3,7 +3,6 @@
 
 use super::finding::fingerprint;
 use crate::screen::Destination;
-use scenarios::Scenario;
 use std::path::{Path, PathBuf};
 
 /// What the gate needs to know of a run of the baseline, unless it differs.
@@ -36,15 +35,16 @@ impl Cache {
         Cache { folder }
     }
 
-    /// Returns the file of a run, and the key that is its name.
-    fn file(&self, scenario: &Scenario, seed: u64) -> Option<(PathBuf, String)> {
-        let key = format!("{:016x}-{seed}", fingerprint([&scenario.text]));
+    /// Returns the file of a run, and the key that is its name. `subject` is the text of its scenario, or the name of
+    /// a drill.
+    fn file(&self, subject: &str, seed: u64) -> Option<(PathBuf, String)> {
+        let key = format!("{:016x}-{seed}", fingerprint([subject]));
         Some((self.folder.as_ref()?.join(&key), key))
     }
 
     /// Returns what was stored for a run. `None`: nothing, or the file is damaged.
-    pub(super) fn get(&self, scenario: &Scenario, seed: u64) -> Option<Remembered> {
-        let (file, key) = self.file(scenario, seed).filter(|(file, _)| file.is_file())?;
+    pub(super) fn get(&self, subject: &str, seed: u64) -> Option<Remembered> {
+        let (file, key) = self.file(subject, seed).filter(|(file, _)| file.is_file())?;
         let text = std::fs::read_to_string(file).ok()?;
         let (checksum, body) = text.split_once('\n')?;
         let mut lines = body.lines();
@@ -53,8 +53,8 @@ impl Cache {
     }
 
     /// Stores the result of a run, if that is possible.
-    pub(super) fn put(&self, scenario: &Scenario, seed: u64, run: &Remembered) {
-        let Some((file, key)) = self.file(scenario, seed) else { return };
+    pub(super) fn put(&self, subject: &str, seed: u64, run: &Remembered) {
+        let Some((file, key)) = self.file(subject, seed) else { return };
         let body = run.failures.iter().fold(format!("{}\n", run.conduct), |body, failure| body + failure + "\n");
         let text = format!("{}\n{body}", fingerprint([&key, &body]));
         let _ = Destination::replacing(&file).and_then(|file| file.write_text(&text));

@@ -24,6 +24,8 @@ impl RealGate {
     /// Holds a conversation. An answer is right if it is the recorded one of 3.8.5, or the baseline's.
     pub(super) fn converse(&self, conversation: &Conversation) -> Finding {
         let mut exchanges = conversation.hold_with(&self.build.external());
+        // A crash of the baseline would replace this report.
+        let crash_report = exchanges.last().and_then(|last| real::Sanlock::crash_report(last.found.as_ref().err()?));
         // The baseline runs only if there is a difference to excuse.
         if let Some(baseline) = self.baseline.as_ref().filter(|_| exchanges.iter().any(Exchange::differs)) {
             let others = conversation.hold_with(&baseline.programs.external());
@@ -34,7 +36,9 @@ impl RealGate {
         let reference = if self.baseline.is_some() { "the baseline" } else { "3.8.5" };
         let crash = exchanges.last().filter(|last| last.differs()).and_then(|last| last.found.as_ref().err());
         let (standing, headline, mut details) = match (crash, wrong.map(|wrong| &exchanges[wrong])) {
-            (Some(crash), _) => (Standing::Broken, super::CRASH.to_owned(), vec![crash.clone()]),
+            (Some(crash), _) => {
+                (Standing::Broken, super::CRASH.to_owned(), [crash.clone()].into_iter().chain(crash_report).collect())
+            }
             (None, Some(wrong)) => {
                 (Standing::Wrong, format!("{} is not as with {reference}", wrong.subject()), wrong.meaning())
             }

@@ -1,5 +1,6 @@
-//! A *finding* is the result of one named check of a real build, with all that leads to its cause. A conversation has
-//! one, and so has the comparison of a run with the baseline's. Violated properties are verdicts of scenarios instead.
+//! A *finding* is the result of one named check of a real build, with all that leads to its cause. A conversation and
+//! a drill have one, and so has the comparison of a run with the baseline's.
+//! Violated properties are verdicts of scenarios instead.
 
 use lease_core::printable::shown;
 use std::fmt::Write as _;

@@ -6,6 +6,7 @@
 //! |---|---|
 //! | `plan` | which checks a gate makes, and their order |
 //! | `conversation` | holds a *conversation*: commands with the answers that 3.8.5 has given |
+//! | `drill` | runs a *drill*: a script for the build's command line and library, with signals and failing calls |
 //! | `run`, `conduct`, `cache` | makes a run, excuses known violations, and compares it with the baseline's |
 //! | `finding`, `accepted` | the result of a named check, and the differences that a maintainer has accepted |
 //! | `verdicts`, `summary` | the verdict of each scenario, and the texts |
@@ -14,6 +15,7 @@ mod accepted;
 mod cache;
 mod conduct;
 mod conversation;
+mod drill;
 pub(super) mod finding;
 mod plan;
 mod run;
@@ -102,6 +104,8 @@ pub(super) struct Results {
     findings: Vec<Finding>,
     /// How many conversations went as expected.
     conversations: u64,
+    /// How many drills found nothing new.
+    drills: u64,
 }
 
 impl Results {
@@ -185,10 +189,14 @@ impl RealGate {
             let is_last = self.options.fail_fast && (finding.is_red() || run.as_ref().is_some_and(JudgedRun::is_wrong));
             is_over.fetch_or(is_last, Ordering::Relaxed);
             progress.add(1);
-            Some((matches!(check, Check::Conversation(_)), run, finding, is_last))
+            Some((check, run, finding, is_last))
         });
-        for (is_conversation, run, finding, is_last) in made.into_iter().flatten() {
-            results.conversations += u64::from(is_conversation && finding.standing == Standing::Passed);
+        for (check, run, finding, is_last) in made.into_iter().flatten() {
+            match check {
+                Check::Conversation(_) => results.conversations += u64::from(finding.standing == Standing::Passed),
+                Check::Drill(_) => results.drills += u64::from(!finding.is_red()),
+                Check::Run(_) => {}
+            }
             results.runs.extend(run);
             results.findings.push(finding);
             // What other threads have made meanwhile is dropped, so that their number does not matter.
@@ -202,6 +210,7 @@ impl RealGate {
     fn make(&self, check: &Check) -> Option<(Option<JudgedRun>, Finding)> {
         let (run, mut finding) = match check {
             Check::Conversation(conversation) => (None, self.converse(conversation)),
+            Check::Drill(drill) => (None, self.drill(drill)),
             Check::Run(seed) => self.judge_run(seed).map(|(run, finding)| (Some(run), finding))?,
         };
         let is_accepted = self.accepts_all || self.accepted.as_ref().is_some_and(|file| file.names(&finding));

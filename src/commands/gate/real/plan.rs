@@ -2,13 +2,14 @@
 //!
 //! The quick gate's checks come first in the deep gate, too, because they find most for their cost.
 
-use super::conversation;
+use super::{conversation, drill};
 use crate::commands::gate::plan::Depth;
 use crate::misuse::Misuse;
 use crate::sanlock::PROFILE;
 use crate::selection::is_generated;
 use lease_core::printable::shown;
 use model::external::External;
+use real::{Drill, drills};
 use scenarios::conversations::{Conversation, conversations};
 use scenarios::{Case, Scenario, generated_like, generated_template, nearest, seed_of_generated};
 use std::collections::BTreeSet;
@@ -44,6 +45,7 @@ pub(super) struct Seed {
 #[derive(Clone)]
 pub(super) enum Check {
     Conversation(Conversation),
+    Drill(Drill),
     Run(Seed),
 }
 
@@ -83,11 +85,15 @@ impl Plan {
         let conversation = |(_, conversation)| Check::Conversation(conversation);
 
         let mut checks = sample.into_iter().map(conversation).collect::<Vec<_>>();
+        let drills = drills().into_iter().filter(|_| is_catalogue);
+        let (troubled, plain) = drills.partition::<Vec<_>, _>(Drill::has_trouble);
+        checks.extend(plain.into_iter().map(Check::Drill));
         checks.extend(quick.into_iter().enumerate().map(|(index, scenario)| {
             Check::Run(Seed { scenario: Arc::clone(scenario), seed: SEEDS.start, is_repeated: index < REPEATED })
         }));
         checks.extend((0..GENERATED_QUICK).filter_map(|seed| self.generated(seed)));
         if depth == Depth::Deep {
+            checks.extend(troubled.into_iter().map(Check::Drill));
             checks.extend(rest.into_iter().filter(|_| is_catalogue).map(conversation));
             let (long, short) = others.into_iter().partition::<Vec<_>, _>(|scenario| is_long(scenario));
             checks.extend(short.into_iter().map(|scenario| Check::run(scenario, SEEDS.start)));
@@ -124,8 +130,10 @@ impl Plan {
             Some(Check::run(&listed.or_else(drawn)?, seed))
         });
         let held = || conversations().into_iter().find(|it| conversation::name(it) == name).map(Check::Conversation);
-        run.or_else(held).ok_or_else(|| {
+        let drilled = || drills().into_iter().find(|it| drill::name(it) == name).map(Check::Drill);
+        run.or_else(held).or_else(drilled).ok_or_else(|| {
             let mut names = conversations().iter().map(conversation::name).collect::<Vec<_>>();
+            names.extend(drills().iter().map(drill::name));
             names.extend(self.scenarios.iter().map(|scenario| name_of_run(scenario, SEEDS.start)));
             let hint = nearest(name, names.iter().map(String::as_str)).map(|near| format!("; did you mean {near}?"));
             Misuse::new(format_args!(

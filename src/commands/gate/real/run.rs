@@ -63,12 +63,12 @@ impl Baseline {
     /// Returns what the baseline does in a case, and its conduct if it had to run. It runs unless the cache says that
     /// it does the same as the build did (`own`). `None`: the user has interrupted it.
     fn result(&self, case: &Case<'_>, own: &Remembered) -> Option<(Remembered, Option<Conduct>)> {
-        if let Some(same) = self.cache.get(case.scenario, case.seed).filter(|stored| stored == own) {
+        if let Some(same) = self.cache.get(&case.scenario.text, case.seed).filter(|stored| stored == own) {
             return Some((same, None));
         }
         let observed = Observed::of(case)?;
         let remembered = observed.remembered();
-        self.cache.put(case.scenario, case.seed, &remembered);
+        self.cache.put(&case.scenario.text, case.seed, &remembered);
         Some((remembered, Some(observed.conduct)))
     }
 }
@@ -81,6 +81,11 @@ impl RealGate {
         let case = Case { blind: self.options.blind, ..Case::new(scenario, PROFILE, seed) };
         let own = Observed::of(&case)?;
         let remembered = own.remembered();
+        // The next run replaces this report.
+        let crash_report = own.run.failures.iter().find_map(|failure| match failure {
+            Verdict::Asserted { what, .. } => real::Sanlock::crash_report(what),
+            _ => None,
+        });
         let again = if planned.is_repeated { Some(Observed::of(&case)?) } else { None };
         let unrepeatable = again.filter(|again| again.run.outcome.digest != own.run.outcome.digest).map(|again| {
             let first = again.conduct.lines().into_iter().zip(own.conduct.lines()).find(|(one, other)| one != other);
@@ -128,6 +133,7 @@ impl RealGate {
             // `simulate` would end at the known violation, so only the gate can show this crash again.
             (finding.standing, finding.headline) = (Standing::Broken, CRASH.to_owned());
             finding.details = vec![what.clone(), format!("That was at {at} s, after a known violation.")];
+            finding.details.extend(crash_report);
         } else if let Some(difference) = conduct.and_then(|conduct| own.conduct.difference_from(&conduct)) {
             finding.aftermath = finding.transcript.split_off(difference.lines);
             (finding.standing, finding.headline) = (Standing::Review, difference.headline);

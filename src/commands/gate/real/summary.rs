@@ -33,6 +33,10 @@ impl RealGate {
             let conversations = counted(results.conversations, "conversation");
             let _ = writeln!(text, "It answered {conversations} as {reference} did.");
         }
+        if results.drills > 0 {
+            let drills = counted(results.drills, "drill");
+            let _ = writeln!(text, "It passed {drills} of its command line, its library, signals and failing calls.");
+        }
         if self.baseline.is_some() && results.listed().is_empty() {
             text += "No answer, write, kill or reset differs from the baseline's.\n";
         }
