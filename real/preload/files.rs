@@ -114,9 +114,9 @@ replace! {
     }
     fn shm_unlink(name: usize) -> i32 { ask_with_errno(Call::Marker, 0) }
     // These three do nothing and report success. The sandbox is read-only.
-    fn mkdir(path: usize, mode: u32) -> i32 { 0 }
-    fn chmod(path: usize, mode: u32) -> i32 { 0 }
-    fn chown(path: usize, user: u32, group: u32) -> i32 { 0 }
+    fn mkdir(path: *const u8, mode: u32) -> i32 { process::set_up("mkdir", path) }
+    fn chmod(path: *const u8, mode: u32) -> i32 { process::set_up("chmod", path) }
+    fn chown(path: *const u8, user: u32, group: u32) -> i32 { process::set_up("chown", path) }
 
     // Makes a simulated Unix socket, whatever the arguments.
     fn socket(family: i32, kind: i32, protocol: i32) -> i32 { new_descriptor(Call::Socket, 0) }
@@ -189,7 +189,7 @@ replace! {
     }
     fn write(file: i32, bytes: *const u8, length: usize) -> isize where (is_simulated(file) || file == STDOUT || disks::disk_of(file).is_some()) {
         match file {
-            STDOUT => process::print(0, bytes, length) as isize,
+            STDOUT => process::print(STDOUT as usize, bytes, length) as isize,
             _ if is_simulated(file) => transmit(file, bytes, length),
             _ => disks::pwrite(file, bytes, length, disks::advance(file, length)),
         }

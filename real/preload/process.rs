@@ -29,10 +29,10 @@ const WNOHANG: i32 = 1;
 /// crashes and for endless loops. Then waits for its first turn.
 pub(crate) unsafe fn begin() {
     connect();
-    // Both outputs become one unbuffered stream that writes with `print`.
-    stderr = fopencookie(0, c"w".as_ptr().cast(), Stream(0, print, 0, 0));
-    setbuf(stderr, 0);
-    stdout = stderr;
+    // Both outputs become unbuffered streams that write with `print`.
+    let open = |file| fopencookie(file, c"w".as_ptr().cast(), Stream(0, print, 0, 0));
+    (stdout, stderr) = (open(1), open(2));
+    [stdout, stderr].into_iter().for_each(|stream| setbuf(stream, 0));
     on_exit(report_exit, 0);
     sanitizers::begin();
     if !sanitizers::are_present() {
@@ -42,10 +42,21 @@ pub(crate) unsafe fn begin() {
     ask(Call::Begin, &[], &[]);
 }
 
-/// Passes bytes of standard output or standard error to the kernel. Returns their number.
-pub(crate) unsafe extern "C" fn print(_: usize, bytes: *const u8, length: usize) -> usize {
-    post(Call::Print, &[], core::slice::from_raw_parts(bytes, length));
+/// Passes bytes of standard output (`file` 1) or standard error (2) to the kernel. Returns their number.
+pub(crate) unsafe extern "C" fn print(file: usize, bytes: *const u8, length: usize) -> usize {
+    post(Call::Print, &[file as i64], core::slice::from_raw_parts(bytes, length));
     length
+}
+
+/// Reports a call that only sets up the process or a file, instead of making it. `path` may be null. Returns success.
+pub(crate) unsafe fn set_up(function: &str, path: *const u8) -> i32 {
+    let path = if path.is_null() { &[] } else { text(path) };
+    let mut line = [b' '; 256];
+    let length = (function.len() + 1 + path.len()).min(line.len());
+    line[..function.len()].copy_from_slice(function.as_bytes());
+    line[function.len() + 1..length].copy_from_slice(&path[..length - function.len() - 1]);
+    post(Call::SetUp, &[], line[..length].trim_ascii_end());
+    0
 }
 
 /// Reports the exit status to the kernel when the program exits.
@@ -101,7 +112,7 @@ replace! {
     // The further arguments of the command are not reported.
     fn execlp(path: *const u8, name: *const u8) -> i32 { execv(path, [name, core::ptr::null()].as_ptr()) }
     // Stays in the foreground.
-    fn daemon(keeps_folder: i32, keeps_output: i32) -> i32 { 0 }
+    fn daemon(keeps_folder: i32, keeps_output: i32) -> i32 { set_up("daemon", core::ptr::null()) }
     // Waits until a simulated child has ended, and returns its process id.
     fn waitpid(id: i32, status: *mut i32, options: i32) -> i32 {
         let result = ask(Call::AwaitChild, &[id.into(), (options & WNOHANG).into()], &[]);
@@ -129,8 +140,10 @@ replace! {
     fn getgrnam(name: usize) -> usize { 0 }
     fn setgroups(count: usize, groups: usize) -> i32 { 0 }
     fn setrlimit(which: i32, limit: usize) -> i32 { 0 }
-    fn mlockall(flags: i32) -> i32 { 0 }
-    fn sched_setscheduler(id: i32, policy: i32, parameters: usize) -> i32 { 0 }
+    fn mlockall(flags: i32) -> i32 { set_up("mlockall", core::ptr::null()) }
+    fn sched_setscheduler(id: i32, policy: i32, parameters: usize) -> i32 {
+        set_up("sched_setscheduler", core::ptr::null())
+    }
 }
 
 // These two drop all messages for the system log. They are variadic, so their arguments cannot be passed on to the

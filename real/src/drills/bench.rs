@@ -50,8 +50,12 @@ pub(super) struct Process {
     pub(super) id: i32,
     /// How it has ended: its exit status, or the name of a signal. `None`: it runs.
     pub(super) ending: Option<String>,
-    /// The lines that it has printed. The daemons print into the log instead.
-    pub(super) output: Vec<String>,
+    /// The lines that it has printed, each with whether that was on standard output. The daemons print into the log
+    /// instead.
+    pub(super) output: Vec<(bool, String)>,
+    is_on_standard_output: bool,
+    /// The calls with which it has set up itself and its files.
+    pub(super) set_up: Vec<String>,
     /// If it is a library client between two calls: the last result, and the address and contents of its arguments.
     pub(super) returned: Option<(i64, (i64, Vec<u8>))>,
     /// The results that it has kept, by their names.
@@ -225,7 +229,11 @@ impl<'a> Bench<'a> {
                 self.log.push_back(line);
                 self.log.drain(..self.log.len().saturating_sub(LOG_LINES));
             }
-            (Note::Printed(line), Some((_, process))) => process.output.push(line),
+            (Note::Printed(line), Some((_, process))) => {
+                process.output.push((std::mem::take(&mut process.is_on_standard_output), line));
+            }
+            (Note::OnStandardOutput, Some((_, process))) => process.is_on_standard_output = true,
+            (Note::SetUp(call), Some((_, process))) => process.set_up.push(call + ";"),
             (Note::Exited { status }, Some((_, process))) => process.ending = Some((status as u8).to_string()),
             (Note::Returned { result, memory }, Some((_, process))) => process.returned = Some((result, memory)),
             (Note::Measured(usage), Some((_, process))) => process.usage = Some(usage),
@@ -253,7 +261,7 @@ impl<'a> Bench<'a> {
     /// Serves an I/O that a host has issued, unless it is to fail or to be late.
     fn issue(&mut self, name: &'static str, io: Io) {
         let mut trouble = None;
-        if let Some((planned @ (Trouble::FailedIo | Trouble::LateIo), left @ 1..)) = &mut self.planned
+        if let Some((planned @ (Trouble::FailedIo | Trouble::LateIo | Trouble::Killed), left @ 1..)) = &mut self.planned
             && name == "A"
         {
             *left -= 1;
@@ -263,6 +271,10 @@ impl<'a> Bench<'a> {
         let (due, host) = (self.now + LATE, self.host(name));
         if trouble == Some(Trouble::LateIo) {
             host.late.push((due, io));
+        } else if trouble == Some(Trouble::Killed) {
+            host.processes.get("1").map(|client| client.id).into_iter().for_each(|id| host.signal(id, SIGKILL));
+            // The daemon sees the end of the client first.
+            host.late.push((due - LATE + SECOND / 100, io));
         } else if host.is_cut_off || trouble.is_some() {
             host.kernel.disks.complete(io.slot, Some(EIO), SECTOR, &[] as &[Run]);
         } else {

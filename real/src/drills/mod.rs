@@ -40,10 +40,12 @@ enum Trouble {
     FailedIo,
     /// An I/O of host A is served after its time limit.
     LateIo,
+    /// The client `A.1` is killed during an I/O of host A.
+    Killed,
 }
 
 /// Each trouble, with its name in the files, and what it does in words.
-const TROUBLES: [(&str, Trouble, &str); 10] = [
+const TROUBLES: [(&str, Trouble, &str); 11] = [
     ("memory", Trouble::Daemon(Mishap::Memory), "an allocation of the daemon fails"),
     ("thread", Trouble::Daemon(Mishap::Thread), "the daemon cannot create a thread"),
     ("descriptor", Trouble::Daemon(Mishap::Descriptor), "the daemon cannot open a file or submit an I/O"),
@@ -54,6 +56,7 @@ const TROUBLES: [(&str, Trouble, &str); 10] = [
     ("client-end", Trouble::Client(Mishap::End), "the client ends in the middle of a message"),
     ("failed-io", Trouble::FailedIo, "an I/O fails"),
     ("late-io", Trouble::LateIo, "an I/O is served after its time limit"),
+    ("killed", Trouble::Killed, "the client is killed during an I/O"),
 ];
 
 impl Trouble {

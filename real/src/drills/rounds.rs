@@ -3,7 +3,7 @@
 //!
 //! A *leak* is growth in each of [`LEAK_ROUNDS`] equal rounds. Growth in fewer rounds may be a cache or a pool.
 
-use super::bench::{Bench, Stop};
+use super::bench::{Bench, SECOND, Stop};
 use super::steps::{self, Demand};
 use super::{Drill, DrillFinding, DrillReport, Flaw, REPEAT, Trouble};
 use crate::build::Sanlock;
@@ -80,6 +80,10 @@ fn troubled_round(bench: &mut Bench<'_>, drill: &Drill, trouble: Trouble, nth: u
     bench.plan(Some((trouble, nth)));
     steps::run(bench, &drill.round, if trouble.is_harmless() { Demand::Results } else { Demand::Answers })?;
     bench.plan(None);
+    if trouble == Trouble::Killed {
+        // No step has waited for the command of the killed client.
+        bench.pass_until(bench.now + SECOND, &|_| false)?;
+    }
     if trouble.is_harmless() || bench.struck.is_none() {
         return Ok(());
     }

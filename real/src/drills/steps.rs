@@ -33,10 +33,18 @@ pub(super) enum Demand {
 #[derive(Default)]
 struct Outcome {
     result: String,
-    /// What a command has printed.
-    output: Vec<String>,
+    /// What a command has printed, and whether each line was on standard output.
+    output: Vec<(bool, String)>,
     /// What a function has left in the memory of its arguments.
     memory: Vec<u8>,
+}
+
+impl Outcome {
+    /// Returns these lines as the output, and their number as the result.
+    fn listing(lines: Vec<String>) -> Outcome {
+        let result = lines.len().to_string();
+        Outcome { result, output: lines.into_iter().map(|line| (true, line)).collect(), ..Outcome::default() }
+    }
 }
 
 impl From<&str> for Outcome {
@@ -71,9 +79,16 @@ fn run_one(bench: &mut Bench<'_>, step: &'static str, demand: Demand) -> Result<
     let mut words = expected.split(' ');
     let results = words.next().unwrap_or_default();
     if words.clone().next() != Some("quietly") {
-        bench.transcript.extend(outcome.output.iter().map(|line| format!("    {line}")));
+        bench.transcript.extend(
+            outcome
+                .output
+                .iter()
+                .map(|(is_standard, line)| format!("    {}{line}", if *is_standard { "" } else { "(error output) " })),
+        );
     }
-    let text = outcome.output.join("\n") + &String::from_utf8_lossy(&outcome.memory);
+    let lines = outcome.output.iter().filter(|(is_standard, _)| *is_standard);
+    let text =
+        lines.map(|(_, line)| line.clone() + "\n").collect::<String>() + &String::from_utf8_lossy(&outcome.memory);
     let lacking =
         words.filter(|word| !matches!(*word, "with" | "quietly")).find(|it| !text.contains(&it.replace('~', " ")));
     let fits = results.split('|').any(|expected| match (expected, outcome.result.parse::<i64>()) {
@@ -148,10 +163,7 @@ fn act_on_host(bench: &mut Bench<'_>, name: &'static str, words: &[&'static str]
                 Watchdog::Fired => "fired",
             });
         }
-        ["commands"] => {
-            let output = std::mem::take(&mut host.commands);
-            return Outcome { result: output.len().to_string(), output, ..Outcome::default() };
-        }
+        ["commands"] => return Outcome::listing(std::mem::take(&mut host.commands)),
         _ => panic!("expected a step of a host in a drill, found {words:?}"),
     }
     Outcome::default()
@@ -164,6 +176,7 @@ fn act_on_process(bench: &mut Bench<'_>, (host, label): Who, words: &[&str]) -> 
     let id = process.id;
     match *words {
         ["fate"] => return Some(Outcome::from(process.ending.as_deref().unwrap_or("runs"))),
+        ["set-up"] => return Some(Outcome::listing(std::mem::take(&mut process.set_up))),
         ["kill"] => host.signal(id, SIGKILL),
         ["kill-children"] => {
             host.kernel.children(id).collect::<Vec<_>>().into_iter().for_each(|id| host.signal(id, SIGKILL))

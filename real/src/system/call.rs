@@ -36,8 +36,10 @@ macro_rules! calls {
 
 calls! {
     // --- Without a reply ---
-    /// The bytes are standard output or standard error.
+    /// Descriptor. The bytes are standard output or standard error.
     Print,
+    /// The bytes name a function that sets up the process or a file, and the path of that file.
+    SetUp,
     /// Thread, address of its function.
     NewThread,
     /// Address, whether to wake all threads that wait for it.

@@ -291,10 +291,14 @@ impl Kernel {
                 Call::Print => {
                     process.unprinted.extend(bytes);
                     while let Some(end) = process.unprinted.iter().position(|byte| *byte == b'\n') {
+                        if first == 1 {
+                            note(Note::OnStandardOutput);
+                        }
                         note(Note::Printed(String::from_utf8_lossy(&process.unprinted[..end]).into_owned()));
                         process.unprinted.drain(..=end);
                     }
                 }
+                Call::SetUp => note(Note::SetUp(String::from_utf8_lossy(&bytes).into_owned())),
                 Call::NewThread => {
                     let thread = ThreadId { number: first as u16, ..id };
                     note(Note::NewThread { thread, function: second });

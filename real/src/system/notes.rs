@@ -33,6 +33,10 @@ pub(crate) struct Io {
 pub(crate) enum Note {
     /// A line of output, without its end.
     Printed(String),
+    /// The line that is printed next has ended on standard output.
+    OnStandardOutput,
+    /// A call that sets up the process or a file, such as `chown /run/sanlock`. It has no effect.
+    SetUp(String),
     NewThread {
         thread: ThreadId,
         /// The address of the function that the new thread runs.
