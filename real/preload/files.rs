@@ -113,7 +113,8 @@ replace! {
         if ask_with_errno(Call::Marker, 1) < 0 { -1 } else { new_memory_file() }
     }
     fn shm_unlink(name: usize) -> i32 { ask_with_errno(Call::Marker, 0) }
-    // These three do nothing and report success. The sandbox is read-only.
+    // These only report the call. The sandbox is read-only.
+    fn unlink(path: *const u8) -> i32 { process::set_up("unlink", path) }
     fn mkdir(path: *const u8, mode: u32) -> i32 { process::set_up("mkdir", path) }
     fn chmod(path: *const u8, mode: u32) -> i32 { process::set_up("chmod", path) }
     fn chown(path: *const u8, user: u32, group: u32) -> i32 { process::set_up("chown", path) }
@@ -135,7 +136,14 @@ replace! {
     fn listen(file: i32, backlog: i32) -> i32 { 0 }
     // These two return the next connection, and leave the peer's address unset.
     fn accept(file: i32, address: usize, length: usize) -> i32 { new_descriptor(Call::Accept, file) }
-    fn accept4(file: i32, address: usize, length: usize, flags: i32) -> i32 { new_descriptor(Call::Accept, file) }
+    fn accept4(file: i32, address: usize, length: usize, flags: i32) -> i32 {
+        let accepted = new_descriptor(Call::Accept, file);
+        // SOCK_NONBLOCK has the value of O_NONBLOCK.
+        if accepted >= 0 && flags & O_NONBLOCK != 0 {
+            ask(Call::SetNonBlocking, &[accepted.into(), O_NONBLOCK.into()], &[]);
+        }
+        accepted
+    }
     // Ignores all options, and reports success.
     fn setsockopt(file: i32, level: i32, option: i32, value: usize, length: u32) -> i32 { 0 }
     // Returns the credentials of the peer: its process id, and user and group 0 (root).

@@ -138,7 +138,7 @@ replace! {
     // success.
     fn getpwnam(name: usize) -> usize { 0 }
     fn getgrnam(name: usize) -> usize { 0 }
-    fn setgroups(count: usize, groups: usize) -> i32 { 0 }
+    fn setgroups(count: usize, groups: usize) -> i32 { set_up("setgroups", core::ptr::null()) }
     fn setrlimit(which: i32, limit: usize) -> i32 { 0 }
     fn mlockall(flags: i32) -> i32 { set_up("mlockall", core::ptr::null()) }
     fn sched_setscheduler(id: i32, policy: i32, parameters: usize) -> i32 {
