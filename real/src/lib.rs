@@ -2,7 +2,7 @@
 //!
 //! A preloaded library (`preload/`) passes their calls to a simulated kernel (`system/`). The other files translate
 //! between that kernel and the API of the engine: threads are tasks, connections are clients, and what the threads do
-//! gives the events.
+//! gives the events. `drills/` runs the programs without a world, against scripts.
 
 #[cfg(supported)]
 mod build;

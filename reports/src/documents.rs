@@ -27,6 +27,14 @@ pub fn scenarios(scenarios: &[Scenario], worlds: &[Scenario]) -> String {
     )
 }
 
+/// What the gate says of builds of sanlock 1b306f0 with a known bug. Some bugs have had several fixes.
+const IN_REAL_BUILDS: [(&str, &str); 4] = [
+    ("red", "B02 B03 B04 B06 B12 B15 B17 B18 B21 B24 B25 B26 B28 B29 B32 B35 B38 B40 B41 B46 B50 B53 B61 B63 B65 B66"),
+    ("red", "B67 B69 B70 B72 B73 B78 B80"),
+    ("red for two fixes of three", "B77"),
+    ("only a difference for review", "B27 B62"),
+];
+
 /// The kinds of known bugs: the first letter of their names, a heading, and what they are.
 const KINDS_OF_BUGS: [(char, &str, &str); 3] = [
     ('B', "Fixed bugs of sanlock", "sanlock or wdmd once had these bugs. The scenarios create their circumstances."),
@@ -41,16 +49,23 @@ pub fn bugs(scenarios: &[Scenario]) -> String {
          Many scenarios were written for a bug that a lease manager once had. Such a scenario creates the circumstances in which\n\
          the bug would occur. That does not mean that sanlock 3.8.5 has the bug: a violation that the scenario expects may have\n\
          another cause. Nor need the scenario catch the bug in an engine that has it. Mutants such as `B01a` put a bug back into the\n\
-         engine, to measure that.\n",
+         engine, to measure that.\n\n\
+         The last column says whether the bug was [put back into a real sanlock](../guides/real-sanlock.md#what-the-gate-catches),\n\
+         and what `gate --sanlock` says of that build. The source of each such build was changed by a language model.\n",
     );
     for (letter, title, meaning) in KINDS_OF_BUGS {
-        text += &format!("\n### {title}\n\n{meaning}\n\n{}", heading(&["", "bug ", "scenarios and worlds "]));
+        text += &format!(
+            "\n### {title}\n\n{meaning}\n\n{}",
+            heading(&["", "bug ", "scenarios and worlds ", "in a real build "])
+        );
         for (id, title) in KNOWN_BUGS.into_iter().filter(|(id, _)| id.starts_with(letter)) {
             let about = scenarios.iter().filter(|scenario| scenario.bugs.iter().any(|bug| bug == id));
             let names = about.map(|scenario| code(&scenario.name)).collect::<Vec<_>>();
-            // A bug without a scenario tells the reader nothing about this engine.
-            if !names.is_empty() {
-                text += &row(&[id, &plain(title), &comma_list(names)]);
+            let tried = IN_REAL_BUILDS.iter().find(|(_, bugs)| bugs.split(' ').any(|bug| bug == id));
+            // A bug that has no scenario and was not tried tells the reader nothing about leaselab.
+            if !names.is_empty() || tried.is_some() {
+                let tried = tried.map_or("not tried", |(result, _)| result);
+                text += &row(&[id, &plain(title), &comma_list(names), tried]);
             }
         }
     }

@@ -83,6 +83,8 @@ pub struct Drill {
     trouble: Option<(Trouble, &'static str)>,
     /// The steps for which sanlock 3.8.5 has a finding.
     known: Vec<&'static str>,
+    /// The steps in which the trouble makes sanlock use uninitialised memory, so that results depend on the compiler.
+    undefined: Vec<&'static str>,
 }
 
 /// A way in which a build fails a drill.
@@ -163,14 +165,18 @@ fn variants(title: &'static str, lines: &[&'static str]) -> Vec<Drill> {
     let variant = |word: &'static str| {
         let trouble = TROUBLES.iter().find(|(name, ..)| *name == word).map(|(_, trouble, words)| (*trouble, *words));
         assert!(trouble.is_some() || word == "plain", "{name}: expected a trouble, found {word}");
-        let known = (0..lines.len()).filter(|index| lines[*index].split(" !").skip(1).any(|mark| mark == word));
+        let marked = |wanted: &str| {
+            let indices = (0..lines.len()).filter(|index| lines[*index].split(" !").skip(1).any(|mark| mark == wanted));
+            indices.map(|index| if index == end { REPEAT } else { steps[index] }).collect()
+        };
         Drill {
             name: if trouble.is_some() { format!("{name}/{word}") } else { name.to_owned() },
             purpose,
             steps: steps[..end].to_vec(),
             round: steps.get(end + 1..).unwrap_or_default().to_vec(),
             trouble,
-            known: known.map(|index| if index == end { REPEAT } else { steps[index] }).collect(),
+            known: marked(word),
+            undefined: marked(&format!("{word}?")),
         }
     };
     ["plain"].into_iter().chain(troubles).map(variant).collect()

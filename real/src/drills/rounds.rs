@@ -131,7 +131,8 @@ impl DrillReport {
         let Stop { flaw, what, report } = stop;
         let is_leak = matches!(flaw, Flaw::DescriptorLeak | Flaw::MemoryLeak);
         let step = bench.struck.unwrap_or(if is_leak { REPEAT } else { bench.step });
-        if self.findings.iter().all(|finding| finding.step != step) {
+        let is_undefined = flaw == Flaw::WrongResult && drill.undefined.contains(&step);
+        if !is_undefined && self.findings.iter().all(|finding| finding.step != step) {
             self.findings.push(DrillFinding {
                 flaw,
                 step,

@@ -28,6 +28,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// How many different timings of its threads the engine tries: see [`varied`].
 const VARIANTS: u64 = 20;
+/// A long run gets fewer variants: as many as have this number of steps together.
+const STEPS_OF_VARIANTS: u64 = 40_000;
 
 // In microseconds.
 /// How much earlier or later than in the original a thread may act: the thread and the main loop each check once a
@@ -82,8 +84,9 @@ fn closest_run(
     fits: &dyn Fn(&Verdict) -> bool,
 ) -> (bool, Vec<Line>) {
     let (mut best_score, mut best_lines) = ((false, 0), Vec::new());
+    let affordable = (STEPS_OF_VARIANTS / original.steps.len().max(1) as u64).clamp(1, VARIANTS);
     // A run of the engine costs little, so it gets more attempts than real programs.
-    let (variants, rounds) = if case.scenario.external.is_some() { (1, 3) } else { (VARIANTS, 6) };
+    let (variants, rounds) = if case.scenario.external.is_some() { (1, 3) } else { (affordable, 6) };
     let patiences = [Patience::Commands, Patience::All, Patience::None];
     for (variant, patience) in (0..variants).flat_map(|variant| patiences.map(|patience| (variant, patience))) {
         // To wait in vain spoils a run. So the next attempt does not wait for the steps in `absent`, which never came.

@@ -16,10 +16,13 @@ use model::external::External;
 use model::history::{Property, Symptom};
 use model::{Event, Instant};
 use scenarios::{Case, Outcome, Scenario, Verdict, WholeRun};
+use sim_disk::Ending;
 use std::sync::Arc;
 
 /// How long after the answer to a conversion its violation may show, in microseconds.
 const AFTER_CONVERSION: u64 = 10_000_000;
+/// How long after a failed read of a value a client may be handed that value, in microseconds.
+const AFTER_FAILED_READ: u64 = 1_000_000;
 
 /// A run that was judged.
 pub(super) struct JudgedRun {
@@ -108,6 +111,7 @@ impl RealGate {
             expected.failures.contains(&failure.signature())
                 || baseline.is_none()
                     && (index > 0 && comes_from_conversion(failure, &own.run)
+                        || comes_from_failed_read(failure, &own.run)
                         || is_witnessed(failure, reference.scenario))
                 || own.run.fails_alike(failure, &reference)
         };
@@ -170,4 +174,15 @@ fn comes_from_conversion(failure: &Verdict, run: &WholeRun) -> bool {
     };
     matches!(violation.symptom, TwoOwnersOnOneHost | UntrueAnswer | RequestRefusedWithoutReason)
         && run.events.iter().any(is_conversion)
+}
+
+/// Whether a wrong value comes from a read that has failed on that host just before. 3.8.5 grants the lease although it
+/// could not read the value, and hands out whatever its buffer contained. The engine has no such buffer.
+fn comes_from_failed_read(failure: &Verdict, run: &WholeRun) -> bool {
+    let Verdict::Violated(violation) = failure else { return false };
+    let has_failed = |(at, event): &(Instant, Event)| {
+        matches!(event, Event::Completed { host, ending, .. } if violation.hosts.contains(host) && *ending != Ending::Done)
+            && (*at..=at.after_micros(AFTER_FAILED_READ)).contains(&violation.at)
+    };
+    violation.symptom == Symptom::WrongValueRead && run.events.iter().any(has_failed)
 }
