@@ -48,10 +48,12 @@ enum Trouble {
     FailedIo,
     /// An I/O of host A is served after its time limit.
     LateIo,
+    /// The client `A.1` is killed during an I/O of host A.
+    Killed,
 }
 
 /// Each trouble, with its name in the files, and what it does in words.
-const TROUBLES: [(&str, Trouble, &str); 10] = [
+const TROUBLES: [(&str, Trouble, &str); 11] = [
     ("memory", Trouble::Daemon(Mishap::Memory), "an allocation of the daemon fails"),
     ("thread", Trouble::Daemon(Mishap::Thread), "the daemon cannot create a thread"),
     ("descriptor", Trouble::Daemon(Mishap::Descriptor), "the daemon cannot open a file or submit an I/O"),
@@ -62,6 +64,7 @@ const TROUBLES: [(&str, Trouble, &str); 10] = [
     ("client-end", Trouble::Client(Mishap::End), "the client ends in the middle of a message"),
     ("failed-io", Trouble::FailedIo, "an I/O fails"),
     ("late-io", Trouble::LateIo, "an I/O is served after its time limit"),
+    ("killed", Trouble::Killed, "the client is killed during an I/O"),
 ];
 
 impl Trouble {
@@ -90,6 +93,8 @@ pub struct Drill {
     known: Vec<&'static str>,
     /// The formats that a build must have.
     needs: Formats,
+    /// The steps in which the trouble makes sanlock use uninitialised memory, so that results depend on the compiler.
+    undefined: Vec<&'static str>,
 }
 
 /// A way in which a build fails a drill.
@@ -177,7 +182,10 @@ fn variants(title: &'static str, lines: &[&'static str]) -> Vec<Drill> {
     let variant = |word: &'static str| {
         let trouble = TROUBLES.iter().find(|(name, ..)| *name == word).map(|(_, trouble, words)| (*trouble, *words));
         assert!(trouble.is_some() || word == "plain", "{name}: expected a trouble, found {word}");
-        let known = (0..lines.len()).filter(|index| lines[*index].split(" !").skip(1).any(|mark| mark == word));
+        let marked = |wanted: &str| {
+            let indices = (0..lines.len()).filter(|index| lines[*index].split(" !").skip(1).any(|mark| mark == wanted));
+            indices.map(|index| if index == end { REPEAT } else { steps[index] }).collect()
+        };
         Drill {
             name: if trouble.is_some() { format!("{name}/{word}") } else { name.to_owned() },
             purpose,
@@ -185,7 +193,8 @@ fn variants(title: &'static str, lines: &[&'static str]) -> Vec<Drill> {
             round: steps.get(end + 1..).unwrap_or_default().to_vec(),
             trouble,
             needs,
-            known: known.map(|index| if index == end { REPEAT } else { steps[index] }).collect(),
+            known: marked(word),
+            undefined: marked(&format!("{word}?")),
         }
     };
     ["plain"].into_iter().chain(troubles).map(variant).collect()

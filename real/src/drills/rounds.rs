@@ -3,7 +3,7 @@
 //!
 //! A *leak* is growth in each of [`LEAK_ROUNDS`] equal rounds. Growth in fewer rounds may be a cache or a pool.
 
-use super::bench::{Bench, Stop};
+use super::bench::{Bench, SECOND, Stop};
 use super::steps::{self, Demand};
 use super::{Drill, DrillFinding, DrillReport, Flaw, REPEAT, Trouble};
 use crate::build::Sanlock;
@@ -80,6 +80,10 @@ fn troubled_round(bench: &mut Bench<'_>, drill: &Drill, trouble: Trouble, nth: u
     bench.plan(Some((trouble, nth)));
     steps::run(bench, &drill.round, if trouble.is_harmless() { Demand::Results } else { Demand::Answers })?;
     bench.plan(None);
+    if trouble == Trouble::Killed {
+        // No step has waited for the command of the killed client.
+        bench.pass_until(bench.now + SECOND, &|_| false)?;
+    }
     if trouble.is_harmless() || bench.struck.is_none() {
         return Ok(());
     }
@@ -127,7 +131,8 @@ impl DrillReport {
         let Stop { flaw, what, report } = stop;
         let is_leak = matches!(flaw, Flaw::DescriptorLeak | Flaw::MemoryLeak);
         let step = bench.struck.unwrap_or(if is_leak { REPEAT } else { bench.step });
-        if self.findings.iter().all(|finding| finding.step != step) {
+        let is_undefined = flaw == Flaw::WrongResult && drill.undefined.contains(&step);
+        if !is_undefined && self.findings.iter().all(|finding| finding.step != step) {
             self.findings.push(DrillFinding {
                 flaw,
                 step,

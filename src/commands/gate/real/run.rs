@@ -15,10 +15,13 @@ use model::external::External;
 use model::history::{Property, Symptom};
 use model::{Event, Instant};
 use scenarios::{Case, Outcome, Scenario, Verdict, WholeRun};
+use sim_disk::Ending;
 use std::sync::Arc;
 
 /// How long after the answer to a conversion its violation may show, in microseconds.
 const AFTER_CONVERSION: u64 = 10_000_000;
+/// How long after a failed read of a value a client may be handed that value, in microseconds.
+const AFTER_FAILED_READ: u64 = 1_000_000;
 
 /// A run that was judged.
 pub(super) struct JudgedRun {
@@ -62,12 +65,12 @@ impl Baseline {
     /// Returns what the baseline does in a case, and its conduct if it had to run. It runs unless the cache says that
     /// it does the same as the build did (`own`). `None`: the user has interrupted it.
     fn result(&self, case: &Case<'_>, own: &Remembered) -> Option<(Remembered, Option<Conduct>)> {
-        if let Some(same) = self.cache.get(case.scenario, case.seed).filter(|stored| stored == own) {
+        if let Some(same) = self.cache.get(&case.scenario.text, case.seed).filter(|stored| stored == own) {
             return Some((same, None));
         }
         let observed = Observed::of(case)?;
         let remembered = observed.remembered();
-        self.cache.put(case.scenario, case.seed, &remembered);
+        self.cache.put(&case.scenario.text, case.seed, &remembered);
         Some((remembered, Some(observed.conduct)))
     }
 }
@@ -80,6 +83,11 @@ impl RealGate {
         let case = Case { blind: self.options.blind, ..Case::new(scenario, scenario.sanlock_profile(), seed) };
         let own = Observed::of(&case)?;
         let remembered = own.remembered();
+        // The next run replaces this report.
+        let crash_report = own.run.failures.iter().find_map(|failure| match failure {
+            Verdict::Asserted { what, .. } => real::Sanlock::crash_report(what),
+            _ => None,
+        });
         let again = if planned.is_repeated { Some(Observed::of(&case)?) } else { None };
         let unrepeatable = again.filter(|again| again.run.outcome.digest != own.run.outcome.digest).map(|again| {
             let first = again.conduct.lines().into_iter().zip(own.conduct.lines()).find(|(one, other)| one != other);
@@ -103,6 +111,7 @@ impl RealGate {
             expected.failures.contains(&failure.signature())
                 || baseline.is_none()
                     && (index > 0 && comes_from_conversion(failure, &own.run)
+                        || comes_from_failed_read(failure, &own.run)
                         || is_witnessed(failure, reference.scenario))
                 || own.run.fails_alike(failure, &reference)
         };
@@ -128,6 +137,7 @@ impl RealGate {
             // `simulate` would end at the known violation, so only the gate can show this crash again.
             (finding.standing, finding.headline) = (Standing::Broken, CRASH.to_owned());
             finding.details = vec![what.clone(), format!("That was at {at} s, after a known violation.")];
+            finding.details.extend(crash_report);
         } else if let Some(difference) = conduct.and_then(|conduct| own.conduct.difference_from(&conduct)) {
             finding.aftermath = finding.transcript.split_off(difference.lines);
             (finding.standing, finding.headline) = (Standing::Review, difference.headline);
@@ -166,4 +176,15 @@ fn comes_from_conversion(failure: &Verdict, run: &WholeRun) -> bool {
     };
     matches!(violation.symptom, TwoOwnersOnOneHost | UntrueAnswer | RequestRefusedWithoutReason)
         && run.events.iter().any(is_conversion)
+}
+
+/// Whether a wrong value comes from a read that has failed on that host just before. 3.8.5 grants the lease although it
+/// could not read the value, and hands out whatever its buffer contained. The engine has no such buffer.
+fn comes_from_failed_read(failure: &Verdict, run: &WholeRun) -> bool {
+    let Verdict::Violated(violation) = failure else { return false };
+    let has_failed = |(at, event): &(Instant, Event)| {
+        matches!(event, Event::Completed { host, ending, .. } if violation.hosts.contains(host) && *ending != Ending::Done)
+            && (*at..=at.after_micros(AFTER_FAILED_READ)).contains(&violation.at)
+    };
+    violation.symptom == Symptom::WrongValueRead && run.events.iter().any(has_failed)
 }
