@@ -93,7 +93,9 @@ fn own_record(host: Host, id: LsId, ledger: &Ledger, facts: &Facts<'_>) -> Optio
             && record.owner_name.same(&name)
             && !record.is_marked_dead()
     };
-    Some(if found.as_ref().is_some_and(mine) { Ok(()) } else { Err(found) })
+    // A dead mark for an earlier generation may land late. The daemon replaces it (sanlock-5 §5).
+    let is_late_mark = |record: &DeltaLease| record.is_marked_dead() && record.owner_generation < instance.generation;
+    Some(if found.as_ref().is_some_and(|record| mine(record) || is_late_mark(record)) { Ok(()) } else { Err(found) })
 }
 
 /// Checks I-HOSTID when a host has joined or resumes from a pause, because only then can a second owner appear.

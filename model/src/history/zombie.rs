@@ -35,6 +35,10 @@ pub(super) fn check_write(at: Instant, written: &DecodedWrite, ledger: &Ledger, 
             None => wrong("its lockspace thread is over"),
         };
     }
+    // A dead mark is an administrator's word about another host, and needs no host id of its own.
+    if matches!(&written.sector, Sector::Delta { lease, .. } if lease.is_marked_dead()) {
+        return Ok(());
+    }
     let Some(instance) = ledger.host(written.host).current(lockspace).filter(|instance| instance.may_write()) else {
         return wrong("it is not in the lockspace");
     };

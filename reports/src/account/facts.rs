@@ -162,6 +162,8 @@ pub(super) struct Narrator<'a> {
     is_search: bool,
     /// When each write in flight was issued.
     writes: BTreeMap<(DiskId, IoId), Instant>,
+    /// Which of these writes were aborted.
+    aborted: BTreeSet<(DiskId, IoId)>,
     /// The last read with each number, if it was one of a compare-and-write lease: its host, and the lease.
     decisive_reads: BTreeMap<(DiskId, IoId), (Host, ResourceIx)>,
     /// The last renewal of each host that has ever joined.
@@ -182,6 +184,7 @@ impl<'a> Narrator<'a> {
             is_incident: case.scenario.incident.is_some(),
             is_search: case.scenario.check.is_some(),
             writes: BTreeMap::new(),
+            aborted: BTreeSet::new(),
             decisive_reads: BTreeMap::new(),
             renewed: BTreeMap::new(),
             were_away: BTreeSet::new(),
@@ -271,12 +274,16 @@ impl<'a> Narrator<'a> {
         match event {
             Event::WriteIssued { disk, io, .. } => {
                 self.writes.insert((*disk, *io), at);
+                self.aborted.remove(&(*disk, *io));
                 None
             }
-            Event::Aborted { host, .. } => Some(
-                Fact::new(Kind::FailedIo, format!("A compare-and-write of {} timed out", self.names.host(*host)))
-                    .with_detail("sanlock could not know whether it had reached the disk."),
-            ),
+            Event::Aborted { host, disk, io, .. } => {
+                self.aborted.insert((*disk, *io));
+                Some(
+                    Fact::new(Kind::FailedIo, format!("A compare-and-write of {} timed out", self.names.host(*host)))
+                        .with_detail("sanlock could not know whether it had reached the disk."),
+                )
+            }
             Event::ReadIssued { host, disk, io, offset, .. } => {
                 // Only a compare-and-write lease relies on a single read.
                 let setup = self.names.0;
@@ -302,6 +309,7 @@ impl<'a> Narrator<'a> {
                 let age = at.micros_since(*self.writes.get(&(*disk, *io))?);
                 let how = match (intact, ghost) {
                     (false, _) => "in part or damaged".to_owned(),
+                    (true, true) if self.aborted.contains(&(*disk, *io)) => "after it was aborted".to_owned(),
                     (true, true) => "after its daemon had ended".to_owned(),
                     (true, false) if age >= SLOW => format!("{} late", length(age)),
                     (true, false) => return None,

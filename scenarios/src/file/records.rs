@@ -17,7 +17,7 @@ use crate::file::cluster::{LockspacePlan, ResourcePlan};
 use crate::file::random::Range;
 use crate::file::reader::{BadScenario, Names, Reader};
 use lease_core::api::{DiskId, Place};
-use lease_core::format::{Bitmap, DeltaLease, Geometry, HostBlock, HostEvent, Leader, ModeBlock, Name};
+use lease_core::format::{Bitmap, DeltaLease, Geometry, HostBlock, HostEvent, Leader, LeaseFormat, ModeBlock, Name};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal, Stamp};
 use std::sync::Arc;
 
@@ -104,14 +104,15 @@ impl RecordPlan {
     ) -> Vec<(Place, Geometry, Arc<[u8]>)> {
         let RecordPlan { id, generation, stamp, minor, .. } = *self;
         let version = |usual: u32| usual & !0xffff | minor as u32;
-        let flags = |usual: u32| if minor < STATES_SIZE { 0 } else { usual };
+        // The formats of sanlock 5 always state the size.
+        let flags = |usual: u32, format| if minor < STATES_SIZE && format == LeaseFormat::Sanlock3 { 0 } else { usual };
         match self.kind {
             Kind::Delta { lockspace, name, io_timeout, event } => {
                 let LockspacePlan { name: ref space, storage, offset, geometry, format } = lockspaces[lockspace];
                 let fresh = DeltaLease::fresh(geometry, to_name(space), io_timeout);
                 let lease = DeltaLease {
                     version: version(fresh.version),
-                    flags: flags(fresh.flags),
+                    flags: flags(fresh.flags, format),
                     owner_id: id,
                     owner_generation: generation,
                     owner_name: name,
@@ -131,7 +132,7 @@ impl RecordPlan {
                     (Lver(area.version), if id == HostId::NONE { Generation(0) } else { generation });
                 let leader = Leader {
                     version: version(fresh.version),
-                    flags: flags(fresh.flags),
+                    flags: flags(fresh.flags, space.format),
                     lver,
                     owner_id: id,
                     owner_generation: generation,

@@ -11,7 +11,8 @@ pub(super) fn draw(dice: &Dice, focus: Focus, cluster: &Cluster, draft: &mut Dra
         return;
     }
     // Waiting for an owner takes longer than a short run lasts.
-    let may_be_owned = matches!(focus, Focus::Takeover | Focus::Membership | Focus::OneHostId | Focus::Requests);
+    let may_be_owned = cluster.leases.have_timeout()
+        && matches!(focus, Focus::Takeover | Focus::Membership | Focus::OneHostId | Focus::Requests);
     let stamp = || dice.rarely(2, &[1, 1_005, 5_005, 5_000_000]).filter(|_| may_be_owned);
     // Releases before minor version 4 do not state the size of an area, so only the usual sizes can have them.
     let has_usual_sizes = cluster.max_id == 2_000;

@@ -107,6 +107,8 @@ impl Author<'_> {
         }
 
         let budget = dice.rarely(8, &Budget::ALL).filter(|budget| *budget != Budget::Damage);
+        // Without a timeout, the recovery phase may need to switch hosts off.
+        let budget = budget.filter(|budget| *budget != Budget::Crashes || cluster.leases.have_timeout());
         budget.into_iter().for_each(|budget| self.draft.set("[limits]", budget.name(), dice.between(1, 2)));
     }
 
