@@ -80,6 +80,11 @@ impl Author<'_> {
             self.add_mishap(when.later(1), host, dice.word("shutdown shutdown power-loss kill-daemon"));
             return;
         }
+        // Leases without a timeout are made for outages that last longer than a takeover would.
+        if !cluster.leases.have_timeout() && !dice.one_in(3) {
+            let outage = When::first("grant", host).on(host, "cut").text("state", dice.word("hung failing"));
+            self.add(outage.time("lasts", 2 * cluster.dead_age(cluster.slowest())));
+        }
         if cluster.leases.are_caw() && cluster.highest_id() > 1 && dice.one_in(3) {
             // The cut lies between the leader and the last host's block, which is in the sector after its host id.
             let (early, late) = (cluster.few_ios(dice), cluster.latency * dice.between(4, 12));

@@ -60,7 +60,9 @@ impl Author<'_> {
             .maybe_time("index", (cluster.indices > 0).then(|| dice.pick(&[n, 2 * n])));
         for (key, favourite) in OPTIONS {
             // Sharers are the part of sanlock 5's protocol that differs most.
-            let shares_more = key == "shared_one_in" && cluster.leases != Leases::Sanlock3 && dice.one_in(3);
+            let shares_more = key == "shared_one_in"
+                && cluster.leases != Leases::Sanlock3
+                && (dice.one_in(3) || !cluster.leases.have_timeout());
             let is_needed = key == "persistent_one_in" && self.orphans || shares_more;
             let is_drawn = if favourite == focus { !dice.one_in(4) } else { dice.one_in(6) };
             table = table.maybe(key, (is_needed || is_drawn).then(|| dice.pick(&[1, 2, 2, 3, 5])));

@@ -8,12 +8,13 @@
 use crate::file::random::RandomStream;
 use crate::run::actors::Simulation;
 use crate::run::{fencing, hosts, injection};
+use lease_core::api::DiskId;
 use lease_core::format::{HostBlock, Leader};
 use lease_core::numbers::HostId;
 use model::action::Part;
 use model::setup::{Host, ResourceSetup};
 use model::{Action, Illegal};
-use sim_disk::PathState;
+use sim_disk::{PathId, PathState};
 
 /// How a host stays away.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -60,6 +61,12 @@ pub(crate) fn keep_one_host_down(cx: &mut Simulation<'_>) {
     // The limits may allow no more such faults. The host then takes part like all others.
     if matches!(result, Err(Illegal::Spent(_))) {
         cx.absent = None;
+        // The limit may have been reached after the first of several paths.
+        for disk in 0..cx.case.setup.disks.len() as u8 {
+            if cx.world.disk(DiskId(disk)).path(PathId(host.0)) == Ok(PathState::Hung) {
+                let _ = injection::set_paths(cx, host, Some(disk), PathState::Open);
+            }
+        }
         return;
     }
     if fencing::is_needed(cx) {

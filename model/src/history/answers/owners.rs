@@ -80,6 +80,10 @@ fn may_have_lived((host_id, generation): Instance, resource: ResourceIx, case: &
     if record.marked < asked {
         return false;
     }
+    // Without a timeout, no silence makes an owner dead.
+    if !record.has_timeout {
+        return true;
+    }
     let Some(instance) = ledger.host(host).current(lockspace) else { return true };
     let (own_io_timeout, config) = (instance.io_timeout, &facts.setup.hosts[usize::from(host.0)].config);
     // A host scans the records after each renewal. If it has not done so for longer than this interval, which has 5
