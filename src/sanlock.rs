@@ -10,7 +10,7 @@ use lease_core::printable::shown;
 use model::external::External;
 use real::Sanlock;
 use scenarios::{Case, ProfileName, Scenario, Trace, Verdict, generated_like, seed_of_generated};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::OnceLock;
 
 /// `--sanlock` and `--wdmd` with the paths of the opened programs, as a part of a command line.
@@ -18,18 +18,27 @@ static OPTIONS: OnceLock<String> = OnceLock::new();
 
 #[derive(Args, Debug)]
 pub(crate) struct RealPrograms {
-    /// Run this real sanlock program (3.8.5 or newer) on the simulated hosts, in a sandbox
+    /// Run this real sanlock program (3.8.5 or newer) on the simulated hosts, in a sandbox. Given twice, with a
+    /// sanlock 3 and a sanlock 5, each host runs the one of its release
     #[arg(long, value_name = "PATH")]
-    sanlock: Option<PathBuf>,
-    /// The wdmd program for it; by default the one of the same build, or else the installed one
+    sanlock: Vec<PathBuf>,
+    /// The wdmd program for each --sanlock; by default the one of the same build, or else the installed one
     #[arg(long, value_name = "PATH", requires = "sanlock")]
-    wdmd: Option<PathBuf>,
+    wdmd: Vec<PathBuf>,
 }
 
 impl RealPrograms {
     /// Whether the user has given `--sanlock`.
     pub(crate) fn are_given(&self) -> bool {
-        self.sanlock.is_some()
+        !self.sanlock.is_empty()
+    }
+
+    /// Fails if the user has named several builds. A command that judges a build takes only one.
+    pub(crate) fn expect_one(&self, purpose: &str) -> Result<(), Misuse> {
+        match self.sanlock.len() {
+            0 | 1 => Ok(()),
+            found => Err(Misuse::new(format_args!("--sanlock: expected one program {purpose}, found {found}"))),
+        }
     }
 
     /// Opens the programs that `--sanlock` and `--wdmd` name. Returns `None` without `--sanlock`.
@@ -39,12 +48,21 @@ impl RealPrograms {
 
     /// Opens the programs that the user has named, or else the installed sanlock. Remembers the options for [`given`].
     pub(crate) fn open_or_installed(&self) -> Result<Sanlock, Misuse> {
-        let sanlock = self.sanlock.as_deref().unwrap_or(Path::new("/usr/sbin/sanlock"));
-        let option = |name, path: &Path| format!(" --{name} {}", quoted(&path.to_string_lossy()));
-        OPTIONS.get_or_init(|| {
-            option("sanlock", sanlock) + &self.wdmd.as_ref().map(|wdmd| option("wdmd", wdmd)).unwrap_or_default()
-        });
-        Sanlock::open(sanlock, self.wdmd.as_deref()).map_err(Misuse::new)
+        let installed = [PathBuf::from("/usr/sbin/sanlock")];
+        let (sanlock, wdmd) = (if self.are_given() { &self.sanlock[..] } else { &installed }, &self.wdmd);
+        if !wdmd.is_empty() && wdmd.len() != sanlock.len() {
+            let (expected, found) = (sanlock.len(), wdmd.len());
+            return Err(Misuse::new(format_args!(
+                "--wdmd: expected one for each --sanlock ({expected}), found {found}"
+            )));
+        }
+        let options = |name, paths: &[PathBuf]| {
+            paths.iter().map(|path| format!(" --{name} {}", quoted(&path.to_string_lossy()))).collect::<String>()
+        };
+        OPTIONS.get_or_init(|| options("sanlock", sanlock) + &options("wdmd", wdmd));
+        let open = |index: usize| Sanlock::open(&sanlock[index], wdmd.get(index).map(PathBuf::as_path));
+        let first = open(0).map_err(Misuse::new)?;
+        (1..sanlock.len()).try_fold(first, |builds, index| builds.beside(open(index)?)).map_err(Misuse::new)
     }
 }
 
@@ -71,7 +89,7 @@ pub(crate) fn check_profile(given: Option<ProfileName>) -> Result<(), Misuse> {
 
 /// Names the real sanlock with its version, within a sentence.
 pub(crate) fn title(programs: &External) -> String {
-    format!("the real sanlock {}", programs.version())
+    format!("the real sanlock {}", programs.versions())
 }
 
 /// Returns the stack, the log and a sanitizer's report of the real program whose failure is the verdict, as lines to

@@ -15,9 +15,12 @@ use lease_core::profile::{Config, Formats};
 use std::fmt;
 use std::sync::Arc;
 
-/// A build of sanlock and wdmd.
+/// What stands between the names of two builds.
+pub const BETWEEN_BUILDS: &str = " + ";
+
+/// A build of sanlock and wdmd, or one for each release that the hosts of a run have.
 pub trait Programs: Send + Sync {
-    /// The version and a checksum, as a trace states them.
+    /// The version and a checksum, as a trace states them. Several builds have [`BETWEEN_BUILDS`] between them.
     fn name(&self) -> &str;
 
     /// Returns why these programs cannot run a host with this setup. `None`: they can.
@@ -36,15 +39,15 @@ pub trait Programs: Send + Sync {
         Formats::Sanlock3
     }
 
-    /// Like [`Programs::lacks`], for a host of this world, whose lockspaces may need newer programs.
+    /// Whether there is a build whose newest formats are these. Of several builds, a host runs the one that has the
+    /// formats of its profile.
+    fn has_build_with(&self, formats: Formats) -> bool {
+        self.formats() == formats
+    }
+
+    /// Like [`Programs::lacks`], for a host of this world, whose areas the programs must know, too.
     fn lacks_in(&self, world: &Setup, host: Host) -> Option<String> {
-        let newer = world.lockspaces.iter().find(|lockspace| lockspace.format != LeaseFormat::Sanlock3);
-        let newer = newer.filter(|_| self.formats() < Formats::Sanlock5).map(|lockspace| match lockspace.format {
-            format if format.is_caw() => "it has no compare-and-write leases, which came with sanlock 5",
-            format if !format.has_timeout() => "it has no leases without a timeout, which came with sanlock 5",
-            _ => "it cannot use the format of sanlock 5",
-        });
-        newer.map(str::to_owned).or_else(|| self.lacks(&world.hosts[usize::from(host.0)]))
+        self.lacks(&world.hosts[usize::from(host.0)])
     }
 }
 
@@ -94,6 +97,12 @@ impl External {
     pub fn version(&self) -> &str {
         self.0.name().split(' ').next().unwrap_or_default()
     }
+
+    /// Returns the versions of all builds, within a sentence: "5.1.1", or "5.1.1 and 3.8.5".
+    pub fn versions(&self) -> String {
+        let builds = self.0.name().split(BETWEEN_BUILDS);
+        builds.filter_map(|name| name.split(' ').next()).collect::<Vec<_>>().join(" and ")
+    }
 }
 
 /// Programs of which only the name is known. They cannot run a host.
@@ -106,10 +115,6 @@ impl Programs for NameOnly {
 
     fn lacks(&self, _: &HostSetup) -> Option<String> {
         Some(format!("sanlock {} was not given", self.0))
-    }
-
-    fn lacks_in(&self, world: &Setup, host: Host) -> Option<String> {
-        self.lacks(&world.hosts[usize::from(host.0)])
     }
 
     fn boot(&self, _: Host, _: u64) -> Box<dyn ExternalHost> {
@@ -138,6 +143,8 @@ pub struct ExternalSetup {
     pub hosts: HostSet,
     /// The seed of the run, for [`Programs::boot`].
     pub seed: u64,
+    /// What each disk is to the programs.
+    pub devices: Vec<Device>,
 }
 
 /// The programs of one host, from its boot until it goes down.
@@ -149,6 +156,9 @@ pub trait ExternalHost: Send {
     ///
     /// If a program crashes or hangs. That becomes a verdict, like a failed assertion of the engine.
     fn handle(&mut self, now: Time, stimulus: Stimulus, stalled: &[Part]) -> Vec<Effect>;
+
+    /// Chooses the build with these formats for the programs that start from now on, if there are several builds.
+    fn install(&mut self, _formats: Formats) {}
 
     /// Runs `sanlock` with these arguments. Returns its exit status and output. `None`: the daemon does not answer.
     fn run_client(&mut self, now: Time, arguments: &[&str]) -> Option<(i32, String)>;

@@ -71,7 +71,8 @@ pub(crate) unsafe fn pass_through(file: i32, disk: u8, command: &mut Command) ->
     }
     // The data are the expected sector, and then the new one.
     let sector = command.command.cast::<u8>().add(2).cast::<[u8; 8]>().read();
-    let (offset, data) = (i64::from_be_bytes(sector) * i64::from(size), from_raw_parts(command.data, 2 * size as usize));
+    let (offset, data) =
+        (i64::from_be_bytes(sector) * i64::from(size), from_raw_parts(command.data, 2 * size as usize));
     match disks::compare_and_write(file, disk, offset, data, i64::from(command.timeout) * 1_000) {
         1.. => {}
         // MISCOMPARE DURING VERIFY OPERATION, and ILLEGAL REQUEST with INVALID COMMAND OPERATION CODE.

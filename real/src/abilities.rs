@@ -10,24 +10,33 @@ use lease_core::profile::Formats;
 use sim_disk::Run;
 use std::sync::Arc;
 
-/// Returns the newest formats of a build: lets it format a lockspace, and looks at the version of its first record.
-pub(crate) fn formats(sandbox: &Arc<Sandbox>) -> Result<Formats, Failure> {
-    let mut kernel = Kernel::new(Arc::clone(sandbox));
-    kernel.start(Program::Sanlock, &["direct", "init", "-s", "LS:0:/disks/0:0", "-Z", "512", "-A", "1M"])?;
-    let fresh = DeltaLease::fresh(Geometry::S512A1M, Name::EMPTY, 10);
-    let version_5 = LeaseFormat::Sanlock5 { caw: false, timeout: true }.of_delta(fresh).version;
+/// Runs `sanlock` with these words on an empty disk, and returns the bytes of each of its writes.
+fn writes_of(sandbox: &Arc<Sandbox>, words: &str) -> Result<Vec<Vec<u8>>, Failure> {
+    let (mut kernel, mut writes) = (Kernel::new(Arc::clone(sandbox)), Vec::new());
+    kernel.start(Program::Sanlock, &words.split(' ').collect::<Vec<_>>())?;
     while kernel.run_one_thread(&|_| true)? {
         for (_, note) in std::mem::take(&mut kernel.notes) {
-            match note {
-                Note::Issued(Io { written: Some(bytes), .. }) if DeltaLease::peek(&bytes).1.version >= version_5 => {
-                    return Ok(Formats::Sanlock5);
-                }
-                Note::Issued(io) => kernel.disks.complete(io.slot, None, 512, &[] as &[Run]),
-                _ => {}
+            if let Note::Issued(Io { slot, written, .. }) = note {
+                writes.extend(written);
+                kernel.disks.complete(slot, None, 512, &[] as &[Run]);
             }
         }
     }
-    Ok(Formats::Sanlock3)
+    Ok(writes)
+}
+
+/// Returns the newest formats of a build: lets it format a lockspace, and looks at the version of its first record.
+pub(crate) fn formats(sandbox: &Arc<Sandbox>) -> Result<Formats, Failure> {
+    let fresh = DeltaLease::fresh(Geometry::S512A1M, Name::EMPTY, 10);
+    let version_5 = LeaseFormat::Sanlock5 { caw: false, timeout: true }.of_delta(fresh).version;
+    let writes = writes_of(sandbox, "direct init -s LS:0:/disks/0:0 -Z 512 -A 1M")?;
+    let is_new = writes.iter().any(|bytes| DeltaLease::peek(bytes).1.version >= version_5);
+    Ok(if is_new { Formats::Sanlock5 } else { Formats::Sanlock3 })
+}
+
+/// Finds out whether a build has the resource index: whether it writes anything when it is to format one.
+pub(crate) fn has_index(sandbox: &Arc<Sandbox>) -> Result<bool, Failure> {
+    Ok(!writes_of(sandbox, "direct format -x LS:/disks/0:0 -Z 512 -A 1M")?.is_empty())
 }
 
 /// Finds out whether sanlock.conf can set the timeout of the watchdog: starts the daemon with an unusual one, and looks

@@ -10,9 +10,10 @@ use crate::system::kernel::Kernel;
 use crate::system::notes::{Failure, Note};
 use crate::system::programs::{self, Program};
 use crate::system::sandbox::Sandbox;
+use lease_core::format::LeaseFormat;
 use lease_core::profile::{Formats, Parameters, Profile};
-use model::external::{Device, External, ExternalHost, Programs};
-use model::setup::{Host, HostSetup, WdmdProfile};
+use model::external::{BETWEEN_BUILDS, Device, External, ExternalHost, Programs};
+use model::setup::{Host, HostSetup, Setup, WdmdProfile};
 use std::cell::RefCell;
 use std::path::Path;
 use std::sync::Arc;
@@ -42,6 +43,10 @@ pub struct Sanlock {
     /// Whether sanlock.conf can set the timeout of the watchdog.
     sets_watchdog: bool,
     formats: Formats,
+    /// Whether it has the resource index.
+    pub(crate) has_index: bool,
+    /// The build that hosts with the formats of sanlock 3 run in its place: see [`Sanlock::beside`].
+    pub(crate) older: Option<Box<Sanlock>>,
     sandbox: Arc<Sandbox>,
     /// Collects the script of a reproducer. `None` unless a run is being exported.
     pub(crate) journal: Option<Journal>,
@@ -86,7 +91,30 @@ impl Sanlock {
         // If the daemon fails here, the runs will show that.
         let sets_watchdog = abilities::sets_watchdog(&sandbox).unwrap_or(false);
         let formats = abilities::formats(&sandbox).unwrap_or(Formats::Sanlock3);
-        Ok(Sanlock { name, sets_watchdog, formats, sandbox, journal: None })
+        // sanlock 5 has dropped the index. In an older build, one that does not work is a bug, which runs must show.
+        let has_index = formats == Formats::Sanlock3 || abilities::has_index(&sandbox).unwrap_or(true);
+        Ok(Sanlock { name, sets_watchdog, formats, has_index, older: None, sandbox, journal: None })
+    }
+
+    /// Joins a build of sanlock 3 and one of sanlock 5, in any order. Each host of a run then has the one with the
+    /// formats of its profile. Drills use the newer one.
+    ///
+    /// # Errors
+    ///
+    /// One line for the user, if two builds have the same formats.
+    pub fn beside(self, other: Sanlock) -> Result<Sanlock, String> {
+        if other.older.is_some() || self.has_build_with(other.formats) {
+            let (one, other) = (self.external().versions(), other.external().versions());
+            return Err(format!("--sanlock: expected one sanlock 3 and one sanlock 5, found {one} and {other}"));
+        }
+        let (newer, older) = if self.formats > other.formats { (self, other) } else { (other, self) };
+        let name = [&*newer.name, &*older.name].join(BETWEEN_BUILDS);
+        Ok(Sanlock { name, older: Some(Box::new(older)), ..newer })
+    }
+
+    /// Returns the build that a host with these settings runs.
+    fn build_of(&self, host: &HostSetup) -> &Sanlock {
+        self.older.as_deref().filter(|older| older.formats == host.config.profile.formats).unwrap_or(self)
     }
 
     /// Returns the lines that help to find the cause of a crash or an endless loop: the report of a sanitizer, the stack
@@ -142,7 +170,10 @@ impl Programs for Sanlock {
             (is_old && profile == Profile::SANLOCK_5_1, "a host is to run sanlock 5"),
             (given.workers < 2, "sanlock has at least 2 workers"),
             (given.kill_grace > 60, "sanlock's kill_grace is at most 60 s"),
-            (given.watchdog_fire_timeout != 60 && !self.sets_watchdog, "the watchdog of this sanlock always has 60 s"),
+            (
+                given.watchdog_fire_timeout != 60 && !self.build_of(host).sets_watchdog,
+                "the watchdog of this sanlock always has 60 s",
+            ),
             (given.renewal_interval != usual.renewal_interval, "sanlock's renewal_interval is fixed"),
             (given.failure_age != usual.failure_age, "sanlock's failure_age is fixed"),
             (host.test_interval != 10, "wdmd's test_interval is fixed"),
@@ -165,6 +196,23 @@ impl Programs for Sanlock {
         self.formats
     }
 
+    fn has_build_with(&self, formats: Formats) -> bool {
+        self.formats == formats || self.older.as_ref().is_some_and(|older| older.formats == formats)
+    }
+
+    fn lacks_in(&self, world: &Setup, host: Host) -> Option<String> {
+        let host = &world.hosts[usize::from(host.0)];
+        let newer = world.lockspaces.iter().map(|it| it.format).find(|format| *format != LeaseFormat::Sanlock3);
+        let why = match newer.filter(|_| self.formats < Formats::Sanlock5) {
+            Some(format) if format.is_caw() => "it has no compare-and-write leases, which came with sanlock 5",
+            Some(format) if !format.has_timeout() => "it has no leases without a timeout, which came with sanlock 5",
+            Some(_) => "it cannot use the format of sanlock 5",
+            None if !world.indices.is_empty() && !self.build_of(host).has_index => "it has no resource index",
+            None => return self.lacks(host),
+        };
+        Some(why.to_owned())
+    }
+
     /// A host with a block device also has a product UUID, which depends only on its number.
     fn boot_with(&self, host: Host, seed: u64, devices: &[Device]) -> Box<dyn ExternalHost> {
         let mut kernel = JournalledKernel::new(self.kernel(), host, self.journal.clone());
@@ -174,6 +222,8 @@ impl Programs for Sanlock {
         if devices.iter().any(|device| *device != Device::File) {
             kernel.add_file(PRODUCT_UUID, format!("5a4c0c00-0000-4000-8000-{:012x}\n", host.0));
         }
-        Box::new(RealHost::new(kernel, crc32c::crc32c_append(host.0.into(), &seed.to_le_bytes())))
+        let both = self.older.as_deref().into_iter().flat_map(|older| [older, self]);
+        let builds = both.map(|build| (build.formats, Arc::clone(&build.sandbox))).collect();
+        Box::new(RealHost::new(kernel, builds, crc32c::crc32c_append(host.0.into(), &seed.to_le_bytes())))
     }
 }

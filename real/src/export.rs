@@ -38,7 +38,7 @@ impl Sanlock {
     ///
     /// # Errors
     ///
-    /// If a host runs the engine instead of real programs.
+    /// If a host runs the engine instead of real programs, or if there are several builds.
     pub fn reproducer<'a>(
         &self,
         world: World,
@@ -48,6 +48,10 @@ impl Sanlock {
     ) -> Result<Vec<(&'static str, String)>, String> {
         if let Some(host) = world.hosts().find(|host| !external.hosts.contains(*host)) {
             return Err(format!("--export: expected sanlock on all hosts, found the engine on {}", world.label(host)));
+        }
+
+        if self.older.is_some() {
+            return Err("--export: expected one build of sanlock, found two".to_owned());
         }
 
         // Repeat the run with programs that write each step into the journal, which becomes the script.

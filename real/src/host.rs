@@ -8,18 +8,23 @@ use crate::daemon::Daemon;
 use crate::journal::JournalledKernel;
 use crate::system::notes::{DeviceCall, Failure, Note, ThreadId};
 use crate::system::programs::Program;
+use crate::system::sandbox::Sandbox;
 use crate::wdmd::Wdmd;
 use lease_core::api::{EngineEvent, Output, Task};
 use lease_core::numbers::Time;
+use lease_core::profile::Formats;
 use model::action::Part;
 use model::event::Ping;
 use model::external::{Effect, ExternalHost, Stimulus};
+use std::sync::Arc;
 
 /// The time between two tests of wdmd, in microseconds.
 const TEST_INTERVAL: u64 = 10_000_000;
 
 pub(crate) struct RealHost {
     kernel: JournalledKernel,
+    /// The builds among which the host chooses, by their formats. Empty: there is only that of the kernel.
+    builds: Vec<(Formats, Arc<Sandbox>)>,
     /// `None` while sanlock does not run.
     daemon: Option<Daemon>,
     /// `None` while wdmd does not run.
@@ -37,15 +42,31 @@ pub(crate) struct RealHost {
 impl RealHost {
     /// Creates a host on which no program runs yet. `random` decides at which moments within their interval wdmd's
     /// tests happen.
-    pub(crate) fn new(kernel: JournalledKernel, random: u32) -> RealHost {
+    pub(crate) fn new(kernel: JournalledKernel, builds: Vec<(Formats, Arc<Sandbox>)>, random: u32) -> RealHost {
         let (head_start, wall_step) = (u64::from(random) % TEST_INTERVAL, -3_600_000_000);
-        RealHost { kernel, daemon: None, wdmd: None, head_start, wall_step, stalled: Vec::new(), effects: Vec::new() }
+        RealHost {
+            kernel,
+            builds,
+            daemon: None,
+            wdmd: None,
+            head_start,
+            wall_step,
+            stalled: Vec::new(),
+            effects: Vec::new(),
+        }
     }
 
     /// Applies a stimulus of the world, lets the programs run until they all wait, and reports their timers.
     fn apply_stimulus(&mut self, now: Time, stimulus: Stimulus) -> Result<(), Failure> {
+        self.kernel.set_time(now);
+        if let Stimulus::StartDaemon(config) = &stimulus {
+            let before = Arc::clone(&self.kernel.sandbox);
+            self.install(config.profile.formats);
+            if !Arc::ptr_eq(&before, &self.kernel.sandbox) {
+                self.replace_wdmd()?;
+            }
+        }
         let RealHost { kernel, daemon, wdmd, .. } = self;
-        kernel.set_time(now);
         match stimulus {
             Stimulus::StartWdmd => self.start_wdmd(now)?,
             Stimulus::KillWdmd => {
@@ -99,6 +120,17 @@ impl RealHost {
         self.kernel.set_time(Time::from_micros(first_test));
         self.kernel.expire(|_| true);
         Ok(())
+    }
+
+    /// Stops wdmd and starts that of the build that was just installed, as an upgrade must: the wdmd of 3.8.5 does not
+    /// answer a message with which sanlock 5 begins each join. A wdmd that still guards a lockspace refuses to stop.
+    fn replace_wdmd(&mut self) -> Result<(), Failure> {
+        let Some(old) = self.wdmd.take() else { return Ok(()) };
+        self.kernel.terminate(old.process);
+        self.run_threads()?;
+        let has_refused = self.kernel.threads().any(|thread| thread.process == old.process);
+        self.wdmd = Some(if has_refused { old } else { Wdmd::start(&mut self.kernel)? });
+        self.run_threads()
     }
 
     /// Lets all threads run that are not stalled, until each of them waits, and handles what they have done.
@@ -166,6 +198,10 @@ impl ExternalHost for RealHost {
             self.effects[scan..].sort_by_key(|effect| !matches!(effect, Effect::Output(Output::Notify { .. })));
         }
         std::mem::take(&mut self.effects)
+    }
+
+    fn install(&mut self, formats: Formats) {
+        self.builds.iter().filter(|(own, _)| *own == formats).for_each(|(_, sandbox)| self.kernel.install(sandbox));
     }
 
     /// Runs the `sanlock` command with these arguments on this host, and returns its exit status and output. `None`: a

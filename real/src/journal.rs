@@ -3,10 +3,11 @@
 //! A run can be exported as a *reproducer*, which repeats it without leaselab. Then each step is also written into the
 //! *journal*, whose text becomes the reproducer's script. `reproducer/main.rs` describes its lines.
 
-use crate::system::call::DeviceKind;
+use crate::system::call::{DeviceKind, Order};
 use crate::system::kernel::Kernel;
 use crate::system::notes::{Failure, FileId, Note, ThreadId};
 use crate::system::programs::Program;
+use crate::system::sandbox::Sandbox;
 use lease_core::api::IoResult;
 use lease_core::numbers::Time;
 use model::setup::Host;
@@ -94,6 +95,17 @@ impl JournalledKernel {
     pub(crate) fn configure(&mut self, text: String) {
         self.write(|| format!("configure {}", encode_bytes(text.as_bytes())));
         self.kernel.configuration = text;
+    }
+
+    /// Lets the programs that start from now on be those of this sandbox. A run with several builds has no journal.
+    pub(crate) fn install(&mut self, sandbox: &Arc<Sandbox>) {
+        self.kernel.sandbox = Arc::clone(sandbox);
+    }
+
+    /// Sends SIGTERM to a process. Only a run with several builds does that, so the journal gets no line.
+    pub(crate) fn terminate(&mut self, process: i32) {
+        const SIGTERM: i32 = 15;
+        self.kernel.order(process, Order::Signal(SIGTERM));
     }
 
     /// Makes a disk a block device of this kind.

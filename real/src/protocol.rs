@@ -221,7 +221,7 @@ pub(crate) fn encode_request(
         Request::MarkDead { lockspace, host_id, generation } => {
             // The 1 is the operation DEAD_EXT. The host is the structure of `decode_hosts`, of which two fields count.
             let host = encode_u64s(&[host_id.0, generation.0, 0, 0]);
-            Command::SetHost.message(0, [1, 0], &[&encode_lockspace(lockspace, None), &host])
+            Command::SetHost.message(0, [1, 0], &[&joined_lockspace(lockspace), &host])
         }
         Request::RegEvent { lockspace } => {
             // The zeros are an empty event.

@@ -16,6 +16,11 @@ impl Sanlock {
         Err("a real sanlock runs only on Linux, on x86-64 or AArch64".to_owned())
     }
 
+    /// Stands in for the method that joins two builds. Cannot be called, because there is no value of this type.
+    pub fn beside(self, _: Sanlock) -> Result<Sanlock, String> {
+        match self {}
+    }
+
     /// Always returns `None`, because no program has run.
     pub fn crash_report(_: &str) -> Option<String> {
         None

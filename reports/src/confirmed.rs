@@ -8,7 +8,8 @@ use model::history::Property;
 use scenarios::{Claim, ProfileName, Scenario, Trace};
 use serde::Deserialize;
 
-/// The results for each release. The first file has all findings, the other files only those with two owners.
+/// The results for each release. The first file has all findings, the other files only those with two owners,
+/// and the last one also those of the scenarios that need sanlock 5.
 const FILES: [&str; 3] =
     [include_str!("confirmed/3.8.5.json"), include_str!("confirmed/3.9.5.json"), include_str!("confirmed/5.1.1.json")];
 
@@ -109,6 +110,13 @@ pub fn document() -> String {
         let [a, b, c] = releases.each_ref().map(|release| release.conclusion(scenario, property).unwrap_or_default());
         let name = Scenario::named(scenario).map_or_else(|| code(scenario), |known| starred(&known));
         text += &row(&[&name, a, b, c]);
+    }
+    let is_new = |finding: &&Finding| Scenario::named(&finding.scenario).is_some_and(|it| it.needs_sanlock_5());
+    for Finding { scenario, conclusion, .. } in
+        releases[2].findings.iter().filter(is_new).filter(|it| it.property == "I-EX")
+    {
+        let name = Scenario::named(scenario).map_or_else(|| code(scenario), |known| starred(&known));
+        text += &row(&[&name, "cannot run it", "cannot run it", conclusion]);
     }
     let unconfirmed: Vec<_> = others.iter().filter(|finding| finding.conclusion != "confirmed").collect();
     let (all, confirmed) = (others.len(), others.len() - unconfirmed.len());

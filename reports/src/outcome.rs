@@ -8,6 +8,7 @@
 use crate::account::{Rule, Severity, rule};
 use crate::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
 use lease_core::printable::shown;
+use model::external::External;
 use model::history::Property;
 use scenarios::ProfileName;
 use text::number::{counted, grouped};
@@ -161,8 +162,8 @@ pub fn explanation(judged: &CheckResult) -> String {
 
 /// Returns a line that says what has managed the leases. `real` is the name of the real sanlock, if that has run.
 pub fn engine_line(profile: ProfileName, real: Option<&str>) -> String {
-    let engine = match (real.and_then(|name| name.split(' ').next()), profile) {
-        (Some(version), _) => &format!("the real sanlock {}", shown(version)),
+    let engine = match (real.map(|name| External::named(name).versions()), profile) {
+        (Some(version), _) => &format!("the real sanlock {}", shown(&version)),
         (None, ProfileName::Sanlock385) => "sanlock_3_8_5, leaselab's reimplementation of sanlock 3.8.5",
         (None, ProfileName::Sanlock51) => "sanlock_5_1, leaselab's reimplementation of sanlock 5.1.1",
         (None, ProfileName::Hardened) => "hardened, sanlock without its weak points. It exists only in leaselab",

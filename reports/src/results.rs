@@ -182,7 +182,7 @@ impl CheckResult {
 
     /// Names what has managed the leases: the profile of the simulated engine, or a real sanlock with its version.
     pub fn engine(&self) -> String {
-        let version = self.sanlock.as_deref().and_then(|name| name.split(' ').next());
+        let version = self.sanlock.as_deref().map(|name| model::external::External::named(name).versions());
         version.map_or_else(|| self.profile.to_owned(), |version| format!("real sanlock {version}"))
     }
 

@@ -42,6 +42,7 @@ pub(crate) struct Arguments {
 /// an interrupt, otherwise 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let file = arguments.json.as_deref().map(Destination::new).transpose()?;
+    arguments.real.expect_one("to compare with")?;
     let real = arguments.real.open_or_installed()?.external();
     let progress = Progress::of_similar("seeds", arguments.seeds.end - arguments.seeds.start);
     interrupt::listen();

@@ -16,6 +16,7 @@ use crate::screen::{Destination, Screen};
 use crate::selection::{self, Kind};
 use crate::{interrupt, traces};
 use clap::Args;
+use lease_core::profile::Formats;
 use model::history::Property;
 use real::Sanlock;
 use scenarios::{
@@ -85,6 +86,9 @@ impl Finding {
 /// verdict, and writes the requested files. Returns the exit status: 0 confirmed, 1 refuted, 3 not reproduced or
 /// interrupted.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
+    if arguments.export.is_some() {
+        arguments.real.expect_one("for --export")?;
+    }
     let sanlock = arguments.real.open_or_installed()?;
     let (real, originals) = (sanlock.external(), runs_to_confirm(arguments, &sanlock)?);
     if originals.is_empty() {
@@ -155,10 +159,13 @@ fn runs_to_confirm(arguments: &Arguments, sanlock: &Sanlock) -> Result<Vec<(Stri
     let run_of = |scenario: &Scenario, property| {
         Ok((selection::word(scenario), violating_run(scenario, property, arguments.seed)?))
     };
+    // Unless they are named, scenarios for sanlock 5 are no business of an older build.
+    let has_5 = sanlock.external().0.has_build_with(Formats::Sanlock5);
+    let is_meant = |scenario: &Scenario| has_5 || !arguments.subjects.is_empty() || !scenario.needs_sanlock_5();
     // `--all`: each expected violation of each scenario.
     if arguments.all {
         let scenarios = selection::scenarios(&arguments.subjects, Kind::Stories)?;
-        let all = scenarios.iter().flat_map(|scenario| {
+        let all = scenarios.iter().filter(|scenario| is_meant(scenario)).flat_map(|scenario| {
             scenario
                 .expected(scenario.sanlock_profile())
                 .witnesses()
@@ -172,6 +179,7 @@ fn runs_to_confirm(arguments: &Arguments, sanlock: &Sanlock) -> Result<Vec<(Stri
         let property = arguments.property.unwrap_or(Property::Exclusion);
         let all = scenarios::catalogue()
             .into_iter()
+            .filter(is_meant)
             .filter(|scenario| scenario.expected(scenario.sanlock_profile()).names(property.id()));
         return all.map(|scenario| run_of(&scenario, Some(property))).collect();
     }

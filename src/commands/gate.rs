@@ -107,6 +107,7 @@ impl Arguments {
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     // Check the arguments, and select the scenarios. A real sanlock cannot run all of them (`impossible`).
     let outputs = Outputs::new(&arguments.files, None)?;
+    arguments.real.expect_one("to test")?;
     let programs = arguments.real.open()?;
     let options = arguments.options();
     let (selection, real, impossible) = match (&arguments.scenarios[..], programs) {

@@ -1,6 +1,7 @@
 //! The installed sanlock as a host of the simulated world.
 
 mod drills;
+mod five;
 mod gate;
 mod long;
 mod reworded;

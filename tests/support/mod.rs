@@ -164,6 +164,16 @@ pub(crate) fn all_tools_are_required() -> bool {
     std::env::var_os("LEASELAB_REQUIRE_SANLOCK").is_some_and(|value| value == "1")
 }
 
+/// Returns the path of the sanlock 5 that `.ci/sanlock-5` has unpacked. `None`: it is not there. No test requires it,
+/// because Debian unstable may be out of reach.
+pub(crate) fn sanlock_5() -> Option<String> {
+    let program = root().join("target/sanlock-5/usr/sbin/sanlock");
+    if !program.exists() {
+        let _ = writeln!(std::io::stderr(), "skipped: sanlock 5 is not in target/; .ci/sanlock-5 fetches it");
+    }
+    program.exists().then(|| program.to_string_lossy().into_owned())
+}
+
 /// Whether the real sanlock is installed. Fails if it is missing although [`all_tools_are_required`].
 pub(crate) fn sanlock_is_installed() -> bool {
     let installed = Path::new(SANLOCK).exists();

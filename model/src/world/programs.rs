@@ -6,13 +6,14 @@ use super::World;
 use super::device::Watchdog;
 use super::host::RunningPrograms;
 use crate::event::{Event, Sink};
-use crate::external::{Device, Effect, ExternalSetup, Stimulus};
+use crate::external::{Effect, ExternalSetup, Stimulus};
 use crate::history::Facts;
 use crate::instant::Instant;
 use crate::notice::Notice;
 use crate::setup::Host;
 use lease_core::api::{ClientId, Holding, Orders, Output};
 use lease_core::format::{SectorKind, trimmed};
+use lease_core::profile::Formats;
 
 /// The fields of a host block (ondisk §4). Between them, sanlock writes whatever its memory contains, which may be an
 /// address.
@@ -37,11 +38,10 @@ impl World {
     /// Creates the external programs of a host that boots, with nothing running yet. `None`: the host runs the engine.
     pub(super) fn boot_programs(&self, host: Host) -> Option<Box<RunningPrograms>> {
         let external = self.external.as_ref().filter(|external| external.hosts.contains(host))?;
-        Some(Box::new(RunningPrograms::new(external.programs.0.boot_with(
-            host,
-            external.seed,
-            &Device::all_of(&self.setup),
-        ))))
+        let mut programs = external.programs.0.boot_with(host, external.seed, &external.devices);
+        let at_first = self.setup.hosts[usize::from(host.0)].config.profile.formats;
+        programs.install(if self.host(host).is_upgraded { Formats::Sanlock5 } else { at_first });
+        Some(Box::new(RunningPrograms::new(programs)))
     }
 
     /// Passes a stimulus to the external programs of a host, and carries out their effects. Ends the daemon if it has

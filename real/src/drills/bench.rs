@@ -93,7 +93,7 @@ pub(super) struct Host {
 }
 
 pub(super) struct Bench<'a> {
-    sanlock: &'a Sanlock,
+    pub(super) sanlock: &'a Sanlock,
     hosts: BTreeMap<&'static str, Host>,
     disks: BTreeMap<u8, Platter>,
     pub(super) now: u64,

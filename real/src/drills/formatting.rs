@@ -26,7 +26,8 @@ impl Sanlock {
             let ending = |bench: &mut Bench<'_>| bench.host("A").processes["command"].ending.clone();
             bench.pass_until(bench.now + 200 * SECOND, &|bench| ending(bench).is_some()).map_err(what)?;
             if ending(&mut bench).as_deref() != Some("0") {
-                let output = bench.host("A").processes["command"].output.join("; ");
+                let lines = bench.host("A").processes["command"].output.iter();
+                let output = lines.map(|(_, line)| line.as_str()).collect::<Vec<_>>().join("; ");
                 return Err(format!("`sanlock {command}` has failed: {output}"));
             }
         }

@@ -12,14 +12,14 @@ mod arguments;
 mod bench;
 #[cfg(supported)]
 mod formatting;
+mod needs;
 #[cfg(supported)]
 mod rounds;
 #[cfg(supported)]
 mod steps;
 
 use crate::system::call::Mishap;
-use lease_core::profile::Formats;
-use model::external::External;
+use needs::NEEDS;
 
 const FILES: [&str; 7] = [
     include_str!("../../drills/common.txt"),
@@ -33,9 +33,6 @@ const FILES: [&str; 7] = [
 
 /// The word that begins the round of a drill.
 const REPEAT: &str = "repeat";
-
-/// The line of a drill that only builds with the formats of sanlock 5 can run.
-const NEEDS_5: &str = "needs sanlock-5";
 
 /// What goes wrong once in a round.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -91,8 +88,10 @@ pub struct Drill {
     trouble: Option<(Trouble, &'static str)>,
     /// The steps for which sanlock 3.8.5 has a finding.
     known: Vec<&'static str>,
-    /// The formats that a build must have.
-    needs: Formats,
+    /// The steps for which only sanlock 5.1.1 has one.
+    known_in_5: Vec<&'static str>,
+    /// What a build must have: see `needs.rs`.
+    needs: Vec<&'static str>,
     /// The steps in which the trouble makes sanlock use uninitialised memory, so that results depend on the compiler.
     undefined: Vec<&'static str>,
 }
@@ -128,7 +127,7 @@ pub struct DrillFinding {
     pub transcript: Vec<String>,
     /// The report of a crash, or else the last lines of the daemons' logs.
     pub details: Vec<String>,
-    /// Whether sanlock 3.8.5 has a finding for this step, too.
+    /// Whether sanlock 3.8.5 has a finding for this step, too. For a build of sanlock 5, one of 5.1.1 counts as well.
     pub is_known: bool,
 }
 
@@ -146,11 +145,6 @@ impl Drill {
     /// Whether the drill repeats its round for each place of a trouble, which takes up to a second.
     pub fn has_trouble(&self) -> bool {
         self.trouble.is_some()
-    }
-
-    /// Whether these programs have all that the drill tests.
-    pub fn suits(&self, programs: &External) -> bool {
-        self.needs <= programs.0.formats()
     }
 }
 
@@ -171,11 +165,11 @@ pub fn drills() -> Vec<Drill> {
 }
 
 /// Returns the drills of one block of a file. A line may end with marks such as ` !memory`, which say that sanlock 3.8.5
-/// has a finding for that step and trouble.
+/// has a finding for that step and trouble. ` !5:memory` says that of sanlock 5.1.1.
 fn variants(title: &'static str, lines: &[&'static str]) -> Vec<Drill> {
     let (name, purpose) = title.split_once(": ").expect("a title has a name and a purpose");
-    let needs = if lines.contains(&NEEDS_5) { Formats::Sanlock5 } else { Formats::Sanlock3 };
-    let lines: Vec<&str> = lines.iter().copied().filter(|line| *line != NEEDS_5).collect();
+    let needs: Vec<&str> = lines.iter().filter_map(|line| line.strip_prefix(NEEDS)).collect();
+    let lines: Vec<&str> = lines.iter().copied().filter(|line| !line.starts_with(NEEDS)).collect();
     let steps: Vec<&str> = lines.iter().filter_map(|line| line.split(" !").next()).collect();
     let end = steps.iter().position(|step| step.starts_with(REPEAT)).unwrap_or(steps.len());
     let troubles = steps.get(end).into_iter().flat_map(|step| step.split(' ').skip(1));
@@ -192,9 +186,10 @@ fn variants(title: &'static str, lines: &[&'static str]) -> Vec<Drill> {
             steps: steps[..end].to_vec(),
             round: steps.get(end + 1..).unwrap_or_default().to_vec(),
             trouble,
-            needs,
+            needs: needs.clone(),
             known: marked(word),
             undefined: marked(&format!("{word}?")),
+            known_in_5: marked(&format!("5:{word}")),
         }
     };
     ["plain"].into_iter().chain(troubles).map(variant).collect()

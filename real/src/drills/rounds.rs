@@ -20,7 +20,7 @@ type Usages = BTreeMap<String, Usage>;
 impl Sanlock {
     /// Runs a drill with this build. The report is empty if the drill does not suit the build: see [`Drill::suits`].
     pub fn drill(&self, drill: &Drill) -> DrillReport {
-        if drill.suits(&self.external()) { run(self, drill) } else { DrillReport::default() }
+        if drill.suits(self) { run(self, drill) } else { DrillReport::default() }
     }
 }
 
@@ -139,7 +139,8 @@ impl DrillReport {
                 headline: what + cause,
                 transcript: bench.transcript.clone(),
                 details: if report.is_empty() { bench.log.iter().cloned().collect() } else { report },
-                is_known: drill.known.contains(&step),
+                is_known: drill.known.contains(&step)
+                    || bench.sanlock.meets("sanlock-5") && drill.known_in_5.contains(&step),
             });
         }
     }

@@ -64,7 +64,8 @@ pub(super) fn action_of(step: &str) -> &str {
 }
 
 fn run_one(bench: &mut Bench<'_>, step: &'static str, demand: Demand) -> Result<(), Stop> {
-    let (action, expected) = (action_of(step), step.split_once(ARROW).map_or("", |(_, expected)| expected));
+    let Some(own) = bench.sanlock.own_form(step) else { return Ok(()) };
+    let (action, expected) = (action_of(own), own.split_once(ARROW).map_or("", |(_, expected)| expected));
     let line = bench.transcript.len();
     bench.step = step;
     // Each step takes a microsecond, or the kernels would take a long drill for an endless loop.

@@ -109,7 +109,8 @@ pub(crate) struct Kernel {
     calls: (u64, u32),
     /// Keeps the simulator's thread on one processor, on which the programs run, too.
     pinned: Arc<ProcessorPin>,
-    sandbox: Arc<Sandbox>,
+    /// Has the build of the programs that start from now on.
+    pub(crate) sandbox: Arc<Sandbox>,
 }
 
 impl Kernel {

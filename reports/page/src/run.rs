@@ -238,7 +238,7 @@ impl RunPage<'_> {
 
     /// Returns the version of the real sanlock, if that has run.
     fn real(&self) -> Option<String> {
-        self.head.scenario.external.as_ref().map(|real| real.version().to_string())
+        self.head.scenario.external.as_ref().map(|real| real.versions())
     }
 }
 

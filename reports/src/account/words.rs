@@ -94,7 +94,7 @@ pub(super) fn instant_of(word: &str) -> Option<Instant> {
 /// Names what manages the leases in a run, within a sentence: a real sanlock, the engine of a profile, or nothing.
 pub fn engine(case: &scenarios::Case<'_>) -> String {
     match (&case.scenario.external, case.profile) {
-        (Some(real), _) => format!("the real sanlock {}", real.version()),
+        (Some(real), _) => format!("the real sanlock {}", real.versions()),
         (None, ProfileName::Sanlock385) => "sanlock 3.8.5".to_owned(),
         (None, ProfileName::Sanlock51) => "sanlock 5.1.1".to_owned(),
         (None, ProfileName::Hardened) => "the hardened engine".to_owned(),

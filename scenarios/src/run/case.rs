@@ -13,12 +13,13 @@ use crate::file::random::{RandomStream, Range};
 use crate::file::route::Route;
 use crate::file::scenario::Scenario;
 use crate::run::windows::Timers;
+use crate::{AdminCommand, Command};
 use lease_core::api::{DiskId, Place};
 use lease_core::format::{Bitmap, DeltaLease, Geometry, Leader, Name};
 use lease_core::mutants::Mutant;
 use lease_core::numbers::{Generation, HostId, Lver, Time};
 use lease_core::profile::{Config, Formats, Parameters};
-use model::external::ExternalSetup;
+use model::external::{Device, ExternalSetup};
 use model::history::Property;
 use model::setup::{
     DiskSetup, Finder, Host, HostSet, HostSetup, IndexSetup, LockspaceIx, LockspaceSetup, Membership, PoolSetup,
@@ -104,7 +105,17 @@ impl<'a> Case<'a> {
         let numbered = (0..=u8::MAX).map(Host).zip(&self.scenario.hosts);
         let real = numbered.filter(|(_, plan)| plan.profile.unwrap_or(self.profile).is_sanlock());
         real.for_each(|(host, _)| hosts.insert(host));
-        Some(ExternalSetup { programs, hosts, seed: self.seed })
+        Some(ExternalSetup { programs, hosts, seed: self.seed, devices: self.devices() })
+    }
+
+    /// Returns what each disk is to real programs. All disks have compare-and-write if the script formats such leases.
+    fn devices(&self) -> Vec<Device> {
+        let formatted = self.scenario.script.iter().find_map(|event| match event.command {
+            Command::Admin(AdminCommand::Format { format, .. }) if format.is_caw() => Some(format),
+            _ => None,
+        });
+        let Some(format) = formatted else { return Device::all_of(&self.setup) };
+        self.setup.disks.iter().map(|disk| Device::for_format(format, disk.sector_size)).collect()
     }
 
     /// Says what this case needs that the scenario's real programs cannot do. `None`: nothing is lacking, or the
@@ -114,8 +125,16 @@ impl<'a> Case<'a> {
         if hosts.is_empty() {
             return Some(format!("none of its hosts has the profile {}", self.scenario.sanlock_profile()));
         }
-        let all = (0..=u8::MAX).map(Host).take(self.setup.hosts.len());
-        all.filter(|host| hosts.contains(*host)).find_map(|host| programs.0.lacks_in(&self.setup, host))
+        let mut real = (0..=u8::MAX).map(Host).zip(&self.scenario.hosts).filter(|(host, _)| hosts.contains(*host));
+        if let Some(why) = real.clone().find_map(|(host, _)| programs.0.lacks_in(&self.setup, host)) {
+            return Some(why);
+        }
+        if self.scenario.needs_sanlock_5() && !programs.0.has_build_with(Formats::Sanlock5) {
+            return Some("the scenario needs sanlock 5".to_owned());
+        }
+        let (_, old) = real.find(|(_, plan)| plan.release == Some(ProfileName::Sanlock385))?;
+        let why = format!("host {} is to run sanlock 3, so name such a build with a second --sanlock", old.label);
+        (!programs.0.has_build_with(Formats::Sanlock3)).then_some(why)
     }
 
     /// Returns the case with this mutant in every host. Without the feature `mutants`, there are no mutants.

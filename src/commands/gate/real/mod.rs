@@ -144,7 +144,7 @@ impl RealGate {
         options: GateOptions,
     ) -> Result<RealGate, Misuse> {
         let accepted = given.accepted.as_deref().map(|path| Accepted::read(path, given.accept)).transpose()?;
-        let plan = Plan::new(scenarios, is_catalogue, build.external());
+        let plan = Plan::new(scenarios, is_catalogue, &build);
         let only = given.only.iter().map(|name| plan.named(name)).collect::<Result<_, _>>()?;
         let baseline = given.baseline.as_deref().map(|path| {
             let programs = Sanlock::open(path, None).map_err(Misuse::new)?;

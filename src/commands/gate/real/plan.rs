@@ -7,8 +7,7 @@ use crate::commands::gate::plan::Depth;
 use crate::misuse::Misuse;
 use crate::selection::is_generated;
 use lease_core::printable::shown;
-use model::external::External;
-use real::{Drill, drills};
+use real::{Drill, Sanlock, drills};
 use scenarios::conversations::{Conversation, conversations};
 use scenarios::{Case, Scenario, generated_like, generated_template, nearest, seed_of_generated};
 use std::collections::BTreeSet;
@@ -61,6 +60,8 @@ pub(super) fn name_of_run(scenario: &Scenario, seed: u64) -> String {
 
 /// The scenarios from which a gate chooses.
 pub(super) struct Plan {
+    /// The drills that suit the build.
+    drills: Vec<Drill>,
     pub(super) scenarios: Vec<Arc<Scenario>>,
     /// The template of the generated scenarios. `None`: the user has named the scenarios, so none is generated.
     template: Option<Scenario>,
@@ -68,9 +69,10 @@ pub(super) struct Plan {
 
 impl Plan {
     /// Takes scenarios that the `build` can run.
-    pub(super) fn new(scenarios: Vec<Scenario>, is_catalogue: bool, build: External) -> Plan {
-        let template = is_catalogue.then(|| Scenario { external: Some(build), ..generated_template() });
-        Plan { scenarios: scenarios.into_iter().map(Arc::new).collect(), template }
+    pub(super) fn new(scenarios: Vec<Scenario>, is_catalogue: bool, build: &Sanlock) -> Plan {
+        let drills = drills().into_iter().filter(|drill| drill.suits(build)).collect();
+        let template = is_catalogue.then(|| Scenario { external: Some(build.external()), ..generated_template() });
+        Plan { scenarios: scenarios.into_iter().map(Arc::new).collect(), template, drills }
     }
 
     /// Returns the checks that need no time budget.
@@ -84,7 +86,7 @@ impl Plan {
         let conversation = |(_, conversation)| Check::Conversation(conversation);
 
         let mut checks = sample.into_iter().map(conversation).collect::<Vec<_>>();
-        let drills = drills().into_iter().filter(|_| is_catalogue);
+        let drills = self.drills.iter().filter(|_| is_catalogue).cloned();
         let (troubled, plain) = drills.partition::<Vec<_>, _>(Drill::has_trouble);
         checks.extend(plain.into_iter().map(Check::Drill));
         checks.extend(quick.into_iter().enumerate().map(|(index, scenario)| {
@@ -129,10 +131,10 @@ impl Plan {
             Some(Check::run(&listed.or_else(drawn)?, seed))
         });
         let held = || conversations().into_iter().find(|it| conversation::name(it) == name).map(Check::Conversation);
-        let drilled = || drills().into_iter().find(|it| drill::name(it) == name).map(Check::Drill);
+        let drilled = || self.drills.iter().find(|it| drill::name(it) == name).cloned().map(Check::Drill);
         run.or_else(held).or_else(drilled).ok_or_else(|| {
             let mut names = conversations().iter().map(conversation::name).collect::<Vec<_>>();
-            names.extend(drills().iter().map(drill::name));
+            names.extend(self.drills.iter().map(drill::name));
             names.extend(self.scenarios.iter().map(|scenario| name_of_run(scenario, SEEDS.start)));
             let hint = nearest(name, names.iter().map(String::as_str)).map(|near| format!("; did you mean {near}?"));
             Misuse::new(format_args!(
