@@ -11,7 +11,9 @@ use crate::progress::Progress;
 use crate::sanlock::{self, RealPrograms};
 use crate::screen::{Destination, Screen};
 use clap::Args;
-use scenarios::conversations::{Disagreement, compare};
+use lease_core::format::LeaseFormat;
+use lease_core::profile::Formats;
+use scenarios::conversations::{Disagreement, LEASES, compare_leases};
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -26,6 +28,9 @@ pub(crate) struct Arguments {
     /// The seeds of the conversations. B is excluded; a single number N means 0..N
     #[arg(long, value_name = "A..B", value_parser = seeds, default_value = "0..200")]
     seeds: Range<u64>,
+    /// The kind of lease. All but sanlock-3 need sanlock 5, and their conversations also have dead marks
+    #[arg(long, value_name = "KIND", value_parser = LEASES.map(|(name, _)| name), default_value = LEASES[0].0)]
+    leases: String,
     #[command(flatten)]
     real: RealPrograms,
     #[command(flatten)]
@@ -44,12 +49,19 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let file = arguments.json.as_deref().map(Destination::new).transpose()?;
     arguments.real.expect_one("to compare with")?;
     let real = arguments.real.open_or_installed()?.external();
+    let (kind, format) = LEASES.into_iter().find(|(name, _)| *name == arguments.leases).expect("clap has checked it");
+    if format != LeaseFormat::Sanlock3 && real.0.formats() < Formats::Sanlock5 {
+        return Err(Misuse::new(format!(
+            "--leases {kind}: expected sanlock 5 or later, found {}",
+            sanlock::title(&real)
+        )));
+    }
     let progress = Progress::of_similar("seeds", arguments.seeds.end - arguments.seeds.start);
     interrupt::listen();
     let results =
         scenarios::map_in_parallel(arguments.seeds.clone(), arguments.jobs.number(), &interrupt::may_begin, |seed| {
             progress.add(1);
-            compare(seed, &real)
+            compare_leases(seed, format, &real)
         });
     drop(progress);
 
@@ -78,11 +90,12 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
     // Show the shortest differences without a reason, or all with `--verbose`.
     let shown = if arguments.detail.verbose { disagreements.len() } else { unexplained.min(SHOWN) };
+    let leases = if format == LeaseFormat::Sanlock3 { String::new() } else { format!(" --leases {kind}") };
     for difference in disagreements.iter().take(shown) {
         let Disagreement { seed, lines, engine, real, .. } = difference;
         screen.lines(&format!("\n  {}\n    engine:  {engine}\n    sanlock: {real}\n", lines.join("\n  ")))?;
         screen.lines(&format!(
-            "Again: leaselab compare-daemon --seeds {seed}..{}{} -v\n",
+            "Again: leaselab compare-daemon --seeds {seed}..{}{leases}{} -v\n",
             seed + 1,
             sanlock::given()
         ))?;

@@ -316,7 +316,7 @@ impl Engine {
             .find_lockspace(&key.0)
             .filter(|lockspace_id| self.lockspace(*lockspace_id).admits_acquires(&self.config));
         let Some(lockspace_id) = admitting else { return CommandStart::Answered(Err(Refusal::LockspaceFailing)) };
-        let holder = Holder { client, mode: terms.mode, persistent: terms.persistent };
+        let holder = Holder { client, mode: terms.mode, persistent: terms.persistent, assumes_classic: false };
         if let Some(lver) = self.resources.share_or_adopt(holder, &key, &terms, &self.config.profile) {
             let cx = &mut Cx { now, config: &self.config, io: &mut self.io, out };
             cx.mark_joined_hold(terms.orphan);
@@ -355,14 +355,19 @@ impl Engine {
         renamed: Option<Name>,
     ) -> CommandStart {
         let CommandContext { now, worker, id, client, out } = context;
+        let assumes_classic = self.resources.hold_of(client, key).is_some_and(|hold| hold.is_classic_for(client));
         let Some(remaining) = self.resources.remove_holder(client, key) else {
             return CommandStart::Answered(Err(Refusal::NotHeld));
         };
         self.spare_if_free(client);
+        // In 5.1.1, the duty to clean up after a failed conversion ends with the share that was converted.
+        if let Some(hold) = self.resources.held_mut(key).filter(|_| self.config.profile.follows_5()) {
+            hold.won.erase &= assumes_classic;
+        }
         // A new name only reaches the disk with the leader. If that is not written, 3.8.5 still answers with success.
         let reports_lost_rename = renamed.is_some() && self.config.profile.lost_rename == LostRename::Told;
         let answer_without_io = if reports_lost_rename { Err(Refusal::ReleaseOwner) } else { Ok(Answer::Done) };
-        let won = match remaining {
+        let mut won = match remaining {
             // One of several local clients has converted the hold to exclusive. Only 3.8.5 allows that.
             Remaining::Stays(Mode::Exclusive) => return CommandStart::Answered(Err(Refusal::Aborted)),
             Remaining::Stays(Mode::Shared) => return CommandStart::Answered(answer_without_io),
@@ -374,6 +379,7 @@ impl Engine {
             self.resources.forget(key);
             return CommandStart::Answered(answer_without_io);
         }
+        won.token.caw.take_if(|_| assumes_classic);
         // 3.8.5 does not rename in a release that cleans up after a failed conversion.
         let renamed = renamed.filter(|_| reports_lost_rename || !won.erase);
         let mut release = Box::new(won.into_release(&self.config.profile).renaming(renamed));

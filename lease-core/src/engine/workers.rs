@@ -201,7 +201,8 @@ impl Engine {
                     self.is_grantable(now, &won.token) || self.config.mutated(Mutant::GrantIgnoresLostLockspace);
                 if grantable && (!client_gone || self.config.mutated(Mutant::GrantIgnoresEndedClient)) {
                     let lver = won.lver();
-                    let holder = Holder { client, mode: terms.mode, persistent: terms.persistent };
+                    let holder =
+                        Holder { client, mode: terms.mode, persistent: terms.persistent, assumes_classic: false };
                     self.resources.mark_held(holder, won);
                     Ok(Answer::Acquired { lver })
                 } else {

@@ -7,10 +7,11 @@
 use super::command::{HOST_IDS, IO_TIMEOUT, Issuer, Trouble, name};
 use super::disk::Disk;
 use lease_core::api::*;
+use lease_core::format::LeaseFormat;
 use lease_core::numbers::{HostId, Span, Time};
 use lease_core::profile::{Config, Parameters, Profile};
 use lease_core::{Engine, Refusal};
-use model::external::{Effect, External, ExternalHost, Stimulus};
+use model::external::{Device, Effect, External, ExternalHost, Stimulus};
 use std::collections::{BTreeMap, VecDeque};
 
 /// The daemon of a host: the engine, or a real sanlock behind the same inputs and outputs.
@@ -20,25 +21,31 @@ enum Daemon {
 }
 
 impl Daemon {
-    /// Boots the engine, or a real daemon if `real` has the programs.
-    fn start(config: Config, real: Option<&External>, now: Time) -> Daemon {
+    /// Boots the engine, or a real daemon if `real` has the programs. A real daemon finds compare-and-write
+    /// only on a disk whose leases use it.
+    fn start(config: Config, format: LeaseFormat, real: Option<&External>, now: Time) -> Daemon {
         let Some(real) = real else {
             return Daemon::Engine(Box::new(Engine::boot(config, PreviousRun::Gone, now, &mut Vec::new())));
         };
         // The host's number and the seed matter only for wdmd and for reproducers, and the bench has neither.
-        let mut host = real.0.boot(model::setup::Host(0), 0);
+        let device = if format.is_caw() { Device::LogicalVolume { sector_size: 512 } } else { Device::File };
+        let mut host = real.0.boot_with(model::setup::Host(0), 0, &[device]);
         host.handle(now, Stimulus::StartDaemon(config), &[]);
         Daemon::Real(host)
     }
 
-    /// Passes an input to the daemon, and appends its outputs to `out`. No thread of a real daemon is stalled, and its
-    /// effects other than outputs are dropped.
-    fn handle(&mut self, now: Time, input: Input, out: &mut Outputs) {
-        let output = |effect| if let Effect::Output(output) = effect { Some(output) } else { None };
+    /// Passes an input to the daemon, and appends its orders to `out`. No thread of a real daemon is stalled, and its
+    /// other effects are dropped.
+    fn handle(&mut self, now: Time, input: Input, out: &mut Orders) {
+        let order = |effect| match effect {
+            Effect::Output(output) => Some(Order::Output(output)),
+            Effect::Order(order) => Some(order),
+            _ => None,
+        };
         match self {
-            Daemon::Engine(engine) => engine.handle(now, input, out),
+            Daemon::Engine(engine) => engine.step(now, input, out),
             Daemon::Real(host) => {
-                out.extend(host.handle(now, Stimulus::Input(input), &[]).into_iter().filter_map(output))
+                out.extend(host.handle(now, Stimulus::Input(input), &[]).into_iter().filter_map(order))
             }
         }
     }
@@ -50,13 +57,13 @@ struct Host {
     /// The faults that wait for an I/O of their issuer, or that last until the host heals.
     troubles: Vec<(Issuer, Trouble)>,
     /// The I/Os that no line of the conversation has asked about yet, with their times.
-    issued: Vec<(Issuer, Time, Output)>,
+    issued: Vec<(Issuer, Time, Order)>,
     /// No timer ends before this time.
     stalled_until: Time,
     /// The clients that survive all signals, and the signals that they have received.
     ignoring: BTreeMap<ClientId, Vec<Signal>>,
-    /// The I/Os that hang until the host heals.
-    hung: Vec<Output>,
+    /// The I/Os that hang until the host heals, or aborts them.
+    hung: Vec<Order>,
     /// The clients whose killpath programs have run. The daemon runs such a program to warn a client.
     warned: Vec<ClientId>,
     /// When each task wants to be woken.
@@ -80,20 +87,29 @@ pub(super) struct Bench {
     inputs: u64,
 }
 
+/// Returns the task and the slot of an I/O. `None`: the order is no I/O.
+fn issued_by(order: &Order) -> Option<(Task, Slot)> {
+    match *order {
+        Order::Output(Output::Read { task, slot, .. } | Output::Write { task, slot, .. })
+        | Order::CompareAndWrite { task, slot, .. } => Some((task, slot)),
+        _ => None,
+    }
+}
+
 /// No conversation needs this many inputs. A bug may make an engine continue for ever.
 const INPUTS_MAX: u64 = 1_000_000;
 
 impl Bench {
     /// Creates hosts that have joined the lockspace, and have renewed often enough to know each other. `real`: the
     /// programs to run instead of the engine, if any.
-    pub(super) fn joined(profile: Profile, real: Option<&External>) -> Bench {
+    pub(super) fn joined(profile: Profile, format: LeaseFormat, real: Option<&External>) -> Bench {
         // All hosts share one clock.
         let now = Time::from_secs(1_000);
         let parameters = Parameters { use_watchdog: false, ..Parameters::default() };
         let hosts = HOST_IDS.iter().map(|id| {
             let config = Config { host_name: name(&format!("host{id}")), profile, parameters };
             Host {
-                daemon: Daemon::start(config, real, now),
+                daemon: Daemon::start(config, format, real, now),
                 troubles: Vec::new(),
                 issued: Vec::new(),
                 stalled_until: now,
@@ -108,7 +124,7 @@ impl Bench {
                 ended: BTreeMap::new(),
             }
         });
-        let mut bench = Bench { hosts: hosts.collect(), disk: Disk::new(), now, inputs: 0 };
+        let mut bench = Bench { hosts: hosts.collect(), disk: Disk::new(format), now, inputs: 0 };
         for (host, id) in HOST_IDS.iter().enumerate() {
             let place = Place { disk: DiskId(0), offset: 0 };
             let join = Request::AddLockspace { name: name("LS"), host_id: HostId(*id), place, io_timeout: IO_TIMEOUT };
@@ -159,17 +175,23 @@ impl Bench {
     /// which it passes on until none is left. A host without power gets nothing.
     fn feed(&mut self, host: usize, input: Input) {
         let mut inputs = VecDeque::from([input]);
-        let mut out = Vec::new();
+        let mut out = Orders::new();
         while let Some(input) = inputs.pop_front().filter(|_| self.hosts[host].on) {
             self.inputs += 1;
             assert!(self.inputs < INPUTS_MAX, "the engine comes to rest");
             self.hosts[host].daemon.handle(self.now, input, &mut out);
-            for output in out.drain(..) {
+            for order in out.drain() {
+                if let Some((task, slot)) = issued_by(&order) {
+                    inputs.extend(self.serve_io(host, task, order).map(|result| Input::IoDone { slot, result }));
+                    continue;
+                }
                 let state = &mut self.hosts[host];
+                if let Order::Abort { slot } = order {
+                    let aborted = state.hung.extract_if(.., |io| issued_by(io).is_some_and(|(_, own)| own == slot));
+                    inputs.extend(aborted.map(|_| Input::IoDone { slot, result: IoResult::Failed(errno::TIMED_OUT) }));
+                }
+                let Order::Output(output) = order else { continue };
                 match output {
-                    Output::Read { task, slot, .. } | Output::Write { task, slot, .. } => {
-                        inputs.extend(self.serve_io(host, task, output).map(|result| Input::IoDone { slot, result }));
-                    }
                     Output::RunKillpath { client, .. } => state.warned.push(client),
                     Output::WakeWithin { task, earliest, .. } => drop(state.wakes.insert(task, earliest)),
                     Output::NoWake { task } => drop(state.wakes.remove(&task)),
@@ -191,7 +213,7 @@ impl Bench {
 
     /// Notes an I/O of a host, and carries it out on the disk unless a fault is due for it. Returns its result. `None`:
     /// the I/O hangs.
-    fn serve_io(&mut self, host: usize, task: Task, io: Output) -> Option<IoResult> {
+    fn serve_io(&mut self, host: usize, task: Task, io: Order) -> Option<IoResult> {
         const EIO: IoResult = IoResult::Failed(5);
         let issuer = if matches!(task, Task::Lockspace(_)) { Issuer::Lockspace } else { Issuer::Commands };
         self.hosts[host].issued.push((issuer, self.now, io.clone()));
@@ -234,14 +256,14 @@ impl Bench {
         }
         self.hosts[host].troubles.clear();
         for io in std::mem::take(&mut self.hosts[host].hung) {
-            if let (result, Output::Read { slot, .. } | Output::Write { slot, .. }) = (self.disk.serve(&io), io) {
+            if let (result, Some((_, slot))) = (self.disk.serve(&io), issued_by(&io)) {
                 self.feed(host, Input::IoDone { slot, result });
             }
         }
     }
 
     /// Removes and returns the I/Os that an issuer on a host has made since the last call, with their times.
-    pub(super) fn take_issued_ios(&mut self, host: usize, issuer: Issuer) -> Vec<(Time, Output)> {
+    pub(super) fn take_issued_ios(&mut self, host: usize, issuer: Issuer) -> Vec<(Time, Order)> {
         self.hosts[host].issued.extract_if(.., |(by, ..)| *by == issuer).map(|(_, at, io)| (at, io)).collect()
     }
 

@@ -3,10 +3,12 @@
 //! answer.
 
 use super::command::{Areas, Line, MIB};
-use super::drawn::Subject;
+use super::drawn::drawn_with;
 use super::engines::Engines;
 use crate::file::profile::ProfileName;
 use crate::run::panics::quietly;
+use lease_core::format::LeaseFormat;
+use lease_core::profile::Formats;
 use model::external::External;
 
 /// A conversation in whose last line the engine and a real sanlock differ. The difference needs all of its lines.
@@ -62,6 +64,22 @@ const KNOWN: &[KnownDifference] = &[
     ),
 ];
 
+/// The same for sanlock 5.1.1, in addition.
+const KNOWN_OF_SANLOCK_5: &[KnownDifference] = &[
+    (
+        |case| {
+            case.mentions("convert shared")
+                && case.mentions(" exit")
+                && case.count_lines(&[" fails ", " errs ", " hangs "]) > 1
+        },
+        "If a client exits after a failed conversion, 5.1.1 reads the leader first, so a second fault hits another I/O",
+    ),
+    (
+        |case| case.real == "-" && case.lines.last().is_some_and(|line| line.contains(" index ")),
+        "The daemon of 5.1.1 has no resource index and does not answer, but the engine keeps one",
+    ),
+];
+
 impl Disagreement {
     /// Returns whether any line of the conversation contains this text.
     fn mentions(&self, words: &str) -> bool {
@@ -77,9 +95,13 @@ impl Disagreement {
 /// Draws the conversation of a seed, and compares all answers and the disk at its end. If they differ, removes the
 /// lines that are not needed for that, and adds the reason if the difference is a known one. `None`: they agree.
 pub fn compare(seed: u64, real: &External) -> Option<Disagreement> {
-    let mut lines = Subject::of(seed).drawn(seed);
-    lines.push("disk all =".to_owned());
-    let mut found = first_disagreement(seed, &lines, real)?;
+    compare_leases(seed, LeaseFormat::Sanlock3, real)
+}
+
+/// Does what [`compare`] does, with any kind of lease that the `real` programs can use.
+pub fn compare_leases(seed: u64, format: LeaseFormat, real: &External) -> Option<Disagreement> {
+    let mut lines = drawn_with(format, seed);
+    let mut found = first_disagreement(seed, format, &lines, real)?;
     lines.truncate(found.lines.len());
     // Try to remove each line but the last.
     for index in (0..lines.len() - 1).rev() {
@@ -91,7 +113,7 @@ pub fn compare(seed: u64, real: &External) -> Option<Disagreement> {
         // The shorter conversation must still differ first in its last line, and with the same answers, unless that
         // line shows the disk.
         if may_go
-            && let Some(other) = first_disagreement(seed, &fewer, real)
+            && let Some(other) = first_disagreement(seed, format, &fewer, real)
             && other.lines.len() == fewer.len()
             && (other.lines[fewer.len() - 1].starts_with("disk")
                 || (&other.engine, &other.real) == (&found.engine, &found.real))
@@ -99,20 +121,23 @@ pub fn compare(seed: u64, real: &External) -> Option<Disagreement> {
             (lines, found) = (fewer, other);
         }
     }
-    found.reason = KNOWN.iter().find(|(is_meant, _)| is_meant(&found)).map(|(_, reason)| *reason);
+    let newer = if profile_like(real) == ProfileName::Sanlock51 { KNOWN_OF_SANLOCK_5 } else { &[] };
+    found.reason = newer.iter().chain(KNOWN).find(|(is_meant, _)| is_meant(&found)).map(|(_, reason)| *reason);
     Some(found)
+}
+
+/// Returns the profile under which the engine should behave like the `real` programs.
+fn profile_like(real: &External) -> ProfileName {
+    if real.0.formats() >= Formats::Sanlock5 { ProfileName::Sanlock51 } else { ProfileName::Sanlock385 }
 }
 
 /// Carries out the `drawn` lines with the engine and with a real sanlock, and returns the first answer that differs,
 /// with the lines up to it. `seed` only labels the result. `None`: all answers are equal.
-fn first_disagreement(seed: u64, drawn: &[String], real: &External) -> Option<Disagreement> {
+fn first_disagreement(seed: u64, format: LeaseFormat, drawn: &[String], real: &External) -> Option<Disagreement> {
     let mut lines = Vec::new();
+    let profile = profile_like(real);
     // `None` selects the engine.
-    let both = answers(drawn, ProfileName::Sanlock385, None).zip(answers_or_crashes(
-        drawn,
-        ProfileName::Sanlock385,
-        Some(real),
-    ));
+    let both = answers_with(format, drawn, profile, None).zip(answers_or_crashes(format, drawn, profile, Some(real)));
     for (line, (engine, real)) in drawn.iter().zip(both) {
         let (has_crashed, real) = (real.is_err(), real.unwrap_or_else(|why| why));
         if engine != real {
@@ -127,21 +152,32 @@ fn first_disagreement(seed: u64, drawn: &[String], real: &External) -> Option<Di
     None
 }
 
-/// Carries out the lines that [`Subject::drawn`] has returned, with the `real` programs or else the engine, and returns
+/// Carries out the lines that [`drawn_with`] has returned, with the `real` programs or else the engine, and returns
 /// the answer to each. After a crash, the answer is the message of the crash.
 pub fn answers(drawn: &[String], profile: ProfileName, real: Option<&External>) -> impl Iterator<Item = String> {
-    answers_or_crashes(drawn, profile, real).map(|reply| reply.unwrap_or_else(|why| why))
+    answers_with(LeaseFormat::Sanlock3, drawn, profile, real)
+}
+
+/// Does what [`answers`] does, with any kind of lease.
+pub fn answers_with(
+    format: LeaseFormat,
+    drawn: &[String],
+    profile: ProfileName,
+    real: Option<&External>,
+) -> impl Iterator<Item = String> {
+    answers_or_crashes(format, drawn, profile, real).map(|reply| reply.unwrap_or_else(|why| why))
 }
 
 /// Carries out drawn lines with the `real` programs or else the engine. Returns the answer to each line, or the message
 /// of a crash as an error.
 fn answers_or_crashes(
+    format: LeaseFormat,
     drawn: &[String],
     profile: ProfileName,
     real: Option<&External>,
 ) -> impl Iterator<Item = Result<String, String>> {
     let areas = Areas { offset: MIB, ..Areas::default() };
-    let mut engines = quietly(|| Engines::with_daemons(profile, real, areas.clone()));
+    let mut engines = quietly(|| Engines::with_daemons(profile, format, real, areas.clone()));
     drawn.iter().map(move |text| {
         // A drawn line has no recorded answer. The `?` stands in for one, so that the answer is waited for.
         let line = Line::read(&text.replace(" =", " = ?"), &areas).unwrap_or_else(|error| panic!("{error}"));

@@ -3,8 +3,8 @@
 //! then resources. All offsets are in bytes.
 
 use super::command::{IO_TIMEOUT, MIB, name};
-use lease_core::api::{IoResult, Output, ReadData};
-use lease_core::format::{self, Bitmap, DeltaLease, Geometry, HostBlock, Leader, Name};
+use lease_core::api::{IoResult, Order, Output, ReadData, errno};
+use lease_core::format::{self, Bitmap, DeltaLease, Geometry, HostBlock, Leader, LeaseFormat, Name};
 use sim_disk::Platter;
 use std::ops::Range;
 use std::sync::Arc;
@@ -12,20 +12,20 @@ use std::sync::Arc;
 /// The number of sectors, each of 512 bytes. No conversation reaches the end.
 const SECTORS: u64 = 1 << 31;
 
-/// A disk that is addressed in bytes, and on which every I/O ends at once.
-pub(super) struct Disk(Platter);
+/// A disk that is addressed in bytes, and on which every I/O ends at once, and the kind of its leases.
+pub(super) struct Disk(Platter, LeaseFormat);
 
 impl Disk {
     /// Returns a disk with an empty lockspace at its start.
-    pub(super) fn new() -> Disk {
-        let mut disk = Disk(Platter::new(512, SECTORS));
+    pub(super) fn new(format: LeaseFormat) -> Disk {
+        let mut disk = Disk(Platter::new(512, SECTORS), format);
         disk.format_lockspace(name("LS"), 0);
         disk
     }
 
     /// Formats a lockspace at this offset: writes the whole area, and then its first sector.
     pub(super) fn format_lockspace(&mut self, space: Name, offset: u64) {
-        let (area, first) = format::init::lockspace(Geometry::S512A1M, space, IO_TIMEOUT as u16);
+        let (area, first) = format::init::lockspace_as(self.1, Geometry::S512A1M, space, IO_TIMEOUT as u16);
         self.0.write(offset / 512, &area);
         self.write(offset, first);
     }
@@ -34,7 +34,7 @@ impl Disk {
     pub(super) fn format(&mut self, (space, resource): (Name, Name), offset: u64, geometry: Geometry) {
         self.erase(offset..offset + geometry.align());
         // The 0 lets all host ids take part.
-        self.write_runs(offset, geometry, &format::init::resource(geometry, space, resource, 0));
+        self.write_runs(offset, geometry, &format::init::resource_as(self.1, geometry, space, resource, 0));
     }
 
     /// Writes runs of equal sectors from this offset on, each given as a count and the content. Skips empty sectors.
@@ -83,13 +83,19 @@ impl Disk {
         self.write(sector, forged);
     }
 
-    /// Carries out a read or a write of a daemon at once, and returns its result.
-    pub(super) fn serve(&mut self, io: &Output) -> IoResult {
+    /// Carries out an I/O of a daemon at once, and returns its result.
+    pub(super) fn serve(&mut self, io: &Order) -> IoResult {
         match *io {
-            Output::Read { offset, length, .. } => {
+            Order::Output(Output::Read { offset, length, .. }) => {
                 IoResult::Read(ReadData { unit: 512, runs: self.0.runs(offset / 512, length / 512) })
             }
-            Output::Write { offset, length, ref bytes, .. } => {
+            // The command covers one sector of the disk.
+            Order::CompareAndWrite { length: 513.., .. } => IoResult::Failed(errno::UNSUPPORTED),
+            Order::CompareAndWrite { offset, ref expected, .. } if self.sector(offset) != format::trimmed(expected) => {
+                IoResult::Failed(errno::MISCOMPARE)
+            }
+            Order::CompareAndWrite { offset, length, ref bytes, .. }
+            | Order::Output(Output::Write { offset, length, ref bytes, .. }) => {
                 self.erase(offset..offset + length);
                 for (at, sector) in (offset..offset + length).step_by(512).zip(bytes.chunks(512)) {
                     self.write(at, format::trimmed(sector));

@@ -6,8 +6,11 @@
 //! `S2` their names after a rename. `wait` lets seconds pass, and `disk` shows what is on disk. `told` asks for the
 //! answer to an earlier request, `fate` whether a signal has ended a client, and `hears` which events it has received.
 
+mod marks;
+
 use super::command::Client;
 use crate::file::random::RandomStream;
+use lease_core::format::LeaseFormat;
 
 /// The main subject of a conversation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -53,9 +56,13 @@ impl Subject {
 
     /// Draws the lines of a conversation, without answers. Lines that end with ` =` need an answer.
     pub fn drawn(self, seed: u64) -> Vec<String> {
+        self.drawn_with(LeaseFormat::Sanlock3, seed)
+    }
+
+    /// Draws the lines of a conversation for this kind of lease.
+    fn drawn_with(self, format: LeaseFormat, seed: u64) -> Vec<String> {
         let mut dice = RandomStream::new(seed, self.title());
-        let mut generator =
-            Generator { dice: &mut dice, lines: Vec::new(), renamed: [false; 2], away: [false; 3], nowait: false };
+        let mut generator = Generator::new(&mut dice, format);
         match self {
             Subject::Holds => generator.draw_holds(),
             Subject::Index => generator.draw_index(),
@@ -66,6 +73,24 @@ impl Subject {
         }
         generator.lines
     }
+}
+
+/// Draws the conversation of a seed for this kind of lease, with a look at the whole disk at its end. With the formats
+/// of sanlock 5, one in ten is about silent hosts and dead marks.
+pub fn drawn_with(format: LeaseFormat, seed: u64) -> Vec<String> {
+    let mut lines = match format {
+        LeaseFormat::Sanlock5 { .. } if seed % 10 == 9 => {
+            let mut dice = RandomStream::new(seed, "marks");
+            let mut generator = Generator::new(&mut dice, format);
+            generator.draw_marks();
+            generator.lines
+        }
+        // 5.1.1 has no resource index.
+        LeaseFormat::Sanlock5 { .. } if Subject::of(seed) == Subject::Index => Subject::Holds.drawn_with(format, seed),
+        _ => Subject::of(seed).drawn_with(format, seed),
+    };
+    lines.push("disk all =".to_owned());
+    lines
 }
 
 /// Draws the lines of one conversation.
@@ -80,9 +105,14 @@ struct Generator<'a> {
     away: [bool; 3],
     /// Whether all acquires and conversions get the option `nowait`, so that none waits for an owner that may be dead.
     nowait: bool,
+    format: LeaseFormat,
 }
 
-impl Generator<'_> {
+impl<'a> Generator<'a> {
+    fn new(dice: &'a mut RandomStream, format: LeaseFormat) -> Generator<'a> {
+        Generator { dice, lines: Vec::new(), renamed: [false; 2], away: [false; 3], nowait: false, format }
+    }
+
     /// Draws one of these words.
     fn one_of<'b>(&mut self, words: &[&'b str]) -> &'b str {
         words[self.dice.below(words.len() as u64) as usize]
@@ -300,6 +330,8 @@ impl Generator<'_> {
     /// Adds a command of `client` during which one or two of its first `ios` I/Os go wrong. Then heals the host, and
     /// asks for the answer.
     fn draw_command_with_faults(&mut self, client: &str, command: &str, ios: u64) {
+        // Without a ballot, a command has fewer I/Os.
+        let ios = if self.format.is_caw() { ios / 2 + 1 } else { ios };
         for _ in 0..1 + u64::from(self.dice.one_in(4)) {
             let (trouble, nth) = (self.one_of(&["fails", "errs", "hangs"]), 1 + self.dice.below(ios));
             self.push_action(&format!("{client} {trouble} {nth}"));
@@ -315,7 +347,7 @@ impl Generator<'_> {
     /// resource.
     fn draw_faults(&mut self) {
         // The start: perhaps an index, and perhaps clients `h` and `a` acquire the resource.
-        let has_index = self.dice.one_in(5);
+        let has_index = self.dice.one_in(5) && self.format == LeaseFormat::Sanlock3;
         let mode = self.one_of(&["", " lvb", " shared", " shared"]);
         if has_index {
             self.push_question("x index format room 3");

@@ -8,11 +8,11 @@ use super::text::{self, calls_text, event_text, listed, resource_text};
 use crate::file::behaviours::Behaviours;
 use crate::file::profile::ProfileName;
 use lease_core::api::{ReceivedEvent, Request};
-use lease_core::format::{Geometry, HostEvent};
+use lease_core::format::{Geometry, HostEvent, LeaseFormat};
 use model::external::External;
 use std::collections::BTreeSet;
 
-/// Returns which of a line's two expected answers applies to this profile: 0 for that of sanlock 3.8.5, 1 for that of
+/// Returns which of a line's two expected answers applies to this profile: 0 for that of sanlock, 1 for that of
 /// the hardened engine.
 pub(super) const fn answer_column(profile: ProfileName) -> usize {
     match profile {
@@ -32,14 +32,19 @@ pub struct Engines {
 impl Engines {
     /// Creates three engines that have joined the lockspace, and formats two resources. No real programs take part.
     pub fn new(profile: ProfileName, areas: Areas) -> Engines {
-        Engines::with_daemons(profile, None, areas)
+        Engines::with_daemons(profile, LeaseFormat::Sanlock3, None, areas)
     }
 
     /// Creates three daemons that have joined the lockspace, and formats two resources. `real`: the programs to run
     /// instead of the engine, if any.
-    pub(super) fn with_daemons(profile: ProfileName, real: Option<&External>, areas: Areas) -> Engines {
+    pub(super) fn with_daemons(
+        profile: ProfileName,
+        format: LeaseFormat,
+        real: Option<&External>,
+        areas: Areas,
+    ) -> Engines {
         let (engine, _) = Behaviours::default().profiles(profile);
-        let mut bench = Bench::joined(engine, real);
+        let mut bench = Bench::joined(engine, format, real);
         for word in ["R1", "R2"] {
             let (resource, place) = areas.resource(word);
             bench.disk.format((name("LS"), resource), place.offset, Geometry::S512A1M);
@@ -150,7 +155,7 @@ impl Engines {
                 bench.disk.write(*at, Default::default());
                 String::new()
             }
-            Step::LookAtAll => text::disk_text(bench.disk.sectors(), areas),
+            Step::LookAtAll => text::disk_text(bench.disk.sectors(), areas, self.profile == ProfileName::Sanlock51),
             Step::Fate(client) => bench.client_state(client.host(), client.id()).to_owned(),
             Step::Look(place) => resource_text(&HOST_IDS, |at| bench.disk.sector(place.offset + at)),
             Step::LookAtHost(id) => calls_text(&bench.disk.sector((id.0 - 1) * 512)),

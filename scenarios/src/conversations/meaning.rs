@@ -62,7 +62,11 @@ fn io_in_words(word: &str) -> String {
     let Some((area, sectors)) = word.get(1..).and_then(|rest| rest.split_once('.')) else {
         return word.strip_suffix('s').map_or("does nothing more".to_owned(), |seconds| format!("waits {seconds} s"));
     };
-    let verb = if word.starts_with('w') { "writes" } else { "reads" };
+    let verb = match word.chars().next() {
+        Some('w') => "writes",
+        Some('c') => "compares and writes",
+        _ => "reads",
+    };
     match sectors.split_once('+') {
         Some((first, count)) => format!("{verb} {count} sectors, from {}", place_in_words(area, first)),
         None => format!("{verb} {}", place_in_words(area, sectors)),

@@ -7,6 +7,9 @@
 //!
 //! The test `interop conversations` repeats the conversations with the real daemon, and records new ones. Those
 //! with faults need a simulated disk: the test `real_sanlock` records them.
+//!
+//! The conversations with sanlock 5.1.1 are a list of their own, which the profile `sanlock_5_1` must repeat. Their
+//! titles begin with the kind of lease.
 
 mod bench;
 mod command;
@@ -20,8 +23,8 @@ mod text;
 mod timelines;
 
 pub use command::{Areas, BadLine, Client, HOST_IDS, IO_TIMEOUT, Issuer, Line, Step, Trouble};
-pub use compare::{Disagreement, answers, compare};
-pub use drawn::Subject;
+pub use compare::{Disagreement, answers, answers_with, compare, compare_leases};
+pub use drawn::{Subject, drawn_with};
 pub use engines::Engines;
 pub use exchange::Exchange;
 pub(crate) use text::{answer_in_words, sector_text};
@@ -31,6 +34,7 @@ pub use timelines::{broken_timelines, broken_timelines_in, broken_timelines_with
 use crate::file::profile::ProfileName;
 use crate::run::panics::quietly;
 use engines::answer_column;
+use lease_core::format::LeaseFormat;
 use model::external::External;
 use std::fmt;
 
@@ -40,6 +44,18 @@ const FILES: [(&str, &str); 4] = [
     ("drawn.txt", include_str!("../../conversations/drawn.txt")),
     ("faults.txt", include_str!("../../conversations/faults.txt")),
     ("rare.txt", include_str!("../../conversations/rare.txt")),
+];
+
+/// The conversations with sanlock 5.1.1.
+const FILE_OF_SANLOCK_5: (&str, &str) = ("sanlock-5.txt", include_str!("../../conversations/sanlock-5.txt"));
+
+/// The kinds of lease, by their names in titles and on the command line.
+pub const LEASES: [(&str, LeaseFormat); 5] = [
+    ("sanlock-3", LeaseFormat::Sanlock3),
+    ("classic", LeaseFormat::Sanlock5 { caw: false, timeout: true }),
+    ("classic-no-timeout", LeaseFormat::Sanlock5 { caw: false, timeout: false }),
+    ("caw", LeaseFormat::Sanlock5 { caw: true, timeout: true }),
+    ("caw-no-timeout", LeaseFormat::Sanlock5 { caw: true, timeout: false }),
 ];
 
 /// A file has this in place of an answer of 3.8.5 that the engine is known not to give. Only the hardened profile goes
@@ -81,10 +97,20 @@ impl fmt::Display for Different {
     }
 }
 
-/// Returns all recorded conversations. Each begins at a line with `== ` and its title, and ends before the next one.
+/// Returns the conversations that were recorded with sanlock 3.8.5.
 pub fn conversations() -> Vec<Conversation> {
+    conversations_in(&FILES)
+}
+
+/// Returns the conversations that were recorded with sanlock 5.1.1, on leases in its formats.
+pub fn conversations_of_sanlock_5() -> Vec<Conversation> {
+    conversations_in(&[FILE_OF_SANLOCK_5])
+}
+
+/// Returns the conversations in these files. Each begins at a line with `== ` and its title, and ends before the next.
+fn conversations_in(files: &[(&'static str, &'static str)]) -> Vec<Conversation> {
     let mut all = Vec::new();
-    for (file, text) in FILES {
+    for &(file, text) in files {
         let titles = text.match_indices("== ").filter(|(at, _)| *at == 0 || text.as_bytes()[at - 1] == b'\n');
         let starts = titles.map(|(at, _)| at).collect::<Vec<_>>();
         for (index, start) in starts.iter().enumerate() {
@@ -98,10 +124,22 @@ pub fn conversations() -> Vec<Conversation> {
 }
 
 impl Conversation {
+    /// Returns the kind of lease on the conversation's disk: the one with which the title begins, or that of sanlock 3.
+    fn format(&self) -> LeaseFormat {
+        let first_word = self.title.split(' ').next();
+        LEASES.into_iter().find(|(name, _)| Some(*name) == first_word).map_or(LeaseFormat::Sanlock3, |(_, it)| it)
+    }
+
+    /// Returns the profiles whose answers the conversation states: that of the release which gave them, and hardened.
+    pub fn profiles(&self) -> [ProfileName; 2] {
+        let is_old = self.format() == LeaseFormat::Sanlock3;
+        [if is_old { ProfileName::Sanlock385 } else { ProfileName::Sanlock51 }, ProfileName::Hardened]
+    }
+
     /// Returns whether the conversation is from a file with faults of the disk, so that it cannot be repeated with
     /// daemons on a real file.
     pub fn needs_simulated_disk(&self) -> bool {
-        matches!(self.file, "faults.txt" | "rare.txt")
+        matches!(self.file, "faults.txt" | "rare.txt" | "sanlock-5.txt")
     }
 
     /// Returns whether the conversation has a line at which the engine is known not to give the answer of 3.8.5.
@@ -144,7 +182,7 @@ impl Conversation {
 
     /// Repeats the conversation with a `real` sanlock, and returns each line with its answers.
     pub fn hold_with(&self, real: &External) -> Vec<Exchange> {
-        self.exchanges(ProfileName::Sanlock385, Some(real))
+        self.exchanges(self.profiles()[0], Some(real))
     }
 
     /// Repeats the conversation with the engine or with `real` programs, and returns each line with its answers. Stops
@@ -158,7 +196,8 @@ impl Conversation {
             |line: &Line| line.answers.as_ref().is_none_or(|answers| answers[answer_column(profile)] != OTHER);
         for (number, line) in self.lines(&areas).take_while(|(_, line)| has_known_answer(line)) {
             let found = quietly(|| {
-                engines.get_or_insert_with(|| Engines::with_daemons(profile, real, areas.clone())).carry_out(&line)
+                let start = || Engines::with_daemons(profile, self.format(), real, areas.clone());
+                engines.get_or_insert_with(start).carry_out(&line)
             });
             let has_crashed = found.is_err();
             let expected = line.answers.as_ref().map(|answers| answers[answer_column(profile)].clone());

@@ -9,11 +9,14 @@
 
 use super::command::{Areas, MIB};
 use lease_core::Refusal;
-use lease_core::api::{Answer, HostState, IndexOperation, Mode, Output, Request};
+use lease_core::api::{Answer, HostState, IndexOperation, Mode, Order, Output, Request};
 use lease_core::format::{DeltaLease, HostBlock, Leader, Name, RequestRecord, Sector, SectorKind, magic};
 use lease_core::numbers::{HostId, Span, Time};
 use std::fmt::Write as _;
 use std::sync::Arc;
+
+/// Bytes of a request record that have a meaning.
+const REQUEST_FIELDS: usize = 20;
 
 /// Returns an answer as the conversation files write it. A refusal is its result code, and a success without data is
 /// `0`. `request` is the request that is answered, if it is known.
@@ -46,14 +49,19 @@ pub(super) fn answer_text(request: Option<&Request>, answer: &Result<Answer, Ref
 }
 
 /// Describes a sequence of I/Os: `r1.0+2048` reads 2,048 sectors from sector 0 of area 1, and `w1.2` writes only sector
-/// 2 of that area. `3s` is a pause of at least three seconds, and less than four. A dash: there are no I/Os.
-pub(super) fn ios_text(ios: &[(Time, Output)]) -> String {
+/// 2 of that area. `c1.0` is a compare-and-write. `3s` is a pause of at least three seconds, and less than four. A
+/// dash: there are no I/Os.
+pub(super) fn ios_text(ios: &[(Time, Order)]) -> String {
     let mut words = Vec::new();
     for (index, (at, io)) in ios.iter().enumerate() {
-        let (Output::Read { offset, length, .. } | Output::Write { offset, length, .. }) = io else { continue };
+        let (letter, offset, length) = match io {
+            Order::Output(Output::Read { offset, length, .. }) => ('r', offset, length),
+            Order::Output(Output::Write { offset, length, .. }) => ('w', offset, length),
+            Order::CompareAndWrite { offset, length, .. } => ('c', offset, length),
+            _ => continue,
+        };
         let pause = at.since(ios[index.saturating_sub(1)].0).micros() / Span::SECOND.micros();
         words.extend((pause > 0).then(|| format!("{pause}s")));
-        let letter = if matches!(io, Output::Read { .. }) { 'r' } else { 'w' };
         let sectors = if *length == 512 { String::new() } else { format!("+{}", length / 512) };
         words.push(format!("{letter}{}.{}{sectors}", offset / MIB, offset % MIB / 512));
     }
@@ -130,6 +138,9 @@ fn leader_text(leader: &Leader) -> String {
     if flags & Leader::SHORT_HOLD != 0 {
         text.push_str(" short");
     }
+    if leader.is_caw() {
+        text.push_str(" caw");
+    }
     text
 }
 
@@ -188,8 +199,9 @@ pub(crate) fn sector_text(kind: SectorKind, bytes: &[u8]) -> String {
         // A delta lease has the layout of a leader, with the name of its host in `resource_name`.
         (_, (magic::DELTA, Leader { resource_name, owner_generation, timestamp, .. })) => {
             format!(
-                "{resource_name}, generation {owner_generation}, {}",
-                if timestamp.is_free() { "free" } else { "held" }
+                "{resource_name}, generation {owner_generation}, {}{}",
+                if timestamp.is_free() { "free" } else { "held" },
+                if DeltaLease::peek(bytes).1.is_marked_dead() { ", marked dead" } else { "" }
             )
         }
         (_, (magic::CLEARED, leader)) => format!("cleared {}", leader_text(&leader)),
@@ -202,8 +214,12 @@ pub(crate) fn sector_text(kind: SectorKind, bytes: &[u8]) -> String {
 }
 
 /// Describes all `sectors` of a conversation's disk, each given with its byte offset. Leaves out host ids that were
-/// never owned, and empty blocks.
-pub(super) fn disk_text<'a>(sectors: impl Iterator<Item = (u64, &'a [u8])>, areas: &Areas) -> String {
+/// never owned, and empty blocks. `is_sanlock_5`: whether the daemons are of that release, or behave like it.
+pub(super) fn disk_text<'a>(
+    sectors: impl Iterator<Item = (u64, &'a [u8])>,
+    areas: &Areas,
+    is_sanlock_5: bool,
+) -> String {
     let describe = |(offset, bytes): (u64, &[u8])| {
         let (area, sector) = (offset / MIB, offset % MIB / 512);
         // Area 0 is the lockspace. For it and for the index, `Unused` lets `sector_text` go by the content. A resource
@@ -212,6 +228,11 @@ pub(super) fn disk_text<'a>(sectors: impl Iterator<Item = (u64, &'a [u8])>, area
             _ if area == 0 && Leader::peek(bytes).1.owner_id == HostId::NONE => return None,
             _ if area == 0 || area == areas.index().offset / MIB => SectorKind::Unused,
             0 => SectorKind::Leader,
+            // 5.1.1 leaves old memory contents after the fields of a request record.
+            1 if is_sanlock_5 => {
+                let fields = &bytes[..bytes.len().min(REQUEST_FIELDS)];
+                return Some(format!("area {area} sector 1: {}", sector_text(SectorKind::Unused, fields)));
+            }
             2..2002 if HostBlock::peek(bytes).1 == HostBlock::default() => return None,
             2..2002 => SectorKind::HostBlock(HostId(sector - 1)),
             _ => SectorKind::Unused,

@@ -23,7 +23,9 @@ use model::checker::plan::Plan;
 use model::checker::search::Order;
 use reports::outcome;
 use reports::results::{CampaignVerdict, Expectation};
-use scenarios::conversations::{Conversation, Different, broken_timelines_in, conversations};
+use scenarios::conversations::{
+    Conversation, Different, broken_timelines_in, conversations, conversations_of_sanlock_5,
+};
 use scenarios::{ProfileName, Scenario, map_in_parallel};
 use std::collections::BTreeMap;
 use std::mem::discriminant;
@@ -274,13 +276,14 @@ impl<'a> Gate<'a> {
         self.store_verdict(GateCheck::of_campaign(generated.subject_of(&mut judged), judged));
     }
 
-    /// Gives the commands of each recorded conversation to the engine, as `sanlock_3_8_5` and as `hardened`, and keeps
+    /// Gives the commands of each recorded conversation to the engine, as the sanlock that answered and as `hardened`, and keeps
     /// the answers that differ from the recorded ones.
     fn check_conversations(&mut self) {
         self.progress.set_step("recorded conversations".to_owned());
         let ask =
-            |conversation: Conversation| ProfileName::ENGINES.map(|profile| conversation.ask_engine(profile).err());
-        let answers = map_in_parallel(conversations().into_iter(), self.options.jobs, &interrupt::may_begin, ask);
+            |conversation: Conversation| conversation.profiles().map(|profile| conversation.ask_engine(profile).err());
+        let all = [conversations(), conversations_of_sanlock_5()].concat();
+        let answers = map_in_parallel(all.into_iter(), self.options.jobs, &interrupt::may_begin, ask);
         // There is one optional difference for each conversation and engine.
         self.findings.different.extend(answers.into_iter().flatten().flatten().map(|different| *different));
     }

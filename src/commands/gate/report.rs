@@ -18,7 +18,7 @@ use lease_core::printable::shown;
 use reports::account::Account;
 use reports::results::CheckResult;
 use reports::{outcome, table};
-use scenarios::conversations::{Conversation, Different, conversations};
+use scenarios::conversations::{Conversation, Different, conversations, conversations_of_sanlock_5};
 use scenarios::seed_of_generated;
 use std::fmt::Write as _;
 use std::path::Path;
@@ -44,6 +44,7 @@ pub(super) fn green(
     let all = conversations();
     let (all, partly) = (all.len(), all.into_iter().filter(Conversation::has_known_difference).count());
     let _ = writeln!(text, "The engine answered {all} conversations as sanlock 3.8.5 did, {partly} only in part.");
+    let _ = writeln!(text, "It answered {} conversations as sanlock 5.1.1 did.", conversations_of_sanlock_5().len());
     if extra_runs > 0 {
         let _ = writeln!(text, "A further search found no violation in {}.", counted(extra_runs, "run"));
     }
