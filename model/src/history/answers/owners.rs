@@ -72,7 +72,8 @@ fn may_have_lived((host_id, generation): Instance, resource: ResourceIx, case: &
     let Some(record) = ledger.last_record(lockspace, host_id) else { return true };
     // The owner has been replaced, or has left. It may have lived if that happened only after the request.
     if record.generation != generation {
-        return record.born >= asked;
+        // A late dead mark puts an earlier generation back, and says nothing about this one.
+        return record.born >= asked || record.generation < generation && record.marked <= at;
     }
     if record.timestamp.is_free() {
         return record.at >= asked;
