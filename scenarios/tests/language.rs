@@ -60,7 +60,8 @@ fn event(verb: &Verb) -> Place {
         Group::HostedEngine => "[[vm]]\n[hosted_engine]\nvm = 'vm1'",
         _ => "[[vm]]\n[[index]]",
     };
-    let before = format!("{needs}\n[expect]\nbeyond = {}", verb.is_beyond());
+    // No other event fences the host that a dead mark is for.
+    let before = format!("{needs}\n[expect]\nbeyond = {}", verb.is_beyond() || verb.name == "mark-dead");
     let mut place =
         Place::new(&before, "[[event]]", &[("at", "'1s'"), ("host", "'A'"), ("do", &format!("'{}'", verb.name))]);
     let is_needed = |row: &&Row| row.missing == Missing::Required || matches!(row.key, "effect" | "answer");

@@ -29,6 +29,17 @@ impl Cast<'_> {
         let skip = table.number("skip", Range::new(0, 1_000_000))?.map_or(0, |found| found.value as u32);
         let io_faults = Fault::ALL.iter().filter(|fault| fault.trigger() == Trigger::Io);
         let io_faults = io_faults.map(|fault| (fault.id(), *fault)).collect::<Vec<_>>();
+        // The largest areas have 2,048 sectors.
+        let cut = table.number("cut", Range::new(1, 2_047))?.map(|found| found.value);
+        let tail = table.durations("tail")?.map(|found| found.value);
+        if cut.is_some() || tail.is_some() {
+            return Ok(Command::Io {
+                write: write.value,
+                area,
+                fate: read_split(table, write.value, cut, tail)?,
+                skip,
+            });
+        }
         // `outcome` names a fault. Without it, the event must state both times.
         let fate = match table.word("outcome", &io_faults)? {
             Some(found) if found.value.beyond() && !self.beyond => {
@@ -36,7 +47,6 @@ impl Cast<'_> {
                 return Err(table.error(found.at, "outcome", expected, found.value));
             }
             Some(found) => IoOutcome::Struck(found.value),
-            None if table.has("cut") || table.has("tail") => read_split(table, write.value)?,
             None => {
                 let effect = table.durations("effect")?;
                 let answer = table.durations("answer")?;
@@ -52,17 +62,21 @@ impl Cast<'_> {
 }
 
 /// Reads the keys of a read that the disk serves in two pieces. `write`: whether the event is about a write.
-fn read_split(table: &mut Reader<'_>, write: bool) -> Read<IoOutcome> {
+fn read_split(table: &mut Reader<'_>, write: bool, cut: Option<u64>, tail: Option<Range>) -> Read<IoOutcome> {
     if write {
         return Err(table.error(table.at(), "io", "\"read\" with cut and tail", "\"write\""));
     }
-    // The largest areas have 2,048 sectors.
-    let Some(cut) = table.number("cut", Range::new(1, 2_047))? else {
+    let Some(cut) = cut else {
         return Err(table.error(table.at(), "cut", "the sector at which the tail begins", "nothing"));
     };
-    let mut time = |key| match table.durations(key)? {
-        Some(found) => Ok(found.value),
-        None => Err(table.error(table.at(), key, "a duration, for a cut needs effect, tail and answer", "nothing")),
-    };
-    Ok(IoOutcome::Split { cut: cut.value, head: time("effect")?, tail: time("tail")?, answer: time("answer")? })
+    let head = table.durations("effect")?.map(|found| found.value);
+    let answer = table.durations("answer")?.map(|found| found.value);
+    let expected = "a duration, for a cut needs effect, tail and answer";
+    let time = |key, time: Option<Range>| time.ok_or_else(|| table.error(table.at(), key, expected, "nothing"));
+    Ok(IoOutcome::Split {
+        cut,
+        head: time("effect", head)?,
+        tail: time("tail", tail)?,
+        answer: time("answer", answer)?,
+    })
 }
