@@ -69,10 +69,10 @@ const KNOWN_OF_SANLOCK_5: &[KnownDifference] = &[
     (
         |case| {
             case.mentions("convert shared")
-                && case.mentions(" exit")
+                && (case.mentions(" exit") || case.count_lines(&["convert shared"]) > 1)
                 && case.count_lines(&[" fails ", " errs ", " hangs "]) > 1
         },
-        "If a client exits after a failed conversion, 5.1.1 reads the leader first, so a second fault hits another I/O",
+        "After a failed conversion, 5.1.1 reads the leader before it frees it, so a second fault hits another I/O",
     ),
     (
         |case| case.real == "-" && case.lines.last().is_some_and(|line| line.contains(" index ")),
