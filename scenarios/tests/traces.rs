@@ -23,6 +23,7 @@ fn written(name: &str, profile: ProfileName, seed: u64) -> (Trace, String) {
 fn every_story_is_replayed_to_the_byte() {
     // The scenarios alternate between the profiles. To run both would only take twice as long.
     for (scenario, profile) in catalogue().iter().zip(ProfileName::ENGINES.into_iter().cycle()) {
+        let profile = if profile == ProfileName::Hardened { profile } else { scenario.sanlock_profile() };
         let case = Case::new(scenario, profile, 1);
         let (outcome, trace) = record(&case);
         let text = trace.to_string();

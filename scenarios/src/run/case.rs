@@ -193,7 +193,9 @@ fn draw_hosts(scenario: &Scenario, profile: ProfileName, seed: u64) -> (Vec<Host
         let own_profile = plan.profile.unwrap_or(profile);
         let release = plan.release.filter(|_| plan.profile.is_none() && profile.is_sanlock());
         let (mut engine, wdmd) = scenario.behaviours.profiles(release.unwrap_or(own_profile));
-        if plan.release == Some(ProfileName::Sanlock385) && !own_profile.is_sanlock() {
+        // A scenario that says nothing of sanlock 5 may use its version numbers as unknown ones.
+        let is_old = plan.release == Some(ProfileName::Sanlock385) || !scenario.needs_sanlock_5();
+        if is_old && !own_profile.is_sanlock() {
             engine.formats = Formats::Sanlock3;
         }
         hosts.push(HostSetup {

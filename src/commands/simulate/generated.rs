@@ -21,7 +21,7 @@ pub(super) struct GeneratedArguments {
     /// Let each seed draw its own scenario, which has the name generated-SEED, and shrink the scenario of a violation
     #[arg(long, conflicts_with_all = ["scenarios", "root_causes", "keep_image"])]
     pub(super) generated: bool,
-    /// With --generated: draw the leases of sanlock 5, as generated5-SEED. --profile sanlock_5_1 implies this
+    /// With --generated: draw the leases of sanlock 5, as generated5-SEED. The profile sanlock_5_1 implies this
     #[arg(long = "sanlock-5", requires = "generated")]
     sanlock_5: bool,
     /// With --generated: write the shrunk scenario to this file instead of printing it
