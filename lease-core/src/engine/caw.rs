@@ -111,13 +111,14 @@ impl Acquire {
                 self.start_area_read(task, cx);
                 return Ok(());
             }
-            Err(Refusal::CawError) => {
+            // A device may also disappear between the write and its answer.
+            Err(why @ (Refusal::CawError | Refusal::NoDevice)) => {
                 cx.covered(Coverage::CommitUnknown);
                 return Err(match cx.config.profile.caw_unanswered {
-                    CawUnanswered::Left => AcquireOutcome::Refused(Refusal::CawError),
+                    CawUnanswered::Left => AcquireOutcome::Refused(why),
                     CawUnanswered::Resolved => {
                         let release = Release::new(self.token.clone(), None, Some(leader)).in_doubt();
-                        AcquireOutcome::Retracting(Refusal::CawError, Box::new(release))
+                        AcquireOutcome::Retracting(why, Box::new(release))
                     }
                 });
             }
