@@ -160,7 +160,8 @@ fn of_fault(fault: Fault) -> Name {
 }
 
 fn of_behaviour(point: WeakPoint) -> Name {
-    let meaning = format!("{}. The fix in the hardened engine: {}.", point.sentence(), point.fix);
+    let meaning =
+        format!("{}. Who has it: {}. The fix in the hardened engine: {}.", point.sentence(), point.scope(), point.fix);
     let advice = (!point.advice.is_empty()).then(|| point.advice.to_owned());
     let name = Name { advice, ..Name::new(Kind::Behaviour, point.behaviour, meaning) };
     match Scenario::named(point.scenario) {

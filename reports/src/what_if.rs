@@ -120,6 +120,9 @@ pub struct Column {
     pub is_enough: bool,
     /// Whether the settings have a `no_path_retry` with which the watchdog can reset hosts.
     pub can_reset_hosts: bool,
+    /// Whether leases have no timeout, so that those of a dead host stay blocked until it is fenced and marked dead.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub needs_fencing: bool,
     /// The share of the runs in which a host lost its leases.
     pub lost_leases: Estimate,
     /// The same share if the outage of an incident begins at its logged moment. `None`: there is no such outage.
@@ -152,6 +155,7 @@ impl Column {
             io_timeout: 0,
             is_enough: true,
             can_reset_hosts: false,
+            needs_fencing: false,
             lost_leases: Estimate::lost_leases(runs),
             lost_leases_at_logged_moment: None,
             killed: mean(|run| run.killed as f64),
@@ -210,6 +214,10 @@ pub struct Comparison {
     pub draws_moment: bool,
     /// `None`: the scenario has no outage for which there is advice.
     pub advice: Option<Recommendation>,
+    /// Paragraphs about the weak points and the price of the kinds of lease. Empty if all leases are those of sanlock 3,
+    /// and no choice names a kind.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub kinds_of_lease: Vec<String>,
     /// Two or more choices of settings.
     pub columns: Vec<Column>,
 }
@@ -288,18 +296,38 @@ impl Comparison {
     }
 
     /// Returns the index of the best column. `None`: none is clearly better, or none would have helped in the incident.
+    /// Leases without a timeout never win against those with one: their price shows only when a host dies.
     pub fn winner(&self) -> Option<usize> {
-        self.best().map(|(index, _)| index)
+        self.best().map(|(index, _)| index).filter(|index| !self.gives_up_timeout(&self.columns[*index]))
+    }
+
+    /// Whether the leases of a column have no timeout, while those of another column have one.
+    fn gives_up_timeout(&self, column: &Column) -> bool {
+        column.needs_fencing && self.columns.iter().any(|other| !other.needs_fencing)
     }
 
     /// Returns the words that mark a column as the best or as dangerous. `None`: it is neither.
     pub fn mark(&self, index: usize) -> Option<&'static str> {
         let danger = self.columns[index].can_reset_hosts.then_some("can reset hosts");
+        let danger = danger.or(self.gives_up_timeout(&self.columns[index]).then_some("needs fencing"));
         danger.or((self.winner() == Some(index)).then_some("best"))
     }
 
-    /// Says which choice of settings is best, without a full stop. If one can reset hosts, says so as well.
+    /// Says which choice of settings is best, without a full stop. If one can reset hosts, says so as well, and
+    /// likewise if one has no timeout.
     pub fn headline(&self) -> String {
+        let (answer, blocked) = (self.headline_of_figures(), "a dead host's leases stay blocked");
+        match self.best() {
+            Some((index, _)) if self.gives_up_timeout(&self.columns[index]) => format!("{answer}, but {blocked}"),
+            _ if self.columns.iter().any(|column| self.gives_up_timeout(column)) => {
+                format!("{answer}; without a timeout, {blocked}")
+            }
+            _ => answer,
+        }
+    }
+
+    /// Returns the headline without the price of leases that have no timeout.
+    fn headline_of_figures(&self) -> String {
         let things = self.things();
         let was_lucky = |column: &Column| column.lost_leases_at_logged_moment.is_some_and(|lost| lost.value == 0.0);
         let dangerous = self.columns.iter().find(|column| column.can_reset_hosts);

@@ -55,6 +55,9 @@ pub(crate) struct Arguments {
     /// Read the disk again and again, until interrupted
     #[arg(long, conflicts_with = "json")]
     watch: bool,
+    /// Describe each known weak point of the hosts' release of sanlock and kind of lease, with its advice
+    #[arg(long, conflicts_with = "tls")]
+    weak_points: bool,
     /// Print JSON
     #[arg(long)]
     json: bool,
@@ -227,6 +230,7 @@ fn examine(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
         }
         add_named_inputs(arguments, &mut hosts, sign_of_life)?;
         all_findings.extend(hosts.findings());
+        all_findings.extend(doctor::weak_points::findings(&disk, &hosts, arguments.weak_points));
         all_findings.sort();
         let status = words::status(&all_findings);
         // Print them.

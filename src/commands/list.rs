@@ -62,7 +62,7 @@ enum Table {
     Vms,
     /// Messages and result codes, and what they mean
     Messages,
-    /// What sanlock 3.8.5 does wrong, and what helps
+    /// What sanlock does wrong, and what helps
     WeakPoints,
     /// The findings that real daemons confirm
     Confirmed,

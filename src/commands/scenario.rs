@@ -57,7 +57,7 @@ pub(crate) struct Import {
     /// Where to write the scenario; by default to standard output, unless --report is given
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Also replay the incident under sanlock_3_8_5, and write a page about it: which VMs were down, why, and what
+    /// Also replay the incident under the profile of sanlock, and write a page about it: which VMs were down, why, and what
     /// would have helped
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,

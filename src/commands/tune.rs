@@ -6,6 +6,8 @@
 //! to the next owner. *Retries* are multipath's `no_path_retry`: how long it queues I/O without a path. fio is a
 //! benchmark for disks, and vdsm is oVirt's host agent.
 
+mod kinds;
+
 use crate::arguments::{Jobs, period, seconds};
 use crate::misuse::Misuse;
 use crate::progress::Progress;
@@ -14,6 +16,7 @@ use crate::selection::command_line;
 use clap::Args;
 use inputs::boot::USUAL_WATCHDOG;
 use inputs::{Collection, Extent, Source};
+use kinds::Kinds;
 use lease_core::printable::shown;
 use reports::table::columns;
 use std::fmt::Write as _;
@@ -78,6 +81,10 @@ pub(crate) struct Arguments {
     /// Run the engine as well, not only the formulas (with --outages; half a minute)
     #[arg(long, requires = "outages")]
     simulate: bool,
+    /// Also compare the kinds of lease of sanlock 5 by runs of the engine: classic and compare-and-write, with and without
+    /// a timeout
+    #[arg(long)]
+    leases: bool,
     #[command(flatten)]
     jobs: Jobs,
     /// List all outages, files and settings
@@ -169,6 +176,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     {
         screen.say(&simulated_losses(&answer, *rate, length, arguments.jobs.number())?)?;
     }
+    let kinds = arguments.leases.then(|| Kinds::run(&answer, &outages, arguments.jobs.number())).transpose()?;
+    let kinds_text = kinds.as_ref().map(Kinds::text).unwrap_or_default();
+    screen.say(&kinds_text)?;
 
     // Write the files.
     if let Some(csv) = csv {
@@ -180,13 +190,16 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         text["proven"] = answer.is_proven().into();
         text["other_causes"] = other_causes::described(&measurements.evidence).into();
         text["danger"] = danger.as_ref().map(|danger| danger.headline.clone()).into();
+        if let Some(kinds) = &kinds {
+            text["leases"] = serde_json::to_value(kinds).map_err(|error| Misuse::new(error.to_string()))?;
+        }
         let text = serde_json::to_string_pretty(&text).map_err(|error| Misuse::new(error.to_string()))?;
         json.write_text(&(text + "\n"))?;
     }
     if let Some(page) = page {
         let no_path_retry = arguments.no_path_retry.map(|own| own.count);
         let cluster = Cluster { hosts: arguments.hosts, machines: arguments.machines, no_path_retry };
-        let basis = other_causes + &basis;
+        let basis = other_causes + &basis + &kinds_text;
         let content = Page { answer: &answer, outages: &outages, cluster, seen: &basis, again: &command_line() };
         page.write_text(&content.text())?;
     }

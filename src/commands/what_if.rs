@@ -33,8 +33,8 @@ pub(crate) struct Arguments {
     /// A scenario file, also an imported one, or a name of the catalogue
     #[arg(value_name = "SCENARIO")]
     scenario: String,
-    /// One choice of settings: io_timeout, watchdog, kill_grace, no_path_retry, or any key of the manager. Repeat the
-    /// option for each choice. A single choice is compared with the scenario as it is
+    /// One choice of settings: io_timeout, watchdog, kill_grace, no_path_retry, leases (classic or caw), timeout (true or
+    /// false), or any key of the manager. Repeat the option for each choice. A single choice is compared with the scenario as it is
     #[arg(long, value_name = "KEY=VALUE,...", required = true)]
     set: Vec<Settings>,
     /// Let each outage of the scenario last this long, such as 143s
@@ -43,7 +43,8 @@ pub(crate) struct Arguments {
     /// The seeds to run with each choice. B is excluded; a single number N means 0..N
     #[arg(long, value_name = "A..B", value_parser = seeds, default_value = "0..1000")]
     seeds: Range<u64>,
-    /// The engine, in place of the one that the scenario names under [run] [default: sanlock_3_8_5]
+    /// The engine, in place of the one that the scenario names under [run] [default: sanlock_3_8_5, or sanlock_5_1 if a
+    /// choice needs it]
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
     #[command(flatten)]
@@ -57,9 +58,19 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    /// Returns the profile of `--profile`, or else that of the scenario, or else the one that hosts run.
-    fn profile_of(&self, scenario: &Scenario) -> ProfileName {
-        self.profile.or(scenario.profile).unwrap_or_else(|| scenario.sanlock_profile())
+    /// Returns the one profile for all `variants` of a scenario: that of `--profile`, or else that of the scenario, or
+    /// else the oldest release that can run them all.
+    fn profile_of(&self, scenario: &Scenario, variants: &[Scenario]) -> Result<ProfileName, Misuse> {
+        let profile = self.profile.or(scenario.profile).unwrap_or_else(|| scenario.sanlock_profile());
+        match (profile, self.profile) {
+            (ProfileName::Sanlock385, given) if variants.iter().any(Scenario::needs_sanlock_5) => match given {
+                None => Ok(ProfileName::Sanlock51),
+                Some(_) => Err(Misuse::new(format_args!(
+                    "--profile: expected sanlock_5_1 or hardened, because these leases need sanlock 5, found {profile}"
+                ))),
+            },
+            _ => Ok(profile),
+        }
     }
 }
 
@@ -75,14 +86,18 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let unchanged = (arguments.set.len() == 1).then(Settings::default);
     let choices = unchanged.iter().chain(&arguments.set).collect::<Vec<_>>();
     let variants = variants(scenario, &choices, arguments.outage)?;
+    let profile = arguments.profile_of(scenario, &variants)?;
+    let needs_fencing = |variant: &Scenario| variant.lockspaces.iter().any(|it| !it.format.has_timeout());
     // The moment in the scenario holds only for its own io_timeout.
     let changes_timeout = choices.iter().any(|choice| value_of(choice, "io_timeout").is_some());
     let is_replay = scenario.incident.is_some() && scripted::has_outage(scenario);
     let draws_moment = is_replay || changes_timeout && scripted::has_outage(scenario);
     let advice = advice_for(scenario, &variants, arguments.outage).filter(|_| draws_moment);
+    // Without a timeout, no io_timeout decides whether an outage costs the leases.
+    let advice = advice.filter(|_| !variants.iter().all(needs_fencing));
     let mut comparison = Comparison {
         scenario: scenario.name.clone(),
-        profile: arguments.profile_of(scenario).id(),
+        profile: profile.id(),
         runs: arguments.seeds.end - arguments.seeds.start,
         has_machines: !scenario.vms.is_empty(),
         is_incident: scenario.incident.as_ref().is_some_and(|incident| incident.lost),
@@ -95,14 +110,15 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
                 variants.iter().map(|it| scripted::setting(it).watchdog).fold(f64::MAX, f64::min),
             ),
         }),
+        kinds_of_lease: kinds_of_lease(&choices, &variants),
         columns: Vec::new(),
     };
     interrupt::listen();
     for (settings, variant) in choices.iter().zip(&variants) {
         let Range { start, end } = arguments.seeds;
         let logged_seeds = start..if is_replay { end.min(start.saturating_add(LOGGED_RUNS)) } else { start };
-        let runs = harm_of_each_seed(variant, start..end, draws_moment, settings, arguments);
-        let logged = harm_of_each_seed(variant, logged_seeds, false, settings, arguments);
+        let runs = harm_of_each_seed(variant, start..end, draws_moment, settings, profile, arguments);
+        let logged = harm_of_each_seed(variant, logged_seeds, false, settings, profile, arguments);
         if interrupt::interrupted() {
             return screen.prose("Not decided: interrupted.").map(|()| 3);
         }
@@ -116,6 +132,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         comparison.columns.push(Column {
             io_timeout,
             is_enough: advice.as_ref().is_none_or(|advice| advice.is_met_by(io_timeout)),
+            needs_fencing: needs_fencing(variant),
             can_reset_hosts: retries.is_some_and(|retries| !retries.fits(&scripted::setting(variant))),
             lost_leases_at_logged_moment: is_replay.then(|| Estimate::lost_leases(&logged)),
             ..Column::new(settings.to_string(), &runs)
@@ -131,12 +148,22 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let needs_care = comparison.winner().is_none() || comparison.danger().is_some();
     screen.with_headline(crate::colour::severity_if(false, needs_care));
     screen.prose(&format!("{headline}.\n{lead}\n{table}\n{never}{}", comparison.caption()))?;
+    comparison.kinds_of_lease.iter().try_for_each(|text| screen.prose(&format!("\n{text}")))?;
     json.map_or(Ok(()), |json| json.write_text(&comparison.json()))?;
     if let Some(page) = page {
         page.write_text(&page::what_if::page(&comparison, scenario.title(), &command_line()))?;
         screen.say(&format!("Page: {}\n", page.path().display()))?;
     }
     Ok(0)
+}
+
+/// Returns the paragraphs about the kinds of lease in the `variants`. Empty unless a choice names a kind, or the leases
+/// are those of sanlock 5.
+fn kinds_of_lease(choices: &[&Settings], variants: &[Scenario]) -> Vec<String> {
+    let formats = variants.iter().flat_map(|variant| &variant.lockspaces).map(|it| it.format).collect::<Vec<_>>();
+    let names_kind = choices.iter().any(|choice| value_of(choice, "leases").or(value_of(choice, "timeout")).is_some());
+    let has_new_kind = formats.iter().any(|format| format.is_caw() || !format.has_timeout());
+    if names_kind || has_new_kind { explain::weak_points::of_kinds(&formats) } else { Vec::new() }
 }
 
 /// Returns the table for a terminal. Each setting of a choice has a line of its own, which keeps the columns narrow.
@@ -208,6 +235,7 @@ fn harm_of_each_seed(
     seeds: Range<u64>,
     draws_moment: bool,
     settings: &Settings,
+    profile: ProfileName,
     arguments: &Arguments,
 ) -> Vec<Harm> {
     let progress = Progress::new("seeds", Some(seeds.end - seeds.start));
@@ -215,7 +243,7 @@ fn harm_of_each_seed(
     let harms = scenarios::map_in_parallel(seeds, arguments.jobs.number(), &interrupt::may_begin, |seed| {
         progress.add(1);
         let moved = draws_moment.then(|| scripted::at_new_moment(scenario, seed));
-        harm(Case::new(moved.as_ref().unwrap_or(scenario), arguments.profile_of(scenario), seed), &interrupt::may_begin)
+        harm(Case::new(moved.as_ref().unwrap_or(scenario), profile, seed), &interrupt::may_begin)
     });
     harms.into_iter().flatten().collect()
 }

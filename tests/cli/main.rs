@@ -15,6 +15,7 @@ mod generated;
 mod guided;
 mod help;
 mod import;
+mod kinds_of_lease;
 mod links;
 mod long_runs;
 mod lookups;

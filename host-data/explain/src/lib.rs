@@ -28,6 +28,7 @@ pub mod table;
 mod template;
 pub mod text;
 mod timing;
+pub mod weak_points;
 
 pub use explainer::{Answer, Explainer, Explanation, Unknown};
 pub use line::Head;

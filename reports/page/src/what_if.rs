@@ -18,9 +18,11 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
         "<p class=caution>While hosts have different timeouts, two can own one lease. So stop the lockspace on all hosts \
          first: in oVirt, put the storage domain into maintenance; with LVM, run vgchange --lockstop.</p>"
     );
+    let kinds = comparison.kinds_of_lease.iter().map(|text| html!("<p>{}</p>", text)).collect::<Vec<_>>();
     let body = [
         section("The harm with each setting: shorter is better", html!("{}{}", chart, never)),
         section("All figures", html!("{}{}", caption, figures_table(comparison, &figures, winner))),
+        if kinds.is_empty() { Html::default() } else { section("The kinds of lease", kinds.into_iter().collect()) },
         section("Before you change a timeout", warning),
         section("See it yourself", command(again)),
         crate::engines::section(None, &[]),
@@ -30,7 +32,11 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
     let settings = comparison.columns.iter().map(|column| &column.settings);
     let headline = settings.fold(comparison.headline(), |text, settings| text.replace(settings, &spaced(settings)));
     Document {
-        tone: if comparison.danger().is_some() { Tone::Warning } else { Tone::Advice },
+        tone: if comparison.danger().is_some() || comparison.columns.iter().any(|it| it.needs_fencing) {
+            Tone::Warning
+        } else {
+            Tone::Advice
+        },
         about: ["Settings side by side", "Simulated, not measured on your hosts"],
         status: "Comparison",
         headline: &headline,

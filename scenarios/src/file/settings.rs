@@ -1,10 +1,11 @@
 //! Gives a scenario other settings or behaviours. They are written into the text of its file, which is then read again,
 //! so they are checked like the values of any file.
 //!
-//! A *setting* is a key of the hosts or of the machines' manager, or multipath's `no_path_retry`. A *behaviour* is a
+//! A *setting* is a key of the hosts, the lockspaces or the machines' manager, or multipath's `no_path_retry`. A *behaviour* is a
 //! point in which `hardened` differs from the real programs, such as sanlock 3.8.5.
 
 use crate::file::behaviours::Behaviours;
+use crate::file::profile::ProfileName;
 use crate::file::reader::MistakeKind;
 use crate::file::released::translated;
 use crate::file::scenario::Scenario;
@@ -12,8 +13,10 @@ use std::fmt;
 use std::str::FromStr;
 use toml::{Table, Value};
 
-/// The settings of hosts. All others, except `no_path_retry`, are keys of `[manager]`.
+/// The settings of hosts. All others, except those of lockspaces and `no_path_retry`, are keys of `[manager]`.
 const OF_HOSTS: [&str; 3] = ["io_timeout", "watchdog", "kill_grace"];
+/// The settings of lockspaces, which choose the kind of lease.
+const OF_LOCKSPACES: [&str; 2] = ["leases", "timeout"];
 /// The seconds between two retries of multipath.
 const RETRY: u64 = 5;
 /// multipath needs up to so many seconds more to notice the failure and to give up.
@@ -92,13 +95,14 @@ impl Scenario {
         }
     }
 
-    /// Returns the scenario with these settings on all hosts, on all multipath storage, and in the manager.
+    /// Returns the scenario with these settings on all hosts and lockspaces, on all multipath storage, and in the manager.
     ///
     /// # Errors
     ///
     /// Returns one line if a key or a value is invalid, or if the scenario has nothing that the key could change.
     pub fn with_settings(&self, settings: &Settings) -> Result<Scenario, String> {
         let mut file = translated(&self.text).0.parse::<Table>().map_err(|error| error.message().to_owned())?;
+        let known = [&OF_HOSTS[..], &OF_LOCKSPACES].concat().join(", ");
         for (key, text) in &settings.0 {
             // The value is a number, a boolean, or else a text.
             let value = text.parse().map(Value::Integer).or_else(|_| text.parse().map(Value::Boolean));
@@ -107,11 +111,10 @@ impl Scenario {
                 // A key of a single host would override that of `[cluster]`.
                 tables_mut(&mut file, "host").for_each(|host| drop(host.remove(key)));
                 table_mut(&mut file, "cluster").insert(key.clone(), value);
+            } else if OF_LOCKSPACES.contains(&key.as_str()) {
+                set_kind(&mut file, key, &value);
             } else if self.vms.is_empty() {
-                return Err(format!(
-                    "expected one of {} for a scenario without [[vm]], found {key:?}",
-                    OF_HOSTS.join(", ")
-                ));
+                return Err(format!("expected one of {known} for a scenario without [[vm]], found {key:?}"));
             } else if key == "no_path_retry" {
                 set_retries(&mut file, text)?;
             } else {
@@ -122,9 +125,28 @@ impl Scenario {
         let text = format!("# {}\n{file}", self.title());
         Scenario::parse(&self.name, &self.file, &text).map_err(|bad| match bad.kind {
             // An unknown key was taken for one of `[manager]`, so the error lists only the keys of that table.
-            MistakeKind::UnknownKey => format!("none of {}, no_path_retry; {}", OF_HOSTS.join(", "), bad.what),
+            MistakeKind::UnknownKey => format!("none of {known}, no_path_retry; {}", bad.what),
             MistakeKind::Other => bad.what,
         })
+    }
+}
+
+/// Gives all lockspaces of a file a key that chooses their kind of lease.
+fn set_kind(file: &mut Table, key: &str, value: &Value) {
+    // A file without `[[lockspace]]` has one by default.
+    file.entry("lockspace").or_insert_with(|| Value::Array(vec![Table::new().into()]));
+    let needs_sanlock_5 = value.as_str() == Some("caw") || value.as_bool() == Some(false);
+    for lockspace in tables_mut(file, "lockspace") {
+        lockspace.insert(key.to_owned(), value.clone());
+        if needs_sanlock_5 {
+            lockspace.remove("format");
+        }
+    }
+    // What the file says about sanlock 3.8.5 does not hold for leases that this release cannot use.
+    if needs_sanlock_5 {
+        let old = ProfileName::Sanlock385.id();
+        table_mut(file, "expect").remove(old);
+        table_mut(file, "run").retain(|key, value| key != "profile" || value.as_str() != Some(old));
     }
 }
 

@@ -16,14 +16,14 @@ use model::history::Property;
 use model::setup::{Host, Process};
 use page::remedies;
 use reports::account::{Account, LogLine, SECOND, Subject};
-use scenarios::{Case, ProfileName, Run as _, Scenario};
+use scenarios::{Case, Run as _, Scenario};
 use std::path::Path;
 use tune::scripted;
 
 /// The largest number of lines of logs on a page. The earliest are kept.
 const EVIDENCE_MAX: usize = 120;
 
-/// Replays an imported incident under `sanlock_3_8_5`, writes its page, and prints its account: the headline, the
+/// Replays an imported incident under the oldest release that has its leases, writes its page, and prints its account: the headline, the
 /// steps and the advice. Fails if the files show no failure.
 pub(super) fn report(
     imported: &Imported,
@@ -40,7 +40,7 @@ pub(super) fn report(
         return Err(Misuse::new("--report: expected files that show a failure, found none (--outage states one)"));
     }
     // If the logs allow a split brain, the page must show it. So take the first seed with two owners, or else seed 0.
-    let profile = ProfileName::Sanlock385;
+    let profile = scenario.sanlock_profile();
     let seed = remedies::two_owners(&scenario, profile, &|| true).first_seed.unwrap_or(0);
     let case = Case { wanted: Some(Property::Exclusion), ..Case::new(&scenario, profile, seed) };
     let DescribedRun { run, mut account, .. } =

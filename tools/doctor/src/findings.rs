@@ -94,7 +94,7 @@ pub(crate) fn label(disk: &Disk, resource: &Resource) -> String {
 }
 
 /// Returns the words with which findings name a lockspace.
-fn lockspace_label(name: &Name) -> String {
+pub(crate) fn lockspace_label(name: &Name) -> String {
     lvm::group(name).map_or_else(|| format!("lockspace {}", name.shown()), |group| format!("volume group {group}"))
 }
 

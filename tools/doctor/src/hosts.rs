@@ -6,7 +6,7 @@ use crate::settings::{Configuration, NoSettings};
 pub use crate::status::Process;
 use crate::status::file::{Context, File, own_name};
 use crate::{logs, peers};
-use inputs::status::Outputs;
+use inputs::status::{Outputs, Status};
 use inputs::{Source, Unreadable};
 use lease_core::printable::shown;
 use std::collections::BTreeSet;
@@ -123,6 +123,11 @@ impl Hosts {
         self.files.iter().any(|file| !file.outputs.seen.is_empty())
     }
 
+    /// Returns the statuses in all files.
+    pub(crate) fn statuses(&self) -> impl Iterator<Item = &Status> {
+        self.files.iter().flat_map(|file| &file.outputs.statuses)
+    }
+
     /// Returns the clients of all daemons, with their leases.
     pub fn processes(&self) -> Vec<Process> {
         self.files.iter().flat_map(File::processes).collect()
@@ -144,7 +149,7 @@ impl Hosts {
 
     /// Returns the findings about each input, and about the hosts together, sorted.
     pub fn findings(&self) -> Vec<Finding> {
-        let statuses = self.files.iter().flat_map(|file| &file.outputs.statuses).collect::<Vec<_>>();
+        let statuses = self.statuses().collect::<Vec<_>>();
         let daemons = statuses.iter().filter_map(|status| own_name(status)).collect::<BTreeSet<_>>().len();
         let nameless = statuses.iter().filter(|status| own_name(status).is_none()).count();
         let with_groups = self.files.iter().filter(|file| !file.outputs.groups.is_empty()).count();

@@ -20,6 +20,7 @@ mod stream;
 mod timeouts;
 #[cfg(feature = "tls")]
 pub mod tls;
+pub mod weak_points;
 pub mod words;
 
 pub use findings::{Finding, Weight, findings};

@@ -7,7 +7,7 @@
 //! The checks return *findings*, the items of the doctor's report. A `Seen` is one host as the daemon lists it, and
 //! `Keys` are the `key=value` lines that `-D` adds.
 
-mod daemon;
+pub(crate) mod daemon;
 pub(crate) mod file;
 mod hosted;
 mod leases;

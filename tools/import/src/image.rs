@@ -8,7 +8,7 @@ use crate::NotImported;
 use images::disk::{Disk, Holders, holders};
 use images::format::{self, CAW, NO_TIMEOUT};
 use inputs::status::Seen;
-use lease_core::format::{DeltaLease, Name};
+use lease_core::format::{DeltaLease, LeaseFormat, Name};
 use lease_core::numbers::{Generation, HostId};
 
 /// A dumped lease disk.
@@ -72,13 +72,29 @@ impl Image {
 
 /// Returns a sentence for each feature of the leases on a disk that a scenario does not simulate.
 pub fn not_simulated(disk: &Disk) -> impl Iterator<Item = &'static str> + use<> {
-    let of_resources = disk.resources.iter().map(|resource| resource.leader.flags);
-    let flags = disk.lockspaces.iter().map(|space| space.flags).chain(of_resources).fold(0, |all, flags| all | flags);
-    let features = [
-        (NO_TIMEOUT, "The leases on the disk do not expire (NO_TIMEOUT). The simulated ones do."),
-        (CAW, "The leases on the disk use COMPARE AND WRITE. The simulated ones use ballots."),
-    ];
-    features.into_iter().filter(move |(flag, _)| flags & flag != 0).map(|(_, sentence)| sentence)
+    let mut resources = disk.resources.iter().filter(|resource| !resource.is_free_slot());
+    let is_mixed =
+        resources.any(|it| (it.leader.flags & CAW != 0) != format_of(disk, &name_text(&it.leader.space_name)).is_caw());
+    is_mixed
+        .then_some(
+            "A lockspace on the disk has classic and compare-and-write leases. The simulated ones are all alike.",
+        )
+        .into_iter()
+}
+
+/// Returns the kind of lease that a lockspace has on a disk: that of its host ids, or else that of its resources. Classic
+/// leases that expire behave alike in all formats, so they get that of sanlock 3.
+pub(crate) fn format_of(disk: &Disk, lockspace: &str) -> LeaseFormat {
+    let of_host_ids =
+        disk.lockspaces.iter().filter(|space| name_text(&space.name) == lockspace).map(|space| space.flags);
+    let leaders = disk.resources.iter().map(|it| &it.leader).filter(|it| name_text(&it.space_name) == lockspace);
+    let flags = of_host_ids.chain(leaders.map(|leader| leader.flags & CAW)).next().unwrap_or(0);
+    format_with(flags & CAW != 0, flags & NO_TIMEOUT == 0)
+}
+
+/// Returns the oldest format that has such leases.
+pub(crate) fn format_with(caw: bool, timeout: bool) -> LeaseFormat {
+    if caw || !timeout { LeaseFormat::Sanlock5 { caw, timeout } } else { LeaseFormat::Sanlock3 }
 }
 
 /// A lease as it is on disk.

@@ -23,6 +23,7 @@ use inputs::machines::VmLease;
 use inputs::moment;
 use inputs::status::Seen;
 use lease_core::format::Geometry;
+use lease_core::format::LeaseFormat;
 use std::collections::{BTreeMap, BTreeSet};
 use tune::evidence::Outage;
 use tune::formulas::Setting;
@@ -229,14 +230,24 @@ pub(crate) struct Incident {
     pub(crate) left_out: usize,
     /// Whether a file has lines that were not understood, and may tell of failures.
     pub(crate) has_unknown_lines: bool,
-    /// Whether the leases of one of the lockspaces do not time out.
-    pub(crate) has_no_timeout: bool,
+    /// The kind of lease of each of the `lockspaces`.
+    pub(crate) formats: Vec<LeaseFormat>,
     /// The date, if times are by the wall clock.
     pub(crate) day: Option<String>,
     /// Whether there are only images, and no files.
     pub(crate) is_of_disk: bool,
     /// The sizes of sectors and areas on the lease disk, if there is an image.
     pub(crate) geometry: Option<Geometry>,
+}
+
+/// Returns the kind of lease of a lockspace, as the disk or the files of any host show it.
+fn format_of(lockspace: &str, facts: &[Facts<'_>], disk: &Disk) -> LeaseFormat {
+    let on_disk = image::format_of(disk, lockspace);
+    let mut joined =
+        facts.iter().flat_map(|facts| &facts.records.answers.statuses).flat_map(|status| &status.lockspaces);
+    let caw = joined.any(|joined| joined.name == lockspace && joined.keys.get("caw").is_some_and(|flag| flag != "0"));
+    let no_timeout = facts.iter().any(|facts| facts.records.without_timeout().contains(lockspace));
+    image::format_with(on_disk.is_caw() || caw, on_disk.has_timeout() && !no_timeout)
 }
 
 impl Incident {
@@ -289,7 +300,7 @@ impl Incident {
             crowded: 0,
             left_out,
             has_unknown_lines: collection.files.iter().any(|file| file.unfamiliar.is_some()),
-            has_no_timeout: false,
+            formats: Vec::new(),
             day,
             is_of_disk: files.is_empty(),
             geometry: disk.geometry,
@@ -297,6 +308,7 @@ impl Incident {
         // Add the lockspaces, the leases with their holders, and the ends of the processes.
         incident.choose_lockspaces(&facts, &seen().collect::<Vec<_>>(), &disk_leases);
         incident.check_timeouts(&facts)?;
+        incident.formats = incident.lockspaces.iter().map(|name| format_of(name, &facts, disk)).collect();
         incident.set_generations(&facts.iter().chain(&watchers).collect::<Vec<_>>(), &on_disk);
         // From images alone, the scenario gets a pool, which acquires its leases by itself.
         let pool_leases = if files.is_empty() && stated.is_empty() {
@@ -321,21 +333,20 @@ impl Incident {
         Ok(incident)
     }
 
-    /// Notes whether a lockspace of the scenario has leases that do not time out. Fails if there is a failure, too: a
-    /// replay would end processes and hand leases on, and the real hosts do neither.
-    fn check_timeouts(&mut self, facts: &[Facts<'_>]) -> Result<(), String> {
+    /// Fails if there is a failure, and the files say that a lockspace of the scenario has no timeout: the times of an
+    /// incident are derived from the expiry of its leases.
+    fn check_timeouts(&self, facts: &[Facts<'_>]) -> Result<(), String> {
         let failed = self.failures.iter().flat_map(|failure| &failure.lockspaces);
         let played = self.lockspaces.iter().chain(failed).map(String::as_str).collect::<BTreeSet<_>>();
         let mut all =
             facts.iter().flat_map(|facts| facts.records.without_timeout().into_iter().map(|it| (facts.label, it)));
         let Some((label, name)) = all.find(|(_, name)| played.contains(name)) else { return Ok(()) };
-        self.has_no_timeout = true;
         if self.failures.is_empty() {
             return Ok(());
         }
         Err(format!(
             "{label}: expected a lockspace whose leases time out, found NO_TIMEOUT in {name:?}: an outage costs no lease \
-             there, and no scenario can replay that (`leaselab tune` says more)"
+             there, and the import cannot replay that (`leaselab tune` says more)"
         ))
     }
 

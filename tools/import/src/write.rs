@@ -248,8 +248,9 @@ fn opening_comment(incident: &Incident) -> String {
     if incident.has_unknown_lines {
         limits += "#\n# The logs have words that leaselab does not know. More may have happened than is played here.\n";
     }
-    if incident.has_no_timeout {
-        limits += "#\n# The real leases do not time out (NO_TIMEOUT). Those of a scenario do.\n";
+    if incident.formats.iter().any(|format| !format.has_timeout()) {
+        limits +=
+            "#\n# The leases do not time out. All hosts join with their watchdog, unless you set `watchdog = false`.\n";
     }
     let Some(first) = incident.failures.first() else { return format!("{text}\n{limits}\n") };
     let (zero, label) = (incident.time_origin(), incident.label(first.host));
@@ -431,8 +432,10 @@ fn write_areas(incident: &Incident, text: &mut String) {
     if incident.spared > 0 {
         let _ = writeln!(text, "# Lockspaces that the outage did not reach are left out: {}.", incident.spared);
     }
-    for lockspace in &incident.lockspaces {
+    for (lockspace, format) in incident.lockspaces.iter().zip(&incident.formats) {
         let _ = writeln!(text, "[[lockspace]]\nname = {}", toml_string(lockspace));
+        *text += if format.is_caw() { "leases = \"caw\"\n" } else { "" };
+        *text += if format.has_timeout() { "" } else { "timeout = false\n" };
     }
     if incident.crowded > 0 {
         let _ = writeln!(text, "\n# Resources for which there is no room: {}.", incident.crowded);

@@ -4,7 +4,8 @@
 //! [`evidence`] finds outages in the files of operators, and [`formulas`] computes the effects of a setting. [`answer`]
 //! compares the settings for these outages. [`words`] and [`listing`] write the result as text, and [`simulated`] runs
 //! the engine itself. [`advice`] decides which io_timeout survives known outages, also those that [`scripted`] finds in
-//! a scenario. [`other_causes`] has the failures that no io_timeout changes.
+//! a scenario. [`other_causes`] has the failures that no io_timeout changes. [`kinds`] compares the kinds of lease of
+//! sanlock 5.
 //!
 //! A few outages are enough for a recommendation, and the answer states how certain it is. Files that cannot show
 //! outages never count as proof of reliable storage.
@@ -13,6 +14,7 @@ pub mod advice;
 pub mod answer;
 pub mod evidence;
 pub mod formulas;
+pub mod kinds;
 pub mod length;
 pub mod listing;
 pub mod measurements;

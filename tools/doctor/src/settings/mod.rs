@@ -56,6 +56,9 @@ pub struct Configuration {
     /// What must agree with other hosts, or differ from them.
     #[serde(skip)]
     pub(crate) peer: Peer,
+    /// Whether sanlock.conf forbids compare-and-write leases.
+    #[serde(skip)]
+    pub(crate) refuses_caw: bool,
     /// Problems, and notes that may explain them.
     #[serde(skip)]
     pub findings: Vec<Finding>,
@@ -120,6 +123,7 @@ impl Configuration {
         all.findings.extend(found);
         let multipath_files = all.register_files("multipath", read);
         all.findings.extend(vdsm.into_iter().flat_map(Vdsm::findings));
+        all.refuses_caw = sanlock.as_ref().and_then(|sanlock| sanlock.word("use_compare_and_write")) == Some("no");
         all.findings.extend(sanlock.into_iter().flat_map(Sanlock::findings));
         all.findings.extend(libvirt.into_iter().flat_map(|libvirt| libvirt.found));
         all.findings.extend(lvm.into_iter().flat_map(|lvm| lvm.found));

@@ -56,15 +56,21 @@ fn option_name(option: &str) -> Option<&'static str> {
 }
 
 /// The settings in sanlock.conf that matter for leases.
-const OF_INTEREST: [&str; 5] =
-    ["use_watchdog", "io_timeout", "watchdog_fire_timeout", "kill_grace_seconds", "our_host_name"];
+const OF_INTEREST: [&str; 6] = [
+    "use_watchdog",
+    "io_timeout",
+    "watchdog_fire_timeout",
+    "kill_grace_seconds",
+    "our_host_name",
+    "use_compare_and_write",
+];
 
 /// The other settings that the releases up to 5.1 read, separated by white space.
 const OTHERS: &str = "
     caw_dpo caw_fua debug_clients debug_cmd debug_hosts debug_io debug_renew delta_caw_verify gname high_priority
     logfile_priority logfile_use_utc max_sectors_kb max_worker_threads mlock_level names_log_priority paxos_caw_verify
     paxos_debug_all quiet_fail renewal_history_size renewal_read_extend_sec sh_retries syslog_priority uname use_aio
-    use_compare_and_write use_hugepages write_init_io_timeout create_old_delta_disk_version
+    use_hugepages write_init_io_timeout create_old_delta_disk_version
     create_old_paxos_disk_version";
 
 impl Sanlock {
@@ -121,8 +127,8 @@ impl Sanlock {
                     let advice = "take the space away if the setting is to count";
                     self.found.push(Finding::note("setting-ignored", place, what).advise(advice));
                 }
-                // A host name is no number, and without one sanlock chooses its own.
-                None if name == "our_host_name" => {}
+                // These are no numbers, and without a value sanlock chooses its own.
+                None if ["our_host_name", "use_compare_and_write"].contains(&name) => {}
                 None => {
                     let what = format!("{name}: expected \"{name} = number\"; sanlock takes an arbitrary value");
                     let advice = "correct the line and restart sanlock while the host is in maintenance";

@@ -9,12 +9,12 @@ use lease_core::printable::shown;
 const NEWEST: (u64, u64) = (5, 1);
 
 /// Returns the value of a key. `None`: the key is missing, or is no number.
-pub(super) fn number(keys: &Keys, key: &str) -> Option<u64> {
+pub(crate) fn number(keys: &Keys, key: &str) -> Option<u64> {
     keys.get(key)?.parse().ok()
 }
 
 /// Returns the major and minor version of a daemon. `None`: it states none, or in another form.
-pub(super) fn release(daemon: &Keys) -> Option<(u64, u64)> {
+pub(crate) fn release(daemon: &Keys) -> Option<(u64, u64)> {
     let mut numbers = daemon.get("version_str")?.split('.').map(|part| part.parse().ok());
     numbers.next()?.zip(numbers.next()?)
 }

@@ -1,0 +1,58 @@
+//! `tune --leases`: shows the kinds of lease side by side, with the weak points of each.
+
+use crate::misuse::Misuse;
+use reports::table::columns;
+use serde::Serialize;
+use text::wrap::paragraph;
+use tune::answer::{Answer, Outages};
+use tune::kinds::{self, Kind, RUNS};
+
+/// The comparison, which is also the key `leases` of the JSON.
+#[derive(Serialize)]
+pub(super) struct Kinds {
+    io_timeout: f64,
+    outage_seconds: f64,
+    /// The number of runs behind each figure.
+    runs: u64,
+    kinds: Vec<Kind>,
+    /// Paragraphs about the weak points and the price of each kind.
+    kinds_of_lease: Vec<String>,
+}
+
+impl Kinds {
+    /// Runs all kinds with the recommended setting, or with today's if none is recommended.
+    pub(super) fn run(answer: &Answer, outages: &Outages, jobs: usize) -> Result<Kinds, Misuse> {
+        let setting = answer.chosen_row().setting;
+        let outage_seconds = kinds::outage_seconds(outages, &setting);
+        let kinds = kinds::compare(&setting, outage_seconds, jobs)
+            .map_err(|bad| Misuse::new(format_args!("--leases: {}", bad.what)))?;
+        let kinds_of_lease = explain::weak_points::of_kinds(&kinds.iter().map(Kind::format).collect::<Vec<_>>());
+        Ok(Kinds { io_timeout: setting.io_timeout, outage_seconds, runs: RUNS, kinds, kinds_of_lease })
+    }
+
+    /// Returns the table and the paragraphs for a terminal.
+    pub(super) fn text(&self) -> String {
+        let yes = |is: bool| if is { "yes" } else { "no" }.to_owned();
+        let percent = |share: f64| format!("{:.0} %", 100.0 * share);
+        let row = |kind: &Kind| {
+            vec![
+                if kind.caw { "caw" } else { "classic" }.to_owned(),
+                yes(kind.timeout),
+                yes(kind.watchdog),
+                format!("{:.0} s", kind.join_seconds),
+                kind.takeover_seconds.map_or("blocked".to_owned(), |seconds| format!("{seconds:.0} s")),
+                percent(kind.killed),
+                percent(kind.reset),
+            ]
+        };
+        let heading = ["leases ", "timeout ", "watchdog ", "join", "takeover", "killed", "host reset"];
+        let Kinds { io_timeout, outage_seconds, runs, .. } = self;
+        let caption = format!(
+            "The kinds of lease with io_timeout {io_timeout} (sanlock_5_1, {runs} runs each; caw is compare-and-write). The \
+             takeover follows a crash. The last two columns are for an outage of {outage_seconds} s."
+        );
+        let table = columns(&heading, &self.kinds.iter().map(row).collect::<Vec<_>>());
+        let notes = self.kinds_of_lease.iter().map(|text| format!("\n{}", paragraph(text, "", "")));
+        format!("\n{}{table}{}", paragraph(&caption, "", ""), notes.collect::<String>())
+    }
+}
