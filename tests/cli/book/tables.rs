@@ -3,6 +3,8 @@
 use super::commands::run;
 use super::{Page, leaselab, scratch};
 use crate::support::{root, unwrapped};
+use reports::weak_points;
+use scenarios::Scenario;
 use std::collections::BTreeSet;
 
 fn check(arguments: &str, promise: &str) {
@@ -21,6 +23,9 @@ fn each_finding_of_the_readme_shows_two_owners() {
     let page = Page::read("README.md");
     for row in page.table("Two owners") {
         check(&simulate(&page, row[0]), "I-EX is violated");
+    }
+    for row in page.table("With the leases of sanlock 5") {
+        check(&format!("simulate {} --profile sanlock_5_1 --property I-EX", row[0]), "I-EX is violated");
     }
 }
 
@@ -47,7 +52,15 @@ pub(crate) fn check_weak_points() {
     assert!(names.len() > 15, "{names:?}");
     for name in names {
         let command = if name.starts_with("check-") { "check" } else { "simulate" };
-        check(&format!("{command} {name} --profile sanlock_3_8_5"), "is violated");
+        let profile = Scenario::named(name).expect("it is in the catalogue").sanlock_profile();
+        check(&format!("{command} {name} --profile {profile}"), "is violated");
+    }
+    for row in page.table("The leases of sanlock 5") {
+        let point = weak_points::all().find(|point| point.behaviour == row[1]).expect("it is a weak point");
+        assert!(point.scope().contains(row[2]), "{row:?}");
+        let property = if row[3] == "two owners" { "I-EX" } else { "I-RESIDUE" };
+        let run = format!("simulate {} --profile sanlock_5_1 --property {property}", row[0]);
+        check(&run, &format!("{property} is violated"));
     }
 }
 

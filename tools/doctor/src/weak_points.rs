@@ -93,7 +93,7 @@ fn places(setups: &Setups, wanted: impl Fn(Setup) -> bool) -> Option<String> {
 /// Collects the setups. Daemons know best, then disks, then configurations.
 fn setups(disk: &Disk, hosts: &Hosts) -> Setups {
     let mut setups = Setups::new();
-    let mut add = |setup, place| drop(setups.entry(setup).or_default().insert(place));
+    let mut add = |setup, place| setups.entry(setup).or_default().extend([place]);
     let on_disk = kinds_on_disk(disk);
     // `gets` and a plain status repeat what a status with `-D` says about the same host.
     let detailed = hosts.statuses().filter(|status| !status.daemon.is_empty()).collect::<Vec<_>>();
