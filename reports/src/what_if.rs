@@ -120,6 +120,9 @@ pub struct Column {
     pub is_enough: bool,
     /// Whether the settings have a `no_path_retry` with which the watchdog can reset hosts.
     pub can_reset_hosts: bool,
+    /// Whether leases use compare-and-write.
+    #[serde(skip)]
+    pub is_caw: bool,
     /// Whether leases have no timeout, so that those of a dead host stay blocked until it is fenced and marked dead.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub needs_fencing: bool,
@@ -155,6 +158,7 @@ impl Column {
             io_timeout: 0,
             is_enough: true,
             can_reset_hosts: false,
+            is_caw: false,
             needs_fencing: false,
             lost_leases: Estimate::lost_leases(runs),
             lost_leases_at_logged_moment: None,
@@ -284,6 +288,11 @@ impl Comparison {
         contest.prefer_least(&fewest_kills, |column| Some(column.killed));
         contest.prefer_least("pauses the fewest VMs", |column| Some(column.paused));
         contest.prefer_least("has the shortest downtime", |column| column.downtime_median_seconds);
+        contest.prefer("does no more harm, and needs no fencing", |column| !column.needs_fencing);
+        // Each kind of lease has its own weak points, so chance must not choose between them.
+        if contest.left.windows(2).any(|pair| columns[pair[0]].is_caw != columns[pair[1]].is_caw) && !self.is_incident {
+            return None;
+        }
         // Of those that no figure tells apart, the one with the shortest median downtime comes first.
         let downtime = |index: &usize| columns[*index].downtime_median_seconds.map_or(0.0, |it| it.value);
         let best = contest.left.iter().copied().min_by(|one, two| downtime(one).total_cmp(&downtime(two)))?;

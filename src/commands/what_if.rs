@@ -132,6 +132,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         comparison.columns.push(Column {
             io_timeout,
             is_enough: advice.as_ref().is_none_or(|advice| advice.is_met_by(io_timeout)),
+            is_caw: variant.lockspaces.iter().any(|lockspace| lockspace.format.is_caw()),
             needs_fencing: needs_fencing(variant),
             can_reset_hosts: retries.is_some_and(|retries| !retries.fits(&scripted::setting(variant))),
             lost_leases_at_logged_moment: is_replay.then(|| Estimate::lost_leases(&logged)),

@@ -47,8 +47,11 @@ fn what_if_never_recommends_to_give_up_the_timeout() {
     assert_eq!(outage["columns"][1]["lost_leases"]["value"], 0.0);
     assert_ne!(outage["best"], outage["columns"][1]["settings"]);
     assert!(outage["answer"].to_string().contains("stay blocked"), "{outage}");
-    let crash = json_of(&folder, "what-if vm-power-loss --set timeout=false --seeds 5");
+    let crash =
+        json_of(&folder, "what-if vm-power-loss --set leases=classic --set timeout=false --set leases=caw --seeds 20");
     assert_eq!([0, 1].map(|column| crash["columns"][column]["still_down"]["value"].as_f64()), [Some(0.0), Some(1.0)]);
+    // The two kinds with a timeout are equally fast.
+    assert!(crash["best"].is_null(), "{crash}");
 }
 
 #[test]

@@ -210,7 +210,12 @@ fn leases_without_a_timeout_stay_until_their_host_is_declared_dead() {
     let parts = ["do not expire", "vm1 is held by node2"];
     doctor("no-timeout", &bytes, 0, &parts);
     answer(&data("releases"), "doctor 5.1.1-no-timeout.dump", 0, &parts);
-    answer(&folder_with("no-timeout", &bytes), "scenario import --from-image file", 0, &["\ntimeout = false\n"]);
+    answer(
+        &folder_with("no-timeout", &bytes),
+        "scenario import --from-image file",
+        0,
+        &["name = \"LS\" timeout = false"],
+    );
     let silent = |bytes: &[u8]| words::list(&doctor::findings::silent(&look(bytes), &look(bytes), 3));
     let text = silent(&bytes);
     assert!(text.contains("Only after it is switched off or fenced") && !text.contains("Others can take"), "{text}");

@@ -152,7 +152,11 @@ fn arrays_of_a_recent_multipath_are_known() {
 
 #[test]
 fn the_restart_weakness_is_reported_for_all_releases() {
-    check(&sample("--status sanlock-5.1.1.status"), 0, &["killed and started again", "!unknown", "!not tested"]);
+    check(
+        &sample("--status sanlock-5.1.1.status"),
+        0,
+        &["killed and started again", "!knows the releases", "!not judged", "!release of sanlock", "!not tested"],
+    );
     check(&piped(&status("n1", 1, "6.0.0", 10, 60)), 3, &["sanlock 6.0.0 is unknown", "killed and started again"]);
     for page in ["README.md", "docs/concepts/weak-points.md"] {
         assert!(read(&root().join(page)).lines().any(|it| it.contains("our_host_name") && it.contains("by default")));

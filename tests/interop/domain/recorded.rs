@@ -110,7 +110,9 @@ fn the_doctor_finds_changed_metadata() {
         bytes.splice(at..at + old.len(), new.iter().copied());
         std::fs::write(here.join("d").join(file), bytes).unwrap();
         let read = doctor(&here, status);
-        assert_eq!(read["findings"].as_array().unwrap().iter().map(|it| text(&it["kind"])).collect::<Vec<_>>(), kinds);
+        let found = read["findings"].as_array().unwrap().iter().map(|it| text(&it["kind"]));
+        // No disk shows the release of its hosts.
+        assert_eq!(found.filter(|kind| *kind != "weak-points-unknown").collect::<Vec<_>>(), kinds);
     }
 }
 

@@ -59,7 +59,7 @@ fn summary(setups: &Setups, others: &[WeakPoint], place: String) -> Option<Findi
     let lacks = |is_unknown: fn(&Setup) -> bool| setups.keys().any(is_unknown);
     let unknown = match (lacks(|it| it.release.is_none()), lacks(|it| it.caw.is_none() || it.timeout.is_none())) {
         (true, true) => Some("the release of sanlock and the kind of lease are unknown"),
-        (true, false) => Some("the release of sanlock is unknown or was never tried"),
+        (true, false) => Some("the release of sanlock is unknown"),
         (false, true) => Some("the kind of lease is unknown"),
         (false, false) => None,
     };

@@ -111,7 +111,8 @@ fn scenario(
         None => {
             event(format!("{first}s..{last}s"), "A", "do = \"power-loss\"")
                 + &event(format!("{last}s"), "B", "do = \"spawn\"")
-                + &event(format!("{}s", last + 1.0), "B", "do = \"acquire\"")
+                // B is refused while its last look shows a renewal. It must ask later than that, but before A counts as dead.
+                + &event(format!("{}s", last + 2.0 * period + 1.0), "B", "do = \"acquire\"")
         }
     };
     let text = format!(
