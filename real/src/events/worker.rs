@@ -1,4 +1,4 @@
-//! Follows a worker of a real sanlock through an acquire, by what it reads and writes (`docs/spec/paxos.md`).
+//! Follows a worker of a real sanlock through an acquire, by what it reads and writes (`docs/spec/paxos-lease.md`).
 //!
 //! An *attempt* begins with a read of the resource's whole area. If the leader names an owner, the worker reads the
 //! owner's delta lease, and may wait. It then runs ballots: it writes its block with a new ballot number, reads all

@@ -35,8 +35,8 @@ fn check_counts(page: &Page) {
                 "failures" => vec![Page::read("docs/reference/catalogue.md").table("Scenarios with VMs").len() as u64],
                 "conversations" => {
                     let output = leaselab(&scratch("conversations"), "gate adopt-only");
-                    let (before, _) = output.split_once(" conversations").expect("the gate counts them");
-                    before.rsplit(' ').take(1).filter_map(number).collect()
+                    // The gate counts them for each release.
+                    output.split(" conversations").filter_map(|before| number(before.rsplit(' ').next()?)).collect()
                 }
                 _ => continue,
             };
