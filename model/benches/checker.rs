@@ -12,7 +12,7 @@ use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_m
 use lease_core::profile::Profile;
 use model::Setup;
 use model::checker::ballots::Ballots;
-use model::checker::plan::{BallotPlan, Reductions};
+use model::checker::plan::BallotPlan;
 use model::checker::search::{Options, Order, explore, stuck};
 use model::checker::{Space, stateright};
 use naive::Naive;
@@ -48,14 +48,7 @@ const NAIVE: usize = 200_000;
 /// stateright. In stateright, also compares rows of ids with whole worlds as states.
 fn ballots(criterion: &mut Criterion) {
     let setup = Setup::contenders(3, Profile::HARDENED);
-    let plan = BallotPlan {
-        acquires: Some(1),
-        crashes: Some(0),
-        late_writes: Some(0),
-        torn_blocks: false,
-        broken: None,
-        reductions: Reductions::ALL,
-    };
+    let plan = BallotPlan { acquires: Some(1), ..BallotPlan::CALM };
     let options = Options { threads: 2, ..Options::default() };
     let space = Arc::new(Ballots::new(Arc::new(setup.clone()), plan).expect("three hosts, one resource"));
     let first = explore(&*space, &options, &|_| (), &AtomicBool::new(false));

@@ -5,6 +5,7 @@
 //! machines on the hosts, like oVirt's engine. The *pool manager* is the one host that may change the pool's metadata.
 
 use crate::manager::{PowerManagement, Unanswered};
+use lease_core::format::LeaseFormat;
 
 /// The kinds of state spaces.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -47,9 +48,66 @@ pub struct BallotPlan {
     pub late_writes: Option<u8>,
     /// Whether a late write of a block may be torn.
     pub torn_blocks: bool,
+    /// How many I/Os may end with an error, whether or not they have taken effect. This and the next four fields are
+    /// only for compare-and-write leases.
+    pub errors: Option<u8>,
+    /// Whether clients may also ask to share the resource.
+    pub shared: bool,
+    /// Whether clients may convert their holds, in both directions.
+    pub conversions: bool,
+    /// Whether a host may stop renewing while its client goes on. That counts as a crash, and needs leases without a
+    /// timeout and hosts without a watchdog.
+    pub silent_hosts: bool,
+    /// Whether the search checks I-RESIDUE, too.
+    pub residue: bool,
     /// Beyond the fault model: an assumption about the disk that does not hold.
     pub broken: Option<BrokenDisk>,
     pub reductions: Reductions,
+}
+
+impl BallotPlan {
+    /// Any number of exclusive acquires, and no faults.
+    pub const CALM: BallotPlan = BallotPlan {
+        acquires: None,
+        crashes: Some(0),
+        late_writes: Some(0),
+        torn_blocks: false,
+        errors: Some(0),
+        shared: false,
+        conversions: false,
+        silent_hosts: false,
+        residue: false,
+        broken: None,
+        reductions: Reductions::ALL,
+    };
+
+    /// Checks that the plan fits the kind of lease. `is_watched`: whether any host has a watchdog.
+    ///
+    /// # Errors
+    ///
+    /// What was expected, and what was found.
+    pub fn check_leases(&self, format: LeaseFormat, is_watched: bool) -> Result<(), (String, String)> {
+        let of_caw = [
+            ("errors", self.errors != Some(0)),
+            ("shared", self.shared),
+            ("conversions", self.conversions),
+            ("silent_hosts", self.silent_hosts),
+            ("residue", self.residue),
+        ];
+        let of_classic = [("torn_blocks", self.torn_blocks), ("broken", self.broken.is_some())];
+        let (foreign, needed, found) = match format.is_caw() {
+            true => (&of_classic[..], "classic", "compare-and-write"),
+            false => (&of_caw[..], "compare-and-write", "classic"),
+        };
+        if let Some((key, _)) = foreign.iter().find(|(_, is_used)| *is_used) {
+            return Err((format!("{needed} leases for {key}"), format!("{found} leases")));
+        }
+        if self.silent_hosts && (format.has_timeout() || is_watched) {
+            let found = if is_watched { "a watchdog" } else { "a timeout" };
+            return Err(("leases without a timeout and no watchdog for silent_hosts".to_owned(), found.to_owned()));
+        }
+        Ok(())
+    }
 }
 
 /// An assumption about the disk that a space without time breaks.

@@ -19,7 +19,7 @@
 
 mod read;
 
-use crate::file::cluster::{HostPlan, ResourcePlan};
+use crate::file::cluster::{HostPlan, LockspacePlan, ResourcePlan};
 use crate::file::profile::ProfileName;
 use crate::file::vms::VmPlan;
 use model::Limits;
@@ -71,11 +71,12 @@ impl CheckPlan {
         profiles_of(&self.plan)
     }
 
-    /// Checks that the cluster fits the state space: the numbers of hosts, machines and resources, and that no timeout
-    /// is a range. If not, returns what was expected and what was found.
+    /// Checks that the cluster fits the state space: the numbers of hosts, machines and resources, the kind of lease,
+    /// and that no timeout is a range. If not, returns what was expected and what was found.
     pub(crate) fn check_cluster(
         &self,
         hosts: &[HostPlan],
+        lockspaces: &[LockspacePlan],
         resources: &[ResourcePlan],
         vms: &[VmPlan],
     ) -> Result<(), (String, String)> {
@@ -105,6 +106,10 @@ impl CheckPlan {
         let num_hosts = resources[0].num_hosts;
         if matches!(self.plan, Plan::Ballots(_)) && num_hosts != count as u64 {
             return Err((format!("[[resource]] num_hosts = {count}, the number of hosts"), num_hosts.to_string()));
+        }
+        if let Plan::Ballots(plan) = self.plan {
+            let is_watched = hosts.iter().any(|host| host.use_watchdog && host.join_watchdog);
+            plan.check_leases(lockspaces[usize::from(resources[0].lockspace)].format, is_watched)?;
         }
         for host in hosts {
             let numbers = [host.io_timeout, host.watchdog.unwrap_or(host.io_timeout)];
@@ -150,7 +155,9 @@ impl CheckPlan {
                 let torn = if plan.torn_blocks { late } else { 0 };
                 let damage = unlimited_if(plan.broken.is_some());
                 // A late write may end with an error, land after a crash, or land torn, so it may cost each of these.
-                Limits { crashes: count(plan.crashes), ghosts: late, errors: late, torn, damage, ..calm }
+                let errors = late.saturating_add(count(plan.errors));
+                let stalls = if plan.silent_hosts { u32::MAX } else { calm.stalls };
+                Limits { crashes: count(plan.crashes), ghosts: late, errors, stalls, torn, damage, ..calm }
             }
             Plan::HostIds(plan) | Plan::Leases(plan) | Plan::Machines(plan) => Limits {
                 crashes: u32::MAX,
@@ -280,7 +287,15 @@ fn describe_ballot_faults(plan: &BallotPlan) -> String {
         Some(BrokenDisk::ErasedBlocks) => "; somebody erases blocks",
         Some(BrokenDisk::Initialised) => "; somebody initialises the resource, the leader first",
     };
-    format!("{acquires}; {crashes}; {late}{broken}")
+    let errors = format!("; {}, landed or not", count(plan.errors, "failing I/O", "failing I/Os"));
+    let more = [
+        (plan.errors != Some(0), errors.as_str()),
+        (plan.shared, "; clients also share the lease"),
+        (plan.conversions, "; clients convert their holds"),
+        (plan.silent_hosts, "; hosts stop renewing while their clients go on"),
+    ];
+    let more = more.iter().filter(|(applies, _)| *applies).map(|(_, words)| *words).collect::<String>();
+    format!("{acquires}; {crashes}; {late}{more}{broken}")
 }
 
 /// Describes in one line what may happen in the state space of a pool.

@@ -228,7 +228,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     // The cluster and the expected results must fit the state space.
     if let Some((at, check)) = &check {
         check
-            .check_cluster(&hosts, &resources, &vms)
+            .check_cluster(&hosts, &lockspaces, &resources, &vms)
             .map_err(|(expected, found)| reader.error(*at, "[check]", expected, found))?;
         let sanlock_5_1 = expect.sanlock_5_1.as_ref().unwrap_or(&expect.sanlock);
         let results = [&expect.sanlock, sanlock_5_1, &expect.hardened, &expect.without_leases];

@@ -5,7 +5,7 @@
 
 use super::host::{Client, Flight, FlightOp, Position, Target};
 use super::{Ballots, HostPart, Kind, LEADER, Move, Row};
-use lease_core::api::Task;
+use lease_core::api::{Mode, Task};
 use lease_core::format::{HostBlock, Leader, Sector};
 use lease_core::numbers::HostId;
 use std::fmt::Write;
@@ -45,6 +45,9 @@ impl Ballots {
 
     /// Describes a block: its version, ballot number and vote. A ballot number appears as `round.host_id`.
     fn block_text(&self, block: &HostBlock) -> String {
+        if block.mode.shared() {
+            return format!("SHARED (life {})", block.mode.generation);
+        }
         let stride = self.context.stride;
         let mut text = format!("version {}, ballot {}.{}", block.lver, block.mbal.0 / stride, block.mbal.0 % stride);
         // 0: the block has no vote. `inp` and `inp2` are the proposed owner and its generation.
@@ -61,6 +64,7 @@ impl Ballots {
     /// Describes the content of a sector.
     pub(super) fn sector_text(&self, sector: &Sector) -> String {
         match sector {
+            Sector::Zero if self.context.format.is_caw() => "no mark".to_owned(),
             Sector::Zero => "never written".to_owned(),
             Sector::Leader(leader) => self.leader_text(leader),
             Sector::HostBlock(block) => self.block_text(block),
@@ -88,6 +92,18 @@ impl Ballots {
             FlightOp::Read(Target::Delta(host), _) => {
                 format!("reads the delta lease of {}", self.label(usize::from(*host)))
             }
+            FlightOp::Pieces(target, pieces) => {
+                let what = if *target == Target::Area { "looks at leader and marks" } else { "looks at the marks" };
+                let seen = pieces.iter().map(|(position, sector)| {
+                    format!("; has seen {} ({})", self.position_text(*position), self.sector_text(sector))
+                });
+                format!("{what}{}", seen.collect::<String>())
+            }
+            FlightOp::Swap(sectors, matched) => {
+                let outcome = matched.map_or("", |matched| if matched { " (landed)" } else { " (miscompared)" });
+                let [expected, new] = sectors.each_ref().map(|sector| self.sector_text(sector));
+                format!("compares and writes the leader{outcome}: {new}, in place of {expected}")
+            }
             FlightOp::Write(position, sector, landed) => {
                 let landed = if *landed { " (landed)" } else { "" };
                 format!("writes {}{landed}: {}", self.position_text(*position), self.sector_text(sector))
@@ -100,12 +116,18 @@ impl Ballots {
     fn host_text(&self, me: usize, part: &HostPart) -> String {
         let host = &part.host;
         let mut text = format!("{} (host id {}, life {}): ", self.label(me), self.context.ids[me], host.generation);
-        if host.engine.is_none() {
+        if host.engine.is_none() && host.client != Client::Idle {
+            text.push_str("silent, and its client USES the resource");
+        } else if host.engine.is_none() {
             text.push_str("down");
         } else {
             match host.client {
                 Client::Idle => text.push_str("its client is idle"),
-                Client::Acquiring => text.push_str("its client asks for the resource"),
+                Client::Acquiring(Mode::Exclusive) => text.push_str("its client asks for the resource"),
+                Client::Acquiring(Mode::Shared) => text.push_str("its client asks to share the resource"),
+                Client::Sharing => text.push_str("its client SHARES the resource"),
+                Client::Upgrading => text.push_str("its client SHARES the resource, and converts to exclusive"),
+                Client::Downgrading(_) => text.push_str("its client SHARES the resource, and converts to shared"),
                 Client::Holding(lver) => {
                     let _ = write!(text, "its client USES the resource, version {lver}");
                 }
@@ -143,7 +165,18 @@ impl Ballots {
         let label = self.label(me);
         let host = &self.hosts.get(row.parts[me]).host;
         let late_write_text = || host.late_write().map_or_else(String::new, |flight| self.flight_text(flight));
-        match action.kind {
+        // The other hosts that sample the record which this move overwrites.
+        let record = || self.position_text(self.overwritten(row, action));
+        let earlier_samples = (0..self.host_count()).filter(|other| action.sampled_before >> other & 1 == 1);
+        let earlier_samples =
+            earlier_samples.map(|other| format!("{} has seen {}; then ", self.label(other), record()));
+        let flight_text = |index: u8| self.flight_text(&host.flights[usize::from(index)]);
+        let awaited_text = |index: u8| {
+            let task = host.wakes[usize::from(index)].0;
+            let flight = host.flights.iter().find(|flight| flight.task == task && !flight.late);
+            flight.map_or_else(String::new, |flight| self.flight_text(flight))
+        };
+        let step = match action.kind {
             Kind::Io(index) => {
                 let flight = &host.flights[usize::from(index)];
                 let what = match &flight.op {
@@ -156,24 +189,28 @@ impl Ballots {
                         format!("samples the leader: {}", self.sector_text(&self.sectors.get(row.parts[LEADER]).sector))
                     }
                     FlightOp::Read(Target::Area, _) => "samples the blocks, and has looked".to_owned(),
+                    FlightOp::Swap(sectors, None) if sectors[0] != self.sectors.get(row.parts[LEADER]).sector => {
+                        format!("{}, and miscompares", self.flight_text(flight))
+                    }
                     _ => self.flight_text(flight),
                 };
-                let earlier_samples = (0..self.host_count()).filter(|other| action.sampled_before >> other & 1 == 1);
-                let earlier_samples =
-                    earlier_samples.map(|other| format!("{} has seen the leader; then ", self.label(other)));
-                format!("{}{label} {what}", earlier_samples.collect::<String>())
+                format!("{label} {what}")
             }
+            Kind::Piece(place) => format!("{label} samples {}", self.position_text(Ballots::position(place.into()))),
+            Kind::Fails(index) => format!("{label}'s I/O fails: {}", flight_text(index)),
+            Kind::LandsAndFails(index) => format!("{label}'s I/O takes effect, and fails: {}", flight_text(index)),
+            Kind::LandsAndTimesOut(index) => {
+                format!("{label}'s I/O takes effect, and times out: {}", awaited_text(index))
+            }
+            Kind::AskShared => format!("{label}'s client asks to share the resource"),
+            Kind::Convert => format!("{label}'s client converts its hold"),
+            Kind::FallSilent => format!("{label} stops renewing, and its client goes on"),
             Kind::Sample(_) => format!("{label} samples the leader"),
             Kind::Wake(index) => match host.wakes[usize::from(index)].0 {
                 Task::Resource => format!("{label}: time passes, and the release is tried again"),
                 _ => format!("{label}: time passes, and it goes on"),
             },
-            Kind::TimeOut(index) => {
-                let task = host.wakes[usize::from(index)].0;
-                let flight = host.flights.iter().find(|flight| flight.task == task && !flight.late);
-                let what = flight.map_or_else(String::new, |flight| self.flight_text(flight));
-                format!("{label} gives up waiting: {what}")
-            }
+            Kind::TimeOut(index) => format!("{label} gives up waiting: {}", awaited_text(index)),
             Kind::LateLands => format!("{label}'s write lands: {}", late_write_text()),
             Kind::LateTorn => format!("{label}'s write lands torn: {}", late_write_text()),
             Kind::LateFails => format!("{label}'s write fails at last: {}", late_write_text()),
@@ -193,6 +230,15 @@ impl Ballots {
                 format!("{label} loses its power; still on its way: {flight}")
             }
             Kind::Rejoin => format!("{label} boots and joins again"),
-        }
+        };
+        earlier_samples.chain([step]).collect()
+    }
+
+    /// Returns the record that a move overwrites. The move must write one.
+    pub(super) fn overwritten(&self, row: &Row, action: Move) -> Position {
+        let host = &self.hosts.get(row.parts[usize::from(action.host)]).host;
+        let looks = self.looks(host, action.kind);
+        let stepped = self.step_result(&row.parts, action.host, action.kind, looks, &mut super::Scratch::nothing());
+        Ballots::position(stepped.place.into())
     }
 }

@@ -7,18 +7,19 @@
 //! is. So wherever this succeeds, the path's order of I/Os is also possible in the real world.
 
 use super::host::{BallotHost, Client, Flight, FlightOp, Position, Target};
-use super::{Ballots, Kind, LEADER, Move, Row};
-use crate::action::Action;
+use super::{BLOCKS, Ballots, Kind, LEADER, Move, Row};
+use crate::action::{Action, Part};
 use crate::checker::driver::Driver;
-use crate::checker::{FollowError, Space};
+use crate::checker::{Finding, FollowError, Space};
 use crate::event::Sink;
 use crate::few::SortFew as _;
+use crate::history::Property;
 use crate::instant::Instant;
 use crate::setup::{Host, LockspaceIx, Process};
 use crate::world::{InFlight, World};
-use lease_core::api::{Request, Task, Terms};
+use lease_core::api::{Request, Task};
 use lease_core::format::Sector;
-use lease_core::numbers::Span;
+use lease_core::numbers::{Generation, Span};
 use sim_disk::{Ending, Landing, Sampling};
 use std::sync::Arc;
 
@@ -66,6 +67,11 @@ impl Ballots {
             walk.step(&row, *action, &next).map_err(fail_at(step))?;
             row = next;
         }
+        // The world looks for residue only when it is told that nothing moves any more.
+        if self.finding(&row) == Some(Finding::Violated(Property::Residue)) && walk.driver.world.violation().is_none() {
+            let at = walk.driver.at();
+            walk.driver.world.check_quiescent(at, walk.driver.sink);
+        }
         Ok(())
     }
 
@@ -112,19 +118,40 @@ impl Walk<'_, '_> {
         let me = usize::from(action.host);
         let host = Host(action.host);
         let state = space.host_at(row, me);
-        // Other hosts sample the leader first, if the move says that they do so before it is overwritten.
+        // Other hosts sample a record first, if the move says that they do so before it is overwritten.
         for other in (0..space.host_count()).filter(|other| action.sampled_before >> other & 1 == 1) {
-            let their_state = space.host_at(row, other);
-            let index =
-                their_state.flights.iter().position(|flight| matches!(flight.op, FlightOp::Read(Target::Area, _)));
-            let io = self.world_io(other, their_state, index.ok_or("nobody looks")?)?;
-            self.sample(&io, 0, 1)?;
+            self.sample_record(row, other, space.overwritten(row, action))?;
         }
         match action.kind {
             Kind::Io(index) => self.advance_io(row, me, usize::from(index))?,
-            Kind::Sample(index) => {
+            Kind::Sample(_) => self.sample_record(row, me, Position::Leader)?,
+            Kind::Piece(place) => self.sample_record(row, me, Ballots::position(place.into()))?,
+            Kind::Fails(index) | Kind::LandsAndFails(index) => {
                 let io = self.world_io(me, state, usize::from(index))?;
-                self.sample(&io, 0, 1)?;
+                let lands = matches!(action.kind, Kind::LandsAndFails(_))
+                    && !matches!(&state.flights[usize::from(index)].op, FlightOp::Swap(sectors, _)
+                        if sectors[0] != space.sectors.get(row.parts[LEADER]).sector);
+                if lands {
+                    self.driver.land(io.disk, io.io, Landing::Whole)?;
+                }
+                let ending =
+                    if lands { Ending::LostAnswer(super::step::EIO) } else { Ending::Refused(super::step::EIO) };
+                self.driver.act(Action::Complete { disk: io.disk, io: io.io, ending })?;
+            }
+            Kind::LandsAndTimesOut(index) => {
+                let task = state.wakes[usize::from(index)].0;
+                let index = state.flights.iter().position(|flight| flight.task == task && !flight.late);
+                let io = self.world_io(me, state, index.ok_or("nothing is awaited")?)?;
+                self.driver.land(io.disk, io.io, Landing::Whole)?;
+                self.wake(host, task)?;
+            }
+            Kind::Convert => {
+                let request = space.context.conversion(state.client);
+                self.driver.act(Action::Ask { host, process: Some(Process(0)), request })?;
+            }
+            Kind::FallSilent => {
+                self.driver.act(Action::Stall { host, part: Part::Daemon })?;
+                self.down[me] = Some(self.driver.at());
             }
             Kind::Wake(index) | Kind::TimeOut(index) => {
                 let task = state.wakes[usize::from(index)].0;
@@ -161,7 +188,7 @@ impl Walk<'_, '_> {
             Kind::Erase => self.edit(Position::Block(action.host), Sector::Zero.encode())?,
             Kind::Initialise => self.edit(Position::Leader, Sector::Leader(space.context.fresh_leader()).encode())?,
             // `catch_up` sends the request.
-            Kind::Ask => {}
+            Kind::Ask | Kind::AskShared => {}
             Kind::Release => {
                 let resource = &space.context.setup.resources[0];
                 let name = space.context.setup.lockspaces[usize::from(self.lockspace.0)].name;
@@ -182,6 +209,10 @@ impl Walk<'_, '_> {
                 }
             }
             Kind::Rejoin => {
+                // A silent host is still on.
+                if self.driver.world.is_up(host) {
+                    self.driver.act(Action::PowerLoss { host })?;
+                }
                 self.down[me] = None;
                 self.driver.join(host, self.lockspace)?;
                 // Waits until the join has ended and the other hosts have seen the new instance.
@@ -197,9 +228,30 @@ impl Walk<'_, '_> {
         let before = self.space.host_at(row, me);
         let io = self.world_io(me, before, index)?;
         match &before.flights[index].op {
-            FlightOp::Write(_, _, landed) => {
-                if !landed {
+            op @ (FlightOp::Write(..) | FlightOp::Swap(..)) => {
+                if op.may_land() {
                     self.driver.land(io.disk, io.io, Landing::Whole)?;
+                }
+            }
+            FlightOp::Pieces(_, pieces) => {
+                let sampled = pieces.iter().find(|(position, _)| *position == Position::Leader);
+                let on_disk = |place: usize| &self.space.sectors.get(row.parts[place]).sector;
+                self.wait_for_death(row, sampled.map_or(on_disk(LEADER), |(_, leader)| leader))?;
+                for sharer in 0..self.space.host_count() {
+                    if let Sector::HostBlock(block) = &self.space.sectors.get(row.parts[BLOCKS + sharer]).sector {
+                        self.wait_until_dead(row, sharer, block.mode.generation)?;
+                    }
+                }
+                // Samples what lies before, between and after the pieces.
+                let end = self.extent_of_io(&io).1 / u64::from(self.space.context.geometry().sector());
+                let mut cuts: Vec<u64> = pieces.iter().map(|(position, _)| self.sector_index(*position)).collect();
+                cuts.sort_few();
+                let mut from = 0;
+                for to in cuts.into_iter().chain([end]) {
+                    if from < to {
+                        self.sample(&io, from, to - from)?;
+                    }
+                    from = to + 1;
                 }
             }
             FlightOp::Read(Target::Area, sampled) => {
@@ -232,9 +284,14 @@ impl Walk<'_, '_> {
         let Sector::Leader(leader) = leader else { return Ok(()) };
         let owner = self.space.context.ids.iter().position(|id| *id == leader.owner_id);
         let Some(owner) = owner.filter(|_| !leader.timestamp.is_free()) else { return Ok(()) };
+        self.wait_until_dead(row, owner, leader.owner_generation)
+    }
+
+    /// Waits until every host considers this generation of the host `owner` dead, if it has crashed or is silent.
+    fn wait_until_dead(&mut self, row: &Row, owner: usize, generation: Generation) -> Result<(), String> {
         let owner_state = self.space.host_at(row, owner);
         // An owner of an earlier generation needs no wait: its host has joined again, and the others have seen that.
-        if let Some(down_since) = self.down[owner].filter(|_| owner_state.generation == leader.owner_generation) {
+        if let Some(down_since) = self.down[owner].filter(|_| owner_state.generation == generation) {
             let setup = &self.space.context.setup;
             let io_timeouts = || setup.hosts[owner].memberships.iter().map(|member| u64::from(member.io_timeout));
             let ages = setup.hosts.iter().flat_map(|host| io_timeouts().map(|timeout| host.config.dead_age(timeout)));
@@ -246,6 +303,20 @@ impl Walk<'_, '_> {
             }
         }
         Ok(())
+    }
+
+    /// Lets the read of the area or of the marks that this host has in flight sample one record.
+    fn sample_record(&mut self, row: &Row, host: usize, position: Position) -> Result<(), String> {
+        let state = self.space.host_at(row, host);
+        let looks = |flight: &Flight| matches!(flight.op, FlightOp::Read(Target::Area, _) | FlightOp::Pieces(..));
+        let io = self.world_io(host, state, state.flights.iter().position(looks).ok_or("nobody looks")?)?;
+        self.sample(&io, self.sector_index(position), 1)
+    }
+
+    /// Returns the index of a sector within the resource.
+    fn sector_index(&self, position: Position) -> u64 {
+        let context = &self.space.context;
+        (self.sector_offset(position) - context.place().offset) / u64::from(context.geometry().sector())
     }
 
     /// Lets a read sample `count` sectors, from its sector `from` on. In a read of the area, sector 0 is the leader.
@@ -323,11 +394,12 @@ impl Walk<'_, '_> {
         let (place, geometry) = (context.place().offset, context.geometry());
         let sector = u64::from(geometry.sector());
         match &flight.op {
-            FlightOp::Read(Target::Area, _) => (place, geometry.align(), false),
-            FlightOp::Read(Target::Blocks, _) => (place, context.ballot_length(), false),
+            FlightOp::Read(Target::Area, _) | FlightOp::Pieces(Target::Area, _) => (place, geometry.align(), false),
+            FlightOp::Read(Target::Blocks, _) | FlightOp::Pieces(..) => (place, context.ballot_length(), false),
             FlightOp::Read(Target::Sector(position), _) => (self.sector_offset(*position), sector, false),
             FlightOp::Read(Target::Delta(host), _) => (context.delta_offset(*host), sector, false),
             FlightOp::Write(position, ..) => (self.sector_offset(*position), sector, true),
+            FlightOp::Swap(..) => (place, sector, true),
         }
     }
 
@@ -344,7 +416,10 @@ impl Walk<'_, '_> {
             }
             let mut present_ios: Vec<_> = self.resource_ios(me).iter().map(|io| self.extent_of_io(io)).collect();
             present_ios.sort_few();
-            if present_ios == wanted_ios {
+            // A shared acquire makes more attempts in the world than on the path, and pauses between them.
+            let client = self.driver.world.process(host, Process(0));
+            let still_asks = wanted.client == Client::Idle && client.is_some_and(|client| client.waiting > 0);
+            if present_ios == wanted_ios && !(still_asks && self.space.plan.shared) {
                 return Ok(());
             }
             // Completes a read that the path does not have, such as a check of the owner.
@@ -361,15 +436,10 @@ impl Walk<'_, '_> {
                 .world
                 .process(host, Process(0))
                 .is_some_and(|client| client.waiting == 0 && client.uses.is_empty());
-            if wanted.client == Client::Acquiring && client_is_idle {
-                let resource = &self.space.context.setup.resources[0];
-                let name = self.space.context.setup.lockspaces[usize::from(self.lockspace.0)].name;
-                let request = Request::Acquire {
-                    lockspace: name,
-                    resource: resource.name,
-                    place: resource.place,
-                    terms: Terms::default(),
-                };
+            if let Client::Acquiring(mode) = wanted.client
+                && client_is_idle
+            {
+                let request = self.space.context.acquire(mode);
                 self.driver.act(Action::Ask { host, process: Some(Process(0)), request })?;
                 continue;
             }

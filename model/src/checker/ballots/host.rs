@@ -15,10 +15,10 @@ use crate::few::SortFew as _;
 use crate::setup::{ResourceIx, Setup};
 use lease_core::Engine;
 use lease_core::api::{
-    Answer, ClientId, EngineEvent, Input, IoResult, Output, Outputs, Place, PreviousRun, ReadData, Request, RequestId,
-    Slot, Task, Terms, WatchdogAnswer, WatchdogMessage,
+    Answer, ClientId, EngineEvent, Input, IoResult, Mode, Order, Orders, Output, Place, PreviousRun, ReadData, Request,
+    RequestId, Slot, Task, Terms, WatchdogAnswer, WatchdogMessage, errno,
 };
-use lease_core::format::{DeltaLease, Geometry, HostBlock, Leader, Name, Sector, SectorKind};
+use lease_core::format::{DeltaLease, Geometry, HostBlock, Leader, LeaseFormat, Name, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Numbers, Second, Span, Stamp, Time, Visit};
 use std::sync::Arc;
 
@@ -51,10 +51,33 @@ pub(super) struct BallotHost {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Client {
     Idle,
-    Acquiring,
-    /// The client holds the resource in this version.
+    /// The client asks for the resource in this mode.
+    Acquiring(Mode),
+    /// The client holds the resource exclusively, in this version.
     Holding(Lver),
     Releasing,
+    /// The client shares the resource.
+    Sharing,
+    /// The client shares the resource, and asks to hold it exclusively.
+    Upgrading,
+    /// The client has held this version exclusively, and asks to share it. Meanwhile it behaves like a sharer.
+    Downgrading(Lver),
+}
+
+impl Client {
+    /// Returns how the client uses the resource, if it does.
+    pub(super) fn uses(self) -> Option<Mode> {
+        match self {
+            Client::Holding(_) => Some(Mode::Exclusive),
+            Client::Sharing | Client::Upgrading | Client::Downgrading(_) => Some(Mode::Shared),
+            Client::Idle | Client::Acquiring(_) | Client::Releasing => None,
+        }
+    }
+
+    /// Whether the client uses the resource and waits for no answer.
+    pub(super) fn is_holding(self) -> bool {
+        matches!(self, Client::Holding(_) | Client::Sharing)
+    }
 }
 
 /// An I/O in flight.
@@ -75,6 +98,52 @@ pub(super) enum FlightOp {
     Read(Target, Vec<Sector>),
     /// A write of one sector, and whether it has landed.
     Write(Position, Box<Sector>, bool),
+    /// A read of the area or of the blocks of a compare-and-write lease, and the records that it has sampled so far, in
+    /// the order of their positions.
+    Pieces(Target, Vec<(Position, Sector)>),
+    /// A compare-and-write of the leader: the expected and the new sector, and whether the comparison has found the
+    /// expected one. `None`: it has not taken effect yet.
+    Swap(Box<[Sector; 2]>, Option<bool>),
+}
+
+impl FlightOp {
+    /// Whether this is a write or a swap that has not taken effect yet.
+    pub(super) fn may_land(&self) -> bool {
+        matches!(self, FlightOp::Write(_, _, false) | FlightOp::Swap(_, None))
+    }
+
+    /// Returns the sector that the I/O writes, if it is a write or a swap.
+    pub(super) fn written(&self) -> Option<Position> {
+        match self {
+            FlightOp::Write(position, ..) => Some(*position),
+            FlightOp::Swap(..) => Some(Position::Leader),
+            FlightOp::Read(..) | FlightOp::Pieces(..) => None,
+        }
+    }
+
+    /// Returns what a read in pieces covers and has sampled. `None` for any other I/O.
+    pub(super) fn pieces(&self) -> Option<(Target, &[(Position, Sector)])> {
+        match self {
+            FlightOp::Pieces(target, pieces) => Some((*target, pieces)),
+            _ => None,
+        }
+    }
+
+    /// Passes each sector in the I/O to `each`: those that a read has sampled, and those being written or expected. For
+    /// a sector that may contain a mark, also passes the index of its host.
+    fn for_each_sector(&mut self, each: &mut impl FnMut(Option<u8>, &mut Sector)) {
+        match self {
+            FlightOp::Read(Target::Sector(position), sectors) => {
+                sectors.iter_mut().for_each(|sector| each(position.host(), sector));
+            }
+            FlightOp::Read(_, sectors) => sectors.iter_mut().for_each(|sector| each(None, sector)),
+            FlightOp::Write(position, sector, _) => each(position.host(), sector),
+            FlightOp::Pieces(_, pieces) => {
+                pieces.iter_mut().for_each(|(position, sector)| each(position.host(), sector))
+            }
+            FlightOp::Swap(sectors, _) => sectors.iter_mut().for_each(|sector| each(None, sector)),
+        }
+    }
 }
 
 /// What a read covers.
@@ -98,12 +167,22 @@ pub(super) enum Position {
     Block(u8),
 }
 
+impl Position {
+    /// Returns the index of the host to which a block belongs. `None` for the leader.
+    pub(super) fn host(self) -> Option<u8> {
+        match self {
+            Position::Leader => None,
+            Position::Block(host) => Some(host),
+        }
+    }
+}
+
 /// The effects of an engine's step that others can see or that the monitor checks.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Effects {
     /// The values that were chosen: version, owner, and the owner's generation.
     pub(super) chosen: Vec<(Lver, HostId, Generation)>,
-    /// The version that the client has received.
+    /// The version that the client has received for an exclusive hold.
     pub(super) granted: Option<Lver>,
     /// All events of the engine.
     pub(super) events: Vec<EngineEvent>,
@@ -116,6 +195,8 @@ pub(super) struct ResourceContext {
     pub(super) resource: ResourceIx,
     /// The host id of each host in the lockspace.
     pub(super) ids: Vec<HostId>,
+    /// The kind of lease.
+    pub(super) format: LeaseFormat,
     /// Whether the reduction `partial_order` is on: idle clients ask, and back-offs end, at once. A read of the area
     /// then samples leader and blocks in one step, unless another host overwrites the leader in between.
     pub(super) eager: bool,
@@ -152,7 +233,7 @@ impl ResourceContext {
     /// Returns the leader of a resource that was never acquired.
     pub(super) fn fresh_leader(&self) -> Leader {
         let resource = &self.setup.resources[usize::from(self.resource.0)];
-        Leader::fresh(resource.geometry, self.lockspace().0, resource.name, resource.num_hosts)
+        self.format.of_leader(Leader::fresh(resource.geometry, self.lockspace().0, resource.name, resource.num_hosts))
     }
 
     /// Returns where the resource's area begins.
@@ -188,11 +269,18 @@ impl ResourceContext {
         }
     }
 
+    /// Passes the generation in the mark of a block to `numbers`. `owner` is the index of the block's host.
+    pub(super) fn visit_mark(&self, owner: Option<u8>, block: &mut HostBlock, numbers: &mut dyn Numbers) {
+        if let Some(owner) = owner {
+            numbers.generation(self.ids[usize::from(owner)], &mut block.mode.generation);
+        }
+    }
+
     /// Returns the delta lease of a host that is in the lockspace, or was when it went down. Generation 0 gives a free
     /// delta lease.
     pub(super) fn delta_lease(&self, host: u8, generation: Generation) -> DeltaLease {
         let (space, _, geometry) = self.lockspace();
-        let fresh = DeltaLease::fresh(geometry, space, 0);
+        let fresh = self.format.of_delta(DeltaLease::fresh(geometry, space, 0));
         let setup = &self.setup.hosts[usize::from(host)];
         DeltaLease {
             timestamp: if generation == Generation(0) { Stamp::FREE } else { NOON.second().stamp() },
@@ -237,29 +325,38 @@ impl ResourceContext {
         let mut config = self.setup.hosts[usize::from(host)].config.clone();
         // The only client has one request at a time.
         config.parameters.workers = 1;
+        // Each further attempt of a shared acquire is like the second one, and like a new request.
+        config.parameters.shared_retries = config.parameters.shared_retries.min(1);
+        let mut wdmd_has_answered = !config.parameters.is_watched();
         let (space, place, geometry) = self.lockspace();
         let (sector_size, space_align) = (geometry.sector(), geometry.align());
         // The join finds a free record of the previous generation, so it takes the wanted one.
         let previous = Generation(generation.0 - 1);
         let record = DeltaLease { timestamp: Stamp::FREE, ..self.delta_lease(host, previous) };
         let mut own_sector = record.sector(&lease_core::format::Bitmap::EMPTY);
-        let mut out = Outputs::new();
+        let mut out = Orders::new();
         let mut now = NOON;
-        let mut engine = Engine::boot(config, PreviousRun::Gone, now, &mut out);
+        let mut engine = Engine::boot(config, PreviousRun::Gone, now, &mut Vec::new());
         let request = Request::AddLockspace {
             name: space,
             host_id: self.ids[usize::from(host)],
             place,
             io_timeout: self.io_timeout(host),
         };
-        engine.handle(now, Input::Request { id: REQUEST, client: ClientId::ADMIN, request }, &mut out);
-        let mut wdmd_has_answered = false;
+        engine.step(now, Input::Request { id: REQUEST, client: ClientId::ADMIN, request }, &mut out);
         // Each round answers the engine's outputs. If none needs an answer, time jumps to the next wake-up.
         loop {
-            let outputs: Vec<Output> = std::mem::take(&mut out);
             let mut wake = None;
             let mut answers = Vec::new();
-            for output in outputs {
+            for order in out.drain() {
+                let output = match order {
+                    Order::Output(output) => output,
+                    // No other host writes this record, so the comparison succeeds.
+                    Order::CompareAndWrite { task, slot, disk, offset, length, bytes, .. } => {
+                        Output::Write { task, slot, disk, offset, length, bytes }
+                    }
+                    _ => unreachable!("no I/O of this join times out"),
+                };
                 match output {
                     Output::Read { slot, length, .. } => {
                         // The read covers the host's own sector, or the whole lockspace. All sectors before and after
@@ -298,10 +395,10 @@ impl ResourceContext {
             match (answers.is_empty(), wake) {
                 (true, Some((task, earliest))) => {
                     now = now.max(earliest);
-                    engine.handle(now, Input::Wake { task }, &mut out);
+                    engine.step(now, Input::Wake { task }, &mut out);
                 }
                 (true, None) => unreachable!("a join waits for something"),
-                (false, _) => answers.into_iter().for_each(|input| engine.handle(now, input, &mut out)),
+                (false, _) => answers.into_iter().for_each(|input| engine.step(now, input, &mut out)),
             }
         }
     }
@@ -327,12 +424,34 @@ impl ResourceContext {
     /// Passes an input to the engine of a host, and handles the outputs: I/Os become flights, wake-ups are noted, and a
     /// reply changes the client's state. Adds events, chosen values and a grant to `effects`.
     pub(super) fn feed(&self, host: &mut BallotHost, now: Time, input: Input, effects: &mut Effects) {
-        let mut out = Outputs::with_capacity(8);
-        host.engine.as_mut().expect("only a host that is up is fed").handle(now, input, &mut out);
-        for output in out {
+        let mut out = Orders::new();
+        host.engine.as_mut().expect("only a host that is up is fed").step(now, input, &mut out);
+        let mut aborted = None;
+        for order in out.drain() {
+            let output = match order {
+                Order::Output(output) => output,
+                Order::CompareAndWrite { task, slot, offset, length, expected, bytes, .. } => {
+                    assert_eq!(self.position_at(offset), Position::Leader, "only the leader is swapped");
+                    let sectors =
+                        [expected, bytes].map(|bytes| Sector::decode(SectorKind::Leader, &bytes, length as u32));
+                    host.flights.push(Flight { slot, task, op: FlightOp::Swap(Box::new(sectors), None), late: false });
+                    continue;
+                }
+                Order::Abort { slot } => {
+                    host.flights.retain(|flight| flight.slot != slot);
+                    aborted = Some(slot);
+                    continue;
+                }
+                _ => unreachable!("the engine has no other orders"),
+            };
             match output {
                 Output::Read { task, slot, offset, length, .. } => {
-                    let op = FlightOp::Read(self.read_target(offset, length), Vec::new());
+                    let op = match self.read_target(offset, length) {
+                        target @ (Target::Area | Target::Blocks) if self.format.is_caw() => {
+                            FlightOp::Pieces(target, Vec::new())
+                        }
+                        target => FlightOp::Read(target, Vec::new()),
+                    };
                     host.flights.push(Flight { slot, task, op, late: false });
                 }
                 Output::Write { task, slot, offset, length, bytes, .. } => {
@@ -348,10 +467,14 @@ impl ResourceContext {
                 Output::NoWake { task } => host.wakes.retain(|(waiting, _)| *waiting != task),
                 Output::Reply { result, .. } => {
                     host.client = match (host.client, result) {
-                        (Client::Acquiring, Ok(Answer::Acquired { lver })) => {
+                        (Client::Acquiring(Mode::Exclusive) | Client::Upgrading, Ok(Answer::Acquired { lver })) => {
                             effects.granted = Some(lver);
                             Client::Holding(lver)
                         }
+                        (Client::Acquiring(Mode::Shared) | Client::Downgrading(_), Ok(_)) => Client::Sharing,
+                        // A conversion that is refused leaves the hold as it was.
+                        (Client::Upgrading, _) => Client::Sharing,
+                        (Client::Downgrading(lver), _) => Client::Holding(lver),
                         // The acquire was refused, or a release has ended.
                         _ => Client::Idle,
                     };
@@ -368,22 +491,52 @@ impl ResourceContext {
                 Output::SignalSelf { .. } | Output::Notify { .. } | Output::RunKillpath { .. } | Output::Exit => {}
             }
         }
+        if let Some(slot) = aborted {
+            self.feed(host, now, Input::IoDone { slot, result: IoResult::Failed(errno::TIMED_OUT) }, effects);
+        }
     }
 
-    /// Lets the client ask for the resource, and counts that against its allowed acquires.
-    pub(super) fn ask(&self, host: &mut BallotHost, effects: &mut Effects) {
-        host.client = Client::Acquiring;
+    /// Returns the request for the resource in this mode.
+    pub(super) fn acquire(&self, mode: Mode) -> Request {
         let resource = &self.setup.resources[usize::from(self.resource.0)];
-        let request = Request::Acquire {
+        Request::Acquire {
             lockspace: self.lockspace().0,
             resource: resource.name,
             place: resource.place,
-            terms: Terms::default(),
+            terms: Terms { mode, ..Terms::default() },
+        }
+    }
+
+    /// Returns the request with which a client converts its hold to the other mode.
+    pub(super) fn conversion(&self, client: Client) -> Request {
+        let resource = self.setup.resources[usize::from(self.resource.0)].name;
+        let mode = if client == Client::Sharing { Mode::Exclusive } else { Mode::Shared };
+        Request::Convert { lockspace: self.lockspace().0, resource, mode, nowait: false }
+    }
+
+    /// Lets the client convert its hold to the other mode.
+    pub(super) fn convert(&self, host: &mut BallotHost, effects: &mut Effects) {
+        let request = self.conversion(host.client);
+        host.client = match host.client {
+            Client::Holding(lver) => Client::Downgrading(lver),
+            _ => Client::Upgrading,
         };
         self.feed(host, NOON, Input::Request { id: REQUEST, client: CLIENT, request }, effects);
+    }
+
+    /// Whether an idle client asks at once, so that its request is no step of its own. Not with a compare-and-write
+    /// lease: there it may choose a mode, and I-RESIDUE is about clients that do not ask again.
+    pub(super) fn asks_at_once(&self) -> bool {
+        self.eager && !self.format.is_caw()
+    }
+
+    /// Lets the client ask for the resource, and counts that against its allowed acquires.
+    pub(super) fn ask(&self, host: &mut BallotHost, mode: Mode, effects: &mut Effects) {
+        host.client = Client::Acquiring(mode);
+        self.feed(host, NOON, Input::Request { id: REQUEST, client: CLIENT, request: self.acquire(mode) }, effects);
         // If the engine has answered at once, it was still busy with an earlier release, so this does not count as an
         // acquire.
-        if host.client == Client::Acquiring
+        if host.client == Client::Acquiring(mode)
             && let Some(left) = &mut host.acquires
         {
             *left -= 1;
@@ -407,8 +560,8 @@ impl ResourceContext {
                 let (task, _) = host.wakes.remove(index);
                 self.feed(host, NOON, Input::Wake { task }, effects);
             }
-            if host.may_ask() {
-                self.ask(host, effects);
+            if self.asks_at_once() && host.may_ask() {
+                self.ask(host, Mode::Exclusive, effects);
             }
         }
         if let Some(engine) = &mut host.engine {
@@ -417,12 +570,7 @@ impl ResourceContext {
             engine.forget_ballots(self.damage, |_| true);
             engine.forget_earlier_looks(self.damage);
         }
-        for flight in &mut host.flights {
-            match &mut flight.op {
-                FlightOp::Read(_, sectors) => sectors.iter_mut().for_each(|sector| self.set_to_noon(sector)),
-                FlightOp::Write(_, sector, _) => self.set_to_noon(sector.as_mut()),
-            }
-        }
+        host.for_each_sector(|_, sector| self.set_to_noon(sector));
         for (_, at) in &mut host.wakes {
             ClockReset.time(at);
         }
@@ -496,16 +644,9 @@ impl BallotHost {
         self.flights.iter().find(|flight| flight.late)
     }
 
-    /// Whether a step of this kind changes the leader on disk: a write of the leader lands, or an administrator writes
-    /// a new one.
-    pub(super) fn lands_leader(&self, kind: super::Kind) -> bool {
-        let flight = match kind {
-            super::Kind::Io(index) => self.flights.get(usize::from(index)),
-            super::Kind::LateLands => self.late_write(),
-            super::Kind::Initialise => return true,
-            _ => None,
-        };
-        flight.is_some_and(|flight| matches!(flight.op, FlightOp::Write(Position::Leader, _, false)))
+    /// Whether the host is up, and will do nothing unless its client asks.
+    pub(super) fn is_at_rest(&self) -> bool {
+        self.engine.is_some() && self.flights.is_empty() && self.wakes.is_empty()
     }
 
     /// Lets the host lose power, which ends its engine, client, wake-ups and I/Os. `ghost` is the index of the one
@@ -521,29 +662,28 @@ impl BallotHost {
     }
 
     /// Passes the generations, versions, ballot numbers and times of the host with index `me` to `numbers`, except
-    /// those in blocks that are being read or written: see [`BallotHost::for_each_block`].
+    /// those in the ballots of blocks that are being read or written: see [`BallotHost::for_each_block`].
     pub(super) fn visit(&mut self, context: &ResourceContext, me: u8, numbers: &mut dyn Numbers) {
         numbers.generation(context.ids[usize::from(me)], &mut self.generation);
         if let Some(engine) = &mut self.engine {
             engine.visit(numbers);
         }
-        if let Client::Holding(lver) = &mut self.client {
+        if let Client::Holding(lver) | Client::Downgrading(lver) = &mut self.client {
             numbers.lver(lver);
         }
-        for sector in self.sectors() {
-            if !matches!(sector, Sector::HostBlock(_)) {
-                sector.visit(numbers);
-            }
-        }
+        self.for_each_sector(|owner, sector| match sector {
+            Sector::HostBlock(block) => context.visit_mark(owner, block, numbers),
+            _ => sector.visit(numbers),
+        });
     }
 
     /// Passes each block that is being read or written to `each`.
     pub(super) fn for_each_block(&mut self, each: &mut dyn FnMut(&mut HostBlock)) {
-        for sector in self.sectors() {
+        self.for_each_sector(|_, sector| {
             if let Sector::HostBlock(block) = sector {
                 each(block);
             }
-        }
+        });
     }
 
     /// Returns the leaders in writes that have not landed.
@@ -588,20 +728,17 @@ impl BallotHost {
     /// Replaces each block that is being read or written by the result of `new`. An empty block becomes a sector of
     /// zeros.
     pub(super) fn rewrite_blocks(&mut self, new: &mut dyn FnMut(HostBlock) -> HostBlock) {
-        for sector in self.sectors() {
+        self.for_each_sector(|_, sector| {
             if let Sector::HostBlock(block) = *sector {
                 let block = new(block);
                 *sector = if block == HostBlock::default() { Sector::Zero } else { Sector::HostBlock(block) };
             }
-        }
+        });
     }
 
-    /// Returns the sectors in the host's I/Os: those that reads have sampled, and those being written.
-    fn sectors(&mut self) -> impl Iterator<Item = &mut Sector> {
-        self.flights.iter_mut().flat_map(|flight| match &mut flight.op {
-            FlightOp::Read(_, sectors) => sectors.as_mut_slice(),
-            FlightOp::Write(_, sector, _) => std::slice::from_mut(sector.as_mut()),
-        })
+    /// Passes the sectors in the host's I/Os to `each`: see [`FlightOp::for_each_sector`].
+    fn for_each_sector(&mut self, mut each: impl FnMut(Option<u8>, &mut Sector)) {
+        self.flights.iter_mut().for_each(|flight| flight.op.for_each_sector(&mut each));
     }
 }
 

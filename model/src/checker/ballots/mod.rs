@@ -11,6 +11,7 @@
 //! |---|---|
 //! | `host` | one host: engine, client, I/O in flight |
 //! | `step` | the steps of one host |
+//! | `caw` | what compare-and-write leases add: swaps, reads in pieces, errors, sharers |
 //! | `canon`, `leaders` | which states count as the same |
 //! | `sets`, `brief`, `renaming` | the numbers in a state, and how they are replaced |
 //! | `parts`, `row` | the parts of a state, and the state as a row of their ids |
@@ -24,6 +25,7 @@
 
 mod brief;
 mod canon;
+mod caw;
 mod describe;
 mod follow;
 mod host;
@@ -42,8 +44,8 @@ pub use self::row::Row;
 
 use self::brief::{Brief, VersionsKey};
 use self::canon::Shape;
-use self::host::{BallotHost, Client, Effects, FlightOp, Position, ResourceContext, Target};
-use self::monitor::{Broken, Monitor};
+use self::host::{BallotHost, Effects, FlightOp, Position, ResourceContext, Target};
+use self::monitor::{Broken, Leases, Monitor};
 use self::parts::{HostPart, Looks, Offer, Prepared, RefereePart, Scratch, SectorPart, StepKey, Stepped, Versions};
 use self::renaming::Renaming;
 use self::row::Draft;
@@ -56,6 +58,7 @@ use crate::event::Sink;
 use crate::history::Property;
 use crate::setup::{ResourceIx, Setup};
 use crate::world::World;
+use lease_core::api::Mode;
 use lease_core::format::{HostBlock, Leader, Sector};
 use lease_core::numbers::{Generation, Lver};
 use lease_core::profile::{OutstandingWrite, RegressedLeader, Retract};
@@ -87,8 +90,8 @@ pub struct Move {
     kind: Kind,
     /// Which gaps to stretch before the step. 0: none.
     stretch: u8,
-    /// The other hosts that sample the leader just before this write overwrites it, one bit each. The time of a sample
-    /// only matters when the leader changes, so the search postpones the samples until then.
+    /// The other hosts that sample a record just before this write overwrites it, one bit each. The time of a sample
+    /// only matters when the record changes, so the search postpones the samples until then.
     sampled_before: u8,
 }
 
@@ -125,6 +128,37 @@ enum Kind {
     CrashWithGhost(u8),
     /// The host boots and joins again.
     Rejoin,
+    /// A read in pieces samples the record in this place of the row.
+    Piece(u8),
+    /// An I/O ends with an error, and has no further effect.
+    Fails(u8),
+    /// A write or a swap takes effect, but ends with an error.
+    LandsAndFails(u8),
+    /// The swap for which this task waits takes effect, but times out.
+    LandsAndTimesOut(u8),
+    /// The client asks to share the resource.
+    AskShared,
+    /// The client converts its hold to the other mode.
+    Convert,
+    /// The daemon stops until the host boots again, and the client goes on.
+    FallSilent,
+}
+
+impl Kind {
+    /// Whether the step counts against the plan's crashes.
+    fn is_crash(self) -> bool {
+        matches!(self, Kind::Crash | Kind::CrashWithGhost(_) | Kind::FallSilent)
+    }
+
+    /// Whether the step counts against the plan's late writes.
+    fn is_late(self) -> bool {
+        matches!(self, Kind::TimeOut(_) | Kind::LandsAndTimesOut(_) | Kind::CrashWithGhost(_))
+    }
+
+    /// Whether the step counts against the plan's errors.
+    fn is_error(self) -> bool {
+        matches!(self, Kind::Fails(_) | Kind::LandsAndFails(_))
+    }
 }
 
 /// A state space without time.
@@ -168,7 +202,7 @@ impl Ballots {
     /// # Errors
     ///
     /// If the setup does not have exactly one resource, or not two or three hosts. Also if a host is not in the
-    /// lockspace of the resource.
+    /// lockspace of the resource, or the plan does not fit the kind of lease.
     pub fn new(setup: Arc<Setup>, plan: BallotPlan) -> Result<Ballots, String> {
         if setup.resources.len() != 1 {
             return Err(format!("a ballot world has one resource, found {}", setup.resources.len()));
@@ -182,6 +216,9 @@ impl Ballots {
         };
         let ids = setup.hosts.iter().map(|host| host_id_in(&host.memberships)).collect::<Option<Vec<_>>>();
         let ids = ids.ok_or("every host of a ballot world takes part in the lockspace of its resource")?;
+        let format = setup.lockspaces[usize::from(lockspace.0)].format;
+        plan.check_leases(format, setup.hosts.iter().any(|host| host.config.parameters.is_watched()))
+            .map_err(|(expected, found)| format!("expected {expected}, found {found}"))?;
         let any_profile = |is_so: &dyn Fn(&lease_core::profile::Profile) -> bool| {
             setup.hosts.iter().any(|host| is_so(&host.config.profile))
         };
@@ -189,6 +226,7 @@ impl Ballots {
         let context = ResourceContext {
             resource: ResourceIx(0),
             ids,
+            format,
             eager: plan.reductions.partial_order,
             stride: setup.resources[0].geometry.max_hosts(),
             may_zero: plan.broken.is_some() || any_profile(&|profile| profile.retract == Retract::Zeroed),
@@ -196,6 +234,7 @@ impl Ballots {
             writes_fail: plan.late_writes != Some(0),
             damage: plan.torn_blocks,
             blocks_grow: plan.broken.is_none()
+                && !format.is_caw()
                 && plan.reductions.completion
                 && plan.reductions.memory
                 && !any_profile(&|profile| !blocks_only_grow(profile)),
@@ -264,22 +303,21 @@ impl Ballots {
         }
         host.flights.shrink_to_fit();
         host.wakes.shrink_to_fit();
-        let offer = |kind| Offer {
-            kind,
-            looks: self.looks(&host, kind),
-            lands_leader: host.lands_leader(kind),
-            stepped: OnceLock::new(),
-        };
-        let offers = self.possible_steps(&host).into_iter().map(offer).collect();
+        let offer = |kind| Offer { kind, looks: self.looks(&host, kind), stepped: OnceLock::new() };
+        let offers = self.possible_steps(&host, me).into_iter().map(offer).collect();
         let late = host.late_write().is_some();
-        let holds = matches!(host.client, Client::Holding(_));
+        let uses = host.client.uses();
         // Packs the generation and whether the host is up. Generations in a state are below 2^7, so this has 8 bits.
         let life = (host.generation.0 as u32) << 1 | u32::from(host.engine.is_some());
         // The read of the area that has not sampled the leader yet, if there is one.
         let unsampled = |op: &FlightOp| matches!(op, FlightOp::Read(Target::Area, sampled) if sampled.is_empty());
         let looks = host.flights.iter().position(|flight| unsampled(&flight.op)).map(|index| index as u8);
+        let unsampled = match self.context.eager {
+            true => u8::from(looks.is_some()) << LEADER | self.unsampled_places(&host, me),
+            false => 0,
+        };
         let sets = Sets::of_host(&host, &self.context, me);
-        HostPart { me, host: Box::new(host), sets, offers, looks, late, holds, life }
+        HostPart { me, host: Box::new(host), sets, offers, looks, unsampled, late, uses, life }
     }
 
     /// Returns the id of a sector with this content. It remembers no earlier block, which only a damaged block needs.
@@ -335,7 +373,7 @@ impl Ballots {
     }
 
     /// Calls `each` with every possible move, and with the parts to which it leads before numbers are renamed. A move
-    /// is a step of a host, together with the hosts that sample the leader before it and the gaps that are stretched
+    /// is a step of a host, together with the hosts that sample a record before it and the gaps that are stretched
     /// for it. A state with a violation or a panic has no moves. `draft` has the looked-up parts of `state`.
     fn each_step(
         &self,
@@ -356,15 +394,13 @@ impl Ballots {
         // At most one late write is in flight at a time.
         let no_more_late_writes = monitor.late_writes == Some(0) || hosts.iter().any(|part| part.late);
         let no_more_crashes = monitor.crashes == Some(0);
-        let exceeds_budget = |kind| match kind {
-            Kind::Crash => no_more_crashes,
-            Kind::CrashWithGhost(_) => no_more_crashes || no_more_late_writes,
-            Kind::TimeOut(_) => no_more_late_writes,
-            _ => false,
+        let exceeds_budget = |kind: Kind| {
+            no_more_crashes && kind.is_crash()
+                || no_more_late_writes && kind.is_late()
+                || kind.is_error() && monitor.errors == Some(0)
         };
-        // The hosts with a read of the area that has not sampled the leader yet, one bit each.
-        let pending_read_bit = |part: &&HostPart| u8::from(self.context.eager && part.looks.is_some()) << part.me;
-        let pending_readers = || hosts.iter().map(pending_read_bit).sum::<u8>();
+        // The hosts with a read that may still sample this place on its own, one bit each.
+        let pending_readers = |place: u8| hosts.iter().map(|part| (part.unsampled >> place & 1) << part.me).sum::<u8>();
         // `None`: the state has no gap that could be stretched.
         let brief = (state.stretches > 1).then(|| draft.brief());
         for (me, part) in hosts.iter().enumerate() {
@@ -373,8 +409,9 @@ impl Ballots {
                 // A step that reads nothing has only one result, which the offer keeps.
                 let stepped =
                     if offer.looks == Looks::default() { *offer.stepped.get_or_init(result) } else { result() };
-                // Each other pending read may sample the old leader before this step overwrites it.
-                let may_sample_first = if offer.lands_leader { pending_readers() & !(1 << me) } else { 0 };
+                // Each other pending read may sample the old record before this step overwrites it.
+                let may_sample_first =
+                    if stepped.place == NOWHERE { 0 } else { pending_readers(stepped.place) & !(1 << me) };
                 for sampled_before in subsets(may_sample_first) {
                     let action = |stretch| Move { host: me as u8, kind: offer.kind, stretch, sampled_before };
                     let after = self.parts_after(*parts, action(0), &stepped, scratch);
@@ -393,7 +430,7 @@ impl Ballots {
     }
 
     /// Returns the parts of a state after a step whose result is known, with the monitor's verdict. Numbers are not
-    /// renamed yet. First lets the hosts in `action.sampled_before` sample the leader. A panic of the engine is
+    /// renamed yet. First lets the hosts in `action.sampled_before` sample the old record. A panic of the engine is
     /// recorded as a failure, and so is a block whose version decreases, if the space relies on growing versions
     /// (`blocks_grow`).
     fn parts_after(
@@ -405,7 +442,7 @@ impl Ballots {
     ) -> [u32; PARTS] {
         for other in (0..self.host_count()).filter(|other| action.sampled_before >> other & 1 == 1) {
             let part = self.hosts.get(parts[other]);
-            let kind = Kind::Sample(part.looks.expect("it was found looking"));
+            let kind = part.looks.map_or(Kind::Piece(stepped.place), Kind::Sample);
             parts[other] = self.step_result(&parts, other as u8, kind, self.looks(&part.host, kind), scratch).host;
         }
         if stepped.panicked {
@@ -434,6 +471,9 @@ impl Ballots {
             };
         }
         self.update_monitor(&mut parts, stepped, action, scratch);
+        if self.context.format.is_caw() {
+            self.check_claims(&mut parts, action.host.into());
+        }
         if fell_back {
             let what = "a block of a higher version was overwritten, which was taken for impossible".to_owned();
             self.mark_broken(&mut parts, Broken { property: None, what });
@@ -499,6 +539,7 @@ impl Space for Ballots {
             granted: Lver(0),
             crashes: self.plan.crashes,
             late_writes: self.plan.late_writes,
+            errors: self.plan.errors,
             broken: None,
         });
         vec![self.row(parts)]
@@ -546,14 +587,17 @@ impl Space for Ballots {
         })
     }
 
-    /// Returns the hosts whose clients use the resource, one bit each.
+    /// Returns the hosts whose clients use the resource exclusively, one bit each.
     fn owners(&self, state: &Row) -> u8 {
-        let holds = |(me, part): (usize, &HostPart)| u8::from(part.holds) << me;
+        let holds = |(me, part): (usize, &HostPart)| u8::from(part.uses == Some(Mode::Exclusive)) << me;
         self.hosts_of(&state.parts).enumerate().map(holds).sum()
     }
 
     fn watched(&self) -> &'static [Property] {
-        &[Property::Exclusion, Property::Agreement, Property::Durable]
+        match self.plan.residue {
+            true => &[Property::Exclusion, Property::Agreement, Property::Durable, Property::Residue],
+            false => &[Property::Exclusion, Property::Agreement, Property::Durable],
+        }
     }
 
     /// Estimates the memory of the interned parts and the remembered results.
@@ -573,7 +617,7 @@ impl Space for Ballots {
     }
 
     fn is_crash(&self, action: Move) -> bool {
-        matches!(action.kind, Kind::Crash | Kind::CrashWithGhost(_))
+        action.kind.is_crash()
     }
 
     fn describe_state(&self, state: &Row) -> String {
@@ -592,9 +636,11 @@ impl Space for Ballots {
         self.follow_path(start, path, world, sink)
     }
 
-    /// Returns each situation of `monitor::MARKS`, and whether a step has reached it.
+    /// Returns each situation of `monitor::MARKS` that this kind of lease has, and whether a step has reached it.
     fn reached(&self) -> Vec<(&'static str, bool)> {
         let reached = self.reached.load(Ordering::Relaxed);
-        monitor::MARKS.iter().enumerate().map(|(index, name)| (*name, reached >> index & 1 == 1)).collect()
+        let own = if self.context.format.is_caw() { Leases::Caw } else { Leases::Classic };
+        let marks = monitor::MARKS.iter().enumerate().filter(|(_, (_, leases))| [own, Leases::Both].contains(leases));
+        marks.map(|(index, (name, _))| (*name, reached >> index & 1 == 1)).collect()
     }
 }

@@ -11,6 +11,7 @@ use super::renaming::PackedBallots;
 use super::sets::Sets;
 use super::{BLOCKS, Kind, PARTS};
 use crate::checker::intern::LocalCache;
+use lease_core::api::Mode;
 use lease_core::format::{HostBlock, Sector};
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, OnceLock};
@@ -27,10 +28,13 @@ pub(super) struct HostPart {
     pub(super) offers: Box<[Offer]>,
     /// The index of a read of the area that has not sampled the leader yet.
     pub(super) looks: Option<u8>,
+    /// The places that a read samples just before another host overwrites them, or else when it completes. One bit
+    /// each.
+    pub(super) unsampled: u8,
     /// Whether a write is in flight for which no task waits any more.
     pub(super) late: bool,
-    /// Whether the client uses the resource.
-    pub(super) holds: bool,
+    /// How the client uses the resource, if it does.
+    pub(super) uses: Option<Mode>,
     /// The generation, and in the lowest bit whether the host is up.
     pub(super) life: u32,
 }
@@ -41,8 +45,6 @@ pub(super) struct Offer {
     pub(super) kind: Kind,
     /// What the step reads apart from the host.
     pub(super) looks: Looks,
-    /// Whether the step changes the leader on disk.
-    pub(super) lands_leader: bool,
     /// The result of the step. Only set if the step reads nothing, so that the result depends on the host alone.
     pub(super) stepped: OnceLock<Stepped>,
 }

@@ -234,6 +234,7 @@ impl Renaming {
     pub(super) fn apply_to_sector(&self, sector: &mut Sector, position: Position, context: &ResourceContext) {
         match sector {
             Sector::HostBlock(block) => {
+                context.visit_mark(position.host(), block, &mut Rename { renaming: self, context });
                 let block = self.apply_to_block(*block, context);
                 *sector = if block == HostBlock::default() { Sector::Zero } else { Sector::HostBlock(block) };
             }
@@ -250,6 +251,10 @@ impl Renaming {
     /// vote. It keeps its ballot number, and the RELEASED flag if a host may still check that flag. sanlock 3.8.5
     /// checks the flag in blocks of any version (`flags_outlive`).
     pub(super) fn apply_to_block(&self, block: HostBlock, context: &ResourceContext) -> HostBlock {
+        // The block of a compare-and-write lease has only a mark.
+        if context.format.is_caw() {
+            return block;
+        }
         let mut block = block;
         let floor = u64::from(self.floor);
         if block.lver.0 < u64::from(self.superseded) {

@@ -141,7 +141,10 @@ impl Sets {
     pub(super) fn of_sector(sector: &Sector, was: HostBlock, position: Position, context: &ResourceContext) -> Sets {
         let mut sets = Sets::default();
         match sector {
-            Sector::HostBlock(block) => sets.add_block_on_disk(block, context),
+            Sector::HostBlock(block) => {
+                sets.add_block_on_disk(block, context);
+                context.visit_mark(position.host(), &mut block.clone(), &mut Gather { sets: &mut sets, context });
+            }
             Sector::Other(_) => sets.add_block_on_disk(&was, context),
             other => {
                 other.clone().visit_at(context.kind(position), &mut Gather { sets: &mut sets, context });

@@ -6,14 +6,14 @@
 //! a step are the versions that it has chosen and granted. Its *situations* are what a search must reach in order not
 //! to be vacuous.
 
-use super::host::{self, BallotHost, Client, Effects, FlightOp, NOON, Position, Target};
+use super::host::{self, BallotHost, Effects, FlightOp, NOON, Position, Target};
 use super::parts::{HostPart, Looks, Scratch, StepKey, Stepped};
 use super::{BLOCKS, Ballots, Kind, LEADER, NO_PART, NOWHERE, PARTS};
 use crate::checker::intern::content_hash;
 use crate::checker::plan::BrokenDisk;
 use crate::checker::search::panic_message;
 use crate::few::SortFew as _;
-use lease_core::api::{Input, IoResult};
+use lease_core::api::{Input, IoResult, Mode, errno};
 use lease_core::format::{HostBlock, Sector};
 use lease_core::numbers::Generation;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -23,8 +23,8 @@ use std::sync::Arc;
 pub(super) const EIO: u16 = 5;
 
 impl Ballots {
-    /// Returns what may happen to a host, as far as that depends only on the host. The list is sorted.
-    pub(super) fn possible_steps(&self, host: &BallotHost) -> Vec<Kind> {
+    /// Returns what may happen to the host with index `me`, as far as that depends only on the host. The list is sorted.
+    pub(super) fn possible_steps(&self, host: &BallotHost, me: u8) -> Vec<Kind> {
         let mut kinds = Vec::new();
         let late = host.late_write();
         let may_tear = |flight: &host::Flight| {
@@ -52,10 +52,8 @@ impl Ballots {
             if self.plan.broken == Some(BrokenDisk::LosesWrites) && matches!(flight.op, FlightOp::Write(..)) {
                 kinds.push(Kind::Lose(index as u8));
             }
-            if let FlightOp::Write(_, _, landed) = flight.op
-                && self.plan.late_writes != Some(0)
-            {
-                if !landed {
+            if flight.op.written().is_some() && self.plan.late_writes != Some(0) {
+                if flight.op.may_land() {
                     kinds.push(Kind::CrashWithGhost(index as u8));
                 }
                 let wake_index = host.wakes.iter().position(|(task, _)| *task == flight.task);
@@ -74,12 +72,14 @@ impl Ballots {
                 kinds.push(Kind::Wake(index as u8));
             }
         }
-        if matches!(host.client, Client::Holding(_)) {
+        if host.client.is_holding() {
             kinds.push(Kind::Release);
         }
-        // With `eager`, the client has asked already, at the end of the previous step.
-        if host.may_ask() && !self.context.eager {
+        if host.may_ask() && !self.context.asks_at_once() {
             kinds.push(Kind::Ask);
+        }
+        if self.context.format.is_caw() {
+            self.add_caw_steps(host, me, &mut kinds);
         }
         kinds.push(Kind::Crash);
         kinds.sort_few();
@@ -88,8 +88,21 @@ impl Ballots {
 
     /// Returns what a step of a host reads apart from the host itself.
     pub(super) fn looks(&self, host: &BallotHost, kind: Kind) -> Looks {
-        let (Kind::Io(index) | Kind::Sample(index)) = kind else { return Looks::default() };
-        let FlightOp::Read(target, sampled) = &host.flights[usize::from(index)].op else { return Looks::default() };
+        let leader = Looks { sector: Some(LEADER as u8), ..Looks::default() };
+        let op = match kind {
+            Kind::Io(index) | Kind::Sample(index) | Kind::LandsAndFails(index) => &host.flights[usize::from(index)].op,
+            Kind::LateLands => &host.late_write().expect("it is under way").op,
+            Kind::LandsAndTimesOut(_) => return leader,
+            Kind::Piece(place) => return Looks { sector: Some(place), ..Looks::default() },
+            _ => return Looks::default(),
+        };
+        let lives = self.needs_lives(op);
+        let (target, sampled) = match op {
+            FlightOp::Read(target, sampled) => (target, sampled),
+            FlightOp::Pieces(..) => return Looks { blocks: true, lives, ..leader },
+            FlightOp::Swap(_, None) => return leader,
+            FlightOp::Swap(..) | FlightOp::Write(..) => return Looks::default(),
+        };
         let reads_all_at_once = matches!(kind, Kind::Io(_)) && self.context.eager;
         // A read of the area samples the leader first and then the blocks. Other reads sample everything at once.
         match (target, sampled.len()) {
@@ -104,10 +117,20 @@ impl Ballots {
             (Target::Area, _) => Looks { lives: true, ..Looks::default() },
             (Target::Blocks, 0) => Looks { blocks: true, ..Looks::default() },
             (Target::Sector(position), 0) => {
-                Looks { sector: Some(Ballots::place(*position) as u8), ..Looks::default() }
+                Looks { sector: Some(Ballots::place(*position) as u8), lives, ..Looks::default() }
             }
-            (Target::Delta(other), 0) => Looks { delta: Some(*other), ..Looks::default() },
-            _ => Looks::default(),
+            (Target::Delta(other), 0) => Looks { delta: Some(*other), lives, ..Looks::default() },
+            _ => Looks { lives, ..Looks::default() },
+        }
+    }
+
+    /// Whether the engine needs to know which hosts are alive when this I/O completes. It judges an owner by what it
+    /// knows after the read of the area, and a sharer after the read of its block or of its delta lease.
+    fn needs_lives(&self, op: &FlightOp) -> bool {
+        match op {
+            FlightOp::Read(Target::Area, _) | FlightOp::Pieces(Target::Area, _) => true,
+            FlightOp::Read(Target::Sector(Position::Block(_)) | Target::Delta(_), _) => self.context.format.is_caw(),
+            _ => false,
         }
     }
 
@@ -220,18 +243,29 @@ impl Ballots {
                 };
                 sampled.push(self.sectors.get(key.looks_at[0]).sector.clone());
             }
-            Kind::Wake(index) | Kind::TimeOut(index) => {
+            Kind::Piece(place) => self.sample_piece(host, place, key),
+            Kind::Fails(index) => self.fail_io(host, index, effects),
+            Kind::LandsAndFails(index) => {
+                let wrote = self.take_effect(&mut host.flights[usize::from(index)].op, key);
+                self.fail_io(host, index, effects);
+                return wrote;
+            }
+            Kind::Wake(index) | Kind::TimeOut(index) | Kind::LandsAndTimesOut(index) => {
                 let (task, at) = host.wakes.remove(usize::from(index));
+                let mut wrote = None;
                 // If the task awaits an I/O, the wake-up is its timeout, and the I/O becomes late.
                 if let Some(flight) = host.flights.iter_mut().find(|flight| flight.task == task && !flight.late) {
                     flight.late = true;
+                    if let Kind::LandsAndTimesOut(_) = key.kind {
+                        wrote = self.take_effect(&mut flight.op, key);
+                    }
                 }
                 context.feed(host, host::wake_time(at), Input::Wake { task }, effects);
+                return wrote;
             }
             Kind::LateLands | Kind::LateTorn | Kind::LateFails => {
-                let flight = host.flights.remove(late_index(host));
+                let mut flight = host.flights.remove(late_index(host));
                 let ghost = flight.is_ghost();
-                let FlightOp::Write(position, sector, landed) = flight.op else { unreachable!("only writes are late") };
                 let result = if key.kind == Kind::LateFails { IoResult::Failed(EIO) } else { IoResult::Written };
                 // Only the daemon that issued the write receives its result.
                 if host.engine.is_some() && !ghost {
@@ -239,12 +273,17 @@ impl Ballots {
                 }
                 // A write that had landed before its timeout does not land again.
                 return match key.kind {
-                    Kind::LateLands if !landed => Some((position, *sector)),
-                    Kind::LateTorn if !landed => Some((position, torn_block())),
+                    Kind::LateLands => self.take_effect(&mut flight.op, key),
+                    Kind::LateTorn => {
+                        self.take_effect(&mut flight.op, key).map(|(position, _)| (position, torn_block()))
+                    }
                     _ => None,
                 };
             }
-            Kind::Ask => context.ask(host, effects),
+            Kind::Ask => context.ask(host, Mode::Exclusive, effects),
+            Kind::AskShared => context.ask(host, Mode::Shared, effects),
+            Kind::Convert => context.convert(host, effects),
+            Kind::FallSilent => host.engine = None,
             Kind::Release => context.release(host, effects),
             // `None`: no write stays in flight.
             Kind::Crash => host.crash(None),
@@ -291,13 +330,17 @@ impl Ballots {
                     |id: &u32| if *id == NO_PART { Arc::default() } else { self.sectors.get(*id).bytes.clone() };
                 data = Some(self.context.read_data(*target, key.looks_at[..=self.host_count()].iter().map(bytes)));
             }
-            FlightOp::Write(position, sector, landed) => {
-                if !*landed {
-                    *landed = true;
-                    wrote = Some((*position, sector.as_ref().clone()));
+            op @ (FlightOp::Write(..) | FlightOp::Swap(..)) => {
+                if op.may_land() {
+                    wrote = self.take_effect(op, key);
                     if !completes_at_once {
                         return wrote;
                     }
+                }
+            }
+            FlightOp::Pieces(_, pieces) => {
+                if self.sample_rest(pieces, key) && !completes_at_once {
+                    return None;
                 }
             }
             FlightOp::Read(target, sampled) => {
@@ -332,13 +375,17 @@ impl Ballots {
         // The I/O completes.
         let flight = host.flights.remove(index);
         let result = match &flight.op {
-            FlightOp::Write(..) => IoResult::Written,
+            FlightOp::Swap(_, Some(false)) => IoResult::Failed(errno::MISCOMPARE),
+            FlightOp::Write(..) | FlightOp::Swap(..) => IoResult::Written,
+            FlightOp::Pieces(target, pieces) => {
+                IoResult::Read(self.context.read_data(*target, pieces.iter().map(|(_, sector)| sector.encode())))
+            }
             FlightOp::Read(target, sampled) => IoResult::Read(
                 data.unwrap_or_else(|| self.context.read_data(*target, sampled.iter().map(Sector::encode))),
             ),
         };
-        let reads_area = matches!(flight.op, FlightOp::Read(Target::Area, _));
-        if reads_area {
+        let needs_lives = self.needs_lives(&flight.op);
+        if needs_lives {
             // The engine needs to know which hosts are alive. Each has one byte: its generation, and in the lowest bit
             // whether it is up.
             let lives = key.looks_at[BLOCKS];
@@ -351,7 +398,7 @@ impl Ballots {
             self.context.assume_observed(host, &observed);
         }
         self.context.feed(host, NOON, Input::IoDone { slot: flight.slot, result }, effects);
-        if reads_area {
+        if needs_lives {
             // Removes the observations again, so that they do not become part of the state.
             self.context.assume_observed(host, &[]);
         }

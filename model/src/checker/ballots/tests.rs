@@ -1,6 +1,7 @@
 //! Small worlds, decided.
 
 mod canonical;
+mod caw;
 mod properties;
 
 use super::host::Position;
@@ -23,14 +24,7 @@ fn setup(hosts: u8, profile: Profile) -> Arc<Setup> {
     Arc::new(Setup::contenders(hosts, profile))
 }
 
-pub(super) const CALM: BallotPlan = BallotPlan {
-    acquires: None,
-    crashes: Some(0),
-    late_writes: Some(0),
-    torn_blocks: false,
-    broken: None,
-    reductions: Reductions::ALL,
-};
+pub(super) const CALM: BallotPlan = BallotPlan::CALM;
 const ONE_EACH: BallotPlan = BallotPlan { acquires: Some(1), ..CALM };
 const EVERYTHING: BallotPlan = BallotPlan { crashes: None, late_writes: None, ..CALM };
 

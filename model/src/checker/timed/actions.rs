@@ -80,8 +80,8 @@ impl Timed {
                 push(HostStep::Complete(slot));
             }
             // With the reduction `completion`, taking effect is a step of its own only while the daemon cannot receive
-            // the result.
-            if has_no_effect_yet && (!daemon_runs || !plan.reductions.completion) {
+            // the result. A compare-and-write cannot land after its timeout, so it must be able to land before.
+            if has_no_effect_yet && (!daemon_runs || !plan.reductions.completion || io.expected.is_some()) {
                 push(HostStep::Land(slot));
             }
             if daemon_runs && engine.is_some_and(|engine| engine.gave_up(io.slot)) {

@@ -107,6 +107,8 @@ impl Timed {
             parts.push(match io.kind {
                 IoKind::Read { .. } => "a read is under way".to_string(),
                 IoKind::Sampled(_) => "a read was sampled and is not answered".to_string(),
+                IoKind::Write(_) if io.expected.is_some() => "a compare-and-write is under way".to_string(),
+                IoKind::Miscompared => "a compare-and-write miscompared and is not answered".to_string(),
                 IoKind::Write(_) => "a write is under way".to_string(),
                 IoKind::Lost => "an I/O is lost and not answered".to_string(),
                 IoKind::Landed => "a write landed and is not answered".to_string(),

@@ -35,9 +35,13 @@ impl Timed {
             }
             HostStep::Complete(slot) | HostStep::Land(slot) => {
                 let on = host.on.as_ref().expect("only a host that is on has I/O");
-                let reads = |io: &host::Io| io.slot.0 == u16::from(slot) && matches!(io.kind, IoKind::Read { .. });
+                let reads = |io: &host::Io| {
+                    io.slot.0 == u16::from(slot) && (matches!(io.kind, IoKind::Read { .. }) || io.expected.is_some())
+                };
                 if on.ios.iter().any(reads) { only_leases } else { Looks::NOWHERE }
             }
+            // A compare-and-write reads its sector.
+            HostStep::LandGhost(ghost) if host.ghosts[usize::from(ghost)].expected.is_some() => only_leases,
             HostStep::Ask | HostStep::Release | HostStep::Exit | HostStep::ContinueDaemon => Looks::EVERYWHERE,
             HostStep::Miss
             | HostStep::Vanish(_)

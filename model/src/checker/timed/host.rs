@@ -96,6 +96,8 @@ impl Client {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Ghost {
     pub(super) sector: Sector,
+    /// The contents that the sector must have, if the write is a compare-and-write.
+    pub(super) expected: Option<Box<Sector>>,
     /// For how many more ticks the write may still land.
     pub(super) left: u64,
 }
@@ -106,6 +108,8 @@ pub(super) struct Io {
     /// The number under which the engine knows the I/O.
     pub(super) slot: Slot,
     pub(super) kind: IoKind,
+    /// The contents that the sector must have, if the I/O is a compare-and-write that may still take effect.
+    pub(super) expected: Option<Box<Sector>>,
     /// When a write was issued. [`Second::NEVER`] for a read.
     pub(super) issued: Second,
 }
@@ -125,6 +129,8 @@ pub(super) enum IoKind {
     Landed,
     /// The I/O will never take effect, but the daemon does not know that.
     Lost,
+    /// The compare-and-write has found other contents, but the daemon does not know that.
+    Miscompared,
 }
 
 impl HostState {
@@ -147,9 +153,11 @@ impl HostState {
     pub(super) fn visit(&mut self, unit: u32, numbers: &mut dyn Numbers) {
         for ghost in &mut self.ghosts {
             ghost.sector.visit(numbers);
+            ghost.expected.iter_mut().for_each(|sector| sector.visit(numbers));
         }
         let Some(on) = &mut self.on else { return };
         for io in &mut on.ios {
+            io.expected.iter_mut().for_each(|sector| sector.visit(numbers));
             match &mut io.kind {
                 IoKind::Write(sector) => sector.visit(numbers),
                 IoKind::Sampled(data) => {
@@ -157,7 +165,7 @@ impl HostState {
                     let kind = |index| lease_core::format::SectorKind::Delta(HostId(index + 1));
                     data.visit_sectors(unit, kind, numbers);
                 }
-                IoKind::Read { .. } | IoKind::Landed | IoKind::Lost => {}
+                IoKind::Read { .. } | IoKind::Landed | IoKind::Lost | IoKind::Miscompared => {}
             }
             numbers.second(&mut io.issued);
         }

@@ -15,8 +15,8 @@ use super::{HostStep, Looks};
 use crate::setup::{Device, HostSetup};
 use crate::world::wdmd::{SocketMessage, Wdmd};
 use lease_core::api::{
-    Answer, ClientId, EngineEvent, Input, IoResult, LsId, Output, PreviousRun, ReadData, RequestId, Slot,
-    TakeoverReason, Task, WatchdogAnswer, WatchdogMessage,
+    Answer, ClientId, EngineEvent, Input, IoResult, LsId, Order, Orders, Output, PreviousRun, ReadData, RequestId,
+    Slot, TakeoverReason, Task, WatchdogAnswer, WatchdogMessage, errno,
 };
 use lease_core::format::Sector;
 use lease_core::numbers::{Generation, Lver, Second, Time};
@@ -213,8 +213,10 @@ impl<'a> Machine<'a> {
             HostStep::Vanish(slot) => self.finish(Slot(slot.into()), VANISHED),
             HostStep::LandGhost(index) => {
                 let ghost = self.host.ghosts.remove(index.into());
-                self.marks |= marks::LATE_LANDING;
-                self.write_delta_lease(ghost.sector);
+                if ghost.expected.is_none_or(|expected| self.holds(self.own_lease(), &expected)) {
+                    self.marks |= marks::LATE_LANDING;
+                    self.write_delta_lease(ghost.sector);
+                }
             }
             HostStep::Crash => self.go_down(),
             HostStep::Boot => self.boot(),
@@ -303,7 +305,7 @@ impl<'a> Machine<'a> {
             let can_no_longer_land =
                 if renews(sector) { has_failed && !allows_late_renewals } else { now.since(io.issued) >= io_timeout };
             if can_no_longer_land {
-                io.kind = IoKind::Lost;
+                (io.kind, io.expected) = (IoKind::Lost, None);
             }
         }
         // The watchdog device resets the host.
@@ -438,7 +440,7 @@ impl<'a> Machine<'a> {
                 let left = longest.saturating_sub(self.now.since(io.issued));
                 if left > 0 {
                     self.kept.push(io.slot);
-                    self.host.ghosts.push(Ghost { sector, left });
+                    self.host.ghosts.push(Ghost { sector, expected: io.expected, left });
                 }
             }
         }
@@ -489,6 +491,7 @@ impl<'a> Machine<'a> {
                 IoResult::Written
             }
             IoKind::Lost => VANISHED,
+            IoKind::Miscompared => IoResult::Failed(errno::MISCOMPARE),
             IoKind::Read { .. } | IoKind::Write(_) => unreachable!("it has taken effect"),
         };
         let is_read = matches!(result, IoResult::Read(_));
@@ -507,8 +510,11 @@ impl<'a> Machine<'a> {
     fn land(&mut self, slot: Slot) {
         let was_given_up = self.running().engine.as_ref().is_some_and(|engine| engine.gave_up(slot));
         let kind = self.io(slot).kind.clone();
+        let miscompares =
+            self.io(slot).expected.take().is_some_and(|expected| !self.holds(self.own_lease(), &expected));
         let kind = match kind {
             IoKind::Read { offset, length } => IoKind::Sampled(self.read(offset, length)),
+            IoKind::Write(_) if miscompares => IoKind::Miscompared,
             IoKind::Write(sector) => {
                 if was_given_up {
                     self.marks |= marks::LATE_LANDING;
@@ -546,6 +552,29 @@ impl<'a> Machine<'a> {
         }
         self.touched().writes |= 1 << slot;
         self.disk.write(Place::Lease(slot), sector);
+    }
+
+    /// Returns the place of the host's own delta lease.
+    fn own_lease(&self) -> Place {
+        Place::Lease(self.setting.slot_of[self.index])
+    }
+
+    /// Makes the comparison of a compare-and-write: returns whether a sector has the `expected` contents. Notes that
+    /// the turn has read the sector.
+    fn holds(&mut self, place: Place, expected: &Sector) -> bool {
+        match place {
+            Place::Lease(slot) => {
+                assert!(self.looks.leases, "a step looks only where it is known to look");
+                self.touched().reads |= 1 << slot;
+                self.disk.view().leases[slot] == expected
+            }
+            Place::Leader => {
+                assert!(self.looks.resource, "a step looks only where it is known to look");
+                self.touched().reads_resource = true;
+                self.disk.view().resource.leader == *expected
+            }
+            Place::Block(_) => unreachable!("blocks are written without a comparison"),
+        }
     }
 
     /// Returns the data of a read of these bytes, and notes which sectors the turn has read.
@@ -607,7 +636,7 @@ impl<'a> Machine<'a> {
     /// passed on in turn. A stopped daemon receives the input later, from its inbox.
     fn feed(&mut self, input: Input) {
         // The first input stays outside the queue, which then allocates only if there are answers.
-        let (mut first, mut inputs, mut outputs) = (Some(input), VecDeque::new(), Vec::new());
+        let (mut first, mut inputs, mut orders) = (Some(input), VecDeque::new(), Orders::new());
         while let Some(input) = first.take().or_else(|| inputs.pop_front()) {
             if self.running().daemon_stopped {
                 self.running().inbox.push(input);
@@ -615,9 +644,9 @@ impl<'a> Machine<'a> {
             }
             let now = self.time();
             let Some(engine) = &mut self.running().engine else { return };
-            engine.handle(now, input, &mut outputs);
-            for output in outputs.drain(..) {
-                if let Some(answer) = self.execute_output(output) {
+            engine.step(now, input, &mut orders);
+            for order in orders.drain() {
+                if let Some(answer) = self.execute_order(order) {
                     inputs.push_back(answer);
                 }
             }
@@ -627,6 +656,47 @@ impl<'a> Machine<'a> {
                 inputs.push_back(Input::Wake { task: Task::Main });
             }
         }
+    }
+
+    /// Executes an order of the engine. Returns the answer, if it comes at once.
+    fn execute_order(&mut self, order: Order) -> Option<Input> {
+        match order {
+            Order::Output(output) => self.execute_output(output),
+            Order::CompareAndWrite { slot, offset, expected, bytes, .. } => {
+                let (_, expected) = self.layout().decode_write(offset, &expected);
+                self.write(slot, offset, &bytes, Some(Box::new(expected)))
+            }
+            Order::Abort { slot } => {
+                self.running().ios.retain(|io| io.slot != slot);
+                Some(Input::IoDone { slot, result: IoResult::Failed(errno::TIMED_OUT) })
+            }
+            _ => unreachable!("the engine has no other orders"),
+        }
+    }
+
+    /// Issues a write, which is a compare-and-write if it has `expected` contents. Returns the answer, if it comes at
+    /// once.
+    fn write(&mut self, slot: Slot, offset: u64, bytes: &[u8], expected: Option<Box<Sector>>) -> Option<Input> {
+        let (place, sector) = self.layout().decode_write(offset, bytes);
+        let is_delta_lease = matches!(place, Place::Lease(_));
+        let instant = !is_delta_lease || self.is_observer() || !self.setting.plan.slow_io;
+        if !instant {
+            let issued = self.now;
+            self.issue(Io { slot, kind: IoKind::Write(sector), expected, issued });
+            return None;
+        }
+        if expected.is_some_and(|expected| !self.holds(place, &expected)) {
+            return Some(Input::IoDone { slot, result: IoResult::Failed(errno::MISCOMPARE) });
+        }
+        if is_delta_lease {
+            self.note_stamp_on_disk(self.now);
+        }
+        match place {
+            Place::Lease(slot) => self.touched().writes |= 1 << slot,
+            Place::Leader | Place::Block(_) => self.touched().writes_resource = true,
+        }
+        self.disk.write(place, sector);
+        Some(Input::IoDone { slot, result: IoResult::Written })
     }
 
     /// Executes an output of the engine. Returns the answer, if it comes at once.
@@ -639,28 +709,10 @@ impl<'a> Machine<'a> {
                     let data = self.read(offset, length);
                     return Some(Input::IoDone { slot, result: IoResult::Read(data) });
                 }
-                self.issue(Io { slot, kind: IoKind::Read { offset, length }, issued: Second::NEVER });
+                self.issue(Io { slot, kind: IoKind::Read { offset, length }, expected: None, issued: Second::NEVER });
                 None
             }
-            Output::Write { slot, offset, bytes, .. } => {
-                let (place, sector) = self.layout().decode_write(offset, &bytes);
-                let is_delta_lease = matches!(place, Place::Lease(_));
-                let instant = !is_delta_lease || self.is_observer() || !self.setting.plan.slow_io;
-                if instant {
-                    if is_delta_lease {
-                        self.note_stamp_on_disk(self.now);
-                    }
-                    match place {
-                        Place::Lease(slot) => self.touched().writes |= 1 << slot,
-                        Place::Leader | Place::Block(_) => self.touched().writes_resource = true,
-                    }
-                    self.disk.write(place, sector);
-                    return Some(Input::IoDone { slot, result: IoResult::Written });
-                }
-                let issued = self.now;
-                self.issue(Io { slot, kind: IoKind::Write(sector), issued });
-                None
-            }
+            Output::Write { slot, offset, bytes, .. } => self.write(slot, offset, &bytes, None),
             Output::WakeWithin { task, earliest, .. } => {
                 // Time advances in whole seconds. A wake-up later in this second happens with the next tick.
                 let now = self.now;

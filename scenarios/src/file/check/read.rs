@@ -105,6 +105,7 @@ fn read_ballot_plan(table: &mut Reader<'_>, beyond: bool) -> Read<BallotPlan> {
     let acquires = count("acquires", Range::new(1, MANY.high), None)?;
     let crashes = count("crashes", MANY, Some(0))?;
     let late_writes = count("late_writes", MANY, Some(0))?;
+    let errors = count("errors", MANY, Some(0))?;
     let torn_blocks = table.flag("torn_blocks", false)?;
     if torn_blocks && late_writes == Some(0) {
         return Err(table.error(table.at(), "torn_blocks", "late_writes, for only these land torn", "none"));
@@ -114,7 +115,19 @@ fn read_ballot_plan(table: &mut Reader<'_>, beyond: bool) -> Read<BallotPlan> {
     if broken.is_some() && !beyond {
         return Err(table.error(table.at(), "broken", "[expect] beyond = true for this", "a fault model that is kept"));
     }
-    Ok(BallotPlan { acquires, crashes, late_writes, torn_blocks, broken, reductions: Reductions::ALL })
+    Ok(BallotPlan {
+        acquires,
+        crashes,
+        late_writes,
+        torn_blocks,
+        errors,
+        shared: table.flag("shared", false)?,
+        conversions: table.flag("conversions", false)?,
+        silent_hosts: table.flag("silent_hosts", false)?,
+        residue: table.flag("residue", false)?,
+        broken,
+        reductions: Reductions::ALL,
+    })
 }
 
 /// Reads the keys for `world = "cluster"`. The rest of the plan comes from `[manager]`.

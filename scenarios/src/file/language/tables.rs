@@ -560,6 +560,17 @@ pub static SECTIONS: &[Section] = sections! {
         "late_writes": NumberOrUnlimited(0, 8), Is("0");
         /// Whether late writes may land torn. Needs `late_writes`.
         "torn_blocks": Flag, NO;
+        /// How many I/Os may fail in all, whether or not they have taken effect. Needs `leases = "caw"`.
+        "errors": NumberOrUnlimited(0, 8), Is("0");
+        /// Whether clients may also ask to share the lease. Needs `leases = "caw"`.
+        "shared": Flag, NO;
+        /// Whether clients may convert their holds. Needs `leases = "caw"`.
+        "conversions": Flag, NO;
+        /// Whether a host may stop renewing while its client goes on, which counts as a crash. Needs `leases = "caw"`,
+        /// `timeout = false` and `watchdog = false`.
+        "silent_hosts": Flag, NO;
+        /// Whether the search checks I-RESIDUE, too. Needs `leases = "caw"`.
+        "residue": Flag, NO;
         /// Which promise the disk breaks. Needs `beyond = true`.
         "broken": Word(&[
             ("loses-writes", "The disk loses a completed write, like a cache without power."),

@@ -156,7 +156,9 @@ impl Ballots {
         for step in 0.. {
             let mut actions = Vec::new();
             self.actions(&row, &mut actions);
-            let numbered = self.sets(&row.parts).may_forget_ballots(&self.context) || self.context.may_zero;
+            let numbered = self.sets(&row.parts).may_forget_ballots(&self.context)
+                || self.context.may_zero
+                || self.context.format.is_caw();
             // Where both blocks are damaged nobody ever has a number again.
             if actions.is_empty() || step % 200 == 199 {
                 row = self.initial()[0];

@@ -102,7 +102,7 @@ impl Outside {
         };
         let ios = on.ios.iter().map(|io| {
             // A read is `Lost` only with the reduction `memory`, and paths are followed without it.
-            let write = matches!(io.kind, IoKind::Write(_) | IoKind::Landed | IoKind::Lost);
+            let write = matches!(io.kind, IoKind::Write(_) | IoKind::Landed | IoKind::Lost | IoKind::Miscompared);
             (io.slot, write)
         });
         Outside {
@@ -337,7 +337,7 @@ impl Score {
                 let ios = before.on.as_ref().map_or(&[][..], |on| &on.ios);
                 let fate = match ios.iter().find(|io| io.slot == slot).map(|io| &io.kind) {
                     Some(IoKind::Lost) => Fate::Fails,
-                    Some(IoKind::Sampled(_) | IoKind::Landed) => Fate::Moved,
+                    Some(IoKind::Sampled(_) | IoKind::Landed | IoKind::Miscompared) => Fate::Moved,
                     _ => Fate::Moves,
                 };
                 self.push(step, index, Command::Complete { slot, fate }, turns[0].touched);

@@ -356,7 +356,7 @@ fn ages_beyond_all_limits_keep_their_order_and_moments_to_come_their_distance() 
     let (now, oldest) = (Second(5_000_000), space.setting.oldest[1]);
     let age = |age: u64| Second(now.0 - age);
     let on = host.on.as_mut().expect("an ideal observer is on");
-    let io = |slot, second| Io { slot: Slot(slot), kind: IoKind::Landed, issued: second };
+    let io = |slot, second| Io { slot: Slot(slot), kind: IoKind::Landed, expected: None, issued: second };
     on.client.uses = true;
     on.landed = age(oldest + 700);
     on.ios = vec![io(7, age(oldest + 20)), io(8, age(oldest)), io(9, age(oldest + 700))];
