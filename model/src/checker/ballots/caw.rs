@@ -40,7 +40,8 @@ impl Ballots {
             kinds.push(Kind::AskShared);
         }
         if host.client.is_holding() {
-            kinds.extend(self.plan.conversions.then_some(Kind::Convert));
+            let may_convert = host.client != Client::Sharing || host.acquires != Some(0);
+            kinds.extend((self.plan.conversions && may_convert).then_some(Kind::Convert));
             kinds.extend((self.plan.silent_hosts && host.is_at_rest()).then_some(Kind::FallSilent));
         }
     }

@@ -7,7 +7,7 @@
 //! is. So wherever this succeeds, the path's order of I/Os is also possible in the real world.
 
 use super::host::{BallotHost, Client, Flight, FlightOp, Position, Target};
-use super::{BLOCKS, Ballots, Kind, LEADER, Move, Row};
+use super::{Ballots, Kind, LEADER, Move, Row};
 use crate::action::{Action, Part};
 use crate::checker::driver::Driver;
 use crate::checker::{Finding, FollowError, Space};
@@ -65,12 +65,19 @@ impl Ballots {
             let next =
                 self.next(&row, *action).ok_or_else(|| fail_at(step)("the space does not go this way".to_owned()))?;
             walk.step(&row, *action, &next).map_err(fail_at(step))?;
+            // Others need long to notice a silence, so it begins right after the host's last step.
+            let following = path[step + 1..].iter().find(|later| later.host == action.host);
+            if following.is_some_and(|later| later.kind == Kind::FallSilent) {
+                walk.fall_silent(Host(action.host)).map_err(fail_at(step))?;
+            }
             row = next;
         }
         // The world looks for residue only when it is told that nothing moves any more.
         if self.finding(&row) == Some(Finding::Violated(Property::Residue)) && walk.driver.world.violation().is_none() {
-            let at = walk.driver.at();
-            walk.driver.world.check_quiescent(at, walk.driver.sink);
+            // A worker that was stalled may still have to answer a join.
+            let at = walk.driver.at().after_micros(Span::from_secs(2).micros());
+            walk.driver.advance_to(at).map_err(fail_at(path.len()))?;
+            walk.driver.world.check_quiescent(walk.driver.at(), walk.driver.sink);
         }
         Ok(())
     }
@@ -149,10 +156,8 @@ impl Walk<'_, '_> {
                 let request = space.context.conversion(state.client);
                 self.driver.act(Action::Ask { host, process: Some(Process(0)), request })?;
             }
-            Kind::FallSilent => {
-                self.driver.act(Action::Stall { host, part: Part::Daemon })?;
-                self.down[me] = Some(self.driver.at());
-            }
+            // `follow_path` has done that before.
+            Kind::FallSilent => {}
             Kind::Wake(index) | Kind::TimeOut(index) => {
                 let task = state.wakes[usize::from(index)].0;
                 self.wake(host, task)?;
@@ -235,13 +240,8 @@ impl Walk<'_, '_> {
             }
             FlightOp::Pieces(_, pieces) => {
                 let sampled = pieces.iter().find(|(position, _)| *position == Position::Leader);
-                let on_disk = |place: usize| &self.space.sectors.get(row.parts[place]).sector;
-                self.wait_for_death(row, sampled.map_or(on_disk(LEADER), |(_, leader)| leader))?;
-                for sharer in 0..self.space.host_count() {
-                    if let Sector::HostBlock(block) = &self.space.sectors.get(row.parts[BLOCKS + sharer]).sector {
-                        self.wait_until_dead(row, sharer, block.mode.generation)?;
-                    }
-                }
+                let on_disk = &self.space.sectors.get(row.parts[LEADER]).sector;
+                self.wait_for_death(row, sampled.map_or(on_disk, |(_, leader)| leader))?;
                 // Samples what lies before, between and after the pieces.
                 let end = self.extent_of_io(&io).1 / u64::from(self.space.context.geometry().sector());
                 let mut cuts: Vec<u64> = pieces.iter().map(|(position, _)| self.sector_index(*position)).collect();
@@ -266,11 +266,26 @@ impl Walk<'_, '_> {
                     _ => self.sample(&io, 1, sectors - 1)?,
                 }
             }
-            FlightOp::Read(..) => {
+            FlightOp::Read(target, _) => {
+                // The same holds for a dead sharer, which the engine judges after it has read its mark.
+                if let Target::Sector(position @ Position::Block(sharer)) = *target
+                    && let Sector::HostBlock(block) =
+                        &self.space.sectors.get(row.parts[Ballots::place(position)]).sector
+                    && block.mode.shared()
+                {
+                    self.wait_until_dead(row, sharer.into(), block.mode.generation)?;
+                }
                 self.driver.act(Action::Sample { disk: io.disk, io: io.io, sampling: Sampling::Whole })?
             }
         }
         self.driver.act(Action::Complete { disk: io.disk, io: io.io, ending: Ending::Done })
+    }
+
+    /// Stalls the daemon of a host for good.
+    fn fall_silent(&mut self, host: Host) -> Result<(), String> {
+        self.driver.act(Action::Stall { host, part: Part::Daemon })?;
+        self.down[usize::from(host.0)] = Some(self.driver.at());
+        Ok(())
     }
 
     /// Changes the content of a sector without a write by any host.

@@ -514,12 +514,15 @@ impl ResourceContext {
         Request::Convert { lockspace: self.lockspace().0, resource, mode, nowait: false }
     }
 
-    /// Lets the client convert its hold to the other mode.
+    /// Lets the client convert its hold to the other mode. A conversion to exclusive counts as an acquire.
     pub(super) fn convert(&self, host: &mut BallotHost, effects: &mut Effects) {
         let request = self.conversion(host.client);
         host.client = match host.client {
             Client::Holding(lver) => Client::Downgrading(lver),
-            _ => Client::Upgrading,
+            _ => {
+                host.acquires = host.acquires.map(|left| left - 1);
+                Client::Upgrading
+            }
         };
         self.feed(host, NOON, Input::Request { id: REQUEST, client: CLIENT, request }, effects);
     }

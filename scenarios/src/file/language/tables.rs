@@ -564,7 +564,8 @@ pub static SECTIONS: &[Section] = sections! {
         "errors": NumberOrUnlimited(0, 8), Is("0");
         /// Whether clients may also ask to share the lease. Needs `leases = "caw"`.
         "shared": Flag, NO;
-        /// Whether clients may convert their holds. Needs `leases = "caw"`.
+        /// Whether clients may convert their holds. A conversion to exclusive counts under `acquires`. Needs
+        /// `leases = "caw"`.
         "conversions": Flag, NO;
         /// Whether a host may stop renewing while its client goes on, which counts as a crash. Needs `leases = "caw"`,
         /// `timeout = false` and `watchdog = false`.

@@ -15,11 +15,18 @@ use lease_core::format::LeaseFormat;
 use lease_core::profile::Profile;
 use std::sync::Arc;
 
-const SHARED: BallotPlan = BallotPlan { shared: true, ..CALM };
-const UNANSWERED: BallotPlan = BallotPlan { errors: Some(1), residue: true, ..CALM };
-const SILENT: BallotPlan = BallotPlan { crashes: Some(1), silent_hosts: true, ..SHARED };
-const EVERYTHING: BallotPlan =
-    BallotPlan { crashes: None, late_writes: None, errors: None, conversions: true, residue: true, ..SHARED };
+const SHARED: BallotPlan = BallotPlan { shared: true, acquires: Some(2), ..CALM };
+const UNANSWERED: BallotPlan = BallotPlan { acquires: Some(2), errors: Some(1), residue: true, ..CALM };
+const SILENT: BallotPlan = BallotPlan { acquires: Some(1), crashes: Some(1), silent_hosts: true, ..SHARED };
+const EVERYTHING: BallotPlan = BallotPlan {
+    crashes: None,
+    late_writes: None,
+    errors: None,
+    shared: true,
+    conversions: true,
+    residue: true,
+    ..CALM
+};
 
 /// Silent hosts have leases without a timeout, and no watchdog.
 fn setup(hosts: u8, profile: Profile, plan: BallotPlan) -> Arc<Setup> {
@@ -41,6 +48,7 @@ fn hardened_without(behaviour: &str) -> Profile {
 fn each_weak_point_is_found_and_repeated_in_the_simulator() {
     let cases = [
         (Profile::SANLOCK_5_1, SHARED, Property::Exclusion),
+        (Profile::SANLOCK_5_1, UNANSWERED, Property::Residue),
         (hardened_without("caw_marks"), SHARED, Property::Exclusion),
         (hardened_without("caw_unanswered"), UNANSWERED, Property::Residue),
         (hardened_without("sharer_expiry"), SILENT, Property::Exclusion),
@@ -111,12 +119,13 @@ fn the_simulator_goes_wherever_two_hosts_go() {
         let (mut row, mut path) = (start, Vec::new());
         for _ in 0..40 {
             // A read of a delta lease is void after an io_timeout, and a ghost ends before its host counts as dead.
-            let mut flights = space.hosts_of(&row.parts).flat_map(|part| &part.host.flights);
-            let hurries = flights.any(|it| matches!(it.op, FlightOp::Read(Target::Delta(_), _)));
+            let flights = |host: u8| &space.hosts.get(row.parts[usize::from(host)]).host.flights;
+            let reads_delta =
+                |host| flights(host).iter().any(|it| matches!(it.op, FlightOp::Read(Target::Delta(_), _)));
             let is_possible = |it: &Move| match it.kind {
                 Kind::CrashWithGhost(_) => false,
-                Kind::Rejoin | Kind::TimeOut(_) | Kind::LandsAndTimesOut(_) | Kind::Wake(_) | Kind::Crash => !hurries,
-                _ => true,
+                Kind::Io(_) | Kind::Fails(_) if reads_delta(it.host) => true,
+                _ => !(0..2).any(reads_delta),
             };
             let actions: Vec<Move> = space.raw_actions(&row).into_iter().filter(is_possible).collect();
             let action = actions[dice.below(actions.len())];

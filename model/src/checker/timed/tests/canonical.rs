@@ -224,6 +224,11 @@ fn worlds() -> Vec<(&'static str, Timed)> {
     one_slot.hosts[1].memberships[0].host_id = HostId(1);
     vec![
         ("role, everything", Timed::leases(hard(2), all)),
+        (
+            "pair, compare-and-write",
+            Timed::leases(super::with_caw(setup(2, (1, 3, 2))), TimedPlan { role: false, late_renewals: true, ..all }),
+        ),
+        ("one slot, compare-and-write", Timed::host_ids(super::with_caw(one_slot.clone()), pair)),
         ("pair", Timed::leases(hard(2), pair)),
         (
             "pair, late renewals, everything",

@@ -200,6 +200,8 @@ fn the_world_goes_wherever_clocks_in_step_go() {
         ("pair, 3.8.5", Timed::leases(Arc::new(old()), TimedPlan { stalls: true, ..PAIR })),
         ("three hosts", Timed::leases(Arc::new(setup(3, (1, 3, 2))), PAIR)),
         ("one slot", Timed::host_ids(Arc::new(one_slot()), PAIR)),
+        ("one slot, compare-and-write", Timed::host_ids(super::with_caw(one_slot()), PAIR)),
+        ("pair, compare-and-write", Timed::leases(super::with_caw(setup(2, (1, 4, 2))), late)),
         ("machine", machines(ROLE, SAFE)),
         ("machine on any host", machines(PAIR, SAFE)),
         ("machine, libvirt as it is", machines(PAIR, Libvirt { drained_release: false, resumed_version: false })),
