@@ -7,7 +7,7 @@
 //! is. So wherever this succeeds, the path's order of I/Os is also possible in the real world.
 
 use super::host::{BallotHost, Client, Flight, FlightOp, Position, Target};
-use super::{Ballots, Kind, LEADER, Move, Row};
+use super::{BLOCKS, Ballots, Kind, LEADER, Move, Row};
 use crate::action::{Action, Part};
 use crate::checker::driver::Driver;
 use crate::checker::{Finding, FollowError, Space};
@@ -242,6 +242,12 @@ impl Walk<'_, '_> {
                 let sampled = pieces.iter().find(|(position, _)| *position == Position::Leader);
                 let on_disk = &self.space.sectors.get(row.parts[LEADER]).sector;
                 self.wait_for_death(row, sampled.map_or(on_disk, |(_, leader)| leader))?;
+                // The same holds for dead sharers. The engine does not accept late answers to its reads about them.
+                for sharer in 0..self.space.host_count() {
+                    if let Sector::HostBlock(block) = &self.space.sectors.get(row.parts[BLOCKS + sharer]).sector {
+                        self.wait_until_dead(row, sharer, block.mode.generation)?;
+                    }
+                }
                 // Samples what lies before, between and after the pieces.
                 let end = self.extent_of_io(&io).1 / u64::from(self.space.context.geometry().sector());
                 let mut cuts: Vec<u64> = pieces.iter().map(|(position, _)| self.sector_index(*position)).collect();
@@ -266,15 +272,7 @@ impl Walk<'_, '_> {
                     _ => self.sample(&io, 1, sectors - 1)?,
                 }
             }
-            FlightOp::Read(target, _) => {
-                // The same holds for a dead sharer, which the engine judges after it has read its mark.
-                if let Target::Sector(position @ Position::Block(sharer)) = *target
-                    && let Sector::HostBlock(block) =
-                        &self.space.sectors.get(row.parts[Ballots::place(position)]).sector
-                    && block.mode.shared()
-                {
-                    self.wait_until_dead(row, sharer.into(), block.mode.generation)?;
-                }
+            FlightOp::Read(..) => {
                 self.driver.act(Action::Sample { disk: io.disk, io: io.io, sampling: Sampling::Whole })?
             }
         }

@@ -1,6 +1,6 @@
 //! Worlds with a compare-and-write lease.
 
-use super::super::host::{FlightOp, Target};
+use super::super::host::{FlightOp, Position, Target};
 use super::super::{Ballots, Kind, Move};
 use super::canonical::RandomStream;
 use super::{CALM, decide, findings};
@@ -116,24 +116,28 @@ fn the_simulator_goes_wherever_two_hosts_go() {
     for seed in 1..=40 {
         let mut dice = RandomStream(seed * 7_919);
         let start = space.initial()[0];
-        let (mut row, mut path) = (start, Vec::new());
+        let (mut row, mut path, mut story) = (start, Vec::new(), Vec::new());
         for _ in 0..40 {
-            // A read of a delta lease is void after an io_timeout, and a ghost ends before its host counts as dead.
+            // A read about an owner or a sharer is void after an io_timeout, and a ghost ends before its host counts as dead.
             let flights = |host: u8| &space.hosts.get(row.parts[usize::from(host)]).host.flights;
-            let reads_delta =
-                |host| flights(host).iter().any(|it| matches!(it.op, FlightOp::Read(Target::Delta(_), _)));
+            let hurries = |host| {
+                flights(host)
+                    .iter()
+                    .any(|it| matches!(it.op, FlightOp::Read(Target::Delta(_) | Target::Sector(Position::Block(_)), _)))
+            };
             let is_possible = |it: &Move| match it.kind {
                 Kind::CrashWithGhost(_) => false,
-                Kind::Io(_) | Kind::Fails(_) if reads_delta(it.host) => true,
-                _ => !(0..2).any(reads_delta),
+                Kind::Io(_) | Kind::Fails(_) if hurries(it.host) => true,
+                _ => !(0..2).any(hurries),
             };
             let actions: Vec<Move> = space.raw_actions(&row).into_iter().filter(is_possible).collect();
             let action = actions[dice.below(actions.len())];
             path.push(action);
+            story.push(space.describe_action(&row, action));
             row = space.next(&row, action).expect("it may happen");
         }
         let mut world = World::new(setup(2, Profile::HARDENED, plan), Limits::FAULT_MODEL);
-        space.follow(&start, &path, &mut world, &mut ()).unwrap_or_else(|why| panic!("seed {seed}: {why}"));
+        space.follow(&start, &path, &mut world, &mut ()).unwrap_or_else(|why| panic!("seed {seed}: {why}\n{story:#?}"));
         assert_eq!(world.violation(), None, "seed {seed}");
         for part in space.hosts_of(&row.parts) {
             let uses = world.process(Host(part.me), Process(0)).is_some_and(|process| !process.uses.is_empty());
