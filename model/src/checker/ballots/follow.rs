@@ -74,9 +74,6 @@ impl Ballots {
         }
         // The world looks for residue only when it is told that nothing moves any more.
         if self.finding(&row) == Some(Finding::Violated(Property::Residue)) && walk.driver.world.violation().is_none() {
-            // A worker that was stalled may still have to answer a join.
-            let at = walk.driver.at().after_micros(Span::from_secs(2).micros());
-            walk.driver.advance_to(at).map_err(fail_at(path.len()))?;
             walk.driver.world.check_quiescent(walk.driver.at(), walk.driver.sink);
         }
         Ok(())
@@ -95,11 +92,18 @@ impl Walk<'_, '_> {
         for host in 0..self.space.host_count() {
             self.driver.join(Host(host as u8), self.lockspace)?;
         }
-        self.wait_for(self.time_for_renewals(5), &[])?;
+        self.wait_for(self.time_for_renewals(5), &self.joining(0..self.space.host_count()))?;
         for host in 0..self.space.host_count() {
             self.catch_up(host, self.space.host_at(start, host))?;
         }
         Ok(())
+    }
+
+    /// Returns the workers that must run while these hosts join a lockspace with compare-and-write leases. A join that
+    /// is answered late would count as unanswered for I-PROG, and would hold up the client's first request.
+    fn joining(&self, hosts: impl IntoIterator<Item = usize>) -> Vec<(Host, Task)> {
+        let hosts = hosts.into_iter().filter(|_| self.space.context.format.is_caw());
+        hosts.map(|host| (Host(host as u8), Task::Worker(0))).collect()
     }
 
     /// Returns the time in which the slowest host renews `count` times, with a margin.
@@ -221,7 +225,7 @@ impl Walk<'_, '_> {
                 self.down[me] = None;
                 self.driver.join(host, self.lockspace)?;
                 // Waits until the join has ended and the other hosts have seen the new instance.
-                self.wait_for(self.time_for_renewals(4), &[])?;
+                self.wait_for(self.time_for_renewals(4), &self.joining([me]))?;
             }
         }
         self.catch_up(me, space.host_at(next, me))

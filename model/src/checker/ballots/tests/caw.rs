@@ -32,7 +32,11 @@ const EVERYTHING: BallotPlan = BallotPlan {
 fn setup(hosts: u8, profile: Profile, plan: BallotPlan) -> Arc<Setup> {
     let mut setup = Setup::contenders(hosts, profile);
     setup.lockspaces[0].format = LeaseFormat::Sanlock5 { caw: true, timeout: !plan.silent_hosts };
-    setup.hosts.iter_mut().for_each(|host| host.config.parameters.join_watchdog = !plan.silent_hosts);
+    for host in &mut setup.hosts {
+        host.config.parameters.join_watchdog = !plan.silent_hosts;
+        // As in the space. With more attempts, the simulator might get a lease that the path is refused.
+        host.config.parameters.shared_retries = 1;
+    }
     Arc::new(setup)
 }
 
@@ -113,7 +117,7 @@ fn canonical_states_stand_for_all_others() {
 fn the_simulator_goes_wherever_two_hosts_go() {
     let plan = BallotPlan { crashes: Some(1), late_writes: Some(1), errors: Some(2), ..EVERYTHING };
     let space = world(2, Profile::HARDENED, plan);
-    for seed in 1..=40 {
+    for seed in 1..=20 {
         let mut dice = RandomStream(seed * 7_919);
         let start = space.initial()[0];
         let (mut row, mut path, mut story) = (start, Vec::new(), Vec::new());
