@@ -112,6 +112,11 @@ impl Sanlock {
         Ok(Sanlock { name, older: Some(Box::new(older)), ..newer })
     }
 
+    /// Whether the build has the resource index.
+    pub const fn has_index(&self) -> bool {
+        self.has_index
+    }
+
     /// Returns the build that a host with these settings runs.
     fn build_of(&self, host: &HostSetup) -> &Sanlock {
         self.older.as_deref().filter(|older| older.formats == host.config.profile.formats).unwrap_or(self)

@@ -152,6 +152,9 @@ pub(crate) fn encode_request(
 ) -> Vec<u8> {
     let (pid, no_data) = (process as u32, [0, 0]);
     let joined_lockspace = |name| encode_lockspace(name, memberships.get(name).copied());
+    // sanlock 5 refuses to leave with -19 unless the request names a disk, even if it has no such lockspace.
+    let any_place = (HostId::NONE, Place { disk: DiskId(0), offset: 0 });
+    let lockspace_on_disk = |name| encode_lockspace(name, Some(memberships.get(name).copied().unwrap_or(any_place)));
     let plain_resource = |lockspace, name| encode_resource(lockspace, name, Terms::default(), None);
     match request {
         Request::AddLockspace { name, host_id, place, io_timeout } => Command::AddLockspace.message(
@@ -160,7 +163,7 @@ pub(crate) fn encode_request(
             &[&encode_lockspace(name, Some((*host_id, *place)))],
         ),
         Request::RemLockspace { name, unused } => {
-            Command::RemLockspace.message(flag_bits(&[false, *unused]), no_data, &[&joined_lockspace(name)])
+            Command::RemLockspace.message(flag_bits(&[false, *unused]), no_data, &[&lockspace_on_disk(name)])
         }
         Request::InquireLockspace { name, wait } => {
             Command::InquireLockspace.message(flag_bits(&[*wait]), no_data, &[&joined_lockspace(name)])

@@ -21,6 +21,12 @@ impl Sanlock {
         match self {}
     }
 
+    /// Stands in for the method that asks for the resource index. Cannot be called, because there is no value of this
+    /// type.
+    pub const fn has_index(&self) -> bool {
+        match *self {}
+    }
+
     /// Always returns `None`, because no program has run.
     pub fn crash_report(_: &str) -> Option<String> {
         None

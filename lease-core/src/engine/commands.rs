@@ -283,7 +283,9 @@ impl Engine {
         let Some(lockspace) = self.find_lockspace(name) else {
             return CommandStart::Answered(Err(Refusal::NotFound));
         };
-        if self.index_under_way(lockspace) {
+        // 3.8.5 begins to leave, and waits for the orphans that count as users. 5.1.1 refuses (sanlock-5 §7).
+        let has_used_orphans = self.lockspace(lockspace).used_by_orphans && self.resources.has_orphans_in(name);
+        if self.index_under_way(lockspace) || has_used_orphans && self.config.profile.follows_5() {
             return CommandStart::Answered(Err(Refusal::Busy));
         }
         let Engine { lockspaces, config, io, main, .. } = self;

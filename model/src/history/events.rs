@@ -32,7 +32,7 @@ use crate::setup::{Host, LockspaceIx, Process, ResourceIx, Setup};
 use lease_core::api::{DiskId, EngineEvent, EventChange, LsId, Place, ReceivedEvent, Request, Signal, Task};
 use lease_core::format::{Bitmap, DeltaLease, HostEvent, Leader, RequestRecord, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Stamp};
-use lease_core::profile::CallLifetime;
+use lease_core::profile::{CallLifetime, Original};
 use sim_disk::{Completion, IoId};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -255,8 +255,11 @@ impl Events {
             }
         }
         // Each event that is still due must be in the renewal.
-        let waits_for_slow =
-            facts.setup.hosts[usize::from(written.host.0)].config.profile.call_lifetime == CallLifetime::Slowest;
+        let profile = &facts.setup.hosts[usize::from(written.host.0)].config.profile;
+        let waits_for_slow = profile.call_lifetime == CallLifetime::Slowest;
+        // A real sanlock 5 prepares a renewal before its read, which may take an io_timeout (sanlock-5 §7).
+        let prepares_early = ledger.has_external && profile.original == Original::Sanlock5;
+        let prepared = stamp.saturating_sub(if prepares_early { instance.io_timeout } else { 0 });
         for sent in recent {
             // A receiver reads once in two of its own io_timeouts. The sender knows the receiver's io_timeout if the
             // sender joined later. Otherwise that io_timeout counts as 0.
@@ -267,7 +270,7 @@ impl Events {
             // Event 0 means none. A renewal in the second of the sending may have been prepared before it.
             let due = !sent.over
                 && sent.event.event != 0
-                && sent.second < stamp
+                && sent.second < prepared
                 && stamp - sent.second <= LIFETIME * instance.io_timeout.max(receiver_io_timeout);
             let reached = |host: HostId| bitmap.get(host) && sent.carries(&lease.event);
             if due

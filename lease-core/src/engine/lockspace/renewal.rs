@@ -195,7 +195,13 @@ impl Lockspace {
         if found.is_marked_dead() {
             // The plain write of a classic mark for an earlier generation may land late (sanlock-5 §5).
             let is_late = !self.format.is_caw() && found.owner_generation < mine.owner_generation;
-            return if is_late { Ok(mine.clone()) } else { Err(Refusal::RenewMarkedDead) };
+            // 5.1.1 removes such a mark, but goes on with the generation that the mark has put back.
+            let owner_generation = if cx.config.profile.follows_5() { &found } else { mine }.owner_generation;
+            return if is_late {
+                Ok(DeltaLease { owner_generation, ..mine.clone() })
+            } else {
+                Err(Refusal::RenewMarkedDead)
+            };
         }
         if (found.owner_id, found.owner_generation, found.owner_name)
             != (mine.owner_id, mine.owner_generation, mine.owner_name)

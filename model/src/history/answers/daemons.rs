@@ -91,7 +91,7 @@ pub(super) struct Space {
     pub(super) is_announced: bool,
     /// When the daemon last forgot the lockspace.
     pub(super) forgotten: Instant,
-    used_by_orphans: bool,
+    pub(super) used_by_orphans: bool,
     pub(super) event: Option<LastEvent>,
 }
 
@@ -221,7 +221,7 @@ impl Daemon {
             && self.leases_in(lockspace, setup).any(|lease| lease.is_orphan && !lease.is_in_doubt())
     }
 
-    fn has_abandoned_setting(&self) -> bool {
+    pub(super) fn has_abandoned_setting(&self) -> bool {
         self.abandoned.iter().any(|request| matches!(request, Request::SetConfig { .. }))
     }
 

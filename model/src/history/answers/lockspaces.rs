@@ -14,6 +14,7 @@ use lease_core::Refusal;
 use lease_core::api::{EventChange, EventTerms, Place, Request, Setting};
 use lease_core::format::{DeltaLease, HostEvent, Name};
 use lease_core::numbers::{Generation, HostId};
+use lease_core::profile::Original;
 
 /// For how many io_timeouts an event is in progress (delta-lease §7).
 const EVENT_LIFETIME: u64 = 6;
@@ -107,6 +108,12 @@ pub(super) fn may_refuse_join(case: &Case<'_>, name: &Name, host_id: HostId, pla
         }
         // A real daemon undoes a join that has succeeded during a removal, and answers -1.
         Refusal::NotHeld => case.ledger.has_external && is_ordered_out(),
+        // If its first read fails, a real sanlock 5 tries the other sector size (sanlock-5 §7).
+        Refusal::LeaderMagic | Refusal::LeaderSectorSize => {
+            case.ledger.has_external
+                && case.profile().original == Original::Sanlock5
+                && case.is_io_error(Refusal::AioTimeout)
+        }
         _ => false,
     };
     has_reason || case.may_refuse_lockspace_area(name, host_id, place, why)
@@ -145,8 +152,15 @@ pub(super) fn may_refuse_leave(case: &Case<'_>, name: &Name, unused: bool, why: 
             || daemon.open_requests(case.state).any(is_inside)
             || leases.any(|lease| lease.is_held() || lease.is_unsettled || lease.is_in_doubt())
     };
+    // sanlock 5 does not leave while orphans count as users (sanlock-5 §7).
+    let has_used_orphans = || {
+        let mut leases = lockspace.into_iter().flat_map(|lockspace| daemon.leases_in(lockspace, facts.setup));
+        case.profile().original == Original::Sanlock5
+            && (case.space(name).is_some_and(|space| space.used_by_orphans) || daemon.has_abandoned_setting())
+            && (leases.any(|lease| lease.is_orphan) || has_leases())
+    };
     match why {
-        Refusal::Busy => unused && has_leases() || case.has_index_operation(name),
+        Refusal::Busy => unused && has_leases() || has_used_orphans() || case.has_index_operation(name),
         Refusal::NotFound => case.may_be(name, &[Standing::Absent]),
         Refusal::InProgress => case.may_be(name, &[Standing::Removing]) || daemon.may_be_ordered_out(name, case.state),
         _ => false,
