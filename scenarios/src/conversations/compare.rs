@@ -127,7 +127,7 @@ pub fn compare_leases(seed: u64, format: LeaseFormat, real: &External) -> Option
 }
 
 /// Returns the profile under which the engine should behave like the `real` programs.
-fn profile_like(real: &External) -> ProfileName {
+pub fn profile_like(real: &External) -> ProfileName {
     if real.0.formats() >= Formats::Sanlock5 { ProfileName::Sanlock51 } else { ProfileName::Sanlock385 }
 }
 

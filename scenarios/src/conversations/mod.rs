@@ -23,7 +23,7 @@ mod text;
 mod timelines;
 
 pub use command::{Areas, BadLine, Client, HOST_IDS, IO_TIMEOUT, Issuer, Line, Step, Trouble};
-pub use compare::{Disagreement, answers, answers_with, compare, compare_leases};
+pub use compare::{Disagreement, answers, answers_with, compare, compare_leases, profile_like};
 pub use drawn::{Subject, drawn_with};
 pub use engines::Engines;
 pub use exchange::Exchange;
@@ -34,6 +34,7 @@ pub use timelines::{broken_timelines, broken_timelines_in, broken_timelines_with
 use crate::file::profile::ProfileName;
 use crate::run::panics::quietly;
 use engines::answer_column;
+use lease_core::api::Request;
 use lease_core::format::LeaseFormat;
 use model::external::External;
 use std::fmt;
@@ -180,9 +181,23 @@ impl Conversation {
         }))
     }
 
-    /// Repeats the conversation with a `real` sanlock, and returns each line with its answers.
+    /// Repeats the conversation with a `real` sanlock, and returns each line with its answers. If it was recorded
+    /// with another release, the expected answers are those of the engine under the profile of the `real` one.
     pub fn hold_with(&self, real: &External) -> Vec<Exchange> {
-        self.exchanges(self.profiles()[0], Some(real))
+        let profile = profile_like(real);
+        let mut exchanges = self.exchanges(profile, Some(real));
+        if profile != self.profiles()[0] {
+            for (own, engine) in exchanges.iter_mut().zip(self.exchanges(profile, None)) {
+                own.expected = engine.expected.and(Some(engine.found.unwrap_or_else(|panic| panic)));
+            }
+        }
+        exchanges
+    }
+
+    /// Returns whether a request of the conversation is about a resource index.
+    pub fn needs_index(&self) -> bool {
+        let areas = Areas { offset: command::MIB, ..Areas::default() };
+        self.lines(&areas).any(|(_, line)| matches!(line.step, Step::Ask(_, Request::Index { .. })))
     }
 
     /// Repeats the conversation with the engine or with `real` programs, and returns each line with its answers. Stops

@@ -21,7 +21,7 @@ pub(super) fn name(conversation: &Conversation) -> String {
 }
 
 impl RealGate {
-    /// Holds a conversation. An answer is right if it is the recorded one of 3.8.5, or the baseline's.
+    /// Holds a conversation. An answer is right if it is that of the build's release, or the baseline's.
     pub(super) fn converse(&self, conversation: &Conversation) -> Finding {
         let mut exchanges = conversation.hold_with(&self.build.external());
         // A crash of the baseline would replace this report.
@@ -33,7 +33,7 @@ impl RealGate {
         }
         let name = name(conversation);
         let (command, wrong) = (self.command(&name, None), exchanges.iter().position(Exchange::differs));
-        let reference = if self.baseline.is_some() { "the baseline" } else { "3.8.5" };
+        let reference = self.reference();
         let crash = exchanges.last().filter(|last| last.differs()).and_then(|last| last.found.as_ref().err());
         let (standing, headline, mut details) = match (crash, wrong.map(|wrong| &exchanges[wrong])) {
             (Some(crash), _) => {

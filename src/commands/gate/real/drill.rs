@@ -1,5 +1,5 @@
 //! Runs a drill with a build, and decides which of its flaws are known: those that the baseline has in the same step,
-//! or without a baseline those of 3.8.5.
+//! or without a baseline those of its release.
 
 use super::cache::Remembered;
 use super::finding::{Finding, Standing, fingerprint};

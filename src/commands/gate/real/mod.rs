@@ -1,11 +1,12 @@
 //! The gate (the checks that a change must pass) for a build of the real sanlock. It fails (is *red*) if the build does
-//! something wrong that its *baseline*, another build, does not do. Without a baseline, 3.8.5 takes its place: as
-//! recorded answers, and as the engine. An expected violation need not show: the build may have fixed it.
+//! something wrong that its *baseline*, another build, does not do. Without a baseline, a release takes its place,
+//! as recorded answers and as the engine: 5.1.1 if the build has the formats of sanlock 5, and otherwise 3.8.5. An
+//! expected violation need not show: the build may have fixed it.
 //!
 //! | file | job |
 //! |---|---|
 //! | `plan` | which checks a gate makes, and their order |
-//! | `conversation` | holds a *conversation*: commands with the answers that 3.8.5 has given |
+//! | `conversation` | holds a *conversation*: commands with the answers that a release has given |
 //! | `drill` | runs a *drill*: a script for the build's command line and library, with signals and failing calls |
 //! | `run`, `conduct`, `cache` | makes a run, excuses known violations, and compares it with the baseline's |
 //! | `finding`, `accepted` | the result of a named check, and the differences that a maintainer has accepted |
@@ -39,7 +40,7 @@ use real::Sanlock;
 use reports::outcome::CRASH;
 use reports::results::{CheckResult, Expectation};
 use run::JudgedRun;
-use scenarios::Scenario;
+use scenarios::{ProfileName, Scenario};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -235,6 +236,15 @@ impl RealGate {
     pub(super) fn write_accepted(&self, results: &Results) -> Result<(), Misuse> {
         let file = self.accepted.as_ref().filter(|_| self.accepts_all);
         file.map_or(Ok(()), |file| file.renew(&results.findings.iter().collect::<Vec<_>>()))
+    }
+
+    /// Names what the build's answers are compared with.
+    fn reference(&self) -> &'static str {
+        match (&self.baseline, self.plan.profile) {
+            (Some(_), _) => "the baseline",
+            (None, ProfileName::Sanlock51) => "5.1.1",
+            (None, _) => "3.8.5",
+        }
     }
 
     /// Returns the command that repeats only the check with this name. `scenario` is the one that it runs, if any.

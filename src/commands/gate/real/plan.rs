@@ -8,8 +8,8 @@ use crate::misuse::Misuse;
 use crate::selection::is_generated;
 use lease_core::printable::shown;
 use real::{Drill, Sanlock, drills};
-use scenarios::conversations::{Conversation, conversations};
-use scenarios::{Case, Scenario, generated_like, generated_template, nearest, seed_of_generated};
+use scenarios::conversations::{Conversation, conversations, conversations_of_sanlock_5, profile_like};
+use scenarios::{Case, ProfileName, Scenario, generated_like, generated_template, nearest, seed_of_generated};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
@@ -62,6 +62,10 @@ pub(super) fn name_of_run(scenario: &Scenario, seed: u64) -> String {
 pub(super) struct Plan {
     /// The drills that suit the build.
     drills: Vec<Drill>,
+    /// The conversations that the build can hold.
+    conversations: Vec<Conversation>,
+    /// The profile of the build's release.
+    pub(super) profile: ProfileName,
     pub(super) scenarios: Vec<Arc<Scenario>>,
     /// The template of the generated scenarios. `None`: the user has named the scenarios, so none is generated.
     template: Option<Scenario>,
@@ -72,7 +76,15 @@ impl Plan {
     pub(super) fn new(scenarios: Vec<Scenario>, is_catalogue: bool, build: &Sanlock) -> Plan {
         let drills = drills().into_iter().filter(|drill| drill.suits(build)).collect();
         let template = is_catalogue.then(|| Scenario { external: Some(build.external()), ..generated_template() });
-        Plan { scenarios: scenarios.into_iter().map(Arc::new).collect(), template, drills }
+        let (profile, mut conversations) = (profile_like(&build.external()), conversations());
+        conversations.extend(conversations_of_sanlock_5().into_iter().filter(|it| it.profiles()[0] == profile));
+        conversations.retain(|it| build.has_index() || !it.needs_index());
+        Plan { scenarios: scenarios.into_iter().map(Arc::new).collect(), template, drills, conversations, profile }
+    }
+
+    /// Returns the profile under which the engine does in a scenario what the build's release does.
+    pub(super) fn profile_in(&self, scenario: &Scenario) -> ProfileName {
+        if self.profile == ProfileName::Sanlock51 { self.profile } else { scenario.sanlock_profile() }
     }
 
     /// Returns the checks that need no time budget.
@@ -81,7 +93,7 @@ impl Plan {
         let mut by_cost = self.scenarios.iter().collect::<Vec<_>>();
         by_cost.sort_by_key(|scenario| cost(scenario));
         let (quick, others) = if is_catalogue { choose_quick(&by_cost) } else { (by_cost.clone(), Vec::new()) };
-        let numbered = conversations().into_iter().enumerate();
+        let numbered = self.conversations.iter().copied().enumerate();
         let (sample, rest) = numbered.partition::<Vec<_>, _>(|(index, _)| index.is_multiple_of(SAMPLE));
         let conversation = |(_, conversation)| Check::Conversation(conversation);
 
@@ -118,7 +130,7 @@ impl Plan {
     /// Returns the run of the scenario that this seed draws. `None` without a template, or if it is left out.
     fn generated(&self, seed: u64) -> Option<Check> {
         let scenario = Arc::new(generated_like(self.template.as_ref()?, seed));
-        let is_possible = Case::new(&scenario, scenario.sanlock_profile(), seed).lacks().is_none();
+        let is_possible = Case::new(&scenario, self.profile_in(&scenario), seed).lacks().is_none();
         (is_possible && can_be_judged(&scenario)).then(|| Check::run(&scenario, seed))
     }
 
@@ -130,10 +142,11 @@ impl Plan {
             let drawn = || Some(Arc::new(generated_like(self.template.as_ref()?, seed_of_generated(scenario)?)));
             Some(Check::run(&listed.or_else(drawn)?, seed))
         });
-        let held = || conversations().into_iter().find(|it| conversation::name(it) == name).map(Check::Conversation);
+        let held =
+            || self.conversations.iter().copied().find(|it| conversation::name(it) == name).map(Check::Conversation);
         let drilled = || self.drills.iter().find(|it| drill::name(it) == name).cloned().map(Check::Drill);
         run.or_else(held).or_else(drilled).ok_or_else(|| {
-            let mut names = conversations().iter().map(conversation::name).collect::<Vec<_>>();
+            let mut names = self.conversations.iter().map(conversation::name).collect::<Vec<_>>();
             names.extend(self.drills.iter().map(drill::name));
             names.extend(self.scenarios.iter().map(|scenario| name_of_run(scenario, SEEDS.start)));
             let hint = nearest(name, names.iter().map(String::as_str)).map(|near| format!("; did you mean {near}?"));

@@ -1,8 +1,9 @@
 //! Makes one run with the build under test, compares it with the baseline's run, and decides which of its failures are
 //! known. A *failure* is a violated property or a crash, and its *signature* says in which way it failed.
 //!
-//! The *reference* is the baseline, or without one the engine's `sanlock_3_8_5`. A failure is known if the reference
-//! has one with the same signature, in the same seed or with the same faults and requests (*choices*).
+//! The *reference* is the baseline, or without one the engine with the profile of the build's release. A failure is
+//! known if the reference has one with the same signature, in the same seed or with the same faults and requests
+//! (*choices*).
 
 use super::cache::Remembered;
 use super::conduct::Conduct;
@@ -14,7 +15,7 @@ use lease_core::api::Request;
 use model::external::External;
 use model::history::{Property, Symptom};
 use model::{Event, Instant};
-use scenarios::{Case, Outcome, Scenario, Verdict, WholeRun};
+use scenarios::{Case, Outcome, ProfileName, Scenario, Verdict, WholeRun};
 use sim_disk::Ending;
 use std::sync::Arc;
 
@@ -80,7 +81,8 @@ impl RealGate {
     /// `None`: the user has interrupted it.
     pub(super) fn judge_run(&self, planned: &Seed) -> Option<(JudgedRun, Finding)> {
         let (scenario, seed) = (&*planned.scenario, planned.seed);
-        let case = Case { blind: self.options.blind, ..Case::new(scenario, scenario.sanlock_profile(), seed) };
+        let profile = self.plan.profile_in(scenario);
+        let case = Case { blind: self.options.blind, ..Case::new(scenario, profile, seed) };
         let own = Observed::of(&case)?;
         let remembered = own.remembered();
         // The next run replaces this report.
@@ -97,11 +99,10 @@ impl RealGate {
 
         // Ask the reference. A baseline that lacks a setting of the scenario leaves that to the engine.
         let of_baseline = self.baseline.as_ref().map(|it| (it, with_programs(scenario, Some(it.programs.external()))));
-        let of_baseline =
-            of_baseline.filter(|(_, scenario)| Case::new(scenario, scenario.sanlock_profile(), seed).lacks().is_none());
+        let of_baseline = of_baseline.filter(|(_, scenario)| Case::new(scenario, profile, seed).lacks().is_none());
         let (baseline, reference) = of_baseline.unzip();
         let reference = reference.unwrap_or_else(|| with_programs(scenario, None));
-        let reference = Case::new(&reference, scenario.sanlock_profile(), seed);
+        let reference = Case::new(&reference, profile, seed);
         let (expected, conduct) = match baseline {
             Some(baseline) => baseline.result(&reference, &remembered)?,
             None if own.run.failures.is_empty() => (remembered.clone(), None),
@@ -112,7 +113,7 @@ impl RealGate {
                 || baseline.is_none()
                     && (index > 0 && comes_from_conversion(failure, &own.run)
                         || comes_from_failed_read(failure, &own.run)
-                        || is_witnessed(failure, reference.scenario))
+                        || is_witnessed(failure, reference.scenario, profile))
                 || own.run.fails_alike(failure, &reference)
         };
         let new = own.run.failures.iter().enumerate().position(|(index, failure)| !is_known(index, failure));
@@ -155,11 +156,9 @@ impl RealGate {
 
 /// Whether a failure has the symptom of the weak point that its scenario is about. The scenario names a seed for that
 /// weak point, its *witness*, which the engine runs here.
-fn is_witnessed(failure: &Verdict, of_engine: &Scenario) -> bool {
-    let shown = |seed| {
-        signatures(&WholeRun::of(&Case::new(of_engine, of_engine.sanlock_profile(), seed), &interrupt::may_go_on))
-    };
-    let witnesses = of_engine.expected(of_engine.sanlock_profile()).witnesses().iter();
+fn is_witnessed(failure: &Verdict, of_engine: &Scenario, profile: ProfileName) -> bool {
+    let shown = |seed| signatures(&WholeRun::of(&Case::new(of_engine, profile, seed), &interrupt::may_go_on));
+    let witnesses = of_engine.expected(profile).witnesses().iter();
     let mut seeds = witnesses.filter(|it| Some(it.property.id()) == failure.property()).filter_map(|it| it.seed);
     seeds.any(|seed| shown(seed).contains(&failure.signature()))
 }

@@ -29,7 +29,7 @@ impl RealGate {
                 writeln!(text, "It made {runs} of {scenarios}, and showed known weak points in {known} of the runs.");
         }
         if results.conversations > 0 {
-            let reference = if self.baseline.is_some() { "the baseline" } else { "3.8.5" };
+            let reference = self.reference();
             let conversations = counted(results.conversations, "conversation");
             let _ = writeln!(text, "It answered {conversations} as {reference} did.");
         }

@@ -31,7 +31,7 @@ impl RealGate {
     /// they have a new failure.
     pub(in crate::commands::gate) fn verdicts<'a>(&'a self, results: &'a Results) -> Vec<GateCheck<'a>> {
         let check = |scenario: &'a scenarios::Scenario, judged| {
-            GateCheck::of_campaign(Subject { scenario, profile: scenario.sanlock_profile() }, judged)
+            GateCheck::of_campaign(Subject { scenario, profile: self.plan.profile_in(scenario) }, judged)
         };
         let self_test = results.self_test.iter().map(|judged| check(&self.canary, judged.clone()));
         let groups = by_scenario(&results.runs, &self.plan).into_iter();
@@ -42,16 +42,17 @@ impl RealGate {
     fn judge(&self, scenario: &Scenario, runs: &[&JudgedRun]) -> CheckResult {
         let new = runs.iter().find(|run| run.is_new);
         let runs = new.map_or(runs, std::slice::from_ref);
-        let summary = Summary::of(scenario, scenario.sanlock_profile(), runs.iter().map(|run| run.outcome.clone()));
+        let profile = self.plan.profile_in(scenario);
+        let summary = Summary::of(scenario, profile, runs.iter().map(|run| run.outcome.clone()));
         let breaches = summary.violating.iter().filter_map(|(property, seeds)| {
             let first = summary.violations.iter().find(|outcome| outcome.verdict.property() == Some(property))?;
             Some(violated_property(first, *seeds))
         });
         let evidence = CampaignEvidence {
             scenario: &scenario.name,
-            profile: scenario.sanlock_profile().id(),
+            profile: profile.id(),
             // A new failure is wrong even if the scenario expects its property.
-            expected: if new.is_some() { &Expected::Holds } else { scenario.expected(scenario.sanlock_profile()) },
+            expected: if new.is_some() { &Expected::Holds } else { scenario.expected(profile) },
             breaches: breaches.collect(),
             stale: Vec::new(),
             extent: if new.is_some() { Extent::OneSeed } else { Extent::Part },
@@ -59,13 +60,13 @@ impl RealGate {
             first_seed: runs[0].outcome.seed,
             digest: if let [one] = runs { one.outcome.digest } else { summary.digest },
             unrepeatable: runs.iter().find_map(|run| run.unrepeatable.clone()),
-            limits: Case::new(scenario, scenario.sanlock_profile(), runs[0].outcome.seed).limits,
+            limits: Case::new(scenario, profile, runs[0].outcome.seed).limits,
             seconds: 0.0,
             counts: Counts::of(scenario, &summary),
         };
         let sanlock = Some(self.build.external().0.name().to_owned());
         let mut judged = CheckResult { sanlock, advice: None, ..evidence.judge() };
-        let reference = if self.baseline.is_some() { "the baseline" } else { "the engine's sanlock_3_8_5" };
+        let reference = if self.baseline.is_some() { "the baseline" } else { &format!("the engine's {profile}") };
         match new {
             Some(run) => {
                 judged.why = format!("{}; {reference} does not fail in this way", run.outcome.verdict);
