@@ -359,7 +359,7 @@ fn doctor_reads_the_status_of_a_daemon() {
               5. the daemon: a daemon that is killed and started again lets others take what its clients still use
                  after a crash of sanlock, reset the host before you start sanlock again.
                  What can come of it: leaselab simulate daemon-crash --profile sanlock_3_8_5
-              6. lockspace 6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01 and 2 more: this release and kind of lease have the weak points rejoin, peer_fire_timeout, owner_io_timeout, renewal_age, lost_host_id, outstanding_write, own_vote, regressed_leader, winner, retract, grant, client_gone, join_confirmation, late_answer, free_under_writes, shared_liveness, local_holders, convert_down, index_rebuild, request_of_shared, host_states, num_hosts, safe_xleases, resumed_version
+              6. lockspace 6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01 and 2 more: this release and kind of lease have the weak points rejoin, peer_fire_timeout, owner_io_timeout, renewal_age, lost_host_id, outstanding_write, own_vote, regressed_leader, winner, retract, grant, client_gone, join_confirmation, held_by_another, late_answer, late_free, free_under_writes, shared_liveness, local_holders, convert_down, index_rebuild, request_of_shared, host_states, num_hosts, safe_xleases, resumed_version
                  --weak-points describes each, with its advice.
         "#]],
     );
@@ -373,7 +373,7 @@ fn doctor_reads_a_lease_disk() {
             status 0
             Nothing is wrong.
             Worth knowing:
-              1. lockspace LS: the release of sanlock is unknown; 24 known weak points may apply
+              1. lockspace LS: the release of sanlock is unknown; 26 known weak points may apply
                  --weak-points describes each, with its advice.
 
             Lockspace LS (sectors of 512, areas of 1 MiB)

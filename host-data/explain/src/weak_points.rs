@@ -211,7 +211,7 @@ pub fn of_kinds(formats: &[LeaseFormat]) -> Vec<String> {
     if formats.iter().any(|format| !format.is_caw()) {
         let names = of(Leases::Classic).filter(WeakPoint::gives_two_owners).map(|point| point.behaviour);
         paragraphs.push(format!(
-            "With classic leases, late or failed writes in a ballot can give two owners ({}).",
+            "With classic leases, further weak points can give two owners, most of them in a ballot ({}).",
             names.collect::<Vec<_>>().join(", ")
         ));
     }

@@ -102,7 +102,11 @@ fn each_weak_point_is_confirmed_and_classic_leases_refuse_two_of_them() {
     let here = &folder("five-confirm");
     let two_owners = "caw-host-id-taken caw-split-read sharer-expires-without-timeout caw-daemon-crash late-unmark";
     says(here, &format!("confirm --property I-EX {two_owners} --sanlock {program}"), 0, "5 confirmed");
-    says(here, &format!("confirm caw-acquire-unanswered --sanlock {program}"), 0, "Confirmed");
+    let more =
+        "caw-adopted-late-free caw-downgrade-unanswered caw-leave-frees-successor host-id-expires-without-timeout";
+    says(here, &format!("confirm --property I-EX {more} --sanlock {program}"), 0, "4 confirmed");
+    let others = "caw-acquire-unanswered caw-mark-outlives-client late-dead-mark";
+    says(here, &format!("confirm {others} --sanlock {program}"), 0, "3 confirmed");
     let controls = "classic-host-id-taken classic-split-read";
     says(here, &format!("simulate {controls} --seeds 0..2 --sanlock {program}"), 0, "real sanlock 5");
 }
@@ -152,6 +156,17 @@ fn the_gate_runs_the_new_scenarios_only_with_sanlock_5() {
         0,
         "GREEN",
     );
+}
+
+#[test]
+fn the_gate_judges_sanlock_5_by_its_own_release() {
+    let Some(program) = sanlock_5() else { return };
+    let here = &folder("five-reference");
+    // In each of these checks, 5.1.1 does something that 3.8.5 does not.
+    let runs = "add-and-remove-races:1 child-works-on:1 failed-acquire-leaves-a-vote:1 generated-0:0 generated-1:1";
+    let only = runs.replace(' ', " --only ");
+    let command = format!("gate --only conversation-a-host-joins-34e9 --only {only} --sanlock {program}");
+    says(here, &command, 0, "1 conversation as 5.1.1 did");
 }
 
 #[test]
