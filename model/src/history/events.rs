@@ -512,8 +512,8 @@ impl Events {
         });
         let previous_stamp = self.stamps.insert((lockspace, from), (from_generation, lease.timestamp));
         // Event 0 means none. And if a record is written twice in the same second, a daemon that has read it before
-        // does not notice the second write.
-        if event.event == 0 || previous_stamp == Some((from_generation, lease.timestamp)) {
+        // does not notice the second write. A dead mark only repeats what its host has sent before.
+        if event.event == 0 || lease.is_marked_dead() || previous_stamp == Some((from_generation, lease.timestamp)) {
             return;
         }
         for (host, state) in ledger.hosts() {

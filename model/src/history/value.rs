@@ -216,5 +216,10 @@ fn is_releasing(host: Host, resource: ResourceIx, ledger: &Ledger, facts: &Facts
             Request::Release { .. } | Request::Rename { .. } | Request::Convert { mode: Mode::Shared, .. }
         )
     };
-    is_joined(host, resource, ledger, facts) && ledger.host(host).requests.iter().any(|asked| hands_on(&asked.request))
+    // A host whose lease was taken over may still wait for its release.
+    let instance = ledger.host(host).current(facts.resource(resource).lockspace);
+    let is_owner = facts.leader(host, resource).zip(instance).is_none_or(|(leader, it)| leader.owner_id == it.host_id);
+    is_owner
+        && is_joined(host, resource, ledger, facts)
+        && ledger.host(host).requests.iter().any(|asked| hands_on(&asked.request))
 }
