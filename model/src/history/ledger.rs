@@ -323,6 +323,15 @@ impl HostLedger {
         self.stalls.is_empty() && self.requests.last().is_some_and(|asked| !asked.queued)
     }
 
+    /// Returns the open requests that a worker has begun for certain. The others may wait for a worker, or for the end
+    /// of a stall.
+    pub(super) fn begun_requests(&self, clock: impl Fn(Instant) -> Time) -> impl Iterator<Item = &Request> {
+        let is_begun = move |asked: &&PendingRequest| {
+            self.stalls.is_empty() && !asked.queued && clock(asked.at) > self.main_runs_since
+        };
+        self.requests.iter().filter(is_begun).map(|asked| &asked.request)
+    }
+
     /// Whether the daemon acts on a request record at exactly this time.
     pub(super) fn acts_on_request(&self, at: Instant) -> bool {
         self.heeded == Some(at)

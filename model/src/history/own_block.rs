@@ -153,7 +153,8 @@ impl Damage {
     ) -> Verdict {
         let profile = &facts.setup.hosts[usize::from(written.host.0)].config.profile;
         let has_read_damage = self.0.contains(&(written.host, written.task));
-        if !has_read_damage || profile.damaged_block != DamagedBlock::Refused {
+        // A compare-and-write lease has no votes that a damaged block could hide.
+        if !has_read_damage || written.expected.is_some() || profile.damaged_block != DamagedBlock::Refused {
             return Ok(());
         }
         let Some(role) = written.role else { return Ok(()) };

@@ -1,11 +1,12 @@
 //! The properties with the leases of sanlock 5.
 
+use super::story::{P, acquire_request, remove_request};
 use super::{A, AREA, B, DISK, Property, Story, THREAD, check_in, name, two_hosts};
 use crate::event::Event;
 use crate::setup::Setup;
-use lease_core::api::{Request, Task};
+use lease_core::api::{Mode, Request, Task};
 use lease_core::format::{Bitmap, DeltaLease, Leader, LeaseFormat, flag};
-use lease_core::numbers::{Generation, HostId};
+use lease_core::numbers::{Generation, HostId, Stamp};
 use sim_disk::{PathId, sector};
 
 const CAW: LeaseFormat = LeaseFormat::Sanlock5 { caw: true, timeout: true };
@@ -41,6 +42,46 @@ fn a_record_with_the_flag_is_changed_only_by_compare_and_write() {
     check_in(with(CAW), None, "the next version", |s| takes(s, 1, true));
     check_in(with(CAW), Some(Property::Format), "a version is skipped", |s| takes(s, 2, true));
     check_in(with(CAW), Some(Property::Format), "a plain leader", |s| takes(s, 1, false));
+}
+
+#[test]
+fn a_compared_leader_has_the_fields_of_its_acquire() {
+    let takes = |expected: Option<Property>, what: &str, mode: Mode, change: fn(&mut Leader)| {
+        let mut setup = with(CAW);
+        setup.hosts[0].config.parameters.workers = 4;
+        check_in(setup, expected, what, |s| {
+            comparing(s, 0, |s| s.join(A, 1));
+            s.wait(1);
+            let mut request = acquire_request();
+            if let Request::Acquire { terms, .. } = &mut request {
+                terms.mode = mode;
+            }
+            s.tell(Event::Asked { host: A, process: Some(P), request });
+            let mut leader = CAW.of_leader(s.leader(A, 1));
+            change(&mut leader);
+            comparing(s, AREA, |s| s.write(A, Task::Worker(0), AREA, &leader.sector()));
+        });
+    };
+    let wrong = Some(Property::Format);
+    takes(None, "shared", Mode::Shared, |leader| leader.flags |= Leader::SHORT_HOLD);
+    takes(wrong, "shared, without the flag", Mode::Shared, |_| {});
+    takes(wrong, "exclusive, with the flag", Mode::Exclusive, |leader| leader.flags |= Leader::SHORT_HOLD);
+    takes(wrong, "another generation", Mode::Exclusive, |leader| leader.owner_generation = Generation(2));
+    takes(wrong, "another field", Mode::Exclusive, |leader| leader.io_timeout += 1);
+}
+
+#[test]
+fn a_host_frees_only_its_own_record() {
+    let frees = |s: &mut Story, generation: u64| {
+        comparing(s, 0, |s| s.join(A, 1));
+        let found = s.record(A, 1, generation);
+        s.disks[0].platter_mut(0).unwrap().write(0, &[(1, sector(&found.sector(&Bitmap::EMPTY)))]);
+        let free = DeltaLease { timestamp: Stamp::FREE, ..found };
+        s.tell(Event::Asked { host: A, process: None, request: remove_request() });
+        comparing(s, 0, |s| s.issue(A, THREAD, 0, &free.sector(&Bitmap::EMPTY)));
+    };
+    check_in(with(CAW), None, "its own", |s| frees(s, 1));
+    check_in(with(CAW), Some(Property::Format), "a later generation", |s| frees(s, 2));
 }
 
 #[test]
