@@ -216,11 +216,14 @@ pub(crate) fn ask_acquire_on_terms(
     let place = cx.case.setup.resource(resource).place;
     let (lockspace, name) = cx.case.setup.names(resource);
     let request = Request::Acquire { lockspace, resource: name, place, terms };
+    // Seeds with the leases of sanlock 3 must keep their runs, which have no such step.
+    let writes_after_conversion = terms.lvb && cx.case.scenario.needs_sanlock_5();
     // Set this before asking, because the answer may come within the same step.
     if let Some(client) = cx.actors.clients_mut().get(host, process) {
         client.state = ClientState::Acquiring(resource);
         client.mode = terms.mode;
         client.persistent = terms.persistent;
+        client.writes_after_conversion = writes_after_conversion;
         client.next_step = if terms.lvb { ClientStep::Read } else { ClientStep::Leave };
     }
     match cx.act(Action::Ask { host, process: Some(process), request }) {
@@ -415,7 +418,9 @@ pub(crate) fn on_answer(
         ) => {
             client.state = ClientState::Holding(resource);
             // A client that has read the lock value block changes it at once, if it holds the resource alone.
-            let writes_lvb = client.next_step == ClientStep::Read && client.mode == Mode::Exclusive;
+            let is_promoted = matches!((request, result), (Request::Convert { mode: Mode::Exclusive, .. }, Ok(_)));
+            let writes_lvb = client.next_step == ClientStep::Read && client.mode == Mode::Exclusive
+                || is_promoted && client.writes_after_conversion;
             client.next_step = if writes_lvb { ClientStep::Write } else { ClientStep::Leave };
             if let (Request::Convert { mode, .. }, Ok(_)) = (request, result) {
                 client.mode = *mode;

@@ -98,6 +98,8 @@ pub(crate) struct Client {
     pub(crate) state: ClientState,
     /// The mode in which the client has asked for its resource.
     pub(super) mode: Mode,
+    /// Whether the client changes the lock value block after a conversion to exclusive.
+    pub(super) writes_after_conversion: bool,
     /// What the client does next with its resource.
     pub(super) next_step: ClientStep,
     /// Whether the last acquire was refused because of an orphan, a lease that the daemon keeps after its process has
@@ -157,6 +159,7 @@ impl Client {
             death,
             state,
             mode,
+            writes_after_conversion: false,
             next_step,
             met_orphan: false,
             owner_alive: 0,
