@@ -14,6 +14,7 @@ mod plan;
 mod pool;
 mod real;
 mod report;
+mod variants;
 mod xleases;
 
 use self::real::{RealGate, RealOptions, Results};
@@ -146,7 +147,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
 
     // Write the pages and the report. The text below names the report only if it was written.
-    let Findings { checked, different, guided_runs, .. } = findings;
+    let Findings { checked, different, further_runs, .. } = findings;
     let mut judged = checked.iter().map(|checked| checked.judged.clone()).collect::<Vec<CheckResult>>();
     let other_answers = different.iter().map(ToString::to_string).chain(red_findings.clone()).collect::<Vec<_>>();
     if let Some(folder) = arguments.report.as_deref().filter(|path| is_folder(path))
@@ -167,7 +168,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         (false, true) => format!("UNDECIDED: interrupted after {seconds} s, nothing wrong until then\n"),
         (false, false) => match &real {
             Some(real) => real.green(&results, seconds),
-            None => report::green(&checked, &selection, options.depth, guided_runs + extra_runs, seconds),
+            None => report::green(&checked, &selection, options.depth, further_runs + extra_runs, seconds),
         },
     })?;
     if let Some(real) = &real {

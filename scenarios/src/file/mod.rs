@@ -25,4 +25,5 @@ pub(crate) mod scenario;
 pub(crate) mod settings;
 pub(crate) mod timers;
 pub(crate) mod typography;
+pub(crate) mod variants;
 pub(crate) mod vms;

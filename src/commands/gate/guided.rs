@@ -16,7 +16,7 @@ const MORE_EXPEDITIONS: u64 = 1_000;
 /// The same for the generated scenarios that run without guidance.
 const MORE_GENERATED: u64 = 1_000_000;
 
-/// What guided searches have done.
+/// What searches have done in which only a violation is a verdict.
 #[derive(Default)]
 pub(super) struct Searched<'a> {
     /// How many runs they have made.
@@ -27,7 +27,7 @@ pub(super) struct Searched<'a> {
 
 impl<'a> Searched<'a> {
     /// Adds the result of a campaign.
-    fn add(&mut self, subject: Subject<'a>, judged: CheckResult) {
+    pub(super) fn add(&mut self, subject: Subject<'a>, judged: CheckResult) {
         self.push(GateCheck::of_campaign(subject, judged));
     }
 
@@ -68,7 +68,7 @@ fn guided(gate: GateOptions, expeditions: Seeds) -> CampaignOptions {
     CampaignOptions { guided: true, ..gate.campaign(expeditions, ProfileName::Hardened) }
 }
 
-/// The expeditions of the deep gate in each general scenario, and in the generated ones.
+/// The expeditions of the deep gate in each general scenario, and in each family of generated ones.
 const EXPEDITIONS: u64 = 1;
 const EXPEDITIONS_OF_GENERATED: u64 = 3;
 
@@ -80,22 +80,22 @@ pub(super) fn fixed<'a>(selection: &'a Selection, gate: GateOptions, progress: &
     let search = |subject: &Subject<'a>| campaigns::run_with(&[*subject], &one, progress).remove(0);
     let all = scenarios::map_in_parallel(subjects.iter(), gate.jobs, &crate::interrupt::may_begin, search);
     subjects.iter().zip(all).for_each(|(subject, judged)| searched.add(*subject, judged));
-    if let Some(generated) = &selection.generated {
+    for generated in selection.generated.iter().chain(&selection.generated_5) {
         searched.search_generated(generated, guided(gate, Seeds::Range(0..EXPEDITIONS_OF_GENERATED)), progress);
     }
     searched
 }
 
 /// Spends a budget. With the catalogue, half of it goes to generated scenarios, and of that one half to their plain
-/// runs, which try more of them.
+/// runs, which try more of them. Those for sanlock 5 get as much as the others.
 pub(super) fn spend(selection: &Selection, gate: GateOptions, budget: Duration) -> Searched<'_> {
     let (mut searched, progress) = (Searched::default(), Progress::new("seeds", None));
     let options =
         |part: u32| CampaignOptions { budget: Some(budget / part), ..guided(gate, Seeds::From(MORE_EXPEDITIONS)) };
     searched.search(&subjects(selection), options(if selection.generated.is_some() { 2 } else { 1 }), &progress);
-    if let Some(generated) = &selection.generated {
-        searched.search_generated(generated, options(4), &progress);
-        let plain = CampaignOptions { guided: false, seeds: Seeds::From(MORE_GENERATED), ..options(4) };
+    for generated in selection.generated.iter().chain(&selection.generated_5) {
+        searched.search_generated(generated, options(8), &progress);
+        let plain = CampaignOptions { guided: false, seeds: Seeds::From(MORE_GENERATED), ..options(8) };
         searched.search_generated(generated, plain, &progress);
     }
     for checked in &mut searched.wrong {

@@ -11,7 +11,7 @@
 
 use super::checked::GateCheck;
 use super::plan::{Depth, Generated, SEARCH, Selection, Step, Steps, USUAL_ACTIONS};
-use super::{domains, guided, pool, xleases};
+use super::{domains, guided, pool, variants, xleases};
 use crate::campaigns::{self, CampaignOptions, GrowingCampaign, Seeds, Subject};
 use crate::canary;
 use crate::commands::check::{self, Answer};
@@ -77,8 +77,8 @@ pub(super) struct Findings<'a> {
     pub(super) checked: Vec<GateCheck<'a>>,
     /// The answers and timelines that differ from the recorded ones.
     pub(super) different: Vec<Different>,
-    /// How many runs the guided searches have made.
-    pub(super) guided_runs: u64,
+    /// How many runs the guided searches and the variants have made.
+    pub(super) further_runs: u64,
     /// Says what could not be checked on this machine.
     pub(super) warning: Option<String>,
 }
@@ -196,11 +196,8 @@ impl<'a> Gate<'a> {
         match step {
             Step::FirstSeeds(subject) => self.run_first_seeds(subject),
             Step::Generated(generated, depth) => self.run_generated(generated, depth),
-            Step::Guided(selection) => {
-                let searched = guided::fixed(selection, self.options, &self.progress);
-                self.findings.guided_runs = searched.runs;
-                searched.wrong.into_iter().for_each(|checked| self.store_verdict(checked));
-            }
+            Step::Variants(all, depth) => self.store_search(variants::run(all, depth, self.options, &self.progress)),
+            Step::Guided(selection) => self.store_search(guided::fixed(selection, self.options, &self.progress)),
             Step::Conversations => self.check_conversations(),
             Step::Ovirt => self.check_ovirt(),
             Step::Witnesses(subject) => {
@@ -231,6 +228,20 @@ impl<'a> Gate<'a> {
             self.progress.add_failure(wrap::lines(&text, WIDTH).trim_end());
         }
         self.findings.checked.push(checked);
+    }
+
+    /// Counts the runs of a search, and stores its violations. The deep gate repeats the first seeds of variants, but
+    /// not their verdicts.
+    fn store_search(&mut self, searched: guided::Searched<'a>) {
+        self.findings.further_runs += searched.runs;
+        for checked in searched.wrong {
+            let is_repeated = |known: &GateCheck<'_>| {
+                std::ptr::eq(known.scenario, checked.scenario) && known.judged.digest == checked.judged.digest
+            };
+            if !self.findings.checked.iter().any(is_repeated) {
+                self.store_verdict(checked);
+            }
+        }
     }
 
     /// Runs the first and the pinned seeds of a scenario that must hold, and remembers what a seed costs. A violation

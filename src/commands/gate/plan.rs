@@ -14,7 +14,8 @@ use crate::selection::is_own;
 use model::checker::plan::Plan;
 use reports::results::CheckResult;
 use scenarios::{
-    CheckPlan, Expected, Mix, ProfileName, Scenario, catalogue, generated_template, generated_template_5, worlds,
+    CheckPlan, Expected, Mix, ProfileName, Scenario, catalogue, generated_template, generated_template_5, variants,
+    worlds,
 };
 use std::sync::OnceLock;
 
@@ -37,7 +38,11 @@ const PART_OF_OTHERS: u64 = 20;
 /// Where faults are drawn, the quick gate runs 1/`PART_OF_QUICK` of the seeds.
 const PART_OF_QUICK: u64 = 5;
 /// The generated scenarios for sanlock 5 get 1/`PART_OF_SANLOCK_5` of the seeds of the others.
-const PART_OF_SANLOCK_5: u64 = 5;
+const PART_OF_SANLOCK_5: u64 = 3;
+/// A variant with a timeout gets 1/`PART_OF_VARIANTS` of the seeds of its scenario. Leases without a timeout differ in
+/// few steps, so such a variant gets 1/`PART_WITHOUT_TIMEOUT`.
+const PART_OF_VARIANTS: u64 = 4;
+const PART_WITHOUT_TIMEOUT: u64 = 12;
 /// A general scenario has at least so many kinds of faults.
 const GENERAL_FAULTS: usize = 8;
 /// How many seeds are searched for an expected violation, and for a fault that has not fired.
@@ -99,6 +104,12 @@ impl Depth {
             Depth::Quick => self.first_seeds(subject),
         }
     }
+
+    /// Returns the number of seeds for a variant of the catalogue. `actions` is the number of actions in one seed.
+    pub(super) fn variant_seeds(self, subject: Subject<'_>, actions: u64) -> u64 {
+        let has_timeout = subject.scenario.lockspaces.iter().all(|lockspace| lockspace.format.has_timeout());
+        self.seeds(subject, actions).div_ceil(if has_timeout { PART_OF_VARIANTS } else { PART_WITHOUT_TIMEOUT })
+    }
 }
 
 /// Whether a subject is what its scenario is there for: in the catalogue that is `hardened`, and in a user's file each
@@ -125,6 +136,8 @@ pub(super) struct Selection {
     pub(super) large: Vec<Scenario>,
     /// Whether this is the catalogue, and not a choice of the user.
     pub(super) is_catalogue: bool,
+    /// The scenarios of the catalogue with the other kinds of lease. They go with the catalogue.
+    pub(super) variants: Vec<Scenario>,
     /// The generated scenarios, which go with the catalogue.
     pub(super) generated: Option<Generated>,
     /// The generated scenarios for sanlock 5, likewise.
@@ -177,6 +190,7 @@ impl Selection {
             scenarios: catalogue().into_iter().chain(small).collect(),
             large,
             is_catalogue: true,
+            variants: variants(),
             generated,
             generated_5,
         }
@@ -187,7 +201,7 @@ impl Selection {
         let is_judged =
             |scenario: &Scenario| depth == Depth::Deep || scenario.check.is_none() || is_small(scenario, depth);
         let (scenarios, large) = scenarios.into_iter().partition(is_judged);
-        Selection { scenarios, large, is_catalogue: false, generated: None, generated_5: None }
+        Selection { scenarios, large, is_catalogue: false, variants: Vec::new(), generated: None, generated_5: None }
     }
 }
 
@@ -209,6 +223,8 @@ pub(super) enum Step<'a> {
     FirstSeeds(Subject<'a>),
     /// The generated scenarios under `hardened`, up to the number that a gate of this depth runs.
     Generated(&'a Generated, Depth),
+    /// The variants of the catalogue, with the seeds of a gate of this depth.
+    Variants(&'a [Scenario], Depth),
     /// The guided searches in the general and the generated scenarios.
     Guided(&'a Selection),
     /// The conversations that were recorded with real daemons.
@@ -271,10 +287,12 @@ impl<'a> Steps<'a> {
         early.extend(with_witnesses.into_iter().map(Step::Witnesses));
         early.extend(first_searches.into_iter().map(Step::World));
         early.extend(other_profiles.iter().copied().map(Step::FirstSeeds));
+        early.push(Step::Variants(&selection.variants, Depth::Quick));
 
         let mut late = generated(depth).filter(|_| depth == Depth::Deep).collect::<Vec<_>>();
         late.extend((selection.is_catalogue && depth == Depth::Deep).then_some(Step::Guided(selection)));
         late.extend(with_drawn_faults.into_iter().map(Step::MoreSeeds));
+        late.extend((depth == Depth::Deep).then_some(Step::Variants(&selection.variants, depth)));
         late.extend(other_searches.into_iter().filter(|_| depth == Depth::Deep).map(Step::World));
         late.extend(scripted.into_iter().chain(other_profiles).map(Step::MoreSeeds));
         late.extend(selection.large.iter().map(Step::Probe));
@@ -324,7 +342,9 @@ impl<'a> Step<'a> {
             }
             Step::Generated(generated, Depth::Quick) => generated.seeds(Depth::Quick) * USUAL_ACTIONS,
             Step::Generated(generated, _) => (generated.seeds(depth) - generated.seeds(Depth::Quick)) * USUAL_ACTIONS,
-            Step::Guided(_) => 12_000_000,
+            Step::Variants(variants, Depth::Quick) => variants.len() as u64 * 2 * USUAL_ACTIONS,
+            Step::Variants(variants, Depth::Deep) => variants.len() as u64 * 8 * USUAL_ACTIONS,
+            Step::Guided(_) => 15_000_000,
             Step::Conversations => 700_000,
             Step::Ovirt => 300_000 + 150_000 * depth.timeline_seeds(),
             Step::Witnesses(subject) => {

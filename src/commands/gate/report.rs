@@ -13,6 +13,7 @@ use crate::campaigns::Subject;
 use crate::canary;
 use crate::commands::check;
 use crate::interrupt;
+use crate::selection::is_own;
 use crate::selection::{command_line, is_generated};
 use lease_core::printable::shown;
 use reports::account::Account;
@@ -28,7 +29,7 @@ use text::number::counted;
 const KINDS_MAX: usize = 6;
 
 /// Returns the text for a gate in which everything is as expected. `extra_runs` is the number of runs that have no
-/// verdict: the guided ones, and those of `--budget`.
+/// verdict: the guided ones, those of variants, and those of `--budget`.
 pub(super) fn green(
     checked: &[GateCheck<'_>],
     selection: &Selection,
@@ -133,11 +134,13 @@ fn advice_to_pin(wrong: &[&GateCheck<'_>]) -> Option<String> {
     let seed_beyond_quick = |check: &GateCheck<'_>| {
         let (subject, counts) = (Subject { scenario: check.scenario, profile: check.profile }, &check.judged.counts);
         let quick_seeds = Depth::Quick.seeds(subject, counts.actions / counts.seeds.max(1));
+        // A variant has no file in which a seed could be pinned.
+        let has_file = check.scenario.file != check.scenario.name || is_own(check.scenario);
         let is_missed = |seed: &u64| *seed >= quick_seeds && !check.scenario.pinned.contains(seed);
         check
             .judged
             .seed
-            .filter(|seed| !subject.expects_violation() && check.judged.guided.is_none() && is_missed(seed))
+            .filter(|seed| has_file && !subject.expects_violation() && check.judged.guided.is_none() && is_missed(seed))
     };
     // If the quick gate would find even one wrong verdict, there is no advice.
     let seeds = wrong.iter().map(|check| seed_beyond_quick(check)).collect::<Option<Vec<_>>>()?;
