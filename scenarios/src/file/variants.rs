@@ -53,7 +53,7 @@ impl Leases {
         is_about_leases
             && must_hold
             && !scenario.needs_sanlock_5()
-            && (!self.caw || has_sectors_of_disk(scenario))
+            && (!self.caw || has_sectors_of_disk(scenario) && !decays(scenario))
             && (self.timeout || !scenario.run.heal || !hands_host_id_on(scenario))
     }
 
@@ -83,6 +83,12 @@ fn has_sectors_of_disk(scenario: &Scenario) -> bool {
     let of_lockspaces = scenario.lockspaces.iter().map(|lockspace| lockspace.geometry);
     let mut all = of_lockspaces.chain(scenario.resources.iter().map(|resource| resource.geometry));
     all.all(|geometry| geometry.sector() == scenario.geometry.sector())
+}
+
+/// Whether bits flip on the disk. A compare-and-write keeps the rest of the leader's sector as it was read, with any
+/// damage, and I-FMT takes that for an invalid record.
+fn decays(scenario: &Scenario) -> bool {
+    scenario.faults.iter().any(|(fault, wish)| fault == Fault::Decay && wish.is_some())
 }
 
 /// Whether a host may need a host id that was last used under another name. Without a timeout it never gets that id, so
