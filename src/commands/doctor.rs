@@ -11,7 +11,7 @@ use clap::Args;
 use doctor::hosts::{Hosts, Process};
 use doctor::ovirt::Ovirt;
 use doctor::settings::Configuration;
-use doctor::{Disk, disks, findings, words};
+use doctor::{Disk, Finding, Weight, disks, findings, words};
 use lease_core::printable::shown;
 use reports::account::Severity;
 use serde::Serialize;
@@ -250,7 +250,9 @@ fn examine(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
             }
             let leases = leases_text(&disk, &ovirt, before.is_some() || hosts.shows_liveness()) + &hosts.lines();
             let files_read = hosts.extents();
-            let findings = words::list(&all_findings);
+            // Notes are no part of the answer that `--quiet` asks for.
+            let is_shown = |finding: &&Finding| !screen.is_quiet || finding.weight != Weight::Note;
+            let findings = words::list(&all_findings.iter().filter(is_shown).cloned().collect::<Vec<_>>());
             // Both the owners and the findings answer a question. A long list must not push the findings off the screen.
             let (above, below) = match leases.lines().count() {
                 _ if screen.is_quiet => (String::new(), String::new()),

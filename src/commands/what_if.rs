@@ -43,8 +43,8 @@ pub(crate) struct Arguments {
     /// The seeds to run with each choice. B is excluded; a single number N means 0..N
     #[arg(long, value_name = "A..B", value_parser = seeds, default_value = "0..1000")]
     seeds: Range<u64>,
-    /// The engine, in place of the one that the scenario names under [run] [default: sanlock_3_8_5, or sanlock_5_1 if a
-    /// choice needs it]
+    /// The engine, in place of the one that the scenario names under [run]. A choice that needs sanlock 5 selects
+    /// sanlock_5_1 [default: sanlock_3_8_5]
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
     #[command(flatten)]

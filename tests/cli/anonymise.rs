@@ -153,6 +153,7 @@ fn no_name_remains_in_any_output() {
 #[test]
 fn other_names_change_nothing_in_a_run() {
     for (scenario, profile) in catalogue().iter().zip(ProfileName::ENGINES.into_iter().cycle()) {
+        let profile = if profile == ProfileName::Hardened { profile } else { scenario.sanlock_profile() };
         let (outcome, trace) = record(&Case::new(scenario, profile, 1));
         let renamed = Renamed::new(&trace).unwrap_or_else(|bad| panic!("{}: {bad}", scenario.name));
         let replayed = replay_run(&renamed, &renamed.head().case(), &mut ()).expect("it is in memory");

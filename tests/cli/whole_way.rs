@@ -139,7 +139,7 @@ fn the_traps_of_a_first_file_are_gone() {
         ("\n", &["my.toml:1", "scenario new"][..]),
         ("profile = \"hardened\"\n", &["my.toml:1", "in the table [run]"]),
         ("[run]\nengine = \"hardened\"\n", &["my.toml:2", "the key profile"]),
-        ("[run]\nprofile = \"without_leases\"\n", &["my.toml:2", "one of sanlock_3_8_5, hardened"]),
+        ("[run]\nprofile = \"without_leases\"\n", &["my.toml:2", "one of sanlock_3_8_5, sanlock_5_1, hardened"]),
     ] {
         write(&folder, "my.toml", text);
         assert_misuse(&leaselab_in(&folder, "simulate my.toml"), parts);

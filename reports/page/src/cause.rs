@@ -23,7 +23,7 @@ fn blamed(point: WeakPoint) -> Option<Setting> {
         "owner_io_timeout" | "call_lifetime" => Setting::IoTimeout,
         "peer_fire_timeout" => Setting::WatchdogTimeout,
         "drift_allowance" => Setting::Drift,
-        "lost_host_id" | "join_confirmation" | "held_by_another" | "caw_join" => Setting::HostId,
+        "lost_host_id" | "join_confirmation" | "held_by_another" | "caw_join" | "late_free" => Setting::HostId,
         "rejoin" => Setting::HostName,
         _ => return None,
     })

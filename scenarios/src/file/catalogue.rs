@@ -2,7 +2,6 @@
 //! simulated. The others are called *worlds*: the model checker searches their state spaces completely.
 
 use crate::file::scenario::Scenario;
-use crate::file::variants;
 
 /// Name and text of each file, sorted by name.
 const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/catalogue.rs"));
@@ -28,20 +27,16 @@ pub fn worlds() -> Vec<Scenario> {
     FILES.iter().filter(|(name, _)| name.starts_with(WORLD)).map(|(name, text)| parse_file(name, text)).collect()
 }
 
-impl Scenario {
-    /// Finds a scenario of the catalogue, or one of its [variants](crate::variants), by its name.
-    pub fn named(name: &str) -> Option<Scenario> {
-        let file = FILES.iter().find(|(known, _)| *known == name);
-        file.map(|(name, text)| parse_file(name, text)).or_else(|| variants::named(name))
-    }
+/// Finds a scenario or a world by its name.
+pub(super) fn file_named(name: &str) -> Option<Scenario> {
+    FILES.iter().find(|(known, _)| *known == name).map(|(name, text)| parse_file(name, text))
+}
 
-    /// Whether the catalogue has a scenario or a variant with this name and this text.
-    pub fn is_in_catalogue(&self) -> bool {
-        // Reading a file may change its typography, so a text that differs is read before it counts as different.
-        let is_this = |name: &str, text: &str| text == self.text || parse_file(name, text).text == self.text;
-        FILES.iter().any(|(name, text)| *name == self.name && is_this(name, text))
-            || variants::named(&self.name).is_some_and(|variant| variant.text == self.text)
-    }
+/// Whether there is a file with the name and the text of this scenario.
+pub(super) fn has_file_of(scenario: &Scenario) -> bool {
+    // Reading a file may change its typography, so a text that differs is read before it counts as different.
+    let is_this = |name: &str, text: &str| text == scenario.text || parse_file(name, text).text == scenario.text;
+    FILES.iter().any(|(name, text)| *name == scenario.name && is_this(name, text))
 }
 
 /// Parses a file of the catalogue. Panics if it is invalid.

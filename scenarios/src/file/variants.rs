@@ -4,7 +4,7 @@
 //! each kind of lease, and `hardened` must hold in all of them. A variant has the name of its scenario and a suffix:
 //! `shared+caw`. Some events of its script may never happen, for example those that wait for a ballot.
 
-use crate::file::catalogue::catalogue;
+use crate::file::catalogue::{catalogue, file_named, has_file_of};
 use crate::file::faults::Fault;
 use crate::file::profile::ProfileName;
 use crate::file::released::translated;
@@ -33,9 +33,21 @@ pub fn variants() -> Vec<Scenario> {
     KINDS.iter().flat_map(|leases| scenarios.iter().filter_map(|scenario| leases.variant_of(scenario))).collect()
 }
 
+impl Scenario {
+    /// Finds a scenario of the catalogue, or one of its [variants](crate::variants), by its name.
+    pub fn named(name: &str) -> Option<Scenario> {
+        file_named(name).or_else(|| variant_named(name))
+    }
+
+    /// Whether the catalogue has a scenario or a variant with this name and this text.
+    pub fn is_in_catalogue(&self) -> bool {
+        has_file_of(self) || variant_named(&self.name).is_some_and(|variant| variant.text == self.text)
+    }
+}
+
 /// Finds a variant by its name.
-pub(super) fn named(name: &str) -> Option<Scenario> {
-    KINDS.iter().find_map(|leases| leases.variant_of(&Scenario::named(name.strip_suffix(leases.suffix)?)?))
+fn variant_named(name: &str) -> Option<Scenario> {
+    KINDS.iter().find_map(|leases| leases.variant_of(&file_named(name.strip_suffix(leases.suffix)?)?))
 }
 
 impl Leases {

@@ -6,7 +6,7 @@
 use super::dice::{Dice, SECOND};
 use super::draft::{Draft, Table};
 use super::focus::Focus;
-use super::sanlock5::Leases;
+use super::leases::Leases;
 
 const MIB: u64 = 1 << 20;
 const LABELS: [&str; 4] = ["A", "B", "C", "D"];

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `focus.rs` | what a scenario is about, and so which of the following it has |
 //! | `cluster.rs`, `records.rs` | hosts, disks and areas; what is on the disks before the run |
-//! | `sanlock5.rs` | the kinds of lease of sanlock 5, upgrades and dead marks, in a second series of scenarios |
+//! | `leases.rs`, `sanlock5.rs` | the kinds of lease of sanlock 5, upgrades and dead marks, in a second series of scenarios |
 //! | `workload.rs` | what clients do by themselves, and the faults that happen again and again |
 //! | `mishaps.rs` | single faults at chosen moments, and further faults during the recovery |
 //! | `requests.rs` | requests of scripted clients and administrators |
@@ -20,6 +20,7 @@ mod cluster;
 mod dice;
 mod draft;
 mod focus;
+mod leases;
 mod mishaps;
 mod records;
 mod requests;
@@ -34,7 +35,7 @@ use cluster::Cluster;
 use dice::Dice;
 use draft::{Draft, Table};
 use focus::Focus;
-use sanlock5::Leases;
+use leases::Leases;
 
 /// The name of all generated scenarios together, and the beginning of the name of each.
 const NAME: &str = "generated";

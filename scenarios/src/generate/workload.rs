@@ -4,7 +4,7 @@ use super::Author;
 use super::dice::SECOND;
 use super::draft::Table;
 use super::focus::Focus;
-use super::sanlock5::Leases;
+use super::leases::Leases;
 use crate::file::faults::{Fault, Trigger};
 use model::limits::Budget;
 

@@ -11,7 +11,7 @@ use crate::file::faults::{Fault, FaultPlan, Trigger};
 use crate::file::profile::ProfileName;
 use crate::file::random::{RandomStream, Range};
 use crate::file::route::Route;
-use crate::file::scenario::Scenario;
+use crate::file::scenario::{Scenario, ScriptedEvent};
 use crate::run::windows::Timers;
 use crate::{AdminCommand, Command};
 use lease_core::api::{DiskId, Place};
@@ -193,8 +193,10 @@ fn draw_hosts(scenario: &Scenario, profile: ProfileName, seed: u64) -> (Vec<Host
         let own_profile = plan.profile.unwrap_or(profile);
         let release = plan.release.filter(|_| plan.profile.is_none() && profile.is_sanlock());
         let (mut engine, wdmd) = scenario.behaviours.profiles(release.unwrap_or(own_profile));
-        // A scenario that says nothing of sanlock 5 may use its version numbers as unknown ones.
-        let is_old = plan.release == Some(ProfileName::Sanlock385) || !scenario.needs_sanlock_5();
+        // A scenario that says nothing of sanlock 5 may write its version numbers as unknown ones.
+        let sets_version = |event: &ScriptedEvent| matches!(event.command, Command::Admin(AdminCommand::InitAs { .. }));
+        let is_old = plan.release == Some(ProfileName::Sanlock385)
+            || scenario.script.iter().any(sets_version) && !scenario.needs_sanlock_5();
         if is_old && !own_profile.is_sanlock() {
             engine.formats = Formats::Sanlock3;
         }

@@ -68,7 +68,8 @@ fn each_weak_point_is_found_and_repeated_in_the_simulator() {
         let path = outcome.findings[0].path.as_ref().expect("paths are kept");
         let mut world = World::new(setup(2, profile, plan), Limits::FAULT_MODEL);
         space.follow(&path.start, &path.actions, &mut world, &mut ()).expect("the simulator goes the same way");
-        assert_eq!(world.violation().map(|violation| violation.property), Some(property), "{plan:?}");
+        // The simulator has more properties, and one of them may be violated on the way.
+        assert!(world.history().violations().iter().any(|violation| violation.property == property), "{plan:?}");
     }
 }
 
