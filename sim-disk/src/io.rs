@@ -172,6 +172,8 @@ pub struct Io {
     pub(crate) ghost: bool,
     /// `None`: a read or a plain write.
     pub(crate) comparison: Option<Comparison>,
+    /// Whether the key of its path was removed while the I/O was at the disk.
+    pub(crate) is_aborted: bool,
 }
 
 /// The errno with which a compare-and-write fails if the sector had other contents: EILSEQ.
