@@ -7,6 +7,7 @@
 pub use crate::released::action::*;
 
 use crate::hosted::AgentState;
+use crate::lvm::LvmStep;
 use crate::pool::PoolStep;
 use crate::setup::{Host, Process};
 use lease_core::api::{DiskId, Request, Task};
@@ -214,6 +215,13 @@ pub enum Action {
         /// The new content, without trailing zeros.
         bytes: Arc<[u8]>,
     },
+    /// A step of LVM.
+    Lvm { host: Host, step: LvmStep },
+    /// A disk forgets its persistent reservation and all keys, so that every host can write again.
+    ForgetKeys { disk: DiskId },
+    /// A new wdmd starts after one was killed, because a person has removed the marker that prevents this. It pings
+    /// the device, and knows nothing of the lockspaces that its predecessor guarded.
+    RestartWdmd { host: Host },
 }
 
 /// The parts of a host that can stall.

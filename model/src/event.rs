@@ -6,6 +6,7 @@
 
 use crate::action::{Action, Part};
 use crate::instant::Instant;
+use crate::lvm::{LvmStep, WriteStage};
 use crate::notice::Notice;
 use crate::pool::{PoolTask, Progress};
 use crate::setup::{Host, Process, ResourceIx};
@@ -18,7 +19,7 @@ use lease_core::numbers::{Lver, Second, Time};
 use sim_disk::{Bytes, Completion, Ending, IoId, PathState};
 
 /// The path of a host whose access is revoked. Its I/Os fail with EBADE: a reservation conflict.
-pub(crate) const REVOKED: PathState = PathState::Failing(52);
+pub(crate) const REVOKED: PathState = PathState::Failing(sim_disk::RESERVATION_CONFLICT);
 
 /// Something that has happened in the world.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -251,6 +252,15 @@ pub enum Event {
     Overwritten { host: Host, resource: ResourceIx },
     /// The end of a run: the explorer has healed all faults, and the system is quiescent.
     AtRest,
+    /// LVM has taken a step.
+    Lvm { host: Host, step: LvmStep },
+    /// A write to a volume, or to the metadata of a group, has reached a stage. If it is lost with its host, that is
+    /// [`Event::GuestLost`].
+    VolumeWrite { host: Host, lock: ResourceIx, write: u64, stage: WriteStage },
+    /// A host's key was removed from a disk, or the host may write there again.
+    WriteAccess { host: Host, disk: DiskId, may_write: bool },
+    /// A new wdmd has started without a boot.
+    WdmdUp { host: Host },
 }
 
 impl Event {
@@ -299,6 +309,10 @@ impl Event {
             | Event::GuestTold { host, .. }
             | Event::Pool { host, .. }
             | Event::Overwritten { host, .. }
+            | Event::Lvm { host, .. }
+            | Event::VolumeWrite { host, .. }
+            | Event::WriteAccess { host, .. }
+            | Event::WdmdUp { host }
             | Event::GuestLost { host, .. } => Some(host),
             Event::Sampled { .. } | Event::Vanished { .. } | Event::MediumChanged { .. } | Event::AtRest => None,
         }

@@ -179,6 +179,8 @@ pub enum Stimulus {
     StepWallClock,
     /// A part is no longer stalled.
     Resume,
+    /// The marker of a killed wdmd is removed, and a new wdmd starts.
+    RestartWdmd,
 }
 
 /// Something that the programs of a host have done.

@@ -76,8 +76,9 @@ pub enum Illegal {
     /// The daemon cannot start before the I/Os of the killed daemon have ended.
     #[error("an I/O of the killed daemon is under way")]
     IoOfKilledDaemon,
-    /// The CPUs of a virtual machine with a lease run only while its process holds the lease.
-    #[error("the VM does not hold its lease")]
+    /// The CPUs of a virtual machine with a lease run only while its process holds the lease. A volume is activated
+    /// only while lvmlockd holds its lock.
+    #[error("the VM or the volume does not have its lease")]
     NoLease,
     /// A pool manager or a job begins only after it was granted its lease, and a pool manager first takes its role.
     #[error("the process lacks the lease or the role for that")]

@@ -53,6 +53,7 @@ pub mod hosted;
 pub mod illegal;
 pub mod instant;
 pub mod limits;
+pub mod lvm;
 pub mod manager;
 pub mod notice;
 pub mod outage;

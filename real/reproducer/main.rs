@@ -6,7 +6,7 @@
 //! disk D is SECTOR (COUNT BYTES)...      sets the whole disk: at the start, and after damage
 //! disk D serves IO                       a write lands, or a read takes its data
 //! disk D returns IO (COUNT BYTES)...     the data of a torn or stale read
-//! host H boot | start PROGRAM WORD... | kill PROGRAM | configure BYTES
+//! host H boot | start PROGRAM WORD... | kill PROGRAM | remove-marker | configure BYTES
 //! host H attach D KIND SECTOR | file PATH BYTES      a disk is a block device; a file in /sys
 //! host H clock MICROS | step-wall-clock MICROS | wake THREAD | run STALLED-THREAD...
 //! host H connect C PID | send C BYTES | close C | complete SLOT [RESULT]
@@ -200,6 +200,7 @@ impl Player {
                     .map_err(Stop::Crashed)?;
             }
             ["kill", name] => kernel.kill(parse_program(name)),
+            ["remove-marker"] => kernel.equipment.has_marker = false,
             ["wake", id] => kernel.expire(parse_thread(id)),
             // Run all threads but the stalled ones until they wait, and keep what later lines will ask for.
             ["run", ref stalled @ ..] => {

@@ -69,6 +69,10 @@ impl RealHost {
         let RealHost { kernel, daemon, wdmd, .. } = self;
         match stimulus {
             Stimulus::StartWdmd => self.start_wdmd(now)?,
+            Stimulus::RestartWdmd => {
+                kernel.remove_marker();
+                *wdmd = Some(Wdmd::start(kernel)?);
+            }
             Stimulus::KillWdmd => {
                 kernel.kill(Program::Wdmd);
                 *wdmd = None;

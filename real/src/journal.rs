@@ -136,6 +136,12 @@ impl JournalledKernel {
         self.kernel.kill(program);
     }
 
+    /// Removes the marker that a killed wdmd has left.
+    pub(crate) fn remove_marker(&mut self) {
+        self.write(|| "remove-marker".to_owned());
+        self.kernel.equipment.has_marker = false;
+    }
+
     /// Ends the timers that are due, of the threads for which `which` returns true. These threads can then run again.
     pub(crate) fn expire(&mut self, which: impl Fn(ThreadId) -> bool) {
         let due = self.timers().filter(|(id, (earliest, _))| *earliest <= self.now && which(*id));

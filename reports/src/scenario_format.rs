@@ -69,6 +69,7 @@ fn part(name: &str) -> String {
         ("verbs", "administrators") => group(Group::Administrators),
         ("verbs", "clients") => group(Group::Clients),
         ("verbs", "vms") => group(Group::Vms),
+        ("verbs", "lvm") => group(Group::Lvm),
         ("verbs", "pool") => group(Group::Pool),
         ("verbs", "hosted-engine") => group(Group::HostedEngine),
         ("tolerant", _) => tolerant(),

@@ -59,6 +59,7 @@ pub(super) const EVENTS: Kinds = Kinds::of(&[
     Kind::Up,
     Kind::DaemonUp,
     Kind::WdmdDown,
+    Kind::WdmdUp,
 ]);
 
 /// The kinds of events for [`Answers::on_client_gone`].
@@ -119,7 +120,7 @@ impl Answers {
             Event::Resumed { host, .. } | Event::ClockChanged { host, .. } | Event::PathChanged { host, .. } => {
                 self.daemon_mut(host).disturbed = at;
             }
-            Event::Up { host, .. } => self.daemon_mut(host).has_wdmd = true,
+            Event::Up { host, .. } | Event::WdmdUp { host } => self.daemon_mut(host).has_wdmd = true,
             Event::WdmdDown { host } => self.daemon_mut(host).has_wdmd = false,
             Event::DaemonUp { host, .. } => self.daemon_mut(host).restart(facts.setup),
             _ => {}

@@ -281,6 +281,7 @@ mod tests {
                 resources: vec![index.lease()],
                 indices: vec![index],
                 pool: None,
+                lvm: Default::default(),
                 vms: Vec::new(),
                 written: Vec::new(),
                 finder: Default::default(),

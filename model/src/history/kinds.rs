@@ -53,6 +53,7 @@ kinds! {
     PathChanged ClockChanged MediumChanged
     CpusRun CpusStop MemoryReceived GuestWrites GuestLanded GuestTold GuestLost
     Pool Overwritten
+    Lvm VolumeWrite WriteAccess WdmdUp
     AtRest
 }
 

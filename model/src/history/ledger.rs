@@ -50,6 +50,7 @@ pub(super) const EVENTS: Kinds = Kinds::of(&[
     Kind::Stalled,
     Kind::Resumed,
     Kind::PathChanged,
+    Kind::WriteAccess,
     Kind::ClockChanged,
 ]);
 
@@ -286,6 +287,8 @@ pub(super) struct HostLedger {
     pub(super) closed_paths: Vec<DiskId>,
     /// The disks that refuse all I/O of the host, because its access is revoked.
     revoked: Vec<DiskId>,
+    /// The disks that refuse the writes of the host, because its key was removed.
+    preempted: Vec<DiskId>,
     /// When the main loop last started or resumed, or the clock changed. On the host's clock.
     pub(super) main_runs_since: Time,
     /// The current instances, and some that have ended. Those that have ended are in the order of their end.
@@ -468,11 +471,12 @@ impl Ledger {
         self.host(hold.host).instances.iter().rev().find(has_granted)
     }
 
-    /// Whether a hold has ended by fencing: its instance is marked dead, and the disk refuses all I/O of its host. The
+    /// Whether a hold has ended by fencing: its instance is marked dead, and the disk refuses the writes of its host. The
     /// process may still run, but can do no harm.
     #[inline]
     pub(super) fn is_fenced(&self, hold: &Hold, facts: &Facts<'_>) -> bool {
-        self.host(hold.host).revoked.contains(&facts.resource(hold.resource).place.disk)
+        let (host, disk) = (self.host(hold.host), facts.resource(hold.resource).place.disk);
+        (host.revoked.contains(&disk) || host.preempted.contains(&disk))
             && self.instance_behind(hold).is_some_and(|instance| instance.is_marked)
     }
 

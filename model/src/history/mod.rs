@@ -50,6 +50,7 @@ mod pace;
 mod pool;
 mod progress;
 mod property;
+mod reactivation;
 mod residue;
 mod sectors;
 mod status;
@@ -57,6 +58,7 @@ mod symptom;
 mod value;
 mod violation;
 mod vm_downtime;
+mod volumes;
 mod watchdog;
 mod written;
 mod zombie;
@@ -104,6 +106,8 @@ pub struct History {
     beliefs: beliefs::Beliefs,
     pool: pool::Pool,
     vm_downtime: vm_downtime::VmDowntime,
+    volumes: volumes::Volumes,
+    reactivation: reactivation::Reactivation,
     counter: counts::Counter,
     violations: Violations,
     /// Whether the history has stopped checking and counting: see [`History::stop_checking`].
@@ -138,6 +142,8 @@ impl History {
             beliefs: beliefs::Beliefs::default(),
             pool: pool::Pool::new(setup),
             vm_downtime: vm_downtime::VmDowntime::new(setup),
+            volumes: volumes::Volumes::default(),
+            reactivation: reactivation::Reactivation::new(setup),
             counter: counts::Counter::new(setup),
             violations: Violations::default(),
             is_disabled: false,
@@ -503,6 +509,8 @@ listeners! { |h, e|
     },
     vm_downtime::EVENTS => h.vm_downtime.on_event(e.at, e.event, e.facts),
     Kinds::ALL => h.vm_downtime.check_overdue(e.at, e.facts),
+    volumes::EVENTS => h.volumes.on_event(e.at, e.event, e.facts),
+    reactivation::EVENTS => h.reactivation.on_event(e.at, e.event, e.facts),
     pace::EVENTS => pace::check_renewal_time(e.at, e.event, &h.ledger, e.facts),
     events::EVENTS => h.events.on_event(e, &h.ledger),
     progress::EVENTS => {

@@ -87,6 +87,12 @@ properties! {
         "The lease of a VM is where the index says, and no other lease is there."
     Volume "I-VOLUME"
         "A storage job changes a volume only as long as the volume has the generation for which the job was ordered."
+    ActiveVolume "I-LV"
+        "No write reaches a logical volume after another host has activated it, unless both hosts have it in shared mode."
+    GroupMetadata "I-VG"
+        "No command changes the metadata of a volume group after a command on another host has begun to change it."
+    Reactivation "I-ACTIVE"
+        "A logical volume that no host can use is active again within the time that its scenario states, neither later nor earlier."
 }
 
 impl fmt::Display for Property {

@@ -109,4 +109,10 @@ symptoms! {
         IndexDisagreesWithLeases "In any other way, the index does not describe the leases on disk.";
     Volume:
         TwoJobs "A job changes a volume that another job has changed since it was ordered.";
+    ActiveVolume:
+        TwoHostsWriteVolume "A write reaches a logical volume that another host has activated since.";
+    GroupMetadata:
+        TwoCommandsChangeGroup "A write reaches the metadata of a group that another host has begun to change since.";
+    Reactivation:
+        WrongTimeInactive "A logical volume is out of use for longer or shorter than its scenario states.";
 }

@@ -21,6 +21,7 @@ pub(super) const EVENTS: Kinds = Kinds::of(&[
     Kind::Tested,
     Kind::Pinged,
     Kind::Up,
+    Kind::WdmdUp,
     Kind::DaemonDown,
     Kind::Resumed,
     Kind::ClockChanged,
@@ -67,7 +68,7 @@ impl Watchdogs {
                 self.of(host).receive(lockspace, message);
             }
             Event::Pinged { host, .. } => self.of(host).pinged = at,
-            Event::Up { host, .. } => *self.of(host) = Wdmd::default(),
+            Event::Up { host, .. } | Event::WdmdUp { host } => *self.of(host) = Wdmd::default(),
             Event::DaemonDown { host } => {
                 let wdmd = self.of(host);
                 wdmd.inherited = wdmd.first_expiry();

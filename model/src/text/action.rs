@@ -14,6 +14,7 @@ use super::request::{HostPlaces, REQUESTS, append_overrides, parse_after_verb};
 use super::words::{EndingWords, EscapedName, Hex, Label, PartWords, PathWords, RequestWords, TaskWords, label};
 use crate::action::{Action, HostReport, Part};
 use crate::hosted::AgentState;
+use crate::lvm::LvmStep;
 use crate::pool::{PoolStep, PoolTask};
 use crate::setup::{Host, Process, Setup};
 use lease_core::api::{DiskId, Task};
@@ -159,6 +160,8 @@ verbs! {
         "guest-done" GuestDone { write }
         "guest-fails" GuestFails { write }
         "guest-lost" GuestLost { write }
+        "lvm" Lvm { step }
+        "restart-wdmd" RestartWdmd {}
     }
     process {
         "spawn" Spawn {}
@@ -183,6 +186,7 @@ verbs! {
         "snapshot" Snapshot {}
         "rollback" Rollback {}
         "edit" Edit { offset, bytes }
+        "forget-keys" ForgetKeys {}
     }
 }
 
@@ -321,6 +325,15 @@ impl Field for PoolStep {
             }
             other => return Err(expected(known, other)),
         }))
+    }
+}
+
+impl Field for LvmStep {
+    fn append_to(&self, line: &mut String, setup: &Setup) {
+        append_word(line, super::lvm::step_words(*self, setup));
+    }
+    fn parse(words: &mut Words<'_>, setup: &Setup) -> Result<Self, String> {
+        super::lvm::parse_step(words, setup)
     }
 }
 

@@ -7,12 +7,14 @@
 use super::words::{EndingWords, EscapedName, Hex, PartWords, PathWords, RequestWords, TaskWords};
 use crate::action::Part;
 use crate::event::{Event, Ping};
+use crate::lvm::WriteStage;
 use crate::pool::Progress;
 use crate::setup::{Area, Host, Process, ResourceIx, Setup};
 use lease_core::api::{
     Answer, DiskId, EngineEvent, Mode, PreviousRun, ReceivedEvent, Signal, TakeoverReason, WatchdogMessage,
 };
 use lease_core::format::{Bitmap, HostBlock, HostEvent, Leader, RequestRecord, Sector, SectorKind};
+use lease_core::printable::shown;
 use sim_disk::Completion;
 use std::cmp::Ordering;
 use std::fmt;
@@ -239,6 +241,24 @@ impl fmt::Display for Line<'_> {
                 write!(f, "{} overwrites {}", label(*host), setup.resource_text(*resource))
             }
             Event::GuestLost { host, write } => write!(f, "write {write} of a guest on {} is lost", label(*host)),
+            Event::Lvm { host, step } => {
+                write!(f, "{} {}", label(*host), shown(&super::lvm::step_sentence(*step, setup)))
+            }
+            Event::VolumeWrite { host, lock, write, stage } => {
+                let stage = match stage {
+                    WriteStage::Issued => "begins",
+                    WriteStage::Landed => "lands",
+                    WriteStage::Done => "is done",
+                    WriteStage::Failed => "has failed",
+                };
+                let subject = setup.lvm.lock(*lock).subject();
+                write!(f, "a write of {} to {} {stage} (write {write})", label(*host), shown(&subject))
+            }
+            Event::WriteAccess { host, disk, may_write: true } => {
+                write!(f, "{} may write to d{} again", label(*host), disk.0)
+            }
+            Event::WriteAccess { host, disk, .. } => write!(f, "{} has lost its key on d{}", label(*host), disk.0),
+            Event::WdmdUp { host } => write!(f, "{} wdmd starts again", label(*host)),
             Event::AtRest => f.write_str("everything is at rest"),
         }
     }

@@ -8,6 +8,7 @@ use words::parse_name;
 
 mod action;
 mod event;
+mod lvm;
 mod reader;
 mod request;
 #[cfg(test)]

@@ -58,6 +58,7 @@ fn setup() -> Setup {
         lockspaces: vec![space("LS", 0), space("my space", MIB)],
         indices: Vec::new(),
         pool: None,
+        lvm: Default::default(),
         vms: Vec::new(),
         written: Vec::new(),
         finder: Default::default(),

@@ -49,11 +49,14 @@ impl World {
         self.disk(self.setup.lockspace(lockspace).place.disk).path(path_of(host)) == Ok(REVOKED)
     }
 
-    /// Refuses a dead mark for a host that is not fenced, unless the run may leave the fault model.
+    /// Refuses a dead mark for a host that is not fenced, unless the run may leave the fault model. Where lvmlockd
+    /// fences, that is what the run tests, so any mark passes.
     pub(super) fn check_fencing(&self, request: &Request) -> Result<(), Illegal> {
         let is_silent =
             |host| !self.is_up(host) && self.storage.ghosts(host).next().is_none() && !self.guests.has_writes_of(host);
-        let is_fenced = |(host, lockspace)| is_silent(host) || self.is_revoked(host, lockspace);
+        let is_tested =
+            |group: LockspaceIx| self.setup.lvm.groups.get(usize::from(group.0)).is_some_and(|it| it.persist);
+        let is_fenced = |(host, lockspace)| is_silent(host) || self.is_revoked(host, lockspace) || is_tested(lockspace);
         let all_fenced = self.hosts_to_mark(request).into_iter().all(is_fenced);
         self.limits.check_fault_model(!all_fenced, "a host is marked dead without fencing")
     }

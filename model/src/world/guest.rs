@@ -7,6 +7,8 @@
 //! The *guest* is the system inside a machine. A write *lands* when it is durably on disk, and is a *ghost* if its host
 //! has gone down while it was in flight. The starts of a machine's CPUs are numbered from 1, and a copy has the number
 //! of its first start.
+//!
+//! Writes to the volumes of LVM go the same way, with the number of their host as the data.
 
 use super::World;
 use super::legal::{Cost, FREE};
@@ -15,8 +17,10 @@ use crate::action::Action;
 use crate::event::{Event, Sink};
 use crate::illegal::Illegal;
 use crate::instant::Instant;
+use crate::lvm::WriteStage;
 use crate::notice::Notice;
-use crate::setup::{Host, Process};
+use crate::setup::{Host, Process, ResourceIx};
+use lease_core::api::Place;
 use sim_disk::{PathState, sector};
 use std::collections::BTreeMap;
 
@@ -35,11 +39,20 @@ pub(super) struct Guests {
     next: u64,
 }
 
+/// What a write belongs to.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Writer {
+    /// The guest in this process.
+    Guest(Process),
+    /// A user of the volume or the metadata that this lock protects.
+    Lock(ResourceIx),
+}
+
 /// A write of a guest that is in flight.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct GuestWrite {
     host: Host,
-    process: Process,
+    writer: Writer,
     /// The number of the copy that writes, which is also the data of the write.
     copy: u32,
     /// Whether the data are on disk. The write stays in flight until the guest learns its result.
@@ -52,7 +65,12 @@ impl Guests {
     /// Whether a write of the process is in flight. The process cannot end then. Ghosts do not count, because they
     /// belong to a process from before the host went down.
     pub(super) fn has_io_in_flight(&self, host: Host, process: Process) -> bool {
-        self.writes.values().any(|write| (write.host, write.process, write.ghost) == (host, process, None))
+        self.has_write_of(host, Writer::Guest(process))
+    }
+
+    /// Whether a write of this writer is in flight, not counting ghosts.
+    pub(super) fn has_write_of(&self, host: Host, writer: Writer) -> bool {
+        self.writes.values().any(|write| (write.host, write.writer, write.ghost) == (host, writer, None))
     }
 
     /// Whether a write of any guest of the host is in flight, be it a ghost or not.
@@ -73,7 +91,7 @@ impl World {
     pub fn write_of_guest(&self, host: Host, process: Process) -> Option<u64> {
         let mut writes = self.guests.writes.iter();
         writes
-            .find(|(_, write)| (write.host, write.process, write.ghost) == (host, process, None))
+            .find(|(_, write)| (write.host, write.writer, write.ghost) == (host, Writer::Guest(process), None))
             .map(|(number, _)| *number)
     }
 
@@ -123,7 +141,11 @@ impl World {
                         at > until,
                         "a write of a host that went down lands later than the storage takes",
                     )?,
-                    None => self.check_guest_path(in_flight, PathState::Open)?,
+                    None => {}
+                }
+                // A write to a volume needs its path even as a ghost, for the host's queue is lost with the host.
+                if in_flight.ghost.is_none() || matches!(in_flight.writer, Writer::Lock(_)) {
+                    self.check_guest_path(in_flight)?;
                 }
                 Ok(FREE)
             }
@@ -134,12 +156,12 @@ impl World {
                 if in_flight.ghost.is_some() || !in_flight.landed {
                     return Err(Illegal::SoAlready);
                 }
-                self.check_guest_path(in_flight, PathState::Open).map(|()| FREE)
+                self.check_guest_path(in_flight).map(|()| FREE)
             }
             Action::GuestFails { host, write } => {
                 self.unpaused_host(host)?;
                 let in_flight = self.guest_write(host, write)?;
-                let path = self.storage.disk(self.vm(in_flight.process).place.disk)?.path(path_of(host))?;
+                let path = self.path_of_write(in_flight)?;
                 // Only a write that a guest waits for can fail, and only on a path that is not open.
                 match path {
                     _ if in_flight.ghost.is_some() => Err(Illegal::SoAlready),
@@ -188,32 +210,37 @@ impl World {
             }
             Action::GuestWrite { host, process } => {
                 let copy = self.host(host).process(process).expect("it was found alive").copy;
-                let write = self.guests.next;
-                self.guests.next += 1;
-                self.guests.writes.insert(write, GuestWrite { host, process, copy, landed: false, ghost: None });
-                Event::GuestWrites { host, process, write }
+                self.issue_write(host, Writer::Guest(process), copy, sink);
+                return None;
             }
             Action::GuestLands { host, write } => {
                 let in_flight = self.guests.writes.get_mut(&write).expect("it was found under way");
                 in_flight.landed = true;
-                let GuestWrite { process, copy, ghost, .. } = *in_flight;
+                let GuestWrite { writer, copy, ghost, .. } = *in_flight;
                 // No guest waits for the result of a ghost, so it ends here.
                 if ghost.is_some() {
                     self.guests.writes.remove(&write);
                 }
                 // The guest writes the number of its copy into the machine's sector.
-                let place = self.vm(process).place;
+                let place = self.place_of(writer);
                 let disk = self.storage.disk_mut(place.disk);
                 let start = place.offset / u64::from(disk.sector_size());
                 let bytes = sector(&copy.to_le_bytes());
                 let replica = disk.replica(path_of(host)).expect("each host has a path");
                 disk.platter_mut(replica).expect("it was found there").write(start, &[(1, bytes)]);
-                Event::GuestLanded { host, process, write, copy, ghost: ghost.is_some() }
+                match writer {
+                    Writer::Guest(process) => Event::GuestLanded { host, process, write, copy, ghost: ghost.is_some() },
+                    Writer::Lock(lock) => Event::VolumeWrite { host, lock, write, stage: WriteStage::Landed },
+                }
             }
             Action::GuestDone { host, write } | Action::GuestFails { host, write } => {
                 let failed = matches!(action, Action::GuestFails { .. });
                 let in_flight = self.guests.writes.remove(&write).expect("it was found under way");
-                Event::GuestTold { host, process: in_flight.process, write, failed }
+                let stage = if failed { WriteStage::Failed } else { WriteStage::Done };
+                match in_flight.writer {
+                    Writer::Guest(process) => Event::GuestTold { host, process, write, failed },
+                    Writer::Lock(lock) => Event::VolumeWrite { host, lock, write, stage },
+                }
             }
             Action::GuestLost { host, write } => {
                 self.guests.writes.remove(&write);
@@ -223,6 +250,18 @@ impl World {
         };
         self.emit(&event, sink);
         None
+    }
+
+    /// Puts a write with the data `copy` in flight, and emits its event.
+    pub(super) fn issue_write(&mut self, host: Host, writer: Writer, copy: u32, sink: &mut dyn Sink) {
+        let write = self.guests.next;
+        self.guests.next += 1;
+        self.guests.writes.insert(write, GuestWrite { host, writer, copy, landed: false, ghost: None });
+        let event = match writer {
+            Writer::Guest(process) => Event::GuestWrites { host, process, write },
+            Writer::Lock(lock) => Event::VolumeWrite { host, lock, write, stage: WriteStage::Issued },
+        };
+        self.emit(&event, sink);
     }
 
     /// Turns the writes of guests into ghosts when their host has gone down, and sends the explorer a notice of each
@@ -260,12 +299,23 @@ impl World {
         found.ok_or(Illegal::Disk(sim_disk::Illegal::NoSuchIo))
     }
 
-    /// Checks that the path from the write's host to its machine's disk is in the state `wanted`. Otherwise refuses the
-    /// action, because the path hangs or fails.
-    fn check_guest_path(&self, write: &GuestWrite, wanted: PathState) -> Result<(), Illegal> {
-        let disk = self.storage.disk(self.vm(write.process).place.disk)?;
-        match disk.path(path_of(write.host))? {
-            state if state == wanted => Ok(()),
+    /// Returns the sector to which a writer writes.
+    fn place_of(&self, writer: Writer) -> Place {
+        match writer {
+            Writer::Guest(process) => self.vm(process).place,
+            Writer::Lock(lock) => self.setup.lvm.lock(lock).place,
+        }
+    }
+
+    /// Returns the state of the path from the write's host to its disk, which includes the disk's reservation.
+    fn path_of_write(&self, write: &GuestWrite) -> Result<PathState, Illegal> {
+        Ok(self.storage.disk(self.place_of(write.writer).disk)?.path_for_writes(path_of(write.host))?)
+    }
+
+    /// Checks that the path of a write is open. Otherwise refuses the action, because the path hangs or fails.
+    fn check_guest_path(&self, write: &GuestWrite) -> Result<(), Illegal> {
+        match self.path_of_write(write)? {
+            PathState::Open => Ok(()),
             PathState::Hung => Err(Illegal::Disk(sim_disk::Illegal::PathHung)),
             _ => Err(Illegal::Disk(sim_disk::Illegal::PathFailing)),
         }

@@ -8,10 +8,10 @@
 use super::World;
 use super::host::{CATCH_UP, HostState, PendingWake};
 use super::legal::{Cost, FREE, costs};
-use super::wdmd::{SocketMessage, Wdmd};
+use super::wdmd::SocketMessage;
 use crate::action::{Action, Part};
 use crate::clock::HostClock;
-use crate::event::{Event, Ping, Sink};
+use crate::event::{Event, Sink};
 use crate::external::Stimulus;
 use crate::illegal::Illegal;
 use crate::instant::Instant;
@@ -141,8 +141,7 @@ impl World {
 impl World {
     /// Boots a host: restarts its clock, and starts wdmd and then the daemon.
     pub(super) fn power_on(&mut self, host: Host, sink: &mut dyn Sink) {
-        let setup = &self.setup.hosts[usize::from(host.0)];
-        let (clock, interval) = (setup.clock, setup.test_interval);
+        let clock = self.setup.hosts[usize::from(host.0)].clock;
         // The clock starts again, but keeps its drift.
         let ppm = self.clocks[usize::from(host.0)].ppm;
         self.clocks[usize::from(host.0)] = HostClock::starting(self.now, clock, ppm);
@@ -150,15 +149,8 @@ impl World {
         state.on = true;
         state.before_first_io = true;
         self.emit(&Event::Up { host, clock }, sink);
-        // An external wdmd reports its first ping and its next test as effects.
-        if let Some(programs) = self.boot_programs(host) {
-            self.host_mut(host).programs = Some(programs);
-            self.stimulate(host, Stimulus::StartWdmd, sink);
-        } else {
-            self.host_mut(host).wdmd = Some(Wdmd::start(clock, interval));
-            self.ping(host, Ping::Open, sink);
-            self.announce_next_test(host, sink);
-        }
+        self.host_mut(host).programs = self.boot_programs(host);
+        self.start_wdmd(host, Stimulus::StartWdmd, sink);
         self.start_daemon(host, PreviousRun::Gone, sink);
     }
 
@@ -174,6 +166,7 @@ impl World {
             self.exit(host, process, sink);
         }
         self.end_daemon(host);
+        self.open.retain(|(of, _), _| *of != host);
         let state = self.host_mut(host);
         // Only the name survives. The list of stalls is kept for its allocation.
         *state = HostState {

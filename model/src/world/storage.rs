@@ -180,8 +180,8 @@ impl Storage {
                 disk.may_complete(io, ending)?;
                 // Errors on a path that is not open cost nothing, because the change of the path already counts as a
                 // fault.
-                let open = disk.path(path_of(self.issued(id, io)?.host))? == PathState::Open;
-                if open && ending != Ending::Done { costs(Budget::Errors) } else { Ok(FREE) }
+                let is_error = ending != Ending::Done;
+                if is_error && disk.path_of(disk.io(io)?) == PathState::Open { costs(Budget::Errors) } else { Ok(FREE) }
             }
             Action::Vanish { disk, io } => {
                 self.disk(disk)?;

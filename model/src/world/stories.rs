@@ -56,6 +56,7 @@ fn two_hosts() -> Setup {
         }],
         indices: Vec::new(),
         pool: None,
+        lvm: Default::default(),
         vms: Vec::new(),
         written: Vec::new(),
         finder: Default::default(),

@@ -6,7 +6,7 @@
 //! wdmd is the real program.
 
 use super::World;
-use super::legal::{Cost, costs, not_before};
+use super::legal::{Cost, FREE, costs, not_before};
 use super::wdmd::{SocketMessage, Wdmd};
 use crate::action::{Action, Part};
 use crate::event::{Event, Ping, Sink};
@@ -45,6 +45,12 @@ impl World {
                 self.limits.check_fault_model(ping_would_be_late, what)?;
                 costs(Budget::WdmdKills)
             }
+            Action::RestartWdmd { host } => {
+                if self.unpaused_host(host)?.wdmd_due().is_some() {
+                    return Err(Illegal::SoAlready);
+                }
+                self.limits.check_fault_model(true, "wdmd starts again without a boot").map(|()| FREE)
+            }
             _ => unreachable!("{action:?} is for another subject"),
         }
     }
@@ -66,12 +72,29 @@ impl World {
                 self.kill_wdmd(host, sink);
                 Some(host)
             }
+            Action::RestartWdmd { host } => {
+                self.emit(&Event::WdmdUp { host }, sink);
+                self.start_wdmd(host, Stimulus::RestartWdmd, sink);
+                Some(host)
+            }
             _ => unreachable!("{action:?} is for another subject"),
         }
     }
 }
 
 impl World {
+    /// Starts wdmd, which opens the device. An external wdmd is started by `stimulus`, and reports its first ping and
+    /// its next test as effects.
+    pub(super) fn start_wdmd(&mut self, host: Host, stimulus: Stimulus, sink: &mut dyn Sink) {
+        if self.host(host).programs.is_some() {
+            return self.stimulate(host, stimulus, sink);
+        }
+        let interval = self.setup.hosts[usize::from(host.0)].test_interval;
+        self.host_mut(host).wdmd = Some(Wdmd::start(self.clock(host), interval));
+        self.ping(host, Ping::Open, sink);
+        self.announce_next_test(host, sink);
+    }
+
     /// Sends a message of the daemon to wdmd, or queues it while wdmd is stalled. If wdmd is dead, a message that needs
     /// an answer is refused.
     pub(super) fn send_to_wdmd(&mut self, host: Host, lockspace: LsId, message: WatchdogMessage, sink: &mut dyn Sink) {

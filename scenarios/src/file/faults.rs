@@ -188,6 +188,16 @@ faults! {
     CawLandsLate = "caw-lands-late", Io, true;
     /// A host loses power, and another host marks it dead while it is off. It boots after `lasts`.
     Fence = "fence", Timed, false;
+    /// lvmlockd is killed. Its volumes stay active. It starts again after `lasts`, if its host still runs.
+    LvmlockdKill = "kill-lvmlockd", Timed, false;
+    /// lvmlockd does not run for `lasts`.
+    LvmlockdStall = "stall-lvmlockd", Timed, false;
+    /// lvmlockd, sanlock and wdmd are killed, and wdmd's marker is removed. After `lasts`, all three start again, and
+    /// so do the volume groups, even if volumes are active.
+    ServicesReset = "reset-services", Timed, true;
+    /// The disks forget their persistent reservations, as an array does at a power loss unless it keeps them. Every host
+    /// can write again.
+    KeysForgotten = "forget-keys", Timed, true;
 }
 
 /// Earlier names of faults and commands, with the current ones.
@@ -233,6 +243,11 @@ impl Fault {
         self.index() >= Fault::CutLink.index() && self.index() <= Fault::RepeatReport.index()
     }
 
+    /// Returns whether the fault needs a volume group.
+    pub const fn is_about_lvm(self) -> bool {
+        matches!(self, Fault::LvmlockdKill | Fault::LvmlockdStall | Fault::ServicesReset | Fault::KeysForgotten)
+    }
+
     /// Returns whether the fault happens only to a compare-and-write.
     pub const fn is_about_caw(self) -> bool {
         matches!(self, Fault::CawUnanswered | Fault::CawLost | Fault::CawLandsLate)
@@ -252,7 +267,9 @@ impl Fault {
             }
             Fault::PowerLoss | Fault::Reinstall | Fault::Fence => Range::secs(20, 300),
             Fault::DaemonKill | Fault::Shutdown | Fault::Used => Range::secs(1, 120),
-            Fault::ProcessStop => Range::secs(1, 200),
+            Fault::LvmlockdKill => Range::secs(1, 120),
+            Fault::ServicesReset => Range::secs(1, 5),
+            Fault::ProcessStop | Fault::LvmlockdStall => Range::secs(1, 200),
             Fault::TaskStall | Fault::DaemonStall | Fault::WdmdStall => Range::secs(1, 180),
             Fault::HostPause | Fault::ClockStop | Fault::ClockJump => Range::secs(1, 200),
             Fault::GhostLands => Range::secs(0, 200),

@@ -12,6 +12,7 @@ pub(crate) mod formula;
 pub(crate) mod incident;
 pub(crate) mod known;
 pub mod language;
+pub(crate) mod lvm;
 pub(crate) mod nearest;
 pub(crate) mod parse;
 pub(crate) mod pool;

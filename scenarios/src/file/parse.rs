@@ -44,6 +44,7 @@ mod cast;
 mod events;
 mod hosts;
 mod keys;
+mod lvm;
 mod pool;
 mod requests;
 mod script;
@@ -54,6 +55,7 @@ use crate::file::cluster::HostPlan;
 use crate::file::faults::{Fault, FaultWish, Mix, PerFault, Trigger, current_name};
 use crate::file::incident::{IncidentClock, LoggedOutage};
 use crate::file::known::KNOWN_BUGS;
+use crate::file::lvm::LvmPlan;
 use crate::file::nearest::nearest;
 use crate::file::profile::ProfileName;
 use crate::file::random::Range;
@@ -154,9 +156,14 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     // The cluster: disks, areas, hosts and machines.
     let geometry = reader.table("disk", areas::read_disk)?;
     let storages = vms::read_storages(reader)?;
-    let lockspaces = areas::read_lockspaces(reader, geometry, &storages)?;
-    let hosts = hosts::read_hosts(reader, allowed, geometry.max_hosts(), &lockspaces, hosts::are_called_by_name(text))?;
-    let mut resources = areas::read_resources(reader, geometry, &lockspaces, &hosts, beyond)?;
+    let (groups, of_groups) = lvm::read_groups(reader, geometry, &storages)?;
+    let lockspaces = if groups.is_empty() { areas::read_lockspaces(reader, geometry, &storages)? } else { of_groups };
+    let mut hosts =
+        hosts::read_hosts(reader, allowed, geometry.max_hosts(), &lockspaces, hosts::are_called_by_name(text))?;
+    let (lvm, mut resources) = match groups.is_empty() {
+        true => (LvmPlan::default(), areas::read_resources(reader, geometry, &lockspaces, &hosts, beyond)?),
+        false => lvm::read_volumes(reader, groups, &lockspaces, &mut hosts, &storages)?,
+    };
     let indices = areas::read_indices(reader, geometry, &lockspaces, &resources)?;
     // No state space has a resource index or a second disk, and only some have machines.
     if has_check && !indices.is_empty() {
@@ -175,8 +182,8 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     let mut vms = vms::read_vms(reader, &hosts, &storages, &leases)?;
 
     // What happens at random.
-    let workload = reader.table("workload", |table| read_workload(table, has_vms))?;
-    let (latency, mix, faults) = reader.table("faults", |table| read_faults(table, beyond, &hosts, has_vms))?;
+    let workload = reader.table("workload", |table| read_workload(table, has_vms, !lvm.is_empty()))?;
+    let (latency, mix, faults) = reader.table("faults", |table| read_faults(table, beyond, &hosts, has_vms, &lvm))?;
 
     // The hosted engine and the pool. The pool moves the leases of machines into its `xleases` volume.
     let plans = Plans {
@@ -188,6 +195,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         vms: &vms,
         pool: None,
         hosted: None,
+        lvm: &lvm,
     };
     let cast = || Cast::new(plans, geometry.sector(), beyond);
     let hosted = reader.optional("hosted_engine", |table| cast().read_hosted_engine(table))?;
@@ -210,6 +218,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         vms: &vms,
         pool,
         hosted,
+        lvm: &lvm,
     };
     let script = Cast::new(plans, geometry.sector(), beyond).read_script(reader)?;
 
@@ -221,8 +230,9 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     let limits = reader.table("limits", read_limits)?;
     let is_new = needs_sanlock_5(&hosts, &lockspaces, &script);
     let profiles = possible_profiles(check.as_ref().map(|(_, check)| check), has_vms, is_new).collect::<Vec<_>>();
+    let no_healing = if has_vms { Some("[[vm]]") } else { lvm.limits_downtime().then_some("active_within") };
     let (run, profile) =
-        reader.table("run", |table| Ok((read_run(table, has_vms)?, read_profile(table, &profiles)?)))?;
+        reader.table("run", |table| Ok((read_run(table, no_healing)?, read_profile(table, &profiles)?)))?;
     refuse_profile_keys(reader, &["profile", "engine"])?;
 
     // The cluster and the expected results must fit the state space.
@@ -258,6 +268,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         vms,
         pool,
         hosted,
+        lvm,
         workload,
         latency,
         mix,
@@ -319,14 +330,14 @@ fn read_expect_table(table: &mut Reader<'_>, has_check: bool, has_vms: bool) -> 
     })
 }
 
-/// Reads the table `[run]`. A file with virtual machines (`has_vms`) cannot have a liveness phase (`heal`), in which
-/// all faults end and each lease must be granted again.
-fn read_run(table: &mut Reader<'_>, has_vms: bool) -> Read<RunPlan> {
+/// Reads the table `[run]`. `no_healing` names what rules out a liveness phase (`heal`), in which all faults end and each
+/// lease must be granted again.
+fn read_run(table: &mut Reader<'_>, no_healing: Option<&str>) -> Read<RunPlan> {
     Ok(RunPlan {
         duration: table.durations("duration")?.map_or(Range::secs(300, 900), |found| found.value),
-        heal: match table.flag("heal", !has_vms)? {
-            true if has_vms => return Err(table.error(table.at(), "heal", "false beside [[vm]]", "true")),
-            heal => heal,
+        heal: match (table.flag("heal", no_healing.is_none())?, no_healing) {
+            (true, Some(what)) => return Err(table.error(table.at(), "heal", format!("false beside {what}"), "true")),
+            (heal, _) => heal,
         },
         bound: table.durations("bound")?.map(|found| found.value.high),
     })
@@ -391,9 +402,9 @@ fn read_witnesses(table: &mut Reader<'_>) -> Read<Vec<Witness>> {
     Ok(witnesses)
 }
 
-/// Reads the table `[workload]`: what client processes and agents do at random. `has_vms`: whether the file has virtual
-/// machines, which rule out client processes.
-fn read_workload(table: &mut Reader<'_>, has_vms: bool) -> Read<Workload> {
+/// Reads the table `[workload]`: what client processes and agents do at random. Virtual machines (`has_vms`) and
+/// volume groups (`has_lvm`) rule out client processes.
+fn read_workload(table: &mut Reader<'_>, has_vms: bool, has_lvm: bool) -> Read<Workload> {
     let styles = [("contend", Style::Contend), ("failover", Style::Failover), ("own", Style::Own)];
     let mut duration =
         |key, usual: Range| -> Read<Range> { Ok(table.durations(key)?.map_or(usual, |found| found.value)) };
@@ -407,14 +418,15 @@ fn read_workload(table: &mut Reader<'_>, has_vms: bool) -> Read<Workload> {
         orphan_exit: duration("orphan_exit", Range::secs(0, 300))?,
         rejoin: duration("rejoin", Range::millis(100, 10_000))?,
         reboot: duration("reboot", Range::secs(20, 120))?,
-        inquire: duration("inquire", Range::secs(20, 60))?,
+        inquire: duration("inquire", if has_lvm { Range::exactly(0) } else { Range::secs(20, 60) })?,
         index: duration("index", Range::exactly(0))?,
         processes: match table.range_of_numbers("processes", Range::new(0, 16))? {
-            Some(found) if has_vms && found.value.high > 0 => {
-                return Err(table.error(found.at, "processes", "0 beside [[vm]]", found.value.high));
+            Some(found) if (has_vms || has_lvm) && found.value.high > 0 => {
+                let expected = if has_vms { "0 beside [[vm]]" } else { "0 beside [[volume_group]]" };
+                return Err(table.error(found.at, "processes", expected, found.value.high));
             }
             Some(found) => found.value,
-            None => Range::exactly(if has_vms { 0 } else { 2 }),
+            None => Range::exactly(if has_vms || has_lvm { 0 } else { 2 }),
         },
         style: table.word("style", &styles)?.map_or(Style::Contend, |found| found.value),
         // In all keys `.._one_in`, 0 means never.
@@ -436,7 +448,13 @@ type ReadFaults = (Range, Mix, PerFault<Option<FaultWish>>);
 
 /// Reads the table `[faults]`. Returns the latency of an I/O without a fault, how each seed selects its faults, and the
 /// parameters of each enabled fault.
-fn read_faults(table: &mut Reader<'_>, beyond: bool, hosts: &[HostPlan], has_vms: bool) -> Read<ReadFaults> {
+fn read_faults(
+    table: &mut Reader<'_>,
+    beyond: bool,
+    hosts: &[HostPlan],
+    has_vms: bool,
+    lvm: &LvmPlan,
+) -> Read<ReadFaults> {
     let latency = table.durations("latency")?.map_or(Range::new(200, 20_000), |found| found.value);
     let mixes = [("uniform", Mix::Uniform), ("swarm", Mix::Swarm), ("turns", Mix::Turns)];
     let mix = table.word("mix", &mixes)?.map_or(Mix::Turns, |found| found.value);
@@ -459,6 +477,9 @@ fn read_faults(table: &mut Reader<'_>, beyond: bool, hosts: &[HostPlan], has_vms
         }
         if fault.is_about_vms() && !has_vms {
             return Err(table.error(name.at, "", "a [[vm]] in the file for this fault", "none"));
+        }
+        if fault.is_about_lvm() && lvm.is_empty() {
+            return Err(table.error(name.at, "", "a [[volume_group]] in the file for this fault", "none"));
         }
         faults.set(fault, Some(read_fault_wish(&mut table, fault, &labels)?));
         table.finish()?;

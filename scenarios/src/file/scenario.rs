@@ -13,6 +13,7 @@ use crate::file::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
 use crate::file::commands::{AdminCommand, ClientCommand};
 use crate::file::faults::{Fault, FaultWish, Mix, PerFault};
 use crate::file::incident::{IncidentClock, LoggedOutage};
+use crate::file::lvm::{LvmOrder, LvmPlan};
 use crate::file::pool::{HostedCommand, HostedPlan, PoolCommand, PoolPlan};
 use crate::file::profile::ProfileName;
 use crate::file::random::{Range, Signed};
@@ -102,6 +103,7 @@ pub struct Scenario {
     pub vms: Vec<VmPlan>,
     pub pool: Option<PoolPlan>,
     pub hosted: Option<HostedPlan>,
+    pub lvm: LvmPlan,
     pub workload: Workload,
     /// How long an I/O without a fault takes, in microseconds.
     pub latency: Range,
@@ -373,6 +375,8 @@ pub enum Command {
     Pool(PoolCommand),
     /// A setting of the hosted engine.
     Hosted(HostedCommand),
+    /// A command about shared LVM.
+    Lvm(LvmOrder),
     /// The agent requests an operation on a resource index.
     Index(u8, IndexOperation),
     /// The agent requests a resource that another host holds.

@@ -20,3 +20,5 @@ pub(crate) const NEXT_TRY: u64 = 101;
 pub(crate) const GRACE_OF_SPM: u64 = 20 * SECOND;
 /// The score of a host of the hosted engine on which nothing is wrong.
 pub(crate) const BASE_SCORE: u64 = 3_400;
+/// How long an LVM command works before it uses a lock. The ghost writes of a host that was reset have ended by then.
+pub(crate) const LVM_WORK: Range = Range::millis(1_000, 1_500);

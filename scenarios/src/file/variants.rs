@@ -59,7 +59,9 @@ impl Leases {
             && scenario.indices.is_empty()
             && scenario.vms.is_empty()
             && scenario.pool.is_none()
-            && scenario.hosted.is_none();
+            && scenario.hosted.is_none()
+            // How long a volume is out of use depends on the timeout.
+            && (scenario.lvm.is_empty() || self.timeout);
         let must_hold =
             scenario.usual_profile() == ProfileName::Hardened && scenario.expect_hardened == Expected::Holds;
         is_about_leases
@@ -76,7 +78,12 @@ impl Leases {
         }
         let mut file = translated(&scenario.text).0.parse::<Table>().expect("it was read as a scenario");
         // A file without `[[lockspace]]` has one by default. Write it out, so that it can take the keys.
-        file.entry("lockspace").or_insert_with(|| Value::Array(vec![Table::new().into()]));
+        if scenario.lvm.is_empty() {
+            file.entry("lockspace").or_insert_with(|| Value::Array(vec![Table::new().into()]));
+        }
+        for group in tables_mut(&mut file, "volume_group") {
+            group.insert("lock_args".to_owned(), "caw".into());
+        }
         for lockspace in tables_mut(&mut file, "lockspace") {
             lockspace.insert("format".to_owned(), "sanlock-5".into());
             lockspace.insert("leases".to_owned(), if self.caw { "caw" } else { "classic" }.into());

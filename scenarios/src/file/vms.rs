@@ -328,7 +328,7 @@ pub(crate) fn read_vms(
         }
         let lease = table.named("lease", leases)?.map(|found| found.value as u16);
         let resume = table.word("resume", &resumes)?;
-        let (back, formula) = read_downtime(table)?;
+        let (back, formula) = read_downtime(table, "restart_within")?;
         Ok(VmPlan {
             name: name.value,
             on: table.named("on", &labels)?.map_or(0, |found| found.value as u8),
@@ -343,18 +343,17 @@ pub(crate) fn read_vms(
     })
 }
 
-/// Reads `restart_within`, the allowed downtime of a machine, as a duration or else as a formula. At most one of the
+/// Reads the allowed downtime of a machine or a volume, as a duration or else as a formula. At most one of the
 /// two results is `Some`, and neither if the key is missing.
-fn read_downtime(table: &mut Reader<'_>) -> Read<(Option<Range>, Option<Formula>)> {
-    const KEY: &str = "restart_within";
+pub(crate) fn read_downtime(table: &mut Reader<'_>, key: &'static str) -> Read<(Option<Range>, Option<Formula>)> {
     // Only a text that does not look like a duration is a formula. `durations` reports all other mistakes.
-    let Some(text) = table.peek_text(KEY).filter(|text| parse_duration(text) == Err(DurationError::Unreadable)) else {
-        return Ok((table.durations(KEY)?.map(|found| found.value), None));
+    let Some(text) = table.peek_text(key).filter(|text| parse_duration(text) == Err(DurationError::Unreadable)) else {
+        return Ok((table.durations(key)?.map(|found| found.value), None));
     };
     let formula = Formula::parse(text);
     // The text was only peeked at. This marks the key as read, and finds its place for the error.
-    let at = table.text(KEY)?.map_or(table.at(), |found| found.at);
-    Ok((None, Some(formula.map_err(|(expected, found)| table.error(at, KEY, expected, found))?)))
+    let at = table.text(key)?.map_or(table.at(), |found| found.at);
+    Ok((None, Some(formula.map_err(|(expected, found)| table.error(at, key, expected, found))?)))
 }
 
 /// Reads the keys of an event whose `word` (the value of `do`) is about VMs. `to` is the index of the host to

@@ -40,8 +40,10 @@ pub(crate) fn keep_one_host_down(cx: &mut Simulation<'_>) {
         _ => return,
     };
     let all = (0..cx.hosts.len()).map(|index| Host(index as u8)).collect::<Vec<_>>();
-    let has_workload =
-        |host: &Host| cx.actors.clients.hosts[usize::from(host.0)].clients.iter().any(|client| client.is_autonomous);
+    let has_workload = |host: &Host| {
+        let clients = &cx.actors.clients.hosts[usize::from(host.0)].clients;
+        clients.iter().any(|client| client.is_autonomous) || !cx.case.setup.lvm.is_empty()
+    };
     let replaceable = |host: &Host| all.iter().any(|other| other != host && has_workload(other));
     let blockers = all.iter().copied().filter(|host| replaceable(host) && blocks_a_lease(cx, *host));
     let blockers = blockers.collect::<Vec<_>>();

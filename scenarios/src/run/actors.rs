@@ -14,6 +14,7 @@ use crate::run::clients::{agents, killpath, processes};
 use crate::run::context::{Actors, Context, Phase, RandomStreams};
 use crate::run::hosted::{self, HasHosted, Hosted};
 use crate::run::io_outcomes::{self, HasIos, Ios};
+use crate::run::lvm::{self, HasLvm, Lvm};
 use crate::run::machines::copies::{HasMachines, Machines};
 use crate::run::machines::{agent, copies, guest, libvirt, schedule};
 use crate::run::network::{HasNetwork, Network};
@@ -37,6 +38,7 @@ pub(crate) struct AllActors {
     pub(crate) network: Network,
     pool: Pool,
     pub(crate) hosted: Hosted,
+    lvm: Lvm,
     /// The next occurrence of each timed fault.
     pub(crate) injection: Vec<Entry>,
     /// When the liveness phase began. [`Instant::NEVER`] before that.
@@ -64,6 +66,7 @@ impl AllActors {
             network: Network::new(case, queue),
             pool: Pool::new(case, queue),
             hosted: Hosted::default(),
+            lvm: Lvm::new(case, queue),
             injection: Vec::new(),
             healed_at: Instant::NEVER,
             bound_passed: false,
@@ -133,6 +136,21 @@ impl HasHosted for AllActors {
     }
 }
 
+impl HasLvm for AllActors {
+    fn lvm(&self) -> &Lvm {
+        &self.lvm
+    }
+
+    fn lvm_mut(&mut self) -> &mut Lvm {
+        &mut self.lvm
+    }
+}
+
+/// Returns whether this process is a connection of lvmlockd.
+fn is_of_lvm(cx: &Simulation<'_>, process: Process) -> bool {
+    cx.case.setup.lvm.group_of(process).is_some()
+}
+
 /// Returns whether this process is the pool manager or a storage job.
 fn is_of_pool(cx: &Simulation<'_>, process: Process) -> bool {
     cx.case.setup.pool_program(process).is_some()
@@ -191,6 +209,8 @@ fn on_notice(cx: &mut Simulation<'_>, notice: Notice) {
         Notice::Ghost { disk, io, write, latest } => io_outcomes::on_ghost(cx, disk, io, write, latest),
         // QEMU ignores the state of its connection.
         Notice::Disconnected { process, .. } if copies::is_vm(cx, process) => {}
+        // lvmlockd notices it with its next request.
+        Notice::Disconnected { process, .. } if is_of_lvm(cx, process) => {}
         Notice::Disconnected { host, process } if is_of_pool(cx, process) => pool::on_disconnected(cx, host, process),
         Notice::Disconnected { host, process } => processes::on_disconnected(cx, host, process),
         Notice::GuestGhost { host, write } => guest::on_ghost_write(cx, host, write),
@@ -205,7 +225,15 @@ fn on_event(cx: &mut Simulation<'_>, index: usize) {
     if let Some(plan) = cx.case.scenario.hosted {
         hosted::on_event(cx, plan, &event);
     }
+    if !cx.case.setup.lvm.is_empty() {
+        lvm::on_event(cx, &event);
+    }
     match event {
+        // lvmlockd ignores SIGTERM while it has a lockspace, and forbids SIGKILL.
+        Event::Told { process: Some(process), .. }
+        | Event::Signalled { process, .. }
+        | Event::KillpathRun { process, .. }
+            if is_of_lvm(cx, process) => {}
         Event::Told { host, process, request, result } => match process {
             Some(process) if copies::is_vm(cx, process) => libvirt::on_answer(cx, host, process, &request, &result),
             Some(process) if is_of_pool(cx, process) => pool::on_answer(cx, host, process, &result),

@@ -8,6 +8,7 @@
 use crate::file::behaviours::SAFE_XLEASES;
 use crate::file::cluster::HostPlan;
 use crate::file::faults::{Fault, FaultPlan, Trigger};
+use crate::file::lvm::LvmPlan;
 use crate::file::profile::ProfileName;
 use crate::file::random::{RandomStream, Range};
 use crate::file::route::Route;
@@ -22,8 +23,8 @@ use lease_core::profile::{Config, Formats, Parameters};
 use model::external::{Device, ExternalSetup};
 use model::history::Property;
 use model::setup::{
-    DiskSetup, Finder, Host, HostSet, HostSetup, IndexSetup, LockspaceIx, LockspaceSetup, Membership, PoolSetup,
-    ResourceIx, ResourceSetup, Setup, VmSetup,
+    DiskSetup, Finder, GroupSetup, Host, HostSet, HostSetup, IndexSetup, LockKind, LockSetup, LockspaceIx,
+    LockspaceSetup, LvmSetup, Membership, PoolSetup, ResourceIx, ResourceSetup, Setup, VmSetup,
 };
 use model::xleases::Behaviour;
 use model::xleases::volume::Shape;
@@ -63,7 +64,8 @@ impl<'a> Case<'a> {
     pub fn explain_window(&self, vm: usize) -> Option<String> {
         // The limit of a machine with a lease does not apply under a profile without leases.
         self.setup.vms.get(vm)?.back?;
-        Timers { scenario: self.scenario, hosts: &self.setup.hosts, vm: self.scenario.vms.get(vm)? }.explanation()
+        Timers { scenario: self.scenario, hosts: &self.setup.hosts, subject: self.scenario.vms.get(vm)?.into() }
+            .explanation()
     }
 
     /// Builds the case of a seed: draws the settings of the hosts and the faults, and lays out the disks.
@@ -280,10 +282,13 @@ fn lay_out(scenario: &Scenario, profile: ProfileName, hosts: Vec<HostSetup>) -> 
         place: Place { disk: DiskId(vm.storage), offset: end + index as u64 * u64::from(geometry.sector()) },
         lease: vm.lease.filter(|_| uses_leases).map(ResourceIx),
         // The downtime of a machine with a lease is limited only if the lease is used.
-        back: Timers { scenario, hosts: &hosts, vm }.window().filter(|_| uses_leases || vm.lease.is_none()),
+        back: Timers { scenario, hosts: &hosts, subject: vm.into() }
+            .window()
+            .filter(|_| uses_leases || vm.lease.is_none()),
     });
     let vms: Vec<VmSetup> = vms.collect();
-    let sectors = end / u64::from(geometry.sector()) + vms.len() as u64;
+    let lvm = lvm_setup(scenario, &hosts, end);
+    let sectors = end / u64::from(geometry.sector()) + (vms.len() + lvm.locks.len()) as u64;
     Setup {
         disks: vec![DiskSetup { sector_size: geometry.sector(), sectors }; scenario.storages.len()],
         lockspaces: scenario
@@ -312,10 +317,40 @@ fn lay_out(scenario: &Scenario, profile: ProfileName, hosts: Vec<HostSetup>) -> 
         indices,
         vms,
         pool,
+        lvm,
         written: initial_records(scenario),
         finder: Finder::default(),
         hosts,
     }
+}
+
+/// Returns the volume groups and their locks. The sectors that stand for volumes and metadata begin at byte `start`.
+fn lvm_setup(scenario: &Scenario, hosts: &[HostSetup], start: u64) -> LvmSetup {
+    let (plan, mut setup) = (&scenario.lvm, LvmSetup::default());
+    let mut add = |kind, name: String, storage, back| {
+        let offset = start + setup.locks.len() as u64 * u64::from(scenario.geometry.sector());
+        setup.locks.push(LockSetup { kind, name, place: Place { disk: DiskId(storage), offset }, back });
+    };
+    for (group, lockspace) in plan.groups.iter().zip(&scenario.lockspaces) {
+        add(LockKind::Global, group.name.clone(), lockspace.storage, None);
+        add(LockKind::Metadata, group.name.clone(), lockspace.storage, None);
+    }
+    for volume in &plan.volumes {
+        let name = format!("{}/{}", plan.groups[usize::from(volume.group)].name, volume.name);
+        add(LockKind::Volume, name, volume.storage, Timers { scenario, hosts, subject: volume.into() }.window());
+    }
+    for (index, (group, lockspace)) in (0..).zip(plan.groups.iter().zip(&scenario.lockspaces)) {
+        let volumes = plan.volumes.iter().filter(|volume| volume.group == index);
+        let disks = volumes.map(|volume| volume.storage).chain([lockspace.storage]).collect::<BTreeSet<_>>();
+        setup.groups.push(GroupSetup {
+            name: group.name.clone(),
+            global: ResourceIx(LvmPlan::global_lock(index)),
+            metadata: ResourceIx(LvmPlan::metadata_lock(index)),
+            persist: group.persist,
+            disks: disks.into_iter().map(DiskId).collect(),
+        });
+    }
+    setup
 }
 
 impl HostPlan {

@@ -43,7 +43,7 @@ all_dice! {
     wakes ties latency fates
     clients modes agents indices calls
     faults ghosts script healing kinds
-    vms
+    vms lvm
 }
 
 /// The phase of a run.

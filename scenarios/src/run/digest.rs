@@ -10,6 +10,7 @@
 use lease_core::Refusal;
 use lease_core::api::{Answer, HostState, HostStatus, Mode, ReceivedEvent, Signal, Task, WatchdogMessage};
 use model::action::Part;
+use model::lvm::LvmStep;
 use model::pool::Progress;
 use model::setup::Process;
 use model::{Event, Instant};
@@ -145,6 +146,24 @@ impl Digest {
                     Progress::Refused(_) => self.fold(3),
                 }
             }
+            Event::Lvm { host, step } => {
+                self.fold_all([90, host.0.into()]);
+                self.fold_all(match *step {
+                    LvmStep::Open { lock, mode } => [1, lock.0.into(), mode_number(mode)],
+                    LvmStep::Close { lock } => [2, lock.0.into(), 0],
+                    LvmStep::Register { disk, key } => [3, disk.0.into(), key.0],
+                    LvmStep::Preempt { disk, key } => [4, disk.0.into(), key.0],
+                    // The other steps only explain, or have events of their own.
+                    _ => [0; 3],
+                });
+            }
+            Event::VolumeWrite { host, lock, write, stage } => {
+                self.fold_all([91, host.0.into(), lock.0.into(), *write, *stage as u64]);
+            }
+            Event::WriteAccess { host, disk, may_write } => {
+                self.fold_all([92, host.0.into(), disk.0.into(), (*may_write).into()]);
+            }
+            Event::WdmdUp { host } => self.fold_all([93, host.0.into()]),
             Event::Overwritten { host, resource } => self.fold_all([51, host.0.into(), resource.0.into()]),
             Event::GuestLost { host, write } => self.fold_all([41, host.0.into(), *write]),
             Event::MemoryReceived { host, process, from } => {

@@ -33,6 +33,9 @@ pub(crate) fn mark_dead(cx: &mut Context<'_, impl HasClients>, dead: Host) -> Re
         record.format() != LeaseFormat::Sanlock3 && !record.timestamp.is_free() && !record.is_marked_dead()
     };
     let memberships = cx.case.setup.hosts[usize::from(dead.0)].memberships.iter();
+    // Where lvmlockd fences, the administrator leaves that to it.
+    let persists = |group: LockspaceIx| cx.case.setup.lvm.groups.get(usize::from(group.0)).is_some_and(|it| it.persist);
+    let memberships = memberships.filter(|it| !persists(it.lockspace));
     let alive = memberships.filter(|it| cx.world.record_on_disk(it.lockspace, it.host_id).is_some_and(looks_alive));
     let lockspaces = alive.map(|membership| membership.lockspace).collect::<Vec<LockspaceIx>>();
     if lockspaces.is_empty() {

@@ -17,7 +17,7 @@ use crate::run::messages::Reply;
 use crate::run::network::{LinkFault, Packet};
 use crate::run::queue::Entry;
 use crate::run::steps::{QueuedStep, Undo};
-use crate::run::{fencing, formatting, hosts, io_outcomes, network, operator};
+use crate::run::{fencing, formatting, hosts, io_outcomes, lvm, network, operator};
 use lease_core::api::{DiskId, LsId, Setting, Task};
 use lease_core::format::Name;
 use model::action::Part;
@@ -206,6 +206,10 @@ pub(crate) fn inject_into(cx: &mut Simulation<'_>, fault: Fault, host: Host, las
             let vm = cx.dice.faults.below(cx.case.setup.vms.len() as u64) as u16;
             operator::vm_command(cx, host, VmCommand::Crash(vm), None)
         }
+        Fault::LvmlockdKill => lvm::services::kill_lvmlockd(cx, host, lasts),
+        Fault::LvmlockdStall => lvm::services::stall_lvmlockd(cx, host, lasts),
+        Fault::ServicesReset => lvm::services::reset(cx, host, lasts),
+        Fault::KeysForgotten => selected_disks(cx, None).try_for_each(|disk| cx.act(Action::ForgetKeys { disk })),
         _ => unreachable!("only timed faults strike by the clock"),
     }
 }

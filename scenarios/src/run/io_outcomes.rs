@@ -22,7 +22,7 @@ use lease_core::api::DiskId;
 use lease_core::format::SectorKind;
 use model::setup::{self, Host, HostSet};
 use model::{Action, Illegal, Instant};
-use sim_disk::{Ending, IoId, Landing, PathId, PathState, Sampling, SnapshotId};
+use sim_disk::{Ending, IoId, Landing, PathState, Sampling, SnapshotId};
 use std::sync::Arc;
 
 const EIO: u16 = 5;
@@ -494,7 +494,7 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasIos>, entry: Entry, index: u32) 
     let host = plan.host;
     // The state of the path does not affect a ghost.
     if !plan.ghost {
-        match cx.world.disk(disk).path(PathId(host.0)) {
+        match cx.world.disk(disk).io(io).map(|io| cx.world.disk(disk).path_of(io)) {
             Ok(PathState::Failing(errno)) => {
                 // A write that has landed, even in part, cannot be refused any more. Only its answer is lost.
                 let untouched = cx.world.disk(disk).io(io).is_ok_and(|io| io.is_untouched());

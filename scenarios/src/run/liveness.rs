@@ -14,7 +14,7 @@ use crate::run::context::Phase;
 use crate::run::marks::{Mark, late_recovery};
 use crate::run::outcome::{Verdict, wanted_violation};
 use crate::run::steps::QueuedStep;
-use crate::run::{absence, injection, io_outcomes};
+use crate::run::{absence, injection, io_outcomes, lvm};
 use model::history::Property;
 use model::setup::{Host, ResourceIx};
 use model::{Action, Instant};
@@ -60,7 +60,8 @@ pub(crate) fn heal(cx: &mut Simulation<'_>) {
 
     // Each lease must be granted within the bound, unless there are no clients to ask for it.
     let has_clients = cx.actors.clients.hosts.iter().flat_map(|host| &host.clients).any(|client| client.is_autonomous);
-    cx.actors.clients.is_granted.fill(!has_clients);
+    cx.actors.clients.is_granted.fill(!has_clients && cx.case.setup.lvm.is_empty());
+    lvm::users::heal(cx);
     let bound = cx.case.scenario.run.bound.unwrap_or_else(|| usual_bound(cx) + time_for_more_rounds(cx));
     cx.schedule_once(QueuedStep::Bound, cx.now.after_micros(bound));
     state::end_when_idle(cx);
@@ -112,10 +113,11 @@ fn usual_bound(cx: &Simulation<'_>) -> u64 {
 }
 
 /// Returns how much the bound grows if there are more leases than clients, in microseconds. Each client then takes one
-/// lease after another.
+/// lease after another. With LVM, one host may have to take all locks.
 fn time_for_more_rounds(cx: &Simulation<'_>) -> u64 {
     let clients =
         cx.actors.clients.hosts.iter().flat_map(|host| &host.clients).filter(|client| client.is_autonomous).count();
+    let clients = if cx.case.setup.lvm.is_empty() { clients } else { 1 };
     let rounds = cx.actors.clients.is_granted.len().div_ceil(clients.max(1)) as u64;
     rounds.saturating_sub(1) * ROUND
 }

@@ -1,7 +1,7 @@
 //! A run: one path through the world, chosen by a seed.
 //!
 //! The actors are the disks (`io_outcomes`), the `clients`, the `machines`, the `pool`, the agents of the `hosted`
-//! engine, and the `manager`. Each has its own state. The manager only gets and sends `messages`, which the `network`
+//! engine, `lvm`, and the `manager`. Each has its own state. The manager only gets and sends `messages`, which the `network`
 //! carries. The others act through a `context`.
 
 pub(crate) mod absence;
@@ -19,6 +19,7 @@ pub(crate) mod injection;
 pub(crate) mod io_outcomes;
 pub(crate) mod liveness;
 pub(crate) mod losses;
+pub(crate) mod lvm;
 pub(crate) mod machines;
 pub(crate) mod manager;
 pub(crate) mod marks;

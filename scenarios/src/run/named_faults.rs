@@ -38,6 +38,8 @@ impl NamedFault {
             | Action::SplitOff { .. }
             | Action::Rollback { .. }
             | Action::Edit { .. }
+            | Action::ForgetKeys { .. }
+            | Action::RestartWdmd { .. }
             | Action::HangUp { .. }
             | Action::Garble { .. }
             | Action::LeaveChild { .. } => None,

@@ -6,6 +6,7 @@
 
 use crate::file::commands::AdminCommand;
 use crate::file::faults::Fault;
+use crate::file::lvm::LvmOrder;
 use crate::file::scenario::{Anchor, Command, ScriptedEvent};
 use crate::file::vms::VmCommand;
 use crate::run::actors::Simulation;
@@ -14,7 +15,7 @@ use crate::run::context::Phase;
 use crate::run::io_outcomes::Rule;
 use crate::run::queue::Entry;
 use crate::run::steps::QueuedStep;
-use crate::run::{formatting, hosts, injection, operator};
+use crate::run::{formatting, hosts, injection, lvm, operator};
 use lease_core::api::{DiskId, Request};
 use lease_core::format::Name;
 use model::action::Part;
@@ -60,7 +61,8 @@ pub(crate) fn step(cx: &mut Simulation<'_>, entry: Entry, index: u16) {
                     | Command::Edit(..)
                     | Command::Init(_)
                     | Command::Admin(AdminCommand::Format { .. })
-                    | Command::Fault(Fault::CutAll)
+                    | Command::Fault(Fault::CutAll | Fault::KeysForgotten)
+                    | Command::Lvm(LvmOrder::EnableGlobalLock(_))
                     | Command::Pool(_)
                     | Command::Hosted(_)
                     | Command::Vm(
@@ -102,8 +104,13 @@ fn run_and_count(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), 
     // need no action, because they affect later ones.
     let needs_no_action = matches!(
         event.command,
-        Command::StartDaemon | Command::Refuse { .. } | Command::Vm(_) | Command::Pool(_) | Command::Hosted(_)
-    ) || event.command.fault().is_some_and(Fault::is_about_vms);
+        Command::StartDaemon
+            | Command::Refuse { .. }
+            | Command::Vm(_)
+            | Command::Pool(_)
+            | Command::Hosted(_)
+            | Command::Lvm(_)
+    ) || event.command.fault().is_some_and(|fault| fault.is_about_vms() || fault.is_about_lvm());
     if cx.actions > actions_before || (needs_no_action && result.is_ok()) {
         cx.happened[usize::from(index)] = true;
     }
@@ -177,6 +184,7 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
         Command::Admin(command) => commands::admin_command(cx, host, command, lasts),
         Command::Vm(command) => operator::vm_command(cx, host, *command, lasts),
         Command::Pool(command) => operator::pool_command(cx, host, *command, lasts),
+        Command::Lvm(order) => lvm::users::obey(cx, host, *order, lasts),
         Command::Hosted(command) => {
             cx.actors.hosted.add_setting(
                 *command,

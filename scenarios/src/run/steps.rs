@@ -53,6 +53,20 @@ pub(crate) enum QueuedStep {
     PoolWatchdog(Host),
     /// The next loop of an agent of the hosted engine.
     Hosted(Host),
+    Lvm(Host, LvmTurn),
+}
+
+/// What LVM does next on a host.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum LvmTurn {
+    /// A command goes on, or the next one begins.
+    Command,
+    /// The users of the active volumes write.
+    Write,
+    /// lvmlockd starts again.
+    Start,
+    /// wdmd, sanlock and lvmlockd start again, after all were killed.
+    StartAll,
 }
 
 /// What ends a lasting fault.

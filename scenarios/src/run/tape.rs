@@ -176,6 +176,7 @@ impl RunSink<'_> {
             | Event::CpusRun { .. }
             | Event::MemoryReceived { .. }
             | Event::GuestWrites { .. }
+            | Event::VolumeWrite { .. }
             | Event::Signalled { .. }
             | Event::KillpathRun { .. }
             | Event::Up { .. }

@@ -6,9 +6,12 @@
 //! bug there shows as a downtime outside the window.
 
 use crate::file::formula::{Formula, Operator, Polls, Term, Timer};
+use crate::file::lvm::VolumePlan;
 use crate::file::random::Range;
 use crate::file::scenario::Scenario;
-use crate::file::timers::{AGENT_START, GRACE_OF_SPM, GRACE_PER_VM, NEXT_TRY, NO_ROUTE, PERIOD, SECOND, VM_START};
+use crate::file::timers::{
+    AGENT_START, GRACE_OF_SPM, GRACE_PER_VM, LVM_WORK, NEXT_TRY, NO_ROUTE, PERIOD, SECOND, VM_START,
+};
 use crate::file::vms::VmPlan;
 use model::setup::HostSetup;
 use std::ops::{Add, Mul, Sub};
@@ -74,21 +77,51 @@ pub(crate) struct Timers<'a> {
     pub(crate) scenario: &'a Scenario,
     /// The hosts, with the values that the seed has drawn.
     pub(crate) hosts: &'a [HostSetup],
-    pub(crate) vm: &'a VmPlan,
+    pub(crate) subject: Subject<'a>,
+}
+
+/// What the timers need to know about a machine or a volume.
+pub(crate) struct Subject<'a> {
+    name: &'a str,
+    /// The indices of its first host and of its storage.
+    on: u8,
+    storage: u8,
+    has_lease: bool,
+    back: Option<Range>,
+    formula: Option<&'a Formula>,
+}
+
+impl<'a> From<&'a VmPlan> for Subject<'a> {
+    fn from(VmPlan { name, on, storage, lease, back, formula, .. }: &'a VmPlan) -> Self {
+        Subject { name, on: *on, storage: *storage, has_lease: lease.is_some(), back: *back, formula: formula.as_ref() }
+    }
+}
+
+impl<'a> From<&'a VolumePlan> for Subject<'a> {
+    fn from(VolumePlan { name, on, storage, back, formula, .. }: &'a VolumePlan) -> Self {
+        Subject {
+            name,
+            on: on.unwrap_or(0),
+            storage: *storage,
+            has_lease: true,
+            back: *back,
+            formula: formula.as_ref(),
+        }
+    }
 }
 
 impl Timers<'_> {
     /// Returns the least and the most downtime of the machine in microseconds, from its formula or else from its fixed
     /// range. `None`: the scenario does not limit it.
     pub(crate) fn window(&self) -> Option<(u64, u64)> {
-        let computed = self.vm.formula.as_ref().map(|formula| self.evaluate(formula));
-        computed.or(self.vm.back.map(Span::of)).map(|Span(low, high)| (low.max(0) as u64, high.max(0) as u64))
+        let computed = self.subject.formula.map(|formula| self.evaluate(formula));
+        computed.or(self.subject.back.map(Span::of)).map(|Span(low, high)| (low.max(0) as u64, high.max(0) as u64))
     }
 
     /// Returns one sentence with the window, its formula, and the value of each timer in it. `None`: the machine has no
     /// formula.
     pub(crate) fn explanation(&self) -> Option<String> {
-        let formula = self.vm.formula.as_ref()?;
+        let formula = self.subject.formula?;
         // Walk the formula from left to right, and collect the value of each timer once.
         let (mut unvisited, mut values) = (vec![formula], Vec::new());
         while let Some(part) = unvisited.pop() {
@@ -107,7 +140,7 @@ impl Timers<'_> {
         }
         Some(format!(
             "{} may be down for {}, which is {}{}.",
-            self.vm.name,
+            self.subject.name,
             self.evaluate(formula).describe(),
             formula.text,
             values.concat()
@@ -165,13 +198,19 @@ impl Timers<'_> {
                 span(Timer::Expiry) + span(Timer::Watchdog) + span(Timer::Renewal) + TICK * 2 + span(Timer::Acquire)
             }
             // A read, two phases with a write and a read each, and the commit. A former owner costs two more reads.
-            Timer::Acquire if self.vm.lease.is_some() => span(Timer::Latency) * 6 + span(Timer::Latency).or_less() * 2,
+            Timer::Acquire if self.subject.has_lease => span(Timer::Latency) * 6 + span(Timer::Latency).or_less() * 2,
             Timer::Acquire => Span(0, 0),
+            Timer::Failed => span(Timer::Expiry) + span(Timer::Renewal) + TICK * 2,
+            // An attempt that has just failed, the pause, and one that fences, with the lock of the metadata each time.
+            Timer::Lvchange => {
+                let attempts = Span::of(workload.retry) + span(Timer::Latency) * 70 + TICK * 3;
+                Span::of(LVM_WORK) + attempts.or_less()
+            }
             Timer::Join => Span::of(workload.rejoin) + span(Timer::Latency) * 2,
             Timer::Boot => Span::of(workload.reboot),
             Timer::TermExit => Span::of(workload.term_exit),
             Timer::KillExit => Span::of(workload.kill_exit),
-            Timer::FailsAfter => Span::of(self.scenario.storages[usize::from(self.vm.storage)].gives_up),
+            Timer::FailsAfter => Span::of(self.scenario.storages[usize::from(self.subject.storage)].gives_up),
             Timer::Check => Span::exactly(PERIOD).or_less(),
             // A stopped machine may wait for 8 io_timeouts, and the agent destroys it up to half of that later.
             Timer::Destroy => (span(Timer::IoTimeout) * 8).or(span(Timer::IoTimeout) * 12),
@@ -200,8 +239,8 @@ impl Timers<'_> {
     /// from the loss of the host, which is up to one pause after its last answer.
     fn polls_span(&self, polls: Polls, fails: Span) -> Span {
         let settings = self.scenario.manager.settings;
-        let vms = self.scenario.vms.iter().filter(|other| other.on == self.vm.on).count() as u64;
-        let is_spm = self.scenario.pool.is_some_and(|pool| pool.on == self.vm.on);
+        let vms = self.scenario.vms.iter().filter(|other| other.on == self.subject.on).count() as u64;
+        let is_spm = self.scenario.pool.is_some_and(|pool| pool.on == self.subject.on);
         let grace = settings.grace + GRACE_PER_VM * vms + GRACE_OF_SPM * u64::from(is_spm);
         // One round is the pause before a poll, and the time until the poll fails.
         let round = Span::exactly(settings.poll) + Span(fails.0.max(0), fails.1.max(0));

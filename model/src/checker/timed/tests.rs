@@ -63,6 +63,7 @@ pub(super) fn setup(hosts: usize, (renewal, failure, fire): (u64, u64, u64)) -> 
         }],
         indices: Vec::new(),
         pool: None,
+        lvm: Default::default(),
         vms: Vec::new(),
         written: Vec::new(),
         finder: Default::default(),

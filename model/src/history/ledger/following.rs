@@ -199,6 +199,11 @@ impl Ledger {
                 let now = facts.now(*host, at);
                 self.host_mut(*host).restart_timing(now);
             }
+            Event::WriteAccess { host, disk, may_write } => {
+                let preempted = &mut self.host_mut(*host).preempted;
+                preempted.retain(|other| other != disk);
+                preempted.extend((!may_write).then_some(*disk));
+            }
             Event::PathChanged { host, disk, state } => {
                 let HostLedger { closed_paths: closed, revoked, .. } = self.host_mut(*host);
                 revoked.retain(|path| path != disk);

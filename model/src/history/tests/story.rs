@@ -83,6 +83,7 @@ pub(super) fn two_hosts() -> Setup {
         }],
         indices: Vec::new(),
         pool: None,
+        lvm: Default::default(),
         vms: Vec::new(),
         written: Vec::new(),
         finder: Default::default(),

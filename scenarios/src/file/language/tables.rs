@@ -6,6 +6,7 @@ use super::Kind::{
 };
 use super::Missing::{Follows, Is, Means, Required};
 use super::{FAULT, Kind, Missing, OPEN, Row, Section};
+use crate::file::lvm::{GROUPS_MAX, VOLUMES_MAX};
 use model::setup::{DISKS_MAX, HOSTS_MAX, LOCKSPACES_MAX, RESOURCES_MAX, VMS_MAX};
 
 /// Builds sections. Each has its name, the paths of its tables, and its rows.
@@ -23,6 +24,8 @@ pub(super) const VM: Kind = Text("name of a VM");
 pub(super) const ANY: Kind = Number(0, OPEN);
 pub(super) const NO: Missing = Is("false");
 pub(super) const FIRST_LOCKSPACE: Missing = Follows("the first lockspace", "\"LS\"");
+pub(super) const GROUP: Kind = Text("name of a volume group");
+pub(super) const FIRST_GROUP: Missing = Follows("the first group", "\"vg0\"");
 const FIRST_HOST: Missing = Follows("the first host", "\"A\"");
 const FIRST_STORAGE: Missing = Follows("the first storage", "\"SD1\"");
 const NONE: Missing = Means("none");
@@ -77,6 +80,10 @@ pub static SECTIONS: &[Section] = sections! {
         "pool": Table("pool"), Means("no pool");
         /// A manager that itself runs in a VM.
         "hosted_engine": Table("hosted_engine"), Means("the manager runs outside the cluster");
+        /// A shared volume group of LVM, in place of lockspaces and resources.
+        "volume_group": Tables("volume_group", GROUPS_MAX), NONE;
+        /// A logical volume of such a group.
+        "volume": Tables("volume", VOLUMES_MAX), NONE;
         /// The length of a run, and its engine.
         "run": Table("run"), USUAL;
         /// The result that a gate expects.
@@ -392,6 +399,48 @@ pub static SECTIONS: &[Section] = sections! {
             ("kill", "The VM goes on when its storage returns, but is ended if it was stopped for more than 8 times \
                 the io_timeout."),
         ]), Is("\"auto\"");
+    }
+    "volume-group" in ["volume_group"] {
+        /// The name of the group. Its lockspace is `lvm_` and this name.
+        "name": Name(44), Follows("`vg0`, `vg1` and so on", "\"vg0\"");
+        /// The storage that has the group's locks and its metadata.
+        "storage": STORAGE, FIRST_STORAGE;
+        /// The choices of `vgchange --setlockargs`, with commas between them. `persist`: hosts fence each other by
+        /// persistent reservations. `notimeout`: the locks of a failed host do not expire. `nowatchdog`, only with
+        /// `notimeout`: a host that has lost its storage is not reset. `caw`: compare-and-write leases. Each of them
+        /// needs sanlock 5.
+        "lock_args": Text("words with commas between them"), Is("\"\"");
+        /// Whether `lvmlockctl_kill_command` is set. When sanlock runs the kill path, the command makes the volumes
+        /// unwritable as soon as their writes have ended, and lvmlockd drops the locks. Without it, the volumes stay
+        /// active.
+        "kill_command": Flag, NO;
+        /// How long the kill command takes, apart from its wait for writes.
+        "kill_command_takes": Duration, Is("\"1s..5s\"");
+        /// Whether lvmlockd runs with `--adopt 1`, so that it takes over the locks of an lvmlockd that was killed.
+        "adopt": Flag, NO;
+        /// Whether the group has the global lock. At most one group has it.
+        "global_lock": Flag, Follows("true in the first group", "true");
+        /// The pause between two random commands of each host: it activates, converts, migrates, deactivates, creates
+        /// and removes volumes, and lists, changes and stops the group.
+        "commands": Duration, Means("no random commands");
+    }
+    "volume" in ["volume"] {
+        /// The name of the volume.
+        "name": Name(48), Follows("`lv0`, `lv1` and so on", "\"lv0\"");
+        /// Its group.
+        "group": GROUP, FIRST_GROUP;
+        /// The storage that has its data.
+        "storage": STORAGE, Follows("that of its group", "\"SD1\"");
+        /// The host that activates the volume first, exclusively. A host writes to each active volume every few seconds.
+        "on": HOST, Means("only events and random commands activate it");
+        /// The hosts that take the volume over. From its first activation on, each of them tries to activate it
+        /// exclusively, again and again, and relies on the lock alone.
+        "standby": List("labels of hosts"), Means("no host takes it over");
+        /// Whether the volume exists at the start. If not, `create-volume` creates it.
+        "exists": Flag, Is("true");
+        /// For how long no host may be able to use the volume, neither shorter nor longer, as in
+        /// `"takeover + lvchange"`. A run that misses this violates the property I-ACTIVE.
+        "active_within": DurationOrFormula, Means("any time");
     }
     "manager" in ["manager"] {
         /// Whether the manager starts VMs. With `false`, only events start them.

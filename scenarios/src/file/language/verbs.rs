@@ -35,6 +35,7 @@ pub enum Group {
     Vms,
     Pool,
     HostedEngine,
+    Lvm,
 }
 
 /// Whether an event must have the key `host`.
@@ -71,7 +72,8 @@ pub fn verbs() -> &'static [Verb] {
     static ALL: LazyLock<Vec<Verb>> = LazyLock::new(|| {
         let timed = Fault::ALL.iter().filter(|fault| fault.trigger() == Trigger::Timed);
         let others = timed.filter(|fault| VERBS.iter().all(|verb| verb.name != fault.id())).map(|fault| {
-            let host = if *fault == Fault::CutAll { HostKey::Needless } else { HostKey::Needed };
+            let host =
+                if matches!(fault, Fault::CutAll | Fault::KeysForgotten) { HostKey::Needless } else { HostKey::Needed };
             Verb { name: fault.id(), group: Group::Faults, host, meaning: fault.words(), shared: &[], own: &[] }
         });
         VERBS.iter().copied().chain(others).collect()
@@ -116,6 +118,14 @@ const RESOURCE: &[Row] = rows! {
 const VM: &[Row] = rows! {
     /// The VM.
     "vm": tables::VM, Follows("the first VM", "\"vm1\"");
+};
+const GROUP: &[Row] = rows! {
+    /// The volume group.
+    "group": tables::GROUP, tables::FIRST_GROUP;
+};
+const VOLUME: &[Row] = rows! {
+    /// The volume, as `db` or `vg0/db`.
+    "volume": Text("name of a volume"), Follows("the first volume", "\"lv0\"");
 };
 const PART: &[Row] = rows! {
     /// The part of the host.
@@ -524,6 +534,43 @@ const VERBS: &[Verb] = verbs! {
             /// The generation that the volume must have.
             "generation": Number(0, GENERATIONS - 1), Is("0");
         }
+    }
+    Lvm {
+        /// `lvchange -aey`: the host activates the volume exclusively, or converts its lock to exclusive.
+        "activate": Needed [VOLUME] {}
+        /// `lvchange -asy`: the host activates the volume shared, or converts its lock to shared.
+        "activate-shared": OrAll [VOLUME] {}
+        /// `lvchange -an`: the host deactivates the volume, and gives up its lock.
+        "deactivate": OrAll [VOLUME] {}
+        /// A live migration, as Incus does it: the host converts to shared, the target activates shared, after `lasts`
+        /// the host deactivates, and the target converts to exclusive. If the target cannot activate the volume, the
+        /// host converts back.
+        "migrate-volume": Needed [VOLUME] {
+            /// The target.
+            "to": HOST, Required;
+        }
+        /// `lvcreate`: the host creates the volume, and activates it exclusively.
+        "create-volume": Needed [VOLUME] {}
+        /// `lvremove`: the host locks the volume exclusively, deactivates it, and removes it.
+        "remove-volume": Needed [VOLUME] {}
+        /// `vgchange --lockstart`: the host starts the group, even if volumes are still active there. Without this
+        /// event, a host starts a group only while none of its volumes is active.
+        "start-group": OrAll [GROUP] {}
+        /// `vgchange --lockstop`: the host stops the group, unless a volume is active. It stays stopped until
+        /// `start-group` or a boot.
+        "stop-group": OrAll [GROUP] {}
+        /// `lvmlockctl --drop`: the host gives up all locks of the group, even those of active volumes.
+        "drop-group": Needed [GROUP] {}
+        /// `vgs`: the host reads the metadata under shared locks, or without them if it cannot get them.
+        "list-group": OrAll [GROUP] {}
+        /// The host changes the metadata of the group, as `vgchange --addtag` does.
+        "change-group": OrAll [GROUP] {}
+        /// `vgextend`: the host changes the metadata, and needs the global lock for that.
+        "extend-group": OrAll [GROUP] {}
+        /// `vgremove`: the host removes the group, unless another host has started it. A global lock in it is lost.
+        "remove-group": Needed [GROUP] {}
+        /// `lvmlockctl --gl-enable`: from now on, this group has the global lock.
+        "enable-global-lock": Needless [GROUP] {}
     }
     HostedEngine {
         /// For `lasts`, no agent starts or stops the manager's VM.

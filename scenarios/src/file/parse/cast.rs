@@ -5,6 +5,7 @@
 
 use super::{Read, areas};
 use crate::file::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
+use crate::file::lvm::LvmPlan;
 use crate::file::pool::{HostedPlan, PoolPlan};
 use crate::file::random::Range;
 use crate::file::reader::{Names, Reader};
@@ -26,6 +27,7 @@ pub(super) struct Plans<'a> {
     pub(super) vms: &'a [VmPlan],
     pub(super) pool: Option<PoolPlan>,
     pub(super) hosted: Option<HostedPlan>,
+    pub(super) lvm: &'a LvmPlan,
 }
 
 /// The names to which an event can refer. The other files of this folder add the methods that read events.

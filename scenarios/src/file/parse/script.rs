@@ -183,6 +183,14 @@ impl Cast<'_> {
         if self.vms.len() == 0 && command.fault().is_some_and(Fault::is_about_vms) {
             return Err(table.error(verb_at, "do", "a [[vm]] in the file for this", "none"));
         }
+        if self.plans.lvm.is_empty() && command.fault().is_some_and(Fault::is_about_lvm) {
+            return Err(table.error(verb_at, "do", "a [[volume_group]] in the file for this", "none"));
+        }
+        let groups = self.plans.lvm.groups.len();
+        if let Some(process) = command.client().filter(|process| *process < groups) {
+            let expected = format!("{groups} or more, for lvmlockd has a number for each [[volume_group]]");
+            return Err(table.error(verb_at, "process", expected, process));
+        }
         if command.client().is_some_and(|process| process < self.vms.len()) {
             let expected = format!("process = {} or more, for each [[vm]] has a number", self.vms.len());
             return Err(table.error(verb_at, "do", expected, format!("{word:?} for a VM")));
@@ -317,6 +325,7 @@ impl Cast<'_> {
             _ => match verb.group {
                 Group::Clients | Group::Administrators => self.request_of_keys(table, verb, host)?,
                 Group::Pool => self.read_pool_command(table, word)?,
+                Group::Lvm => self.read_lvm_command(table, word, host)?,
                 Group::HostedEngine => self.read_hosted_command(table, word)?,
                 Group::Vms => {
                     let to = if word == "migrate-vm" { self.read_host(table, "to")? } else { None };

@@ -40,7 +40,9 @@ pub(crate) struct HostClients {
     pub(crate) index: Entry,
     /// Whether the administrator still has to rebuild the first index in the liveness phase.
     pub(crate) rebuilds: bool,
-    /// One for each lockspace of the host, in the order of its setup.
+    /// Whether LVM has work on the host.
+    pub(crate) runs_lvm: bool,
+    /// One for each lockspace of the host, in the order of its setup. None if lvmlockd joins them.
     pub(crate) members: Vec<Member>,
     /// The slots, by process number.
     pub(crate) clients: Vec<Client>,
@@ -60,6 +62,7 @@ impl Clients {
             let members = plan
                 .memberships
                 .iter()
+                .filter(|_| case.setup.lvm.is_empty())
                 .map(|member| Member::new(queue.entry(QueuedStep::Agent(host, member.lockspace))))
                 .collect();
             let clients = (0..processes.max(scripted)).map(|number| {
@@ -73,6 +76,7 @@ impl Clients {
                 inquire: queue.entry(QueuedStep::Inquire(host)),
                 index: queue.entry(QueuedStep::Index(host)),
                 rebuilds: false,
+                runs_lvm: !case.setup.lvm.is_empty(),
             }
         });
         Clients {
@@ -242,7 +246,7 @@ pub(crate) fn all_are_idle(cx: &Context<'_, impl HasClients>) -> bool {
     let clients_are_idle = |host: &HostClients| host.clients.iter().all(|client| client.is_idle());
     let will_join = |member: &Member| cx.queue.due(member.entry).is_some();
     let agent_is_idle = |host: &HostClients| host.members.iter().all(|member| member.is_idle() && !will_join(member));
-    present_hosts(cx).all(|host| clients_are_idle(host) && agent_is_idle(host) && !host.rebuilds)
+    present_hosts(cx).all(|host| clients_are_idle(host) && agent_is_idle(host) && !host.rebuilds && !host.runs_lvm)
 }
 
 /// Returns the clients and agents of all hosts, except the one that stays away in the liveness phase.

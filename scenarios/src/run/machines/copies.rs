@@ -142,7 +142,9 @@ impl CopyState {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Write {
     pub(super) host: Host,
-    pub(super) process: Process,
+    /// The copy that waits for the write. `None`: it is a ghost, or a write to a volume.
+    pub(super) process: Option<Process>,
+    pub(super) disk: DiskId,
     /// The next step of the write.
     pub(super) entry: Entry,
     pub(super) issued: Instant,
@@ -183,8 +185,8 @@ impl Machines {
             outbox: Vec::new(),
             copies: hosts.map(|host| (0..scenario.vms.len()).map(|vm| copy(host, vm, queue)).collect()).collect(),
             writes: BTreeMap::new(),
-            // Only guests and agents need these times, so a run without machines draws none.
-            gives_up: match scenario.vms.is_empty() {
+            // Only guests, agents and volumes need these times, so a run without them draws none.
+            gives_up: match scenario.vms.is_empty() && scenario.lvm.is_empty() {
                 true => Vec::new(),
                 false => scenario.storages.iter().map(|storage| dice.within(storage.gives_up)).collect(),
             },

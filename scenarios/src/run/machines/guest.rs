@@ -1,4 +1,5 @@
-//! The writes of *guests*, the systems that run in virtual machines. A write that fails stops its machine.
+//! The writes of *guests*, the systems that run in virtual machines. A write that fails stops its machine. Writes to
+//! the volumes of LVM take the same steps.
 //!
 //! A write *lands* when it is durably on disk. A *ghost* write is one whose host has gone down. A *copy* is a machine's
 //! process on one host. Its `Process` number is the index of the machine. `cx` is the run in progress. `cx.act` carries
@@ -23,25 +24,39 @@ pub(crate) fn on_write_issued(cx: &mut Context<'_, impl HasMachines>, host: Host
     let copy = cx.actors.machines_mut().copy(host, process);
     let first = copy.writes == 0;
     copy.writes += 1;
+    let disk = cx.case.setup.vms[usize::from(process.0)].place.disk;
+    follow_write(cx, host, Some(process), disk, write, first);
+}
+
+/// Notes a write of a copy, or (`None`) to a volume, and schedules its first step. `first`: no other write of the same
+/// writer is in flight.
+pub(crate) fn follow_write(
+    cx: &mut Context<'_, impl HasMachines>,
+    host: Host,
+    process: Option<Process>,
+    disk: DiskId,
+    write: u64,
+    first: bool,
+) {
     let pause = cx.dice.vms.within(cx.case.scenario.latency);
     let entry = cx.schedule_once(QueuedStep::Vm(VmStep::Io(write)), cx.now.after_micros(pause));
     let issued = cx.now;
     cx.actors
         .machines_mut()
         .writes
-        .insert(write, Write { host, process, entry, issued, first, landed: false, ghost: false });
+        .insert(write, Write { host, process, disk, entry, issued, first, landed: false, ghost: false });
 }
 
 /// Schedules the write of a guest whose host has gone down. The write lands soon or never.
 pub(crate) fn on_ghost_write(cx: &mut Context<'_, impl HasMachines>, host: Host, write: u64) {
     let pause = cx.dice.vms.within(Range::millis(0, 900));
     let entry = cx.schedule_once(QueuedStep::Vm(VmStep::Io(write)), cx.now.after_micros(pause));
-    // The process is gone, so its number is only a stand-in.
-    let (process, issued) = (Process(0), cx.now);
+    // No ghost waits for its disk, so this one is only a stand-in.
+    let (process, disk, issued) = (None, DiskId(0), cx.now);
     cx.actors
         .machines_mut()
         .writes
-        .insert(write, Write { host, process, entry, issued, first: false, landed: false, ghost: true });
+        .insert(write, Write { host, process, disk, entry, issued, first: false, landed: false, ghost: true });
 }
 
 /// Takes the next step of a guest's write: it lands, and in a second step it is answered. A ghost write lands or is
@@ -69,6 +84,11 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, number:
             let pause = cx.dice.vms.within(cx.case.scenario.latency);
             cx.schedule(entry, cx.now.after_micros(pause));
         }
+        // The ghost of a write to a volume has not passed its path, or the disk refuses it.
+        Err(Illegal::Disk(_)) if write.ghost => match cx.act(Action::GuestLost { host, write: number }) {
+            Ok(()) => on_write_ended(cx, number, write, false),
+            Err(illegal) => cx.retry_if_refused(entry, host, Err(illegal)),
+        },
         Err(Illegal::Disk(sim_disk::Illegal::PathHung)) if cx.now < fails_at(cx, &write) => {
             cx.schedule(entry, next_try.min(fails_at(cx, &write)))
         }
@@ -83,13 +103,13 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, number:
 
 /// Returns when a write fails if it does not reach the storage.
 fn fails_at(cx: &Context<'_, impl HasMachines>, write: &Write) -> Instant {
-    let storage = usize::from(cx.case.setup.vms[usize::from(write.process.0)].place.disk.0);
+    let storage = usize::from(write.disk.0);
     let from = match cx.case.scenario.storages[storage].kind {
         StorageKind::Hard => return Instant::NEVER,
         // NFS counts for each write. The first one stands for those that were in flight when the path was lost.
         StorageKind::Nfs if !write.first => write.issued,
         StorageKind::Nfs | StorageKind::Multipath => {
-            cx.run_sink.cut_since(write.host, DiskId(storage as u8)).unwrap_or(write.issued)
+            cx.run_sink.cut_since(write.host, write.disk).unwrap_or(write.issued)
         }
     };
     from.after_micros(cx.actors.machines().gives_up[storage])
@@ -101,10 +121,7 @@ fn fails_at(cx: &Context<'_, impl HasMachines>, write: &Write) -> Instant {
 fn on_write_ended(cx: &mut Context<'_, impl HasMachines>, number: u64, write: Write, failed: bool) {
     cx.queue.remove(write.entry);
     cx.actors.machines_mut().writes.remove(&number);
-    if write.ghost {
-        return;
-    }
-    let Write { host, process, .. } = write;
+    let Write { host, process: Some(process), .. } = write else { return };
     let copy = cx.actors.machines_mut().copy(host, process);
     copy.writes -= 1;
     let (next, state, drained) = (copy.next, copy.state, copy.writes == 0);

@@ -89,10 +89,9 @@ fn next_action(cx: &mut Context<'_, impl HasMachines>, entry: Entry, host: Host,
 /// Forgets the virtual machines of a host that has gone down, and their writes. The world reports separately which
 /// writes may still land.
 pub(crate) fn on_host_down(cx: &mut Context<'_, impl HasMachines>, host: Host) {
-    if cx.case.setup.vms.is_empty() {
-        return;
+    if !cx.case.setup.vms.is_empty() {
+        agent::on_host_down(cx, host);
     }
-    agent::on_host_down(cx, host);
     for vm in 0..cx.case.setup.vms.len() {
         libvirt::forget_copy(cx, host, Process(vm as u16));
     }

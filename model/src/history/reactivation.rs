@@ -1,0 +1,101 @@
+//! I-ACTIVE: how long no host can use a logical volume.
+//!
+//! A host *serves* a volume while the volume is active there, the host is not paused, and its writes reach the disk.
+//! The volume is *down* from the moment at which its last host stops serving it. The setup states the range in which
+//! a host must have activated it again (`back`). If the old host can serve it again, only the upper end applies.
+
+use super::facts::Facts;
+use super::kinds::{Kind, Kinds};
+use super::symptom::Symptom;
+use super::violation::{Verdict, Violation};
+use crate::event::Event;
+use crate::instant::Instant;
+use crate::lvm::LvmStep;
+use crate::outage::Outages;
+use crate::setup::{Host, ResourceIx, Setup};
+use sim_disk::PathId;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The tests of wdmd only show that time passes.
+pub(super) const EVENTS: Kinds = Kinds::of(&[
+    Kind::Lvm,
+    Kind::WriteAccess,
+    Kind::PathChanged,
+    Kind::Stalled,
+    Kind::Resumed,
+    Kind::Down,
+    Kind::Tested,
+]);
+
+/// The state of the volumes whose scenario limits their time out of use.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Reactivation {
+    /// Those volumes.
+    judged: Vec<ResourceIx>,
+    /// The hosts on which each is active.
+    active: BTreeSet<(ResourceIx, Host)>,
+    /// Since when each volume is down, or `None` while it is served. A volume that was never active is missing.
+    down: BTreeMap<ResourceIx, Option<Instant>>,
+    outages: Outages,
+}
+
+impl Reactivation {
+    pub(super) fn new(setup: &Setup) -> Reactivation {
+        let judged = setup.lvm.all_locks().filter(|lock| setup.lvm.lock(*lock).back.is_some());
+        Reactivation { judged: judged.collect(), ..Reactivation::default() }
+    }
+
+    #[inline]
+    pub(super) fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Verdict {
+        let is_relevant = || EVENTS.contains(Kind::of(event));
+        if self.judged.is_empty() || !is_relevant() { Ok(()) } else { self.follow(at, event, facts) }
+    }
+
+    /// Follows which hosts serve each volume, and checks the time of each volume that is down or has just come back.
+    fn follow(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Verdict {
+        self.outages.on_event(at, event);
+        let mut activated = None;
+        match *event {
+            Event::Lvm { host, step: LvmStep::Open { lock, .. } } => {
+                activated = self.active.insert((lock, host)).then_some(lock);
+            }
+            Event::Lvm { host, step: LvmStep::Close { lock } } => drop(self.active.remove(&(lock, host))),
+            Event::Down { host, .. } => self.active.retain(|(_, on)| *on != host),
+            _ => {}
+        }
+        let mut verdict = Ok(());
+        for &lock in &self.judged {
+            let disk = facts.setup.lvm.lock(lock).place.disk;
+            let serves = |host: Host| {
+                self.outages.since(host, disk).is_none() && facts.disks[usize::from(disk.0)].may_write(PathId(host.0))
+            };
+            let is_served = self.active.iter().any(|(of, host)| *of == lock && serves(*host));
+            let before = self.down.get(&lock).copied();
+            if let Some(Some(since)) = before {
+                verdict = verdict.and(check_time(since, at, lock, activated == Some(lock), facts));
+            }
+            match (is_served, before) {
+                (true, _) => drop(self.down.insert(lock, None)),
+                (false, Some(None)) => drop(self.down.insert(lock, Some(at))),
+                (false, _) => {}
+            }
+        }
+        verdict
+    }
+}
+
+/// Checks that a volume that went down at `since` has not been down for too long at `at`. If it `is_activated`, also
+/// checks that this is not too early.
+fn check_time(since: Instant, at: Instant, lock: ResourceIx, is_activated: bool, facts: &Facts<'_>) -> Verdict {
+    let volume = facts.setup.lvm.lock(lock);
+    let Some((least, most)) = volume.back else { return Ok(()) };
+    let lasted = at.micros_since(since);
+    if lasted > most || is_activated && lasted < least {
+        let [lasted, least, most] = [lasted, least, most].map(|micros| micros / 1_000_000);
+        let subject = volume.subject();
+        let what =
+            format!("no host could use {subject} for {lasted} s, and one was to have it after {least} s to {most} s");
+        return Err(Violation::new(Symptom::WrongTimeInactive, at, &[], what).about(lock).into());
+    }
+    Ok(())
+}

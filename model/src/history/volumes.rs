@@ -1,0 +1,90 @@
+//! I-LV and I-VG: no write reaches a volume, or the metadata of a group, after another host has opened it.
+//!
+//! These invariants judge by what lands. A host that is fenced, or has lost its path, may go on believing that it has a
+//! volume. That does no harm until one of its writes arrives. A *use* is what a host has open, or a write in flight. It
+//! is *superseded* when another host opens the same thing, unless both share it.
+
+use super::facts::Facts;
+use super::kinds::{Kind, Kinds};
+use super::symptom::Symptom;
+use super::violation::{Verdict, Violation};
+use crate::event::Event;
+use crate::instant::Instant;
+use crate::lvm::{LvmStep, WriteStage};
+use crate::setup::{Host, LockKind, ResourceIx};
+use lease_core::api::Mode;
+
+pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::Lvm, Kind::VolumeWrite, Kind::GuestLost, Kind::Down]);
+
+/// The uses of all volumes and metadata.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Volumes(Vec<Use>);
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+struct Use {
+    host: Host,
+    lock: ResourceIx,
+    mode: Mode,
+    /// The number of the write. `None`: the host has the volume or the metadata open.
+    write: Option<u64>,
+    /// The first host that has superseded the use, and when.
+    superseded: Option<(Host, Instant)>,
+}
+
+impl Volumes {
+    /// Follows the uses, and checks each write that lands.
+    pub(super) fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Verdict {
+        match *event {
+            Event::Lvm { host, step: LvmStep::Open { lock, mode } } => self.open(at, host, lock, mode),
+            Event::Lvm { host, step: LvmStep::Close { lock } } => self.0.retain(|it| !it.is_open(host, lock)),
+            Event::Down { host, .. } => self.0.retain(|it| it.host != host || it.write.is_some()),
+            Event::VolumeWrite { host, lock, write, stage: WriteStage::Issued } => {
+                let open = self.0.iter().find(|it| it.is_open(host, lock)).copied();
+                self.0.extend(open.map(|open| Use { write: Some(write), ..open }));
+            }
+            Event::VolumeWrite { write, .. } | Event::GuestLost { write, .. } => {
+                let Some(index) = self.0.iter().position(|it| it.write == Some(write)) else { return Ok(()) };
+                let ended = self.0.remove(index);
+                if let (Event::VolumeWrite { stage: WriteStage::Landed, .. }, Some(by)) = (event, ended.superseded) {
+                    return Err(two_writers(at, ended, by, facts).into());
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Notes that a host opens something or changes its mode, and supersedes the uses of other hosts that conflict.
+    fn open(&mut self, at: Instant, host: Host, lock: ResourceIx, mode: Mode) {
+        let was_open = self.0.iter().any(|it| it.is_open(host, lock));
+        for other in self.0.iter_mut().filter(|it| it.lock == lock) {
+            if other.host == host {
+                other.mode = mode;
+            } else if (other.mode, mode) != (Mode::Shared, Mode::Shared) {
+                other.superseded.get_or_insert((host, at));
+            }
+        }
+        if !was_open {
+            self.0.push(Use { host, lock, mode, write: None, superseded: None });
+        }
+    }
+}
+
+impl Use {
+    fn is_open(&self, host: Host, lock: ResourceIx) -> bool {
+        (self.host, self.lock, self.write) == (host, lock, None)
+    }
+}
+
+/// Returns the violation for a write that has landed although `other` has opened its target `since`.
+fn two_writers(at: Instant, write: Use, (other, since): (Host, Instant), facts: &Facts<'_>) -> Violation {
+    let lock = facts.setup.lvm.lock(write.lock);
+    let (symptom, opened) = match lock.kind {
+        LockKind::Volume => (Symptom::TwoHostsWriteVolume, "activated it"),
+        LockKind::Metadata | LockKind::Global => (Symptom::TwoCommandsChangeGroup, "began to change it"),
+    };
+    let (writer, seconds) = (facts.label(write.host), at.micros_since(since) / 1_000_000);
+    let what =
+        format!("a write of {writer} reaches {} {seconds} s after {} {opened}", lock.subject(), facts.label(other));
+    Violation::new(symptom, at, &[write.host, other], what).by(write.host).about(write.lock)
+}

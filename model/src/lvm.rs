@@ -1,0 +1,144 @@
+//! Shared LVM: what hosts do with the volumes of a group, and the commands by which they do it.
+//!
+//! A *group* (volume group) has a lockspace, and each of its *locks* is a resource there: the global lock, the lock of
+//! the group's metadata, and one for each volume. A host *opens* what a lock protects: it activates a volume, or a
+//! command begins to change the metadata. What is open stays writable until it is closed or the host goes down,
+//! whatever happens to lvmlockd and sanlock.
+//!
+//! [`Lvmlockd`] decides what a command asks of sanlock. The world only knows the [`LvmStep`]s that follow from it.
+
+mod lvmlockd;
+
+pub use lvmlockd::{Call, GroupState, Lvmlockd};
+
+use crate::setup::{ResourceIx, Setup};
+use lease_core::api::{DiskId, Mode};
+use lease_core::numbers::{Generation, HostId};
+use sim_disk::Key;
+
+/// Returns the key of a host's persistent reservation: a fixed prefix, 24 bits of its generation, and its host id.
+pub const fn key_of(host_id: HostId, generation: Generation) -> Key {
+    Key(0x1000_0000_0000_0000 | (generation.0 & 0xff_ffff) << 16 | host_id.0 & 0xffff)
+}
+
+/// Something that LVM does on a host, apart from its requests to sanlock.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[non_exhaustive]
+pub enum LvmStep {
+    /// The host opens what a lock protects, or changes the mode in which that is open.
+    Open { lock: ResourceIx, mode: Mode },
+    /// The host closes it. This is possible only after its writes have ended.
+    Close { lock: ResourceIx },
+    /// A write to what is open begins. It goes on like the write of a guest.
+    Write { lock: ResourceIx },
+    /// The host registers this key with a disk, in place of its earlier one.
+    Register { disk: DiskId, key: Key },
+    /// The host removes this key from a disk, if it is there, and the disk aborts the writes of its owner.
+    Preempt { disk: DiskId, key: Key },
+    /// A command ends. This changes nothing, and explains a run.
+    End { command: LvmCommand, outcome: Outcome },
+}
+
+/// How far a write to a volume or to the metadata of a group has come.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[non_exhaustive]
+pub enum WriteStage {
+    Issued,
+    Landed,
+    /// The writer has learnt that the write is done.
+    Done,
+    /// The writer has received an error. The write may have landed before.
+    Failed,
+}
+
+/// A command of an administrator or of a program that manages volumes.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct LvmCommand {
+    pub verb: LvmVerb,
+    /// The lock of the volume. For a command about a whole group, the lock of its metadata.
+    pub lock: ResourceIx,
+}
+
+impl LvmCommand {
+    /// Returns the command as a person types it: `lvchange -aey vg0/db`.
+    pub fn words(&self, setup: &Setup) -> String {
+        format!("{} {}", self.verb.words(), setup.lvm.lock(self.lock).name)
+    }
+}
+
+/// Defines an enum whose values each have a name in traces, and words for people.
+macro_rules! named {
+    ($(#[$about:meta])* $Enum:ident { $( $(#[$doc:meta])* $Value:ident $name:literal $words:literal; )* }) => {
+        $(#[$about])*
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+        #[non_exhaustive]
+        pub enum $Enum { $( $(#[$doc])* $Value, )* }
+
+        impl $Enum {
+            /// All values, with their names in traces.
+            pub const ALL: &'static [(&'static str, $Enum)] = &[ $( ($name, $Enum::$Value), )* ];
+
+            pub const fn name(self) -> &'static str {
+                match self { $( $Enum::$Value => $name, )* }
+            }
+
+            pub const fn words(self) -> &'static str {
+                match self { $( $Enum::$Value => $words, )* }
+            }
+        }
+    };
+}
+
+named! {
+    /// What a command does. Its words are those of the command line.
+    LvmVerb {
+        /// Joins the lockspace of a group.
+        Start "start-group" "vgchange --lockstart";
+        /// A new lvmlockd takes over the lockspace and the locks that its predecessor has left.
+        Adopt "adopt-group" "lvmlockd --adopt 1 for";
+        /// Leaves the lockspace, unless a volume is active.
+        Stop "stop-group" "vgchange --lockstop";
+        /// Gives up all locks and leaves the lockspace, even if volumes are active.
+        Drop "drop-group" "lvmlockctl --drop";
+        /// The kill command: makes all volumes unwritable, and then drops the locks.
+        Kill "kill-group" "lvmlockctl --kill";
+        /// Changes the metadata of the group.
+        Change "change-group" "vgchange --addtag tag";
+        /// Reads the metadata.
+        List "list-group" "vgs";
+        /// Adds a disk, which needs the global lock.
+        Extend "extend-group" "vgextend";
+        RemoveGroup "remove-group" "vgremove";
+        /// Activates a volume exclusively, or converts its lock to exclusive.
+        Activate "activate" "lvchange -aey";
+        /// Activates a volume shared, or converts its lock to shared.
+        Share "activate-shared" "lvchange -asy";
+        Deactivate "deactivate" "lvchange -an";
+        /// Creates a volume, and activates it exclusively.
+        Create "create-volume" "lvcreate";
+        Remove "remove-volume" "lvremove";
+    }
+}
+
+named! {
+    /// How a command has ended.
+    Outcome {
+        Done "done" "is done";
+        LockedByOther "locked" "fails: another host has the lock";
+        NotStarted "not-started" "fails: the lockspace of the group is not started";
+        StorageFailed "storage-failed" "fails: the storage cannot be used";
+        /// sanlock has given the lockspace up, or has run the kill path for it.
+        LockspaceLost "lockspace-lost" "fails: the lockspace is lost";
+        Orphan "orphan" "fails: an earlier lvmlockd has left the lock as an orphan";
+        AlreadyJoined "already-joined" "fails: an earlier lvmlockd has left the lockspace joined";
+        HostIdBusy "host-id-busy" "fails: the host id is in use";
+        NoSanlock "no-sanlock" "fails: lvmlockd has no connection to sanlock";
+        NoLvmlockd "no-lvmlockd" "fails: lvmlockd does not run";
+        FencingFailed "fencing-failed" "fails: the key of the lock's owner could not be removed";
+        NoGlobalLock "no-global-lock" "fails: no started group has the global lock";
+        VolumeActive "volume-active" "fails: a volume of the group is active";
+        HostsActive "hosts-active" "fails: other hosts have started the group";
+        /// Any other refusal of sanlock.
+        Refused "refused" "fails: sanlock reports an error";
+    }
+}

@@ -1,0 +1,274 @@
+//! Chooses the commands of each host: those of the script, and those of the programs and people that use LVM.
+//!
+//! By itself, a host starts its groups, activates its volumes, tries to take over those for which it stands by, and runs
+//! random commands. It is careful: it stops and starts a group only while none of its volumes is active there. In the
+//! *liveness phase*, after all faults are healed, each host deactivates its volumes, and each lock must be acquired
+//! once. An administrator then reboots a host that only a reboot helps.
+//!
+//! `cx` is the run in progress. A *job* is a command that waits for its turn.
+
+use super::services;
+use super::state::{HasLvm, Job, Migration, of_host, wake};
+use crate::file::lvm::{LvmOrder, LvmPlan};
+use crate::file::random::Range;
+use crate::run::clients::state::{end_when_idle, note_grant};
+use crate::run::context::{Context, Phase};
+use crate::run::hosts;
+use crate::run::steps::Undo;
+use lease_core::api::Mode;
+use model::Illegal;
+use model::lvm::{GroupState, LvmCommand, LvmVerb, Outcome};
+use model::setup::{Host, LockKind, LockspaceIx, ResourceIx};
+
+/// How long both hosts have a volume in a migration, unless its event says so.
+const MIGRATION: Range = Range::secs(2, 20);
+/// The shortest pause before a host looks for a command again, in microseconds. It keeps time advancing.
+const PAUSE_MIN: u64 = 100_000;
+
+/// Queues the command of a scripted event. `lasts` is its duration, in microseconds.
+pub(crate) fn obey(
+    cx: &mut Context<'_, impl HasLvm>,
+    host: Host,
+    order: LvmOrder,
+    lasts: Option<u64>,
+) -> Result<(), Illegal> {
+    let job = match order {
+        LvmOrder::EnableGlobalLock(group) => {
+            cx.actors.lvm_mut().global = Some(ResourceIx(LvmPlan::global_lock(group)));
+            return Ok(());
+        }
+        LvmOrder::Run(verb, lock) => Job::of(verb, ResourceIx(lock)),
+        LvmOrder::Migrate { lock, to } => migration(cx, ResourceIx(lock), host, Host(to), lasts),
+    };
+    if let LvmVerb::Start | LvmVerb::Stop = job.command.verb {
+        let group = cx.case.setup.resource(job.command.lock).lockspace;
+        of_host(cx, host).stays_stopped[usize::from(group.0)] = job.command.verb == LvmVerb::Stop;
+    }
+    queue(cx, host, job)
+}
+
+/// Returns the first job of a migration.
+fn migration(cx: &mut Context<'_, impl HasLvm>, lock: ResourceIx, from: Host, to: Host, lasts: Option<u64>) -> Job {
+    let lasts = lasts.unwrap_or_else(|| cx.dice.lvm.within(MIGRATION));
+    Job { migration: Some(Migration { from, to, lasts }), ..Job::of(LvmVerb::Share, lock) }
+}
+
+/// Queues a job on a host, unless that is off.
+fn queue(cx: &mut Context<'_, impl HasLvm>, host: Host, job: Job) -> Result<(), Illegal> {
+    if !cx.world.is_up(host) {
+        return Err(Illegal::Off);
+    }
+    of_host(cx, host).jobs.push_back(job);
+    wake(cx, host);
+    Ok(())
+}
+
+/// Begins the first job that is due, or else a command that the host chooses. If there is none, looks again later.
+pub(super) fn begin_next_command(cx: &mut Context<'_, impl HasLvm>, host: Host) {
+    let (setup, now) = (&cx.case.setup, cx.now);
+    let state = of_host(cx, host);
+    let mut job = state.jobs.iter().position(|job| job.not_before <= now).and_then(|index| state.jobs.remove(index));
+    if job.is_none() && state.looks_at <= now {
+        job = choose(cx, host);
+        pause(cx, host);
+        let is_busy = job.is_some() || !of_host(cx, host).jobs.is_empty() || cx.phase == Phase::Safety;
+        cx.actors.clients_mut().hosts[usize::from(host.0)].runs_lvm = is_busy;
+        end_when_idle(cx);
+    }
+    let lvm = cx.actors.lvm();
+    let global = lvm.global.filter(|lock| lvm.exists(*lock));
+    // LVM refuses a command about something that does not exist before it asks for a lock.
+    let fits = |job: &Job| match job.command.verb {
+        LvmVerb::Create => !lvm.exists(job.command.lock),
+        LvmVerb::Deactivate | LvmVerb::Kill => true,
+        _ => lvm.exists(job.command.lock),
+    };
+    match job.map(|job| (job, fits(&job))) {
+        Some((job, true)) => {
+            let state = of_host(cx, host);
+            state.migration = job.migration;
+            state.lvmlockd.begin(job.command, global, setup);
+            wake(cx, host);
+        }
+        Some((_, false)) => wake(cx, host),
+        None => {
+            let state = of_host(cx, host);
+            let next = state.jobs.iter().map(|job| job.not_before).fold(state.looks_at, Ord::min);
+            let entry = state.command;
+            cx.schedule(entry, next);
+        }
+    }
+}
+
+/// Lets a host wait for the workload's pause `retry` before it chooses a command.
+fn pause(cx: &mut Context<'_, impl HasLvm>, host: Host) {
+    let pause = cx.dice.lvm.within(cx.case.scenario.workload.retry).max(PAUSE_MIN);
+    of_host(cx, host).looks_at = cx.now.after_micros(pause);
+}
+
+/// Chooses what a host does of its own accord. `None`: it has nothing to do.
+fn choose(cx: &mut Context<'_, impl HasLvm>, host: Host) -> Option<Job> {
+    let (setup, heals) = (&cx.case.setup, cx.phase == Phase::Liveness);
+    let (lvm, state) = (cx.actors.lvm(), &cx.actors.lvm().hosts[usize::from(host.0)]);
+    if let Some((lock, _)) = state.lvmlockd.open().next().filter(|_| heals) {
+        return Some(Job::of(LvmVerb::Deactivate, lock));
+    }
+    let repair = |group: LockspaceIx| {
+        let metadata = setup.lvm.group(group).metadata;
+        let verb = match state.lvmlockd.state(group) {
+            _ if !state.lvmlockd.runs() || !lvm.exists(metadata) || state.lvmlockd.uses(group, setup) => return None,
+            GroupState::Stopped if heals || !state.stays_stopped[usize::from(group.0)] => LvmVerb::Start,
+            GroupState::Broken => LvmVerb::Stop,
+            GroupState::Killed => LvmVerb::Drop,
+            _ => return None,
+        };
+        Some(Job::of(verb, metadata))
+    };
+    let mut jobs = setup.lvm.all_groups().filter_map(repair).collect::<Vec<_>>();
+    let is_started = |lock: ResourceIx| state.lvmlockd.state(setup.resource(lock).lockspace) == GroupState::Started;
+    if heals {
+        jobs.extend(proofs(cx).into_iter().filter(|job| is_started(job.command.lock)));
+    } else {
+        let wanted = cx.case.scenario.lvm.locked_volumes().filter(|(lock, volume)| {
+            let was_active = lvm.was_active[usize::from(*lock)];
+            if was_active { volume.standby.contains(&host.0) } else { volume.on == Some(host.0) }
+        });
+        let is_missing = |lock: &ResourceIx| cx.world.open_mode(host, *lock).is_none() && lvm.exists(*lock);
+        let missing = wanted.map(|(lock, _)| ResourceIx(lock)).filter(is_missing).filter(|lock| is_started(*lock));
+        jobs.extend(missing.map(|lock| Job::of(LvmVerb::Activate, lock)));
+        jobs.extend(setup.lvm.all_groups().filter_map(|group| draw_command(cx, host, group)));
+        // The host tries all of them before it pauses.
+        let mut jobs = jobs.into_iter();
+        let first = jobs.next();
+        of_host(cx, host).jobs.extend(jobs);
+        return first;
+    }
+    cx.dice.lvm.one_of(&jobs)
+}
+
+/// Returns a command for each lock that no host has acquired in the liveness phase.
+fn proofs(cx: &Context<'_, impl HasLvm>) -> Vec<Job> {
+    let (setup, lvm) = (&cx.case.setup, cx.actors.lvm());
+    let missing = setup.lvm.all_locks().filter(|lock| !cx.actors.clients().is_granted[usize::from(lock.0)]);
+    let mut groups = setup.lvm.groups.iter().map(|group| group.metadata).filter(|lock| lvm.exists(*lock));
+    let any_group = groups.next();
+    missing
+        .filter_map(|lock| match setup.lvm.lock(lock).kind {
+            LockKind::Global => Some(Job::of(LvmVerb::Extend, any_group?)),
+            LockKind::Metadata => Some(Job::of(LvmVerb::Change, lock)),
+            _ => Some(Job::of(LvmVerb::Activate, lock)),
+        })
+        .collect()
+}
+
+/// Draws a random command of a host in a group, if one is due.
+fn draw_command(cx: &mut Context<'_, impl HasLvm>, host: Host, group: LockspaceIx) -> Option<Job> {
+    let (plan, now) = (&cx.case.scenario.lvm, cx.now);
+    let pause = plan.groups[usize::from(group.0)].commands?;
+    let state = of_host(cx, host);
+    if now < state.random_at[usize::from(group.0)] || state.lvmlockd.state(group) == GroupState::Stopped {
+        return None;
+    }
+    of_host(cx, host).random_at[usize::from(group.0)] = now.after_micros(cx.dice.lvm.within(pause));
+    let volumes = plan.locked_volumes().filter(|(_, volume)| volume.group == group.0).map(|(lock, _)| ResourceIx(lock));
+    let (volume, draw) = (cx.dice.lvm.one_of(&volumes.collect::<Vec<_>>()), cx.dice.lvm.below(16));
+    let Some(lock) = volume.filter(|_| draw >= 5) else {
+        let verbs = [LvmVerb::List, LvmVerb::Change, LvmVerb::Change, LvmVerb::Extend, LvmVerb::Stop];
+        return Some(Job::of(verbs[draw as usize % verbs.len()], cx.case.setup.lvm.group(group).metadata));
+    };
+    let others = cx.world.hosts().filter(|other| *other != host).collect::<Vec<_>>();
+    let verb = match (cx.world.open_mode(host, lock), draw) {
+        _ if !cx.actors.lvm().exists(lock) => LvmVerb::Create,
+        (_, 5) => LvmVerb::Remove,
+        (Some(Mode::Exclusive), 6..10) if !others.is_empty() => {
+            let to = cx.dice.lvm.one_of(&others)?;
+            return Some(migration(cx, lock, host, to, None));
+        }
+        (Some(_), 12..) => LvmVerb::Deactivate,
+        (Some(Mode::Exclusive), _) | (None, 12..) => LvmVerb::Share,
+        _ => LvmVerb::Activate,
+    };
+    Some(Job::of(verb, lock))
+}
+
+/// Notes what a command has changed, and continues its migration. In the liveness phase, counts its lock as acquired,
+/// or reboots a host that cannot recover.
+pub(super) fn on_command_ended(cx: &mut Context<'_, impl HasLvm>, host: Host, command: LvmCommand, outcome: Outcome) {
+    let (setup, LvmCommand { verb, lock }) = (&cx.case.setup, command);
+    let lvm = cx.actors.lvm_mut();
+    match (verb, outcome, lvm.global) {
+        (LvmVerb::Create | LvmVerb::Remove, Outcome::Done, _) => {
+            lvm.exists[usize::from(lock.0)] = verb == LvmVerb::Create
+        }
+        (LvmVerb::RemoveGroup, Outcome::Done, _) => {
+            let group = setup.resource(lock).lockspace;
+            let locks = setup.lvm.all_locks().filter(|other| setup.resource(*other).lockspace == group);
+            locks.for_each(|gone| lvm.exists[usize::from(gone.0)] = false);
+        }
+        (LvmVerb::Change, Outcome::Done, _) => note_grant(cx, lock),
+        (LvmVerb::Extend, Outcome::Done, Some(global)) => note_grant(cx, global),
+        (_, Outcome::Orphan | Outcome::AlreadyJoined | Outcome::FencingFailed | Outcome::HostIdBusy, _)
+            if cx.phase == Phase::Liveness && cx.absent != Some(host) =>
+        {
+            hosts::undo_after(cx, Undo::Reboot(host), 0);
+        }
+        _ => {}
+    }
+    skip_needless_locks(cx);
+    pause(cx, host);
+    if let Some(migration) = of_host(cx, host).migration.take().filter(|_| cx.phase == Phase::Safety) {
+        continue_migration(cx, host, command, outcome == Outcome::Done, migration);
+    }
+}
+
+/// Queues the next command of a migration, after one has ended on `host`.
+fn continue_migration(
+    cx: &mut Context<'_, impl HasLvm>,
+    host: Host,
+    LvmCommand { verb, lock }: LvmCommand,
+    is_done: bool,
+    migration: Migration,
+) {
+    let next = |verb| Job { migration: Some(migration), ..Job::of(verb, lock) };
+    let Migration { from, to, lasts } = migration;
+    // If the host of the next command is off, the migration ends where it is.
+    let _ = match (verb, host == from, is_done) {
+        (LvmVerb::Share, true, true) => {
+            queue(cx, to, next(LvmVerb::Share)).or_else(|_| queue(cx, from, Job::of(LvmVerb::Activate, lock)))
+        }
+        (LvmVerb::Share, false, true) => {
+            queue(cx, from, Job { not_before: cx.now.after_micros(lasts), ..next(LvmVerb::Deactivate) })
+        }
+        (LvmVerb::Share, false, false) => queue(cx, from, Job::of(LvmVerb::Activate, lock)),
+        (LvmVerb::Deactivate, ..) => queue(cx, to, Job::of(LvmVerb::Activate, lock)),
+        _ => Ok(()),
+    };
+}
+
+/// Begins the liveness phase: drops all jobs but the kill commands and adoptions, and starts each lvmlockd that is down.
+pub(crate) fn heal(cx: &mut Context<'_, impl HasLvm>) {
+    for host in (0..cx.actors.lvm().hosts.len() as u8).map(Host) {
+        of_host(cx, host).jobs.retain(|job| matches!(job.command.verb, LvmVerb::Kill | LvmVerb::Adopt));
+        if cx.world.is_up(host) && cx.absent != Some(host) {
+            // This fails if lvmlockd runs.
+            let _ = services::start_lvmlockd(cx, host);
+        }
+    }
+    skip_needless_locks(cx);
+}
+
+/// In the liveness phase, counts the locks as acquired that protect nothing: those of volumes and groups that do not
+/// exist, and the disabled global locks. While a group exists, there must be a global lock.
+fn skip_needless_locks(cx: &mut Context<'_, impl HasLvm>) {
+    let setup = &cx.case.setup.lvm;
+    for lock in setup.all_locks() {
+        let lvm = cx.actors.lvm();
+        let is_needed = match setup.lock(lock).kind {
+            LockKind::Global => lvm.global == Some(lock) && setup.groups.iter().any(|group| lvm.exists(group.metadata)),
+            _ => lvm.exists(lock),
+        };
+        if !is_needed {
+            note_grant(cx, lock);
+        }
+    }
+}
