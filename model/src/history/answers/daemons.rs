@@ -13,7 +13,7 @@ use crate::setup::{Host, LockspaceIx, Process, ResourceIx, Setup};
 use lease_core::api::{EngineEvent, EventChange, EventTerms, Mode, Request, TakeoverReason, Terms};
 use lease_core::format::{HostEvent, Name};
 use lease_core::numbers::{Lver, Second};
-use lease_core::profile::LateOrphan;
+use lease_core::profile::{BusyOrphan, LateOrphan};
 use sim_disk::Completion;
 use std::collections::BTreeMap;
 
@@ -320,14 +320,17 @@ impl Daemon {
         let is_clear = has_ended && state.main_runs();
         let unread: Vec<_> = self.unread.extract_if(.., |(sender, _)| *sender == process).collect();
         let pending = state.requests.iter().filter(|asked| asked.process == Some(process)).map(|asked| &asked.request);
+        let profile = facts.setup.hosts[usize::from(host.0)].config.profile;
+        let mut may_lose_orphans = false;
         for request in pending.chain(unread.iter().map(|(_, request)| request)) {
             self.abandon(at, request, is_clear, facts);
+            may_lose_orphans = profile.busy_orphan == BusyOrphan::Released;
         }
         self.killed.retain(|(killed, _)| *killed != Some(process));
-        let keeps_late_orphans = facts.setup.hosts[usize::from(host.0)].config.profile.late_orphan == LateOrphan::Kept;
+        let keeps_late_orphans = profile.late_orphan == LateOrphan::Kept;
         for (resource, lease) in &mut self.leases {
             let Some(&Share { persistent, .. }) = lease.share_of(Some(process)) else { continue };
-            if !is_clear {
+            if !is_clear || persistent && may_lose_orphans {
                 lease.doubt(at);
             }
             lease.shares.retain(|share| share.process != Some(process));
