@@ -3,7 +3,7 @@
 //! row.
 
 use scenarios::language::{FAULT, Group, HostKey, Kind, Missing, OPEN, Row, SECTIONS, Verb, verbs};
-use scenarios::{BadScenario, Key, MistakeKind, Scenario, keys};
+use scenarios::{BadScenario, Fault, Key, MistakeKind, Scenario, keys};
 
 /// A value that no key takes.
 const DATE: &str = "1979-05-27";
@@ -52,12 +52,15 @@ fn sample(row: &Row) -> String {
     }
 }
 
+const LVM: &str = "[[volume_group]]\n[[volume]]";
+
 /// Returns a valid event with this verb.
 fn event(verb: &Verb) -> Place {
     let needs = match verb.group {
         Group::Clients => "",
         Group::Pool => "[[vm]]\n[pool]\nlease = 'R1'",
         Group::HostedEngine => "[[vm]]\n[hosted_engine]\nvm = 'vm1'",
+        _ if verb.group == Group::Lvm || Fault::named(verb.name).is_some_and(Fault::is_about_lvm) => LVM,
         _ => "[[vm]]\n[[index]]",
     };
     // No other event fences the host that a dead mark is for.
@@ -86,6 +89,7 @@ fn places(key: &Key) -> Vec<Place> {
         "record" => vec![place("", &[("id", "1")]), place("", &[("resource", "'R1'")])],
         "pool" => vec![place("[[vm]]", &[("lease", "'R1'")])],
         "hosted_engine" => vec![place("[[vm]]", &[("vm", "'vm1'")])],
+        "volume" => vec![place("[[volume_group]]", &[])],
         "incident.outage" => vec![place("", &[("lasts", "'1s'")])],
         "run" if key.key == "profile" => vec![place("[[vm]]", &[])],
         "check" => vec![

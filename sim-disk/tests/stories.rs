@@ -1,8 +1,8 @@
 //! Each test shows one thing that can or cannot happen to an I/O.
 
 use sim_disk::{
-    Bytes, Completion, Disk, Ending, Illegal, IoId, LandedSectors, Landing, MISCOMPARE, Op, PathId, PathState, Platter,
-    Progress, Run, Sampling, SnapshotId, sector,
+    Bytes, Completion, Disk, Ending, Illegal, IoId, Key, LandedSectors, Landing, MISCOMPARE, Op, PathId, PathState,
+    Platter, Progress, RESERVATION_CONFLICT, Run, Sampling, SnapshotId, sector,
 };
 
 const EIO: u16 = 5;
@@ -492,4 +492,51 @@ fn a_sector_with_trailing_zeros_is_the_same_sector() {
     other.platter_mut(0).unwrap().edit(3 * 4096, &[0; 4096]);
     assert_eq!(disk, other);
     assert_eq!(disk.platter_of(b).unwrap().extents().len(), 3);
+}
+
+#[test]
+fn a_host_whose_key_was_removed_reads_but_does_not_write() {
+    let (mut disk, a, b) = old_disk();
+    disk.register(a, Key(1)).unwrap();
+    assert_eq!(disk.preempt_and_abort(b, Key(1)), Err(Illegal::PathFailing), "B has no key yet");
+    disk.register(b, Key(2)).unwrap();
+    let landed = write(&mut disk, a, 0, &[(1, full(b'a'))]);
+    disk.land(landed, Landing::Whole).unwrap();
+
+    disk.preempt_and_abort(b, Key(3)).unwrap();
+    assert!(disk.may_write(a), "another key was removed");
+    disk.preempt_and_abort(b, Key(1)).unwrap();
+    assert_eq!(disk.preempt_and_abort(a, Key(2)), Err(Illegal::PathFailing), "A cannot strike back");
+    assert_eq!(disk.complete(landed, Ending::Done), Ok(Completion::Written));
+    let (refused, allowed) = (write(&mut disk, a, 1, &[(1, full(b'a'))]), read(&mut disk, a, 0, 1));
+    assert_eq!(disk.land(refused, Landing::Whole), Err(Illegal::PathFailing));
+    assert_eq!(disk.may_complete(refused, Ending::Refused(EIO)), Err(Illegal::PathFailing));
+    disk.may_complete(refused, Ending::Refused(RESERVATION_CONFLICT)).unwrap();
+    disk.sample(allowed, Sampling::Whole).unwrap();
+
+    disk.forget_keys();
+    disk.land(refused, Landing::Whole).unwrap();
+}
+
+#[test]
+fn a_removed_key_aborts_the_writes_that_have_reached_the_disk() {
+    for (state, is_ghost, lands) in
+        [(PathState::Open, false, false), (PathState::Hung, true, false), (PathState::Hung, false, true)]
+    {
+        let (mut disk, a, b) = old_disk();
+        disk.register(a, Key(1)).unwrap();
+        disk.register(b, Key(2)).unwrap();
+        let (old, of_b) = (write(&mut disk, a, 0, &[(1, full(b'a'))]), write(&mut disk, b, 1, &[(1, full(b'b'))]));
+        disk.set_path(a, state).unwrap();
+        if is_ghost {
+            disk.orphan(a).unwrap();
+        }
+        assert_eq!(disk.may_register(a).is_ok(), state == PathState::Open);
+        disk.preempt_and_abort(b, Key(1)).unwrap();
+        disk.set_path(a, PathState::Open).unwrap();
+        assert!(disk.may_land(old, Landing::Whole).is_err());
+        disk.register(a, Key(3)).unwrap();
+        assert_eq!(disk.may_land(old, Landing::Whole).is_ok(), lands, "{state:?}, {is_ghost}");
+        disk.land(of_b, Landing::Whole).unwrap();
+    }
 }

@@ -4,6 +4,7 @@ mod canonical;
 mod catalogue;
 mod estimate;
 mod headlines;
+mod lvm;
 #[path = "../support/mod.rs"]
 mod support;
 mod timings;

@@ -227,7 +227,10 @@ impl Agreement {
         if mode == Mode::Exclusive {
             commits.alone = commits.alone.max(*lver);
         }
-        if *lver > before {
+        // A fenced host may learn of its grant late, but cannot use it.
+        if *lver > before
+            || ledger.holds_of(*host).any(|hold| hold.resource == *resource && ledger.is_fenced(hold, facts))
+        {
             return Ok(());
         }
         let (who, name) = (facts.process(*host, *process), facts.resource_name(*resource));

@@ -3,6 +3,9 @@
 //! These invariants judge by what lands. A host that is fenced, or has lost its path, may go on believing that it has a
 //! volume. That does no harm until one of its writes arrives. A *use* is what a host has open, or a write in flight. It
 //! is *superseded* when another host opens the same thing, unless both share it.
+//!
+//! A conversion to shared counts from before its request. If it fails, the host goes back to exclusive within the same
+//! command. That is no new claim, so it supersedes no other use.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};
@@ -29,6 +32,8 @@ struct Use {
     write: Option<u64>,
     /// The first host that has superseded the use, and when.
     superseded: Option<(Host, Instant)>,
+    /// Whether the command that runs has changed the mode to shared.
+    converts: bool,
 }
 
 impl Volumes {
@@ -37,6 +42,9 @@ impl Volumes {
         match *event {
             Event::Lvm { host, step: LvmStep::Open { lock, mode } } => self.open(at, host, lock, mode),
             Event::Lvm { host, step: LvmStep::Close { lock } } => self.0.retain(|it| !it.is_open(host, lock)),
+            Event::Lvm { host, step: LvmStep::End { .. } } => {
+                self.0.iter_mut().filter(|it| it.host == host).for_each(|it| it.converts = false);
+            }
             Event::Down { host, .. } => self.0.retain(|it| it.host != host || it.write.is_some()),
             Event::VolumeWrite { host, lock, write, stage: WriteStage::Issued } => {
                 let open = self.0.iter().find(|it| it.is_open(host, lock)).copied();
@@ -56,16 +64,21 @@ impl Volumes {
 
     /// Notes that a host opens something or changes its mode, and supersedes the uses of other hosts that conflict.
     fn open(&mut self, at: Instant, host: Host, lock: ResourceIx, mode: Mode) {
-        let was_open = self.0.iter().any(|it| it.is_open(host, lock));
+        let own = self.0.iter().find(|it| it.is_open(host, lock)).copied();
+        let goes_back = own.is_some_and(|it| it.converts);
+        let is_new_claim = own.is_none() || mode == Mode::Exclusive && !goes_back;
+        let is_sharer = |it: &&Use| goes_back && it.lock == lock && it.host != host && it.superseded.is_none();
+        let sharer = self.0.iter().find(is_sharer).map(|it| (it.host, at));
         for other in self.0.iter_mut().filter(|it| it.lock == lock) {
             if other.host == host {
-                other.mode = mode;
-            } else if (other.mode, mode) != (Mode::Shared, Mode::Shared) {
+                (other.mode, other.converts) = (mode, mode == Mode::Shared);
+                other.superseded = other.superseded.or(sharer);
+            } else if is_new_claim && (other.mode, mode) != (Mode::Shared, Mode::Shared) {
                 other.superseded.get_or_insert((host, at));
             }
         }
-        if !was_open {
-            self.0.push(Use { host, lock, mode, write: None, superseded: None });
+        if own.is_none() {
+            self.0.push(Use { host, lock, mode, write: None, superseded: None, converts: false });
         }
     }
 }

@@ -96,8 +96,8 @@ impl Capability {
             LATE_COMPLETIONS => &[SlowIo, LateAnswer, LateWrite, NearTimeout],
             TASK_STALLS => &[TaskStall],
             EDITED_DISK => &[Edit, Decay, Init, Rollback, SplitDisk],
-            // The faults about virtual machines are the last ones of the list.
-            VIRTUAL_MACHINES => Fault::ALL.split_at(CutLink.index()).1,
+            // Only the faults of LVM follow those about virtual machines and sanlock 5.
+            VIRTUAL_MACHINES => Fault::ALL.split_at(LvmlockdKill.index()).0.split_at(CutLink.index()).1,
             _ => &[],
         }
     }

@@ -88,7 +88,7 @@ timers! {
     /// Until the agents of a hosted engine take a lost host for dead.
     StaleBlock "stale_block" "60 s to 80 s";
     /// From the loss until lvmlockd on another host may fence the lost one, because sanlock reports it as FAIL.
-    Failed "failed" "58 s to 104 s";
+    Failed "failed" "58 s to 125 s";
     /// Until a standby host tries again, and has activated a volume whose lock is free or whose owner it can fence.
     Lvchange "lvchange" "1 s to 11 s";
 }

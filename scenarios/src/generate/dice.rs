@@ -11,7 +11,12 @@ pub(super) struct Dice(RefCell<RandomStream>);
 
 impl Dice {
     pub(super) fn new(seed: u64) -> Dice {
-        Dice(RefCell::new(RandomStream::new(seed, "generated scenario")))
+        Dice::for_purpose(seed, "generated scenario")
+    }
+
+    /// Returns dice that are independent of those for any other purpose.
+    pub(super) fn for_purpose(seed: u64, purpose: &str) -> Dice {
+        Dice(RefCell::new(RandomStream::new(seed, purpose)))
     }
 
     /// Draws a number from `low` to `high`, both included.

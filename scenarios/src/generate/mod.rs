@@ -13,6 +13,7 @@
 //! | `mishaps.rs` | single faults at chosen moments, and further faults during the recovery |
 //! | `requests.rs` | requests of scripted clients and administrators |
 //! | `vms.rs` | VMs, their manager, pools and hosted engines |
+//! | `lvm.rs` | whole scenarios with volume groups, for a share of the seeds of both series |
 //!
 //! To draw a new key of the language, add it where its table is drawn. A test names each key that is never drawn.
 
@@ -21,6 +22,7 @@ mod dice;
 mod draft;
 mod focus;
 mod leases;
+mod lvm;
 mod mishaps;
 mod records;
 mod requests;
@@ -83,6 +85,20 @@ pub fn seed_of_generated(name: &str) -> Option<u64> {
 
 /// Draws the text of a scenario, and reads it as any other file is read.
 fn draw(seed: u64, behaviours: &Behaviours, is_for_real_programs: bool, is_for_sanlock_5: bool) -> Scenario {
+    let (mut draft, title) = lvm::draw(seed, is_for_real_programs, is_for_sanlock_5)
+        .unwrap_or_else(|| draw_leases(seed, is_for_real_programs, is_for_sanlock_5));
+    for (key, names) in [("with", &behaviours.with), ("without", &behaviours.without)] {
+        if !names.is_empty() {
+            draft.set("[behaviours]", key, format!("{names:?}"));
+        }
+    }
+    let name = format!("{}-{seed}", if is_for_sanlock_5 { NAME_5 } else { NAME });
+    let text = draft.text(&format!("{title}\n\nSeed {seed} has drawn this scenario."));
+    Scenario::parse(&name, &name, &text).unwrap_or_else(|error| panic!("{error}, in:\n{text}"))
+}
+
+/// Draws the tables of a scenario without volume groups, and returns them with its title.
+fn draw_leases(seed: u64, is_for_real_programs: bool, is_for_sanlock_5: bool) -> (Draft, &'static str) {
     let dice = Dice::new(seed);
     let (focus, leases) = if is_for_sanlock_5 { Leases::draw(&dice) } else { (Focus::draw(&dice), Leases::Sanlock3) };
     let mut draft = Draft::default();
@@ -90,16 +106,7 @@ fn draw(seed: u64, behaviours: &Behaviours, is_for_real_programs: bool, is_for_s
     records::draw(&dice, focus, &cluster, &mut draft);
     let mut author = Author { dice: &dice, focus, cluster: &cluster, draft, heals: focus.may_heal(), orphans: false };
     author.write();
-
-    let mut draft = author.draft;
-    for (key, names) in [("with", &behaviours.with), ("without", &behaviours.without)] {
-        if !names.is_empty() {
-            draft.set("[behaviours]", key, format!("{names:?}"));
-        }
-    }
-    let name = format!("{}-{seed}", if is_for_sanlock_5 { NAME_5 } else { NAME });
-    let text = draft.text(&format!("{}\n\nSeed {seed} has drawn this scenario.", focus.title()));
-    Scenario::parse(&name, &name, &text).unwrap_or_else(|error| panic!("{error}, in:\n{text}"))
+    (author.draft, focus.title())
 }
 
 /// Writes all that happens in a cluster. The other files of this folder add its methods.

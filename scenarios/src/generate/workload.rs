@@ -118,7 +118,7 @@ impl Author<'_> {
     pub(super) fn allows(&self, fault: Fault) -> bool {
         use Fault::*;
         match self.focus {
-            _ if fault.beyond() || fault.is_about_vms() && !self.focus.has_vms() => false,
+            _ if fault.beyond() || fault.is_about_lvm() || fault.is_about_vms() && !self.focus.has_vms() => false,
             _ if fault.trigger() == Trigger::Client && self.focus.has_vms() => false,
             // The manager cannot tell that a report is old, with or without leases: see `vm-believed-on-two-hosts`.
             _ if fault == RepeatReport => false,

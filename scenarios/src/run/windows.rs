@@ -200,7 +200,8 @@ impl Timers<'_> {
             // A read, two phases with a write and a read each, and the commit. A former owner costs two more reads.
             Timer::Acquire if self.subject.has_lease => span(Timer::Latency) * 6 + span(Timer::Latency).or_less() * 2,
             Timer::Acquire => Span(0, 0),
-            Timer::Failed => span(Timer::Expiry) + span(Timer::Renewal) + TICK * 2,
+            // The other host sees the last renewal with its own next one, and judges it only after another.
+            Timer::Failed => span(Timer::Expiry) + span(Timer::Renewal) * 2 + TICK * 2,
             // An attempt that has just failed, the pause, and one that fences, with the lock of the metadata each time.
             Timer::Lvchange => {
                 let attempts = Span::of(workload.retry) + span(Timer::Latency) * 70 + TICK * 3;

@@ -21,7 +21,7 @@ use crate::run::steps::LvmTurn;
 use lease_core::Refusal;
 use lease_core::api::{Answer, Mode};
 use model::action::Part;
-use model::lvm::{Call, LvmStep, LvmVerb, WriteStage};
+use model::lvm::{Call, LvmCommand, LvmStep, LvmVerb, WriteStage};
 use model::setup::{Host, LockKind, LvmSetup};
 use model::{Action, Event, Illegal};
 use state::{Job, of_host, wake};
@@ -36,7 +36,7 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasLvm>, entry: Entry, host: Host, 
     let result = match turn {
         _ if !cx.world.is_up(host) => Ok(()),
         LvmTurn::Command => go_on(cx, host),
-        LvmTurn::Write => write(cx, entry, host),
+        LvmTurn::Write => write(cx, entry, host).map(|()| users::reboot_if_stuck(cx, host)),
         LvmTurn::Start => services::start_lvmlockd(cx, host),
         LvmTurn::StartAll => services::start_all(cx, host),
     };
@@ -143,6 +143,7 @@ fn go_on(cx: &mut Context<'_, impl HasLvm>, host: Host) -> Result<(), Illegal> {
 /// Notes a step that the world has carried out.
 fn on_step(cx: &mut Context<'_, impl HasLvm>, host: Host, step: LvmStep) {
     let lvm: &LvmSetup = &cx.case.setup.lvm;
+    let removes_group = |command: LvmCommand| command.verb == LvmVerb::RemoveGroup;
     match step {
         LvmStep::Open { lock, mode } if lvm.lock(lock).kind == LockKind::Volume => {
             cx.actors.lvm_mut().was_active[usize::from(lock.0)] = true;
@@ -152,6 +153,9 @@ fn on_step(cx: &mut Context<'_, impl HasLvm>, host: Host, step: LvmStep) {
             cx.reach_moment(Moment::Grant, host);
         }
         LvmStep::Close { lock } if lvm.lock(lock).kind == LockKind::Volume => cx.reach_moment(Moment::Release, host),
+        LvmStep::Open { lock, .. } if of_host(cx, host).lvmlockd.command().is_some_and(removes_group) => {
+            users::on_group_removed(cx, lock);
+        }
         LvmStep::End { command, outcome } => users::on_command_ended(cx, host, command, outcome),
         _ => {}
     }

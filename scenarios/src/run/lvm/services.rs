@@ -19,7 +19,7 @@ pub(super) fn on_boot(cx: &mut Context<'_, impl HasLvm>, host: Host) {
     let state = of_host(cx, host);
     state.lvmlockd.start();
     state.stays_stopped.fill(false);
-    state.looks_at = looks_at;
+    (state.looks_at, state.was_killed) = (looks_at, false);
     let write = state.write;
     cx.schedule(write, looks_at);
     wake(cx, host);
@@ -55,7 +55,7 @@ pub(crate) fn kill_lvmlockd(cx: &mut Context<'_, impl HasLvm>, host: Host, lasts
     let (setup, now) = (&cx.case.setup, cx.now);
     let state = of_host(cx, host);
     state.lvmlockd.on_killed(setup);
-    (state.awaited, state.resumes_at) = (None, now);
+    (state.awaited, state.resumes_at, state.was_killed) = (None, now, true);
     let start = state.start;
     for process in connections(cx, host) {
         // This fails unless the process is stalled. SIGKILL ends it all the same.

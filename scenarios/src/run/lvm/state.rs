@@ -54,6 +54,8 @@ pub(super) struct HostLvm {
     pub(super) random_at: Vec<Instant>,
     /// By group: whether an administrator has stopped it.
     pub(super) stays_stopped: Vec<bool>,
+    /// Whether lvmlockd was killed since the boot, so that sanlock may have orphans.
+    pub(super) was_killed: bool,
 }
 
 /// A command that waits for its turn.
@@ -101,6 +103,7 @@ impl Lvm {
                 looks_at: Instant::START,
                 random_at: vec![Instant::START; plan.groups.len()],
                 stays_stopped: vec![false; plan.groups.len()],
+                was_killed: false,
             }
         });
         let mut exists = vec![true; locks];

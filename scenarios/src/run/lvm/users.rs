@@ -15,7 +15,7 @@ use crate::run::clients::state::{end_when_idle, note_grant};
 use crate::run::context::{Context, Phase};
 use crate::run::hosts;
 use crate::run::steps::Undo;
-use lease_core::api::Mode;
+use lease_core::api::{Mode, Request};
 use model::Illegal;
 use model::lvm::{GroupState, LvmCommand, LvmVerb, Outcome};
 use model::setup::{Host, LockKind, LockspaceIx, ResourceIx};
@@ -194,16 +194,11 @@ fn draw_command(cx: &mut Context<'_, impl HasLvm>, host: Host, group: LockspaceI
 /// Notes what a command has changed, and continues its migration. In the liveness phase, counts its lock as acquired,
 /// or reboots a host that cannot recover.
 pub(super) fn on_command_ended(cx: &mut Context<'_, impl HasLvm>, host: Host, command: LvmCommand, outcome: Outcome) {
-    let (setup, LvmCommand { verb, lock }) = (&cx.case.setup, command);
+    let LvmCommand { verb, lock } = command;
     let lvm = cx.actors.lvm_mut();
     match (verb, outcome, lvm.global) {
         (LvmVerb::Create | LvmVerb::Remove, Outcome::Done, _) => {
             lvm.exists[usize::from(lock.0)] = verb == LvmVerb::Create
-        }
-        (LvmVerb::RemoveGroup, Outcome::Done, _) => {
-            let group = setup.resource(lock).lockspace;
-            let locks = setup.lvm.all_locks().filter(|other| setup.resource(*other).lockspace == group);
-            locks.for_each(|gone| lvm.exists[usize::from(gone.0)] = false);
         }
         (LvmVerb::Change, Outcome::Done, _) => note_grant(cx, lock),
         (LvmVerb::Extend, Outcome::Done, Some(global)) => note_grant(cx, global),
@@ -218,6 +213,24 @@ pub(super) fn on_command_ended(cx: &mut Context<'_, impl HasLvm>, host: Host, co
     pause(cx, host);
     if let Some(migration) = of_host(cx, host).migration.take().filter(|_| cx.phase == Phase::Safety) {
         continue_migration(cx, host, command, outcome == Outcome::Done, migration);
+    }
+}
+
+/// Notes that a group is gone, because a command has begun to remove it. `metadata` is the lock of its metadata.
+pub(super) fn on_group_removed(cx: &mut Context<'_, impl HasLvm>, metadata: ResourceIx) {
+    let (setup, lvm) = (&cx.case.setup, cx.actors.lvm_mut());
+    let group = setup.resource(metadata).lockspace;
+    let locks = setup.lvm.all_locks().filter(|lock| setup.resource(*lock).lockspace == group);
+    locks.for_each(|gone| lvm.exists[usize::from(gone.0)] = false);
+    skip_needless_locks(cx);
+}
+
+/// In the liveness phase, reboots a host that waits to leave a lockspace in which orphans may keep it for ever.
+pub(super) fn reboot_if_stuck(cx: &mut Context<'_, impl HasLvm>, host: Host) {
+    let state = of_host(cx, host);
+    let may_hang = state.was_killed && matches!(state.awaited, Some((_, Request::RemLockspace { .. })));
+    if may_hang && cx.phase == Phase::Liveness && cx.absent != Some(host) {
+        hosts::undo_after(cx, Undo::Reboot(host), 0);
     }
 }
 
