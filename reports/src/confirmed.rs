@@ -8,8 +8,8 @@ use model::history::Property;
 use scenarios::{Claim, ProfileName, Scenario, Trace};
 use serde::Deserialize;
 
-/// The results for each release. The first file has all findings, the other files only those with two owners,
-/// and the last one also those of the scenarios that need sanlock 5.
+/// The results for each release. The first file has all findings, the other files only those with two owners or
+/// two writers, and the last one also those of the scenarios that need sanlock 5.
 const FILES: [&str; 3] =
     [include_str!("confirmed/3.8.5.json"), include_str!("confirmed/3.9.5.json"), include_str!("confirmed/5.1.1.json")];
 
@@ -93,31 +93,32 @@ pub fn of_run(run: &Trace) -> Option<(String, String)> {
     Some((sentence, format!("leaselab confirm {} --property {property}", scenario.name)))
 }
 
-/// Returns two sections of `docs/concepts/weak-points.md`: a table of the findings with two owners by release, and a
-/// list of the other findings that 3.8.5 does not confirm.
+/// Returns three sections of `docs/concepts/weak-points.md`: tables of the findings with two owners and with two writers
+/// by release, and a list of the other findings that 3.8.5 does not confirm.
 pub fn document() -> String {
     let releases = Release::all();
-    let mut text = String::from(
-        "### Two owners with real daemons\n\n\
-         A scenario with a star goes beyond the [fault model](fault-model.md#the-fault-model), so its two owners are no bug of sanlock.\n\n",
-    );
     let [first, second, third] = releases.each_ref().map(|release| format!("{} ", release.version()));
-    text += &heading(&["scenario ", &first, &second, &third]);
-    // The first release, 3.8.5, has all findings. I-EX is the property that two owners violate.
-    let (with_two_owners, others): (Vec<_>, Vec<_>) =
-        releases[0].findings.iter().partition(|finding| finding.property == "I-EX");
-    for Finding { scenario, property, .. } in with_two_owners {
-        let [a, b, c] = releases.each_ref().map(|release| release.conclusion(scenario, property).unwrap_or_default());
-        let name = Scenario::named(scenario).map_or_else(|| code(scenario), |known| starred(&known));
-        text += &row(&[&name, a, b, c]);
-    }
-    let is_new = |finding: &&Finding| Scenario::named(&finding.scenario).is_some_and(|it| it.needs_sanlock_5());
-    for Finding { scenario, conclusion, .. } in
-        releases[2].findings.iter().filter(is_new).filter(|it| it.property == "I-EX")
-    {
-        let name = Scenario::named(scenario).map_or_else(|| code(scenario), |known| starred(&known));
-        text += &row(&[&name, "cannot run it", "cannot run it", conclusion]);
-    }
+    let table = |property: Property| {
+        let is_new = |finding: &&Finding| Scenario::named(&finding.scenario).is_some_and(|it| it.needs_sanlock_5());
+        let findings = releases[0].findings.iter().chain(releases[2].findings.iter().filter(is_new));
+        let rows = findings.filter(|finding| finding.property == property.id()).map(|finding| {
+            let (scenario, untried) = (&finding.scenario, if is_new(&finding) { "cannot run it" } else { "" });
+            let [a, b, c] = releases.each_ref().map(|it| it.conclusion(scenario, property.id()).unwrap_or(untried));
+            row(&[&Scenario::named(scenario).map_or_else(|| code(scenario), |known| starred(&known)), a, b, c])
+        });
+        heading(&["scenario ", &first, &second, &third]) + &rows.collect::<String>()
+    };
+    let mut text = format!(
+        "### Two owners with real daemons\n\n\
+         A scenario with a star goes beyond the [fault model](fault-model.md#the-fault-model), so its two owners are no bug of sanlock.\n\n\
+         {}\n### Two hosts write to one volume\n\n\
+         In these scenarios of [shared LVM](../guides/shared-lvm.md), sanlock and wdmd are real, and lvmlockd is simulated.\n\n{}",
+        table(Property::Exclusion),
+        table(Property::ActiveVolume)
+    );
+    let is_in_a_table =
+        |it: &&Finding| [Property::Exclusion, Property::ActiveVolume].iter().any(|p| p.id() == it.property);
+    let others: Vec<_> = releases[0].findings.iter().filter(|finding| !is_in_a_table(finding)).collect();
     let unconfirmed: Vec<_> = others.iter().filter(|finding| finding.conclusion != "confirmed").collect();
     let (all, confirmed) = (others.len(), others.len() - unconfirmed.len());
     text += &format!(

@@ -4,6 +4,7 @@ mod drills;
 mod five;
 mod gate;
 mod long;
+mod lvm;
 mod reworded;
 mod sandbox;
 mod tools;

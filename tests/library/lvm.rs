@@ -12,7 +12,7 @@ const SPECIFICATION: &str = include_str!("../../docs/spec/lvmlockd.md");
 const EACH_COMMAND: &str = r#"
 cluster = { hosts = 2, starts = "0s" }
 storage = [{ fails_after = "5s" }]
-volume_group = [{ lock_args = "persist,notimeout", adopt = true, kill_command = true }]
+volume_group = [{ lock_args = "persist", adopt = true, kill_command = true }]
 volume = [{ name = "db" }, { name = "new", exists = false }]
 run = { duration = "900s", heal = false }
 event = [
@@ -28,7 +28,7 @@ event = [
     { at = "95s", host = "B", do = "remove-volume", volume = "new" },
     { at = "100s", host = "A", do = "activate" },
     { at = "110s", host = "A", do = "power-loss" },
-    { at = "250s", host = "B", do = "activate" },
+    { at = "225s", host = "B", do = "activate" },
     { at = "260s", host = "B", do = "cut", state = "failing", lasts = "100s" },
     { at = "800s", host = "B", do = "remove-group" },
 ]

@@ -244,7 +244,11 @@ fn judge_refusal(case: &Case<'_>, why: Refusal) -> Verdict {
         }
         Request::ReadOwners { geometry, .. } => readings::may_refuse_owners(case, *geometry, why),
         Request::ReadLockspace { lockspace, host_id, place } => {
-            case.may_refuse_lockspace_area(lockspace, *host_id, *place, why)
+            // If its first read fails, a real sanlock 5 tries the other sector size (sanlock-5 §7).
+            let has_tried_other_size = matches!(why, Refusal::LeaderMagic | Refusal::LeaderSectorSize)
+                && case.ledger.has_external
+                && case.is_io_error(Refusal::AioTimeout);
+            has_tried_other_size || case.may_refuse_lockspace_area(lockspace, *host_id, *place, why)
         }
         Request::Index { lockspace, place, direct, operation } => {
             indices::Operation::new(case, lockspace, *place, *direct, *operation).may_refuse(why)

@@ -412,7 +412,7 @@ pub static SECTIONS: &[Section] = sections! {
         "lock_args": Text("words with commas between them"), Is("\"\"");
         /// Whether `lvmlockctl_kill_command` is set. When sanlock runs the kill path, the command makes the volumes
         /// unwritable as soon as their writes have ended, and lvmlockd drops the locks. Without it, the volumes stay
-        /// active.
+        /// active. With `notimeout`, sanlock runs the kill path only when the host finds that it was marked dead.
         "kill_command": Flag, NO;
         /// How long the kill command takes, apart from its wait for writes.
         "kill_command_takes": Duration, Is("\"1s..5s\"");

@@ -69,12 +69,14 @@ pub(super) fn read_groups(
         });
         Ok(())
     })?;
-    let rival = RIVALS.iter().find_map(|key| Some((*key, reader.position(key)?)));
-    match (rival, reader.position("volume")) {
-        (Some((key, at)), _) if !groups.is_empty() => Err(reader.error(at, key, "none beside [[volume_group]]", "one")),
-        (_, Some(at)) if groups.is_empty() => Err(reader.error(at, "[[volume]]", "a [[volume_group]] for it", "none")),
-        _ => Ok((groups, lockspaces)),
+    if groups.is_empty() {
+        reader.array("volume", |_, table| {
+            Err::<(), _>(table.error(table.at(), "", "a [[volume_group]] for it", "none"))
+        })?;
+    } else if let Some((key, at)) = RIVALS.iter().find_map(|key| Some((*key, reader.position(key)?))) {
+        return Err(reader.error(at, key, "none beside [[volume_group]]", "one"));
     }
+    Ok((groups, lockspaces))
 }
 
 /// The choices of `vgchange --setlockargs`.

@@ -1,0 +1,36 @@
+//! Shared LVM on the real sanlock and wdmd: the split brains of the guide, and the procedures that it calls safe.
+
+use super::says;
+use crate::support::{SANLOCK, folder, sanlock_5, sanlock_is_installed};
+
+/// The safe procedures with classic leases.
+const SAFE: &str = "lvm-storage-lost lvm-storage-lost-kill-command lvm-storage-lost-deactivated lvm-reset-by-a-reboot \
+    lvm-reset-of-the-services-safely lvm-migration-without-faults lvm-global-lock-moved";
+
+#[test]
+fn classic_leases_have_the_split_brains_and_the_safe_procedures_of_the_guide() {
+    if !sanlock_is_installed() {
+        return;
+    }
+    let here = &folder("lvm");
+    let splits = "lvm-reset-of-the-services lvm-sanlock-restarted lvm-daemon-killed-in-a-request \
+        lvm-storage-lost-dropped lvm-storage-lost-no-watchdog";
+    says(here, &format!("confirm --property I-LV {splits}"), 0, "5 confirmed");
+    says(here, &format!("simulate {SAFE} --seeds 0..1 --sanlock {SANLOCK}"), 0, "7 of 7 verdicts as expected");
+    // With 3.8.5, an adoption also shows the harmless weak point `orphan_only`.
+    let adopted = "simulate lvm-daemon-restart-adopted --property I-LV --seeds 0..1";
+    says(here, &format!("{adopted} --sanlock {SANLOCK}"), 0, "real sanlock");
+}
+
+#[test]
+fn fencing_has_the_split_brains_and_the_safe_procedures_of_the_guide() {
+    let Some(program) = sanlock_5() else { return };
+    let here = &folder("lvm-five");
+    let splits = "lvm-sharer-not-fenced lvm-fenced-wrong-generation lvm-fenced-keys-forgotten lvm-same-host-id \
+        lvm-migration-unanswered";
+    says(here, &format!("confirm --property I-LV {splits} --sanlock {program}"), 0, "5 confirmed");
+    let safe =
+        "lvm-fenced lvm-fenced-with-timeout lvm-fenced-after-adoption lvm-daemon-restart-adopted lvm-storage-lost";
+    let simulate = format!("simulate {safe} --profile sanlock_5_1 --seeds 0..1 --sanlock {program}");
+    says(here, &simulate, 0, "5 of 5 verdicts as expected");
+}
