@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Subcommand)]
 pub(crate) enum Arguments {
-    /// Write a commented scenario to start from: for a lease, the failover of a VM, or a cluster like yours
+    /// Write a commented scenario to start from: for a lease, the failover of a VM, a cluster like yours, or shared LVM
     #[command(after_help = crate::help::DONE_OR_MISUSE)]
     New(new::New),
     /// Create a scenario that repeats an incident, from the files that operators have afterwards
@@ -33,7 +33,8 @@ pub(crate) enum Arguments {
 #[derive(Args, Debug)]
 #[command(
     after_help = "File types are detected from their content: output of `sanlock client status`, `host_status` and `renewal`, \
-    sanlock.log, vdsm.log, the journal, or output of `virsh dumpxml`.\n\nExit status: 0 done, 2 misuse, 3 a disk has an \
+    sanlock.log, vdsm.log, the journal, or output of `virsh dumpxml`. For shared LVM also output of `lvmlockctl -i`, \
+    `lvs -o lv_name,lv_uuid`, `vgs -o vg_name,vg_lock_args` and `sanlock direct dump` of the lock volume.\n\nExit status: 0 done, 2 misuse, 3 a disk has an \
     unknown format."
 )]
 pub(crate) struct Import {
@@ -44,7 +45,7 @@ pub(crate) struct Import {
     /// The host of all files that are given without HOST=
     #[arg(long, value_name = "HOST")]
     host: Option<String>,
-    /// A raw copy of a lease disk, as dd makes it, or the folder of a storage domain. It adds host ids, versions and
+    /// A raw copy of a lease disk, as dd makes it, its `sanlock direct dump`, or the folder of a storage domain. It adds host ids, versions and
     /// owners that no other file contains; may be repeated
     #[arg(long, value_name = "DISK")]
     from_image: Vec<PathBuf>,
@@ -99,6 +100,8 @@ fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
 
     // Read them, and make the scenario.
     let images = arguments.from_image.iter().map(PathBuf::as_path).chain(domains.into_iter().map(Path::new));
+    let dumps = files.iter().filter(|file| is_dump_of_lvm(file)).collect::<Vec<_>>();
+    let images = images.chain(dumps.iter().filter_map(|file| file.path()));
     let images = images.map(read_image).collect::<Result<Vec<_>, _>>()?;
     if let Err(unknown) = images.iter().try_for_each(Image::check_known) {
         screen.warn(&unknown.to_string());
@@ -113,7 +116,7 @@ fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
         import::import_with_hosts(&read, &images, &arguments.outage, arguments.anonymise).map_err(Misuse::new)?;
 
     // Say which files were not used, or only in part.
-    for file in &imported.files {
+    for file in imported.files.iter().filter(|file| dumps.iter().all(|dump| dump.name != file.name)) {
         // `telling` counts the lines that say something about leases.
         let (is_relevant, has_unknown_lines) = (file.telling > 0, file.read < file.lines);
         let remark = if file.unreadable.is_some() || file.other_log.is_some() || is_relevant && has_unknown_lines {
@@ -157,7 +160,18 @@ fn is_domain(folder: &Path) -> bool {
     has_volumes(folder) || has_volumes(&folder.join("dom_md"))
 }
 
-/// Reads the leases in a copy of a lease disk, or in the folder of a storage domain.
+/// Whether a file begins with the output of `sanlock direct dump` for the lock volume of a shared volume group.
+fn is_dump_of_lvm(file: &inputs::Source) -> bool {
+    // A pipe can be read only once.
+    if !file.path().is_some_and(Path::is_file) {
+        return false;
+    }
+    let disk = doctor::disks::parse_text(file.beginning().as_bytes()).unwrap_or_default();
+    let names = disk.lockspaces.iter().map(|it| &it.name).chain(disk.resources.iter().map(|it| &it.leader.space_name));
+    names.map(|name| name.text()).any(|name| name.starts_with(inputs::lvm::PREFIX.as_bytes()))
+}
+
+/// Reads the leases in a copy of a lease disk, in its dump, or in the folder of a storage domain.
 fn read_image(path: &Path) -> Result<Image, Misuse> {
     let name = path.display().to_string();
     if path.is_dir() {
@@ -168,6 +182,12 @@ fn read_image(path: &Path) -> Result<Image, Misuse> {
         examine(reader.length, &mut |offset, size| reader.read(offset, size).map(<[u8]>::to_vec))
     };
     let disk = read().map_err(|error| Misuse::new(format_args!("{name}: cannot read it: {}", plain(&error))))?;
+    // The reader of `doctor` also knows the text of a dump.
+    let dump = (disk.geometry.is_none() && path.is_file()).then(|| doctor::disks::read(&[path], &mut |_| {}).ok());
+    let mut disk = dump.flatten().unwrap_or(disk);
+    // A dump does not state its geometry. That of its first area is what the offsets suggest.
+    let mut areas = disk.lockspaces.iter().map(|it| it.geometry).chain(disk.resources.iter().map(|it| it.geometry));
+    disk.geometry = disk.geometry.or(areas.next());
     Ok(Image { name, disk })
 }
 

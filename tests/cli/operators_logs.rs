@@ -151,8 +151,8 @@ fn logs_of_other_programs_are_refused_by_name() {
 
 #[test]
 fn shared_requests_stay_shared() {
-    let has = ["process 700 on node1 holds VGLK, shared", "process 700 on node2 holds VGLK, shared"];
-    check(&run("scenario import d3-shared"), 0, &has, &["do = \"acquire\""]);
+    let has = ["node1 reads the metadata of vg1", "node2 reads the metadata of vg1"];
+    check(&run("scenario import d3-shared"), 0, &has, &["change-group"]);
     let error = "s1 renewal error -5 delta_length 0 last_success 1080";
     let text = log(&[JOINS, (100, error), (130, "s1:r1 resource LS:lv:/dev/vg/ids:70254592:SH for 2,9,7")]);
     check(&import(&text), 0, &["asks for lv, shared", "mode = \"shared\""], &["do = \"acquire\""]);

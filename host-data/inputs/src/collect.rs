@@ -33,7 +33,7 @@ pub struct Collection {
 }
 
 /// Words in the names of files that stand for a program, not for a host.
-const PROGRAMS: [&str; 44] = [
+const PROGRAMS: [&str; 51] = [
     "sanlock",
     "vdsm",
     "journal",
@@ -78,6 +78,13 @@ const PROGRAMS: [&str; 44] = [
     "audit",
     "dnf",
     "yum",
+    "lvm",
+    "lvmlockd",
+    "lvmlockctl",
+    "lvs",
+    "vgs",
+    "info",
+    "locks",
 ];
 /// Names of folders that are not names of hosts.
 const PLACES: [&str; 25] = [

@@ -14,6 +14,7 @@ mod collect;
 pub mod excerpt;
 mod forms;
 pub mod head;
+pub mod lvm;
 pub mod machines;
 pub mod message;
 pub mod moment;

@@ -347,6 +347,10 @@ impl Reader {
             self.records(None).boots.add(&Line { text, ..Line::default() });
             return reading_of_message(text);
         }
+        if self.records(None).lvm.add(text) {
+            self.after_vdsm = false;
+            return Reading::Telling;
+        }
         if is_command(text) { Reading::Known } else { Reading::Unknown }
     }
 
@@ -413,7 +417,10 @@ impl Reader {
             records.watchdog.push((at, sign));
             return Reading::Telling;
         }
-        let Some(report) = storage::system(program, line.text) else { return Reading::Known };
+        let names_group = records.lvm.add_logged(program, at, line.text);
+        let Some(report) = storage::system(program, line.text) else {
+            return if names_group { Reading::Telling } else { Reading::Known };
+        };
         // The kernel reports a silent NFS server a minute late. Note such reports, at most one a minute.
         let is_silent_server =
             ["kernel", "nfs"].contains(&program) && matches!(report, Report::State { broken: true, .. });
@@ -481,9 +488,12 @@ fn has_head(text: &str) -> bool {
 
 /// Whether the line is a typed command, with or without a prompt before it.
 fn is_command(text: &str) -> bool {
-    const COMMANDS: [&str; 14] = [
+    const COMMANDS: [&str; 17] = [
         "sanlock",
         "virsh",
+        "lvmlockctl",
+        "lvs",
+        "vgs",
         "cat",
         "zcat",
         "xzcat",

@@ -4,6 +4,7 @@
 //! of local time, except where a log has only *uptimes*, in seconds since boot.
 
 use crate::boot::{Boot, Boots, Event};
+use crate::lvm::Lvm;
 use crate::machines::VmLease;
 use crate::moment::is_date;
 use crate::status::Answers;
@@ -31,6 +32,8 @@ pub struct Records {
     pub machines: Vec<VmLease>,
     /// When virtual machines were stopped because their disks reported errors, by vdsm.log.
     pub stopped: Vec<f64>,
+    /// What LVM says about its shared volume groups.
+    pub lvm: Lvm,
     /// The timeout of the watchdog according to wdmd, in seconds.
     pub(crate) wdmd_timeout: Option<u32>,
     /// sanlock's io_timeout according to wdmd, in seconds.
@@ -54,6 +57,7 @@ impl Records {
         self.watchdog.extend(other.watchdog);
         self.machines.extend(other.machines);
         self.stopped.extend(other.stopped);
+        self.lvm.absorb(other.lvm);
         self.wdmd_timeout = self.wdmd_timeout.or(other.wdmd_timeout);
         self.wdmd_io_timeout = self.wdmd_io_timeout.or(other.wdmd_io_timeout);
     }
@@ -79,7 +83,22 @@ impl Records {
         let joined = joined.filter(|joined| joined.keys.get("no_timeout").is_some_and(|value| value != "0"));
         let failing = self.boots.0.iter().flat_map(|boot| &boot.failing).filter(|one| one.no_timeout);
         let seen = self.answers.seen.iter().filter(|host| host.no_timeout).map(|host| host.lockspace.as_str());
-        joined.map(|joined| joined.name.as_str()).chain(seen).chain(failing.map(|one| &*one.lockspace)).collect()
+        let groups = self.lvm.lock_args.iter().filter(|(_, args)| args.contains("notimeout")).map(|(name, _)| &**name);
+        let failing = failing.map(|one| &*one.lockspace);
+        joined.map(|joined| joined.name.as_str()).chain(seen).chain(failing).chain(groups).collect()
+    }
+
+    /// Returns the lockspace and the resource of each lease in a status or in sanlock's log. Some may repeat.
+    pub fn leases(&self) -> impl Iterator<Item = (&str, &str)> {
+        let held = self.answers.statuses.iter().flat_map(|status| &status.leases);
+        let asked = self.boots.0.iter().flat_map(|boot| boot.asked.keys());
+        held.map(|lease| (&*lease.lockspace, &*lease.resource)).chain(asked.map(|(space, name)| (&**space, &**name)))
+    }
+
+    /// Returns the lockspaces that the host has joined or used, by any of its files.
+    pub fn lockspaces(&self) -> BTreeSet<&str> {
+        let used = self.leases().map(|(lockspace, _)| lockspace);
+        self.host_ids().into_keys().chain(used).chain(self.lvm.lockspaces()).collect()
     }
 
     /// Leaves the storages that hold no lease out of vdsm.log, the system's log and the kernel's.
@@ -115,6 +134,7 @@ impl Records {
         self.daemon_log.iter_mut().for_each(|(first, last)| (*first, *last) = (*first + by, *last + by));
         self.watchdog.iter_mut().for_each(|(at, _)| *at += by);
         self.stopped.iter_mut().for_each(|at| *at += by);
+        self.lvm.kills.iter_mut().for_each(|(at, _)| *at += by);
     }
 
     /// Returns the times of the first and the last line of all logs, in seconds of local time. `None`: there is no log.
@@ -168,7 +188,7 @@ impl Records {
         let no_logs =
             self.boots.0.is_empty() && self.vdsm.lines.is_none() && self.system.reports + self.kernel.reports == 0;
         let only_boots = self.watchdog.iter().all(|(_, sign)| *sign == Watchdog::Booted);
-        no_answers && no_logs && only_boots && self.machines.is_empty()
+        no_answers && no_logs && only_boots && self.machines.is_empty() && self.lvm.is_empty()
     }
 }
 

@@ -20,6 +20,8 @@ enum Kind {
     Vm,
     /// Several VMs, and faults at random
     Cluster,
+    /// A shared volume group of LVM, in which the host with an active volume loses its storage
+    Lvm,
 }
 
 #[derive(clap::Args, Debug)]
@@ -34,7 +36,7 @@ pub(crate) struct New {
     /// each host
     #[arg(long, value_name = "N|NAMES", value_parser = machines)]
     vms: Option<Names>,
-    /// sanlock's io_timeout, in seconds
+    /// sanlock's io_timeout, in seconds; with LVM, lvmlockd's --sanlock-timeout
     #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = crate::arguments::seconds::<u64>(3..=255))]
     io_timeout: u64,
     /// Where to write the scenario; by default to standard output
@@ -81,8 +83,9 @@ const NAME_MAX: usize = 47;
 
 /// Runs `scenario new`: prints the scenario, or writes it to a file and says how to go on.
 pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
-    if arguments.kind == Kind::Lease && arguments.vms.is_some() {
-        return Err(Misuse::new("--vms: expected the kind vm or cluster, found lease"));
+    if let (Kind::Lease | Kind::Lvm, Some(_)) = (arguments.kind, &arguments.vms) {
+        let found = if arguments.kind == Kind::Lease { "lease" } else { "lvm" };
+        return Err(Misuse::new(format_args!("--vms: expected the kind vm or cluster, found {found}")));
     }
     let output = new_file(arguments.output.as_deref(), arguments.force)?;
     let text = text(arguments);
@@ -116,6 +119,8 @@ fn text(arguments: &New) -> String {
     let value = |word: &str| match word {
         "first" => hosts[0].clone(),
         "other hosts" => hosts[1..].iter().map(|host| format!("[[host]]\nlabel = {host}\n{late}\n")).collect(),
+        "others" => hosts[1..].join(", "),
+        "queue" => (2 * io_timeout).to_string(),
         "machines" => machines.iter().zip(hosts.iter().cycle()).map(machine).collect(),
         "io_timeout" => io_timeout.to_string(),
         "longer io_timeout" => (3 * io_timeout).min(255).to_string(),
@@ -129,6 +134,7 @@ fn text(arguments: &New) -> String {
         Kind::Lease => include_str!("new/lease.toml"),
         Kind::Vm => include_str!("new/vm.toml"),
         Kind::Cluster => include_str!("new/cluster.toml"),
+        Kind::Lvm => include_str!("new/lvm.toml"),
     };
     // Every second piece was in braces. Values are never searched for braces, so names stay as they are.
     let pieces = template.split(['{', '}']).enumerate();

@@ -173,7 +173,7 @@ fn read_if_text(reader: &mut Reader) -> io::Result<Vec<u8>> {
 
 /// Returns the disk that a text describes, if the text has the output of `sanlock direct dump` or `read_leader`. Each
 /// of the two kinds becomes a volume.
-fn parse_text(bytes: &[u8]) -> Option<Disk> {
+pub fn parse_text(bytes: &[u8]) -> Option<Disk> {
     let source = Source::text("", None, bytes);
     let mut lines = source.lines().ok()?;
     let (mut dump, mut leaders, mut unread) = (Dump::default(), ReadLeader::default(), 0);

@@ -6,13 +6,16 @@
 //! Times are in seconds, by the *wall clock* (with the date) unless they are by the *host's own clock* (since its
 //! boot).
 
+use crate::incident::lvm::{GLOBAL, METADATA};
 use crate::incident::{Failure, FailureKind, Process};
 use inputs::boot::{Boot, Event, Failing, Rejection, USUAL_IO_TIMEOUT};
 use inputs::cause::Cause;
 use inputs::machines::VmLease;
+use inputs::status::lvm::{Lock, Mode, Subject};
 use inputs::status::{Joined, Keys, Lease, Renewal, Seen, Status};
 use inputs::storage::Watchdog;
 use inputs::{Host, Records};
+use lease_core::format::Name;
 use std::collections::BTreeMap;
 
 /// How long vdsm takes to notice that a storage has failed or works again, in seconds.
@@ -143,7 +146,26 @@ impl<'a> Facts<'a> {
     pub(crate) fn describes_own_host(&self) -> bool {
         let Records { answers, boots, vdsm, system, .. } = self.records;
         let no_other_logs = vdsm.lines.is_none() && system.lines.is_none();
-        !(answers.statuses.is_empty() && answers.renewals.is_empty() && boots.0.is_empty() && no_other_logs)
+        let no_groups = self.records.lvm.lockspaces().next().is_none();
+        !(answers.statuses.is_empty()
+            && answers.renewals.is_empty()
+            && boots.0.is_empty()
+            && no_other_logs
+            && no_groups)
+    }
+
+    /// Returns the locks and requests that `lvmlockctl -i` lists, each with its lease.
+    pub(crate) fn lvm_locks(&self) -> impl Iterator<Item = (LeaseRef<'a>, &'a Lock)> + use<'a> {
+        let groups = self.records.lvm.locks.groups.iter();
+        let locks = groups.flat_map(|group| group.locks.iter().map(move |lock| (group, lock)));
+        locks.filter_map(|(group, lock)| {
+            let resource = match &lock.subject {
+                Subject::Volume(uuid) => Some(uuid.as_str()).filter(|uuid| uuid.len() <= Name::LENGTH)?,
+                Subject::Global => GLOBAL[0],
+                _ => METADATA,
+            };
+            Some(((group.lockspace.as_deref()?, resource), lock))
+        })
     }
 
     /// Whether the files contain only definitions of virtual machines.
@@ -256,6 +278,21 @@ impl<'a> Facts<'a> {
                 failures.push(Failure { guessed: true, ..Failure::new(host, begins.0, begins, ends) });
             }
         }
+        // If no other log shows the loss, take the first kill path of LVM. It runs 8 io_timeouts after the last renewal.
+        if let Some((lost, _)) = self.records.lvm.kills.first().filter(|_| self.records.daemon_log.is_none()) {
+            let io_timeout = self.lockspace_values("io_timeout").chain(self.logged_io_timeout()).next();
+            let io_timeout = io_timeout.map_or(USUAL_IO_TIMEOUT, |seconds| seconds as f64);
+            let renewal = lost - 8.0 * io_timeout;
+            match failures.iter_mut().rfind(|failure| (renewal - NOTICED..*lost).contains(&failure.begins.1)) {
+                Some(failure) => failure.lost = failure.lost.or(Some(*lost)),
+                None => failures.push(Failure {
+                    guessed: true,
+                    lost: Some(*lost),
+                    lockspaces: self.records.lvm.kills.iter().map(|(_, name)| name.clone()).collect(),
+                    ..Failure::new(host, renewal, (renewal, renewal + 2.0 * io_timeout), None)
+                }),
+            }
+        }
         for (clock, boot) in self.boots() {
             failures.extend(boot.rejections.iter().map(|one| rejection_failure(host, clock, boot, one)));
         }
@@ -352,10 +389,15 @@ impl<'a> Facts<'a> {
                 *known = HeldLease { orphan, waits: asking && known.waits, ..held };
             }
         }
+        // lvmlockd is one process, and its output does not name it.
+        for (lease, lock) in self.lvm_locks().filter(|(_, lock)| lock.mode != Mode::Unlocked) {
+            let (shared, waits) = (lock.mode == Mode::Shared, lock.is_waiting);
+            leases.entry(lease).or_insert(HeldLease { pid: -1, version: 0, orphan: false, shared, waits });
+        }
         // Add the leases that the log names: all if no status can have them, and otherwise those of the incident.
         let of_log =
             self.boots().flat_map(|(clock, boot)| boot.asked.iter().map(move |(name, asked)| (clock, name, asked)));
-        let needs_all = self.statuses().is_empty() || lost;
+        let needs_all = self.statuses().is_empty() && self.records.lvm.locks.groups.is_empty() || lost;
         let during = begins + 1.0..begins + INCIDENT;
         let wanted = of_log.filter(|(clock, _, asked)| {
             needs_all || asked.at.iter().any(|at| during.contains(&(clock + f64::from(*at))))
@@ -396,17 +438,23 @@ impl<'a> Facts<'a> {
     /// both before and during the incident, the request before counts if the host has `lost` its leases, and otherwise
     /// the request during the incident.
     pub(crate) fn request_time(&self, lease: LeaseRef<'_>, begins: f64, lost: bool) -> RequestTime {
+        let asks = self.request_times(lease);
+        let before = asks.iter().rfind(|at| **at <= begins + 1.0).map(|at| RequestTime::Before(*at));
+        let during =
+            asks.iter().find(|at| (begins + 1.0..begins + INCIDENT).contains(*at)).map(|at| RequestTime::During(*at));
+        let (preferred, fallback) = if lost { (before, during) } else { (during, before) };
+        preferred.or(fallback).unwrap_or(if asks.is_empty() { RequestTime::Unknown } else { RequestTime::Later })
+    }
+
+    /// Returns the times of all requests for a lease in the log.
+    pub(crate) fn request_times(&self, lease: LeaseRef<'_>) -> Vec<f64> {
         let mut asks = Vec::new();
         let key = (lease.0.into(), lease.1.into());
         for (clock, boot) in self.boots() {
             let asked = boot.asked.get(&key).map_or(&[][..], |asked| &asked.at);
             asks.extend(asked.iter().map(|at| clock + f64::from(*at)));
         }
-        let before = asks.iter().rfind(|at| **at <= begins + 1.0).map(|at| RequestTime::Before(*at));
-        let during =
-            asks.iter().find(|at| (begins + 1.0..begins + INCIDENT).contains(*at)).map(|at| RequestTime::During(*at));
-        let (preferred, fallback) = if lost { (before, during) } else { (during, before) };
-        preferred.or(fallback).unwrap_or(if asks.is_empty() { RequestTime::Unknown } else { RequestTime::Later })
+        asks
     }
 
     /// Returns the name of the virtual machine to which the lease belongs. Empty if no file contains the name. `None`:

@@ -8,6 +8,7 @@
 
 mod failures;
 mod hosts;
+pub(crate) mod lvm;
 
 use crate::StatedOutage;
 use crate::facts::{Facts, HeldLease, INCIDENT, RequestTime};
@@ -32,6 +33,8 @@ use tune::formulas::Setting;
 const LEASES_MAX: usize = 5_000;
 /// The maximum number of lockspaces in an incident.
 const LOCKSPACES_MAX: usize = 64;
+/// Of a host's attempts to get a lock of LVM, the first one and so many of the last ones are repeated.
+const ATTEMPTS_MAX: usize = 3;
 
 /// The earliest and the latest possible time of an event.
 pub(crate) type Between = (f64, f64);
@@ -123,6 +126,16 @@ pub(crate) struct Resource {
     pub(crate) name: String,
     /// The version on disk if no host holds the resource.
     pub(crate) version: u64,
+    /// Whether it is the lock of a volume group's metadata.
+    pub(crate) is_metadata: bool,
+    /// Whether it is the lock of a volume that several hosts claim, and one of them alone.
+    pub(crate) is_contested: bool,
+}
+
+impl Resource {
+    fn new(lockspace: usize, name: String, version: u64) -> Resource {
+        Resource { lockspace, is_metadata: name == lvm::METADATA, is_contested: false, name, version }
+    }
 }
 
 /// A process holds a resource, or asks for it. `host` and `resource` are indices into the lists of the `Incident`, and
@@ -135,6 +148,8 @@ pub(crate) struct Claim {
     pub(crate) version: u64,
     /// When the process asked. `None`: before the scenario begins.
     pub(crate) asked: Option<Between>,
+    /// The logged times of the host's first and last requests during the incident.
+    pub(crate) attempts: Vec<f64>,
     /// Whether the process had ended but the lease remained.
     pub(crate) orphan: bool,
     pub(crate) shared: bool,
@@ -203,6 +218,8 @@ pub(crate) struct Departure {
 pub(crate) struct Incident {
     pub(crate) hosts: Vec<Host>,
     pub(crate) lockspaces: Vec<String>,
+    /// The volume group of each of the `lockspaces`. Empty unless all are those of shared LVM.
+    pub(crate) groups: Vec<lvm::Group>,
     pub(crate) resources: Vec<Resource>,
     pub(crate) vms: Vec<Vm>,
     /// The pool manager and its machines. Empty unless there are only images of a pool's disks: logs say when each
@@ -241,12 +258,13 @@ pub(crate) struct Incident {
 }
 
 /// Returns the kind of lease of a lockspace, as the disk or the files of any host show it.
-fn format_of(lockspace: &str, facts: &[Facts<'_>], disk: &Disk) -> LeaseFormat {
+fn format_of(lockspace: &str, collection: &Collection, disk: &Disk) -> LeaseFormat {
     let on_disk = image::format_of(disk, lockspace);
-    let mut joined =
-        facts.iter().flat_map(|facts| &facts.records.answers.statuses).flat_map(|status| &status.lockspaces);
+    let records = || collection.hosts.iter().map(|host| &host.records);
+    let mut joined = records().flat_map(|records| &records.answers.statuses).flat_map(|status| &status.lockspaces);
     let caw = joined.any(|joined| joined.name == lockspace && joined.keys.get("caw").is_some_and(|flag| flag != "0"));
-    let no_timeout = facts.iter().any(|facts| facts.records.without_timeout().contains(lockspace));
+    let caw = caw || lvm::lock_args(collection, lockspace).is_some_and(|args| args.contains("caw"));
+    let no_timeout = records().any(|records| records.without_timeout().contains(lockspace));
     image::format_with(on_disk.is_caw() || caw, on_disk.has_timeout() && !no_timeout)
 }
 
@@ -259,7 +277,8 @@ impl Incident {
         let on_disk = image::hosts(disk, &disk_leases);
         let mut all = files.iter().map(Facts::of).collect::<Vec<_>>();
         // The definition of a machine does not say where the machine runs. So it makes a host only if there are no
-        // other files.
+        // other files. The lists of `lvs` and `vgs` are the same on all hosts, and make none.
+        all.retain(|facts| !facts.only_has_vms() || !facts.vms.is_empty() || facts.records.lvm.is_empty());
         let vms = all.iter().flat_map(|facts| facts.vms.clone()).collect::<Vec<_>>();
         if disk.geometry.is_some() || all.iter().any(|facts| !facts.only_has_vms()) {
             all.retain(|facts| !facts.only_has_vms());
@@ -287,6 +306,7 @@ impl Incident {
         let mut incident = Incident {
             hosts,
             lockspaces: Vec::new(),
+            groups: Vec::new(),
             resources: Vec::new(),
             vms: Vec::new(),
             claims: Vec::new(),
@@ -307,8 +327,9 @@ impl Incident {
         };
         // Add the lockspaces, the leases with their holders, and the ends of the processes.
         incident.choose_lockspaces(&facts, &seen().collect::<Vec<_>>(), &disk_leases);
-        incident.check_timeouts(&facts)?;
-        incident.formats = incident.lockspaces.iter().map(|name| format_of(name, &facts, disk)).collect();
+        incident.check_timeouts(collection)?;
+        incident.formats = incident.lockspaces.iter().map(|name| format_of(name, collection, disk)).collect();
+        incident.groups = lvm::groups(&incident.lockspaces, collection, &disk_leases);
         incident.set_generations(&facts.iter().chain(&watchers).collect::<Vec<_>>(), &on_disk);
         // From images alone, the scenario gets a pool, which acquires its leases by itself.
         let pool_leases = if files.is_empty() && stated.is_empty() {
@@ -326,7 +347,11 @@ impl Incident {
             // If the user states that the storage was back before the leases were lost, the host kept them.
             failure.lost = failure.lost.filter(|lost| failure.ends.is_none_or(|ends| ends.1 >= *lost));
         }
-        incident.record_process_ends(&facts);
+        if incident.is_lvm() {
+            incident.complete_volumes(collection, &facts, &disk_leases);
+        } else {
+            incident.record_process_ends(&facts);
+        }
         if let Some(begins) = begins {
             incident.find_departures(&facts, begins);
         }
@@ -335,11 +360,13 @@ impl Incident {
 
     /// Fails if there is a failure, and the files say that a lockspace of the scenario has no timeout: the times of an
     /// incident are derived from the expiry of its leases.
-    fn check_timeouts(&self, facts: &[Facts<'_>]) -> Result<(), String> {
+    fn check_timeouts(&self, collection: &Collection) -> Result<(), String> {
         let failed = self.failures.iter().flat_map(|failure| &failure.lockspaces);
         let played = self.lockspaces.iter().chain(failed).map(String::as_str).collect::<BTreeSet<_>>();
-        let mut all =
-            facts.iter().flat_map(|facts| facts.records.without_timeout().into_iter().map(|it| (facts.label, it)));
+        let mut all = collection
+            .hosts
+            .iter()
+            .flat_map(|host| host.records.without_timeout().into_iter().map(|it| (&host.label, it)));
         let Some((label, name)) = all.find(|(_, name)| played.contains(name)) else { return Ok(()) };
         if self.failures.is_empty() {
             return Ok(());
@@ -388,15 +415,8 @@ impl Incident {
         // Collect every lockspace that a file or an image names.
         let mut names = BTreeSet::new();
         for facts in facts {
-            let statuses = facts.statuses();
-            names.extend(statuses.iter().flat_map(|status| &status.lockspaces).map(|joined| joined.name.as_str()));
-            names.extend(statuses.iter().flat_map(|status| &status.leases).map(|lease| lease.lockspace.as_str()));
+            names.extend(facts.records.lockspaces());
             names.extend(facts.vms.iter().map(|lease| lease.lockspace.as_str()));
-            names.extend(facts.boots().flat_map(|(_, boot)| boot.asked.keys()).map(|(lockspace, _)| &**lockspace));
-            names.extend(facts.events().filter_map(|(_, event)| match event {
-                Event::Joins(name, _) => Some(&**name),
-                _ => None,
-            }));
         }
         names.extend(seen.iter().map(|host| host.lockspace.as_str()).filter(|name| !name.is_empty()));
         names.extend(disk_leases.iter().map(|lease| lease.lockspace.as_str()));
@@ -477,24 +497,23 @@ impl Incident {
                 also_if_free.iter().find(|lease| (lease.lockspace.as_str(), lease.name.as_str()) == (lockspace, name));
             let Some(lockspace) = self.lockspaces.iter().position(|known| known == lockspace) else { continue };
             let uses = order_uses(uses, begins.is_some());
-            if uses.is_empty() && on_disk.is_none() {
+            // `complete_volumes` adds the volumes that are free, and counts those that have no room.
+            if uses.is_empty() && (on_disk.is_none() || self.is_lvm()) || self.is_lvm() && lvm::GLOBAL.contains(&name) {
                 continue;
             }
-            if self.resources.len() == LEASES_MAX {
-                self.crowded += 1;
+            if self.resources.len() == if self.is_lvm() { lvm::VOLUMES_MAX } else { LEASES_MAX } {
+                self.crowded += usize::from(!self.is_lvm());
                 continue;
             }
             let resource = self.resources.len();
             // The events of a scenario identify a resource by its name alone. But in oVirt, each storage domain has a
             // resource called SDM.
-            let own_name = if !used_names.insert(name) { numbered_name(name, resource) } else { name.to_owned() };
-            self.resources.push(Resource {
-                lockspace,
-                name: own_name,
-                version: on_disk.map_or(0, |lease| lease.version),
-            });
+            let is_taken = !used_names.insert(name) && !self.is_lvm();
+            let own_name = if is_taken { numbered_name(name, resource) } else { name.to_owned() };
+            self.resources.push(Resource::new(lockspace, own_name, on_disk.map_or(0, |lease| lease.version)));
             // If the lease belongs to a machine, add that machine on the host of the first use.
-            let vm = self.new_machine_name(facts, vms, (&self.lockspaces[lockspace], name), &uses).map(|name| {
+            let vm = self.new_machine_name(facts, vms, (&self.lockspaces[lockspace], name), &uses);
+            let vm = vm.filter(|_| !self.is_lvm()).map(|name| {
                 self.vms.push(Vm { name, resource, on: uses[0].host });
                 self.vms.len() - 1
             });
@@ -514,7 +533,17 @@ impl Incident {
                     _ => None,
                 };
                 let process = self.find_or_add_process(host, pid, vm, facts.get(host));
-                self.claims.push(Claim { host, process, resource, version, asked, orphan, shared });
+                let mut attempts = match (lease_use.asked, begins) {
+                    (RequestTime::During(first), Some(begins)) => {
+                        let all = facts[host].request_times((&self.lockspaces[lockspace], name));
+                        all.into_iter().filter(|at| (first..begins + INCIDENT).contains(at)).collect()
+                    }
+                    _ => Vec::new(),
+                };
+                if attempts.len() > ATTEMPTS_MAX {
+                    attempts.drain(1..attempts.len() - ATTEMPTS_MAX);
+                }
+                self.claims.push(Claim { host, process, resource, version, asked, attempts, orphan, shared });
             }
         }
     }
@@ -600,10 +629,11 @@ impl Incident {
     /// Replaces the names of hosts, processes, machines, lockspaces and resources by numbered ones, such as `host1`. A
     /// machine and its processes get one name.
     pub(crate) fn anonymise(&mut self) {
+        let (of_lockspace, of_resource) = if self.is_lvm() { ("lvm_vg", "lv") } else { ("LS", "R") };
         for (index, host) in self.hosts.iter_mut().enumerate() {
             host.label = format!("host{}", index + 1);
             host.name = None;
-            let id_in = |(number, name)| Some((format!("LS{number}"), *host.other_ids.get(name)?));
+            let id_in = |(number, name)| Some((format!("{of_lockspace}{number}"), *host.other_ids.get(name)?));
             host.other_ids = (1..).zip(&self.lockspaces).filter_map(id_in).collect();
             for (number, process) in host.processes.iter_mut().enumerate() {
                 process.name = match process.vm {
@@ -616,10 +646,10 @@ impl Incident {
             vm.name = format!("VM{}", index + 1);
         }
         for (index, lockspace) in self.lockspaces.iter_mut().enumerate() {
-            *lockspace = format!("LS{}", index + 1);
+            *lockspace = format!("{of_lockspace}{}", index + 1);
         }
         for (index, resource) in self.resources.iter_mut().enumerate() {
-            resource.name = format!("R{}", index + 1);
+            resource.name = format!("{of_resource}{}", index + 1);
         }
     }
 }

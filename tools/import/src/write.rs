@@ -5,6 +5,8 @@
 //! events count their times from a renewal of some host, the *anchor*, because the effect of an outage depends on the
 //! age of the last renewal. The *pool* is oVirt's pool manager and the machines whose leases were found on disk images.
 
+mod lvm;
+
 use crate::facts::INCIDENT;
 use crate::incident::{Between, Claim, Failure, FailureKind, Host, Incident, Process};
 use crate::pool::Role;
@@ -35,7 +37,8 @@ pub(crate) fn scenario(incident: &Incident) -> String {
     write_machines(incident, &mut text);
     write_pool(incident, &mut text);
     // The events replace the random workload: it has no processes and no inquiries, and hosts join at once.
-    text += "\n[workload]\nprocesses = 0\nrejoin = \"0s\"\ninquire = \"0s\"\n";
+    let workload = "\n[workload]\nprocesses = 0\nrejoin = \"0s\"\ninquire = \"0s\"\n";
+    text += if incident.is_lvm() { lvm::WORKLOAD } else { workload };
     if (0..incident.vms.len()).any(|vm| incident.disk_of_vm(vm) == Some(VmDisk::Term)) {
         text += "term_exit = \"0s..1s\"\n";
     }
@@ -56,6 +59,8 @@ pub(crate) fn scenario(incident: &Incident) -> String {
     // The first renewal follows a join of two io_timeouts, and the run ends 10 s after the last event. A pool gets ten minutes, for a failure that the user adds.
     let last_event = write_events(incident, &mut text).max(if incident.pool.is_empty() { 0.0 } else { 570.0 });
     let join = 2.0 * incident.hosts.iter().map(|host| host.io_timeout).fold(10, u64::max) as f64;
+    // lvmlockd starts one group after the other, and the first renewal for events is a round later.
+    let join = if incident.is_lvm() { (join + 1.0) * (incident.groups.len() + 2) as f64 } else { join };
     let _ = write!(text, "\n[run]\nduration = \"{}s\"\nheal = false\n", (join + last_event + 10.0).ceil());
     // Fewer ids than hosts mean that two hosts have the same id.
     let ids = incident.hosts.iter().map(|host| host.id).collect::<BTreeSet<_>>();
@@ -193,6 +198,9 @@ impl Incident {
 
     /// Describes a claim for a comment: `PROCESS on HOST holds RESOURCE`, or `asks for` it.
     fn describe_claim(&self, claim: &Claim) -> String {
+        if self.is_lvm() {
+            return self.describe_lvm_claim(claim);
+        }
         let host = &self.hosts[claim.host];
         let resource = escape_hidden(&self.resources[claim.resource].name);
         let does = if claim.asked.is_some() { "asks for" } else { "holds" };
@@ -220,6 +228,7 @@ fn title(incident: &Incident) -> String {
     let silent = of_kind(FailureKind::Silent);
     // Lost leases are the worst, then a reset, a restart of the daemon, a silent host, and an outage alone.
     let mut title = match (lost.is_empty(), rejected) {
+        _ if incident.is_lvm() && failed.is_empty() => "Hosts with the volumes of their shared groups".to_owned(),
         _ if incident.is_of_disk => "Hosts with their leases, as they stand on disk".to_owned(),
         (true, Some((failure, cause))) => {
             let does = if failure.lost.is_some() { "loses its leases" } else { "cannot renew" };
@@ -248,7 +257,11 @@ fn opening_comment(incident: &Incident) -> String {
     if incident.has_unknown_lines {
         limits += "#\n# The logs have words that leaselab does not know. More may have happened than is played here.\n";
     }
-    if incident.formats.iter().any(|format| !format.has_timeout()) {
+    if !incident.is_lvm() && incident.lockspaces.iter().any(|name| name.starts_with(inputs::lvm::PREFIX)) {
+        limits += "#\n# Volume groups are played as plain lockspaces, because there are other lockspaces or too many groups.\n\
+                   # Unlike a process, an active volume does not end when its host loses the lease.\n";
+    }
+    if !incident.is_lvm() && incident.formats.iter().any(|format| !format.has_timeout()) {
         limits +=
             "#\n# The leases do not time out. All hosts join with their watchdog, unless you set `watchdog = false`.\n";
     }
@@ -310,7 +323,8 @@ fn timeline(incident: &Incident, first: &Failure) -> Vec<(Between, String)> {
         };
         timeline.push((failure.begins, fails.replace("{}", label)));
         if let Some(lost) = failure.lost {
-            timeline.push(((lost, lost), format!("{label} gives its leases up and sends SIGTERM to their processes")));
+            let does = if incident.is_lvm() { "runs lvmlockctl --kill" } else { "sends SIGTERM to their processes" };
+            timeline.push(((lost, lost), format!("{label} gives its leases up and {does}")));
         }
         timeline.extend(failure.ends.map(|ends| (ends, works.replace("{}", label))));
     }
@@ -323,13 +337,18 @@ fn timeline(incident: &Incident, first: &Failure) -> Vec<(Between, String)> {
         }
     }
     for claim in &incident.claims {
-        let gets = if claim.version > 0 { format!(", and gets version {}", claim.version) } else { String::new() };
+        let gets = if claim.version > 0 && !incident.is_lvm() {
+            format!(", and gets version {}", claim.version)
+        } else {
+            String::new()
+        };
         timeline.extend(claim.asked.map(|at| (at, incident.describe_claim(claim) + &gets)));
     }
     for departure in &incident.departures {
         let (label, lockspace) =
             (incident.label(departure.host), escape_hidden(&incident.lockspaces[departure.lockspace]));
-        let what = format!("{label} leaves {lockspace}, and sends SIGKILL to its processes there");
+        let kills = if incident.is_lvm() { "" } else { ", and sends SIGKILL to its processes there" };
+        let what = format!("{label} leaves {lockspace}{kills}");
         timeline.push(((departure.at, departure.at), what));
     }
     timeline.sort_by(|one, two| one.0.0.total_cmp(&two.0.0).then(one.0.1.total_cmp(&two.0.1)));
@@ -432,6 +451,9 @@ fn write_areas(incident: &Incident, text: &mut String) {
     if incident.spared > 0 {
         let _ = writeln!(text, "# Lockspaces that the outage did not reach are left out: {}.", incident.spared);
     }
+    if incident.is_lvm() {
+        return lvm::write_groups(incident, text);
+    }
     for (lockspace, format) in incident.lockspaces.iter().zip(&incident.formats) {
         let _ = writeln!(text, "[[lockspace]]\nname = {}", toml_string(lockspace));
         *text += if format.is_caw() { "leases = \"caw\"\n" } else { "" };
@@ -522,7 +544,11 @@ impl Incident {
     fn first_renewal(&self, host: usize) -> Anchor<'_> {
         let phase = self.hosts[host].phase.map_or(0.0, |phase| phase.0);
         // `nth` counts the renewals in all lockspaces. So the first round is complete with that of the last one.
-        Anchor { of: self.label(host), nth: self.lockspaces.len().max(1), at: self.time_origin() + phase }
+        let round = self.lockspaces.len().max(1);
+        // lvmlockd starts one group after the other, while the earlier ones renew. One more round lets it activate the
+        // volumes.
+        let starts = self.groups.len() * (self.groups.len() + 1) / 2;
+        Anchor { of: self.label(host), nth: starts + round, at: self.time_origin() + phase }
     }
 
     /// Returns the anchor for the events of a failure: the last renewal of its host before that host's first failure.
@@ -532,17 +558,25 @@ impl Incident {
         // A host renews every two io_timeouts, and on average half a second later.
         let period = 2.0 * self.hosts[failure.host].io_timeout as f64 + 0.5;
         let rounds = ((first_failure.renewal - first.at) / period).round().max(0.0) as usize;
-        Anchor { nth: first.nth * (1 + rounds), at: first_failure.renewal, ..first }
+        Anchor { nth: first.nth + self.lockspaces.len().max(1) * rounds, at: first_failure.renewal, ..first }
     }
 }
 
 /// Writes the events. Returns how long after the first renewal the last of them happens, in seconds.
 fn write_events(incident: &Incident, text: &mut String) -> f64 {
     let mut events = EventWriter { incident, text, last: 0.0 };
-    events.write_initial_state();
+    if incident.is_lvm() {
+        events.write_initial_locks();
+    } else {
+        events.write_initial_state();
+    }
     events.write_failures();
     events.write_departures();
-    events.write_requests();
+    if incident.is_lvm() {
+        events.write_commands();
+    } else {
+        events.write_requests();
+    }
     events.last
 }
 
@@ -666,9 +700,14 @@ impl EventWriter<'_> {
         let index = failure.area;
         let id = incident.lockspaces.get(index).and_then(|name| host.other_ids.get(name)).unwrap_or(&host.id);
         let geometry = incident.geometry.unwrap_or(Geometry::S512A1M);
-        let offset = index as u64 * geometry.align() + (id - 1) * u64::from(geometry.sector());
+        let area = index as u64 * if incident.is_lvm() { lvm::AREAS } else { 1 };
+        let offset = area * geometry.align() + (id - 1) * u64::from(geometry.sector());
         let comment = "The host id lease is overwritten. No file has its new bytes, so zeros stand for them.";
-        self.write_after_renewal(comment, anchor, begins, failure.host, &format!("do = \"edit\"\noffset = {offset}"));
+        let mut what = format!("do = \"edit\"\noffset = {offset}");
+        if incident.has_storage_per_group() {
+            let _ = write!(what, "\nstorage = {}", toml_string(incident.group_name(index)));
+        }
+        self.write_after_renewal(comment, anchor, begins, failure.host, &what);
     }
 
     /// Writes the events in which hosts leave lockspaces that are in use.
@@ -678,9 +717,16 @@ impl EventWriter<'_> {
             let first = incident.first_renewal(incident.failures.first().map_or(0, |first| first.host));
             // The host must have joined and acquired its leases first.
             let at = departure.at.max(incident.first_renewal(departure.host).at + SETTLED);
-            let what =
-                format!("lockspace = {}\ndo = \"leave\"", toml_string(&incident.lockspaces[departure.lockspace]));
-            let comment = "An agent leaves the lockspace, though it is in use.";
+            let (comment, key, name, verb) = match incident.is_lvm() {
+                // After a loss, the kill command or a person drops the locks once the volumes are out of use.
+                true if incident.failures.iter().any(|it| it.host == departure.host && it.lost.is_some()) => continue,
+                true => ("The locks are dropped.", "group", incident.group_name(departure.lockspace), "drop-group"),
+                false => {
+                    let comment = "An agent leaves the lockspace, though it is in use.";
+                    (comment, "lockspace", &*incident.lockspaces[departure.lockspace], "leave")
+                }
+            };
+            let what = format!("{key} = {}\ndo = \"{verb}\"", toml_string(name));
             self.write_after_renewal(comment, &first, (at, at + 1.0), departure.host, &what);
         }
     }

@@ -9,6 +9,8 @@ use std::collections::BTreeSet;
 pub struct Group {
     /// The name. Empty if the lines that name it are missing.
     pub name: String,
+    /// Its lockspace in sanlock. `None`: the name is missing, or the group has another lock manager.
+    pub lockspace: Option<String>,
     /// Its locks, and the requests for them.
     pub locks: Vec<Lock>,
     /// Other requests that are under way, such as `start`, each with its process.
@@ -104,11 +106,12 @@ impl Locks {
             // The next line names the group again.
             ["VG", _, kind, rest @ ..] if kind.starts_with("lock_type=") => Some(rest.get(1..).unwrap_or_default()),
             ["LS", manager, lockspace, more @ ..] => {
-                let name = lockspace.strip_prefix("lvm_")?.to_owned();
+                let name = lockspace.strip_prefix(crate::lvm::PREFIX)?.to_owned();
                 if *manager != "sanlock" {
                     self.unfamiliar.insert(Unfamiliar::State(format!("lock_type={manager}")));
                 }
-                self.groups.push(Group { name, ..Group::default() });
+                let lockspace = (*manager == "sanlock").then(|| (*lockspace).to_owned());
+                self.groups.push(Group { name, lockspace, ..Group::default() });
                 Some(more)
             }
             [kind @ ("LK" | "LW"), subject, mode, rest @ ..] => {

@@ -5,6 +5,7 @@ use super::{Between, Failure, Host, truncate_bytes};
 use crate::facts::Facts;
 use crate::image::DiskLease;
 use inputs::status::Seen;
+use inputs::status::lvm::Mode;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of hosts in an incident.
@@ -30,13 +31,26 @@ pub(super) fn collect_hosts(
     }
     let mut hosts: Vec<Host> = Vec::new();
     let taken = facts.iter().filter_map(Facts::host_id).collect::<BTreeSet<_>>();
-    let mut free_ids = (1..).filter(|id| !taken.contains(id) && !silent.contains(id));
-    for facts in facts {
-        // Take the id from the files, or else from a host that others know by this name, or else a free one.
+    // Returns the id of a host from its files, or else from a host that others know by its name.
+    let stated_id = |facts: &Facts<'_>| {
         let has_label =
             |host: &&&Seen| host.name.split('.').any(|part| part == facts.label) && !taken.contains(&host.host_id);
         let id_by_name = || seen.iter().find(has_label).map(|host| host.host_id);
-        let known_id = facts.host_id().or_else(id_by_name);
+        // `lvmlockctl -i` names no host id, but the disk names the owner of a lock that the host has alone.
+        let id_by_lock = || {
+            let mut own = facts.lvm_locks().filter(|(_, lock)| lock.mode == Mode::Exclusive && !lock.is_waiting);
+            own.find_map(|(lease, _)| {
+                let on_disk = disk_leases.iter().find(|it| (&*it.lockspace, &*it.name) == lease && !it.shared)?;
+                Some(on_disk.holders.first()?.0.0).filter(|id| !taken.contains(id))
+            })
+        };
+        facts.host_id().or_else(id_by_name).or_else(id_by_lock)
+    };
+    let known_ids = facts.iter().map(stated_id).collect::<Vec<_>>();
+    let mut free_ids = (1..).filter(|id| !known_ids.contains(&Some(*id)) && !silent.contains(id));
+    for (index, facts) in facts.iter().enumerate() {
+        // Only a host's own files can show that it has the id of another host.
+        let known_id = facts.host_id().or(known_ids[index].filter(|id| !known_ids[..index].contains(&Some(*id))));
         let id = known_id.or_else(|| free_ids.next()).unwrap_or(1);
         let is_id_known = known_id.is_some();
         let name = facts

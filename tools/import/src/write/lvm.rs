@@ -1,0 +1,181 @@
+//! Writes the parts of a scenario that differ with shared LVM: groups and volumes in place of lockspaces and resources,
+//! and commands in place of the requests of processes. A *claim* is a host that holds or asks for a lock.
+
+use super::{EventWriter, JOINED, SETTLED, escape_hidden, toml_string};
+use crate::incident::{Claim, Incident};
+use inputs::lvm::PREFIX;
+use std::fmt::Write as _;
+
+/// The size of a group's lock volume in a scenario, in areas.
+pub(super) const AREAS: u64 = 1_024;
+
+/// The workload: hosts start their groups and activate their volumes at once, so all are active before the first failure.
+pub(super) const WORKLOAD: &str = "\n# The pauses before a host starts its groups, and between two attempts to activate a volume.\n\
+                                   [workload]\nrejoin = \"0s\"\nretry = \"500ms..1s\"\n";
+
+impl Incident {
+    /// Returns the name of the group with this index.
+    pub(super) fn group_name(&self, group: usize) -> &str {
+        self.lockspaces[group].strip_prefix(PREFIX).unwrap_or(&self.lockspaces[group])
+    }
+
+    /// Returns `GROUP/VOLUME` for the volume whose lock is the resource with this index.
+    fn volume_name(&self, resource: usize) -> String {
+        let resource = &self.resources[resource];
+        format!("{}/{}", self.group_name(resource.lockspace), resource.name)
+    }
+
+    /// Whether each group has a `[[storage]]` with its name. A reservation covers a whole disk, so groups cannot share one.
+    pub(super) fn has_storage_per_group(&self) -> bool {
+        self.groups.len() > 1 && self.groups.iter().any(|group| group.persist == Some(true))
+    }
+
+    /// Describes a claim for a comment.
+    pub(super) fn describe_lvm_claim(&self, claim: &Claim) -> String {
+        let (host, resource) = (self.label(claim.host), &self.resources[claim.resource]);
+        let (volume, mode) = (self.volume_name(claim.resource), if claim.shared { ", shared" } else { "" });
+        escape_hidden(&match (resource.is_metadata, claim.asked) {
+            (true, _) => {
+                let does = if claim.shared { "reads" } else { "changes" };
+                format!("{host} {does} the metadata of {}", self.group_name(resource.lockspace))
+            }
+            (false, None) => format!("{host} has {volume} active{mode}"),
+            (false, Some(_)) => format!("{host} tries to activate {volume}{mode}"),
+        })
+    }
+
+    /// Returns the lines of the event in which a host runs the command that takes the lock of its claim.
+    fn command_lines(&self, claim: &Claim) -> String {
+        let resource = &self.resources[claim.resource];
+        if resource.is_metadata {
+            let verb = if claim.shared { "list-group" } else { "change-group" };
+            return format!("group = {}\ndo = \"{verb}\"", toml_string(self.group_name(resource.lockspace)));
+        }
+        let verb = if claim.shared { "activate-shared" } else { "activate" };
+        format!("volume = {}\ndo = \"{verb}\"", toml_string(&self.volume_name(claim.resource)))
+    }
+
+    /// Returns the claim that the key `on` of a volume stands for: that of its exclusive holder.
+    fn holder_of(&self, resource: usize) -> Option<&Claim> {
+        let first = self.claims.iter().find(|claim| claim.resource == resource && claim.asked.is_none());
+        first.filter(|claim| !claim.shared && !self.resources[resource].is_metadata)
+    }
+
+    /// Whether the key `standby` stands for a claim: the host wants an active volume alone, and no log says when it asked.
+    fn stands_by(&self, claim: &Claim) -> bool {
+        claim.asked.is_some() && claim.attempts.is_empty() && !claim.shared && self.holder_of(claim.resource).is_some()
+    }
+}
+
+/// Writes the groups and the volumes. A comment marks each value that no file contains.
+pub(super) fn write_groups(incident: &Incident, text: &mut String) {
+    let enabled = incident.groups.iter().position(|group| group.has_global_lock == Some(true));
+    let global = enabled.or_else(|| incident.groups.iter().position(|group| group.has_global_lock.is_none()));
+    // A host joins all its lockspaces with the watchdog, or none.
+    let no_watchdog = incident.groups.iter().all(|group| group.no_watchdog);
+    for (index, (group, format)) in incident.groups.iter().zip(&incident.formats).enumerate() {
+        let name = toml_string(incident.group_name(index));
+        if incident.has_storage_per_group() {
+            let _ = writeln!(text, "[[storage]]\nname = {name}\n\n[[volume_group]]\nname = {name}\nstorage = {name}");
+        } else {
+            let _ = writeln!(text, "[[volume_group]]\nname = {name}");
+        }
+        let choices = [
+            (group.persist == Some(true), "persist"),
+            (!format.has_timeout(), "notimeout"),
+            (no_watchdog, "nowatchdog"),
+            (format.is_caw(), "caw"),
+        ];
+        let choices = choices.iter().filter(|(is_on, _)| *is_on).map(|(_, word)| *word).collect::<Vec<_>>().join(",");
+        let mut write_key = |key: &str, value: &dyn std::fmt::Display, is_known: bool, where_to_look: &str| {
+            let unknown = if is_known { String::new() } else { format!("  # no file tells {where_to_look}") };
+            let _ = writeln!(text, "{key} = {value}{unknown}");
+        };
+        let (args, command) = (toml_string(&choices), group.has_kill_command);
+        write_key("lock_args", &args, group.persist.is_some(), "all of them; see vgs -o vg_name,vg_lock_args");
+        let look = "it; see lvmconfig global/lvmlockctl_kill_command";
+        write_key("kill_command", &command.unwrap_or(false), command.is_some(), look);
+        write_key("adopt", &false, false, "it; true if lvmlockd runs with --adopt 1");
+        let has_it = global == Some(index);
+        if group.has_global_lock == Some(true) && !has_it {
+            *text += "# This group has a second global lock. A scenario has one, and so should the hosts.\n";
+            *text += "global_lock = false\n";
+        } else {
+            write_key("global_lock", &has_it, group.has_global_lock.is_some() || enabled.is_some(), "it");
+        }
+        text.push('\n');
+    }
+    if incident.crowded > 0 {
+        let _ = writeln!(text, "# Volumes for which there is no room: {}.", incident.crowded);
+    }
+    let mut volumes = incident.resources.iter().enumerate().filter(|(_, resource)| !resource.is_metadata).peekable();
+    *text += match volumes.peek() {
+        None => {
+            "# No file names a volume. Add a [[volume]] with its `name`, and the host that has it active as `on`.\n\
+            # `lvmlockctl -i` lists the volumes, and so does `sanlock direct dump /dev/mapper/VG-lvmlock:0:256M`.\n"
+        }
+        Some(_) => {
+            "# A volume is called by its UUID, unless the output of `lvs -o lv_name,lv_uuid` is among the files.\n\
+             # No file tells which hosts would take a volume over: `standby = [\"HOST\"]` lets one try.\n"
+        }
+    };
+    for (index, volume) in volumes {
+        let (name, group) = (toml_string(&volume.name), toml_string(incident.group_name(volume.lockspace)));
+        let _ = writeln!(text, "\n[[volume]]\nname = {name}\ngroup = {group}");
+        if volume.is_contested {
+            *text += "# By lvmlockctl, a host has it exclusively and another one has it, too. If these outputs are of one \
+                      moment,\n# both can write. The scenario does not repeat that.\n";
+        }
+        if let Some(holder) = incident.holder_of(index) {
+            let _ = writeln!(text, "on = {}", toml_string(incident.label(holder.host)));
+        }
+        let standby = incident.claims.iter().filter(|claim| claim.resource == index && incident.stands_by(claim));
+        let standby = standby.map(|claim| toml_string(incident.label(claim.host))).collect::<Vec<_>>();
+        if !standby.is_empty() {
+            let _ = writeln!(text, "standby = [{}]  # no file tells when they ask for it", standby.join(", "));
+        }
+    }
+}
+
+impl EventWriter<'_> {
+    /// Writes the commands that took the locks before the incident, unless the key `on` does that. A host with orphans
+    /// then loses its lvmlockd.
+    pub(super) fn write_initial_locks(&mut self) {
+        let incident = self.incident;
+        for host in 0..incident.hosts.len() {
+            let anchor = incident.first_renewal(host);
+            let held = || incident.claims.iter().filter(|claim| claim.host == host && claim.asked.is_none());
+            for claim in held().filter(|claim| incident.holder_of(claim.resource).is_none()) {
+                let (comment, at) = (incident.describe_lvm_claim(claim) + ".", anchor.at + JOINED);
+                self.write_after_renewal(&comment, &anchor, (at, at + 1.0), host, &incident.command_lines(claim));
+            }
+            if held().any(|claim| claim.orphan) {
+                let (comment, at) = ("lvmlockd ends, and leaves its locks as orphans.", anchor.at + SETTLED);
+                self.write_after_renewal(comment, &anchor, (at, at), host, "do = \"kill-lvmlockd\"\nlasts = \"2s\"");
+            }
+        }
+    }
+
+    /// Writes the commands that hosts ran during the incident. lvmlockd does not wait for a dead owner, so each attempt
+    /// is a command.
+    pub(super) fn write_commands(&mut self) {
+        let incident = self.incident;
+        let first = incident.first_renewal(incident.failures.first().map_or(0, |first| first.host));
+        for claim in &incident.claims {
+            let Some(asked) = claim.asked else { continue };
+            let setting = incident.hosts[claim.host].setting();
+            self.last = self.last.max(asked.1 - first.at + setting.watchdog + 10.0 * setting.io_timeout);
+            if incident.stands_by(claim) {
+                continue;
+            }
+            let logged = claim.attempts.iter().map(|at| (*at, *at + 1.0));
+            let attempts = logged.chain(claim.attempts.is_empty().then_some(asked));
+            // The host must have started its groups first.
+            let joined = incident.first_renewal(claim.host).at + SETTLED;
+            for (low, high) in attempts {
+                let (comment, at) = (incident.describe_lvm_claim(claim) + ".", (low.max(joined), high.max(joined)));
+                self.write_after_renewal(&comment, &first, at, claim.host, &incident.command_lines(claim));
+            }
+        }
+    }
+}
