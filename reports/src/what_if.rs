@@ -126,6 +126,9 @@ pub struct Column {
     /// Whether leases have no timeout, so that those of a dead host stay blocked until it is fenced and marked dead.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub needs_fencing: bool,
+    /// Whether hosts do that fencing by themselves, by persistent reservations.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub fences_itself: bool,
     /// The share of the runs in which a host lost its leases.
     pub lost_leases: Estimate,
     /// The same share if the outage of an incident begins at its logged moment. `None`: there is no such outage.
@@ -146,6 +149,9 @@ pub struct Column {
     pub still_down: Estimate,
     /// See [`Harm::two_owners`].
     pub two_owners_seconds: Estimate,
+    /// See [`Harm::written_twice`]. `None`: the runs had no volumes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub volumes_written_twice: Option<Estimate>,
 }
 
 impl Column {
@@ -160,6 +166,7 @@ impl Column {
             can_reset_hosts: false,
             is_caw: false,
             needs_fencing: false,
+            fences_itself: false,
             lost_leases: Estimate::lost_leases(runs),
             lost_leases_at_logged_moment: None,
             killed: mean(|run| run.killed as f64),
@@ -170,7 +177,16 @@ impl Column {
             restart_median_seconds: Estimate::quantile(runs, |run| &run.restarts, 0.5),
             still_down: mean(|run| run.downtimes.iter().filter(|wait| matches!(wait, Wait::Longer(_))).count() as f64),
             two_owners_seconds: mean(|run| run.two_owners as f64 / 1e6),
+            volumes_written_twice: runs
+                .iter()
+                .any(|run| run.has_used_volume)
+                .then(|| mean(|run| run.written_twice as f64)),
         }
+    }
+
+    /// Whether two hosts wrote to one volume in any run.
+    fn has_two_writers(&self) -> bool {
+        self.volumes_written_twice.is_some_and(|volumes| volumes.value > 0.0)
     }
 
     /// Whether no run lost its leases or had two owners, and the io_timeout survives the outages of the logs.
@@ -181,12 +197,24 @@ impl Column {
     /// Whether no run lost anything. A machine that was only paused and went on counts as saved, although it was down.
     fn saves(&self) -> bool {
         let was_down = self.downtime_median_seconds.is_some() && self.paused.value == 0.0;
+        // A volume is out of use in any outage. It is saved if its host keeps it.
+        let was_down = if self.volumes_written_twice.is_some() { self.resets.value > 0.0 } else { was_down };
         self.keeps_leases() && self.killed.value == 0.0 && !was_down
+    }
+
+    /// Whether the column is the scenario as it is.
+    fn is_present(&self) -> bool {
+        self.settings == scenarios::Settings::default().to_string()
     }
 
     /// Returns the settings for the beginning of a sentence.
     fn name(&self) -> &str {
-        if self.settings == scenarios::Settings::default().to_string() { "The present setting" } else { &self.settings }
+        if self.is_present() { "The present setting" } else { &self.settings }
+    }
+
+    /// Returns the settings for the middle of a sentence.
+    fn name_within(&self) -> &str {
+        if self.is_present() { "the present setting" } else { &self.settings }
     }
 }
 
@@ -212,6 +240,9 @@ pub struct Comparison {
     pub runs: u64,
     /// Whether the scenario has virtual machines. Otherwise, the figures are about programs and leases.
     pub has_machines: bool,
+    /// Whether it has volume groups. The figures are then about volumes.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_volumes: bool,
     /// Whether the scenario replays an incident in which leases were lost.
     pub is_incident: bool,
     /// Whether each run draws the moment of the scenario's outages.
@@ -257,17 +288,26 @@ impl Contest<'_> {
 impl Comparison {
     /// Returns the word for what uses the leases.
     fn things(&self) -> &'static str {
-        if self.has_machines { "VMs" } else { "programs" }
+        match (self.has_volumes, self.has_machines) {
+            (true, _) => "volumes",
+            (_, true) => "VMs",
+            _ => "programs",
+        }
     }
 
-    /// Returns the index of the best column, and the words for what makes it the best. Settings that can reset hosts
-    /// never are. Two owners weigh most, then resets, kills, the advice, pauses and downtime. A difference counts only
+    /// Returns the index of the best column, and the words for what makes it the best. Settings that can reset hosts,
+    /// or with which two hosts wrote to a volume, never are. Two owners weigh most, then resets, kills, the advice, pauses and downtime. A difference counts only
     /// if the intervals do not overlap. In an incident, only a choice that keeps the leases can be the best, and the
     /// advice weighs more than kills: a machine that multipath has paused is sometimes ended, with any io_timeout.
     fn best(&self) -> Option<(usize, String)> {
         let (columns, things) = (&self.columns[..], self.things());
-        let helps = |it: &Column| it.saves() || it.lost_leases_at_logged_moment.is_some() && it.keeps_leases();
-        let may_win = |column: &Column| !column.can_reset_hosts && (!self.is_incident || helps(column));
+        // With volumes, a loss of the leases costs the whole host, so it also helps to avoid that.
+        let has_resets = self.has_volumes && columns.iter().any(|column| column.resets.value > 0.0);
+        let keeps_leases = |it: &Column| it.lost_leases_at_logged_moment.is_some() && it.keeps_leases();
+        let helps = |it: &Column| it.saves() || keeps_leases(it) || has_resets && it.resets.value == 0.0;
+        let may_win = |column: &Column| {
+            !column.can_reset_hosts && !column.has_two_writers() && (!self.is_incident || helps(column))
+        };
         let left = (0..columns.len()).filter(|index| may_win(&columns[*index])).collect::<Vec<_>>();
         let (mut contest, fewest_kills) =
             (Contest { columns, left, reason: None }, format!("kills the fewest {things}"));
@@ -287,6 +327,9 @@ impl Comparison {
         }
         contest.prefer_least(&fewest_kills, |column| Some(column.killed));
         contest.prefer_least("pauses the fewest VMs", |column| Some(column.paused));
+        contest.prefer_least("leaves the fewest volumes out of use", |column| {
+            column.volumes_written_twice.map(|_| column.still_down)
+        });
         contest.prefer_least("has the shortest downtime", |column| column.downtime_median_seconds);
         contest.prefer("does no more harm, and needs no fencing", |column| !column.needs_fencing);
         // Each kind of lease has its own weak points, so chance must not choose between them.
@@ -298,6 +341,9 @@ impl Comparison {
         let best = contest.left.iter().copied().min_by(|one, two| downtime(one).total_cmp(&downtime(two)))?;
         let reason = match self.is_incident {
             true if columns[best].saves() => format!("would have saved the {things}"),
+            true if !keeps_leases(&columns[best]) => {
+                "would have avoided the reset, but not the loss of the locks".to_owned()
+            }
             true => format!("would have kept the leases, but not all {things}"),
             false => contest.reason.or((contest.left.len() == 1).then(|| "is the only safe choice".to_owned()))?,
         };
@@ -317,20 +363,34 @@ impl Comparison {
 
     /// Returns the words that mark a column as the best or as dangerous. `None`: it is neither.
     pub fn mark(&self, index: usize) -> Option<&'static str> {
-        let danger = self.columns[index].can_reset_hosts.then_some("can reset hosts");
-        let danger = danger.or(self.gives_up_timeout(&self.columns[index]).then_some("needs fencing"));
+        let danger = self.columns[index].has_two_writers().then_some("two writers");
+        let danger = danger.or(self.columns[index].can_reset_hosts.then_some("can reset hosts"));
+        let price = if self.columns[index].fences_itself { "relies on fencing" } else { "needs fencing" };
+        let danger = danger.or(self.gives_up_timeout(&self.columns[index]).then_some(price));
         danger.or((self.winner() == Some(index)).then_some("best"))
     }
 
     /// Says which choice of settings is best, without a full stop. If one can reset hosts, says so as well, and
     /// likewise if one has no timeout.
     pub fn headline(&self) -> String {
-        let (answer, blocked) = (self.headline_of_figures(), "a dead host's leases stay blocked");
-        match self.best() {
-            Some((index, _)) if self.gives_up_timeout(&self.columns[index]) => format!("{answer}, but {blocked}"),
-            _ if self.columns.iter().any(|column| self.gives_up_timeout(column)) => {
-                format!("{answer}; without a timeout, {blocked}")
+        let answer = self.headline_of_figures();
+        let unsafe_ones = self.columns.iter().filter(|column| column.has_two_writers()).collect::<Vec<_>>();
+        let answer = match unsafe_ones[..] {
+            [] => answer,
+            _ if unsafe_ones.len() == self.columns.len() => {
+                return "With each setting, two hosts write to one volume".to_owned();
             }
+            [one] => format!("{answer}; with {}, two hosts write to one volume", one.name_within()),
+            _ => format!("{answer}; with {} settings, two hosts write to one volume", unsafe_ones.len()),
+        };
+        let price = |column: &Column| match column.fences_itself {
+            true => "only fencing keeps two hosts from writing",
+            false => "a dead host's leases stay blocked",
+        };
+        let best = self.best().map(|(index, _)| &self.columns[index]).filter(|column| self.gives_up_timeout(column));
+        match (best, self.columns.iter().find(|column| self.gives_up_timeout(column))) {
+            (Some(column), _) => format!("{answer}, but {}", price(column)),
+            (None, Some(column)) => format!("{answer}; without a timeout, {}", price(column)),
             _ => answer,
         }
     }
@@ -358,10 +418,12 @@ impl Comparison {
 
     /// Explains the mark "can reset hosts". `None`: no column has it.
     pub fn danger(&self) -> Option<String> {
-        let text = "With such a no_path_retry, multipath queues I/O for so long that a VM cannot be killed in time. In \
-                    a long outage, the watchdog then resets its whole host. tune states the highest safe no_path_retry \
-                    for each io_timeout.";
-        self.columns.iter().any(|column| column.can_reset_hosts).then(|| text.to_owned())
+        let late = if self.has_volumes { "the kill command cannot end" } else { "a VM cannot be killed" };
+        let text = format!(
+            "With such a no_path_retry, multipath queues I/O for so long that {late} in time. In a long outage, the \
+             watchdog then resets its whole host. tune states the highest safe no_path_retry for each io_timeout."
+        );
+        self.columns.iter().any(|column| column.can_reset_hosts).then_some(text)
     }
 
     /// Says what the table shows.
@@ -377,9 +439,13 @@ impl Comparison {
         if self.profile == scenarios::ProfileName::Hardened.id() {
             text += " The hardened engine exists only in leaselab, and cannot be installed.";
         }
-        text += " Downtime counts from the failure.";
+        let (downtime, end) = match self.has_volumes {
+            true => (" A volume is out of use while no host can write to it.", "a host had it active again"),
+            false => (" Downtime counts from the failure.", "the restart"),
+        };
+        text += downtime;
         if self.columns.iter().any(|column| column.still_down.value > 0.0) {
-            text += " \"Over\" means that runs ended before the restart.";
+            text += &format!(" \"Over\" means that runs ended before {end}.");
         }
         text + " In brackets: 95 % confidence."
     }
@@ -408,11 +474,16 @@ impl Comparison {
         add("VMs paused per run", count, false, |column| Some(column.paused));
         add("Hosts reset per run", count, true, |column| Some(column.resets));
         add("Two owners per run", (1.0, 2, " s", 1.0), true, |column| Some(column.two_owners_seconds));
+        add("Volumes with two writers", count, true, |column| column.volumes_written_twice);
+        let [median, worst, never] = match self.has_volumes {
+            true => ["Out of use, median", "Out of use, worst 1 %", "Still out of use per run"],
+            false => ["Downtime, median", "Downtime, worst 1 %", "Never restarted per run"],
+        };
         // A bar for a lower bound would show how long the runs were.
         let is_known = |column: &Column| column.downtime_median_seconds.is_none_or(|it| !it.is_lower_bound);
-        add("Downtime, median", seconds, self.columns.iter().all(is_known), |column| column.downtime_median_seconds);
-        add("Downtime, worst 1 %", seconds, false, |column| column.downtime_99_seconds);
-        add("Never restarted per run", count, false, |column| Some(column.still_down));
+        add(median, seconds, self.columns.iter().all(is_known), |column| column.downtime_median_seconds);
+        add(worst, seconds, false, |column| column.downtime_99_seconds);
+        add(never, count, false, |column| Some(column.still_down));
         if has_logged_moment || !self.columns.iter().all(is_known) {
             add("Stop to restart, median", seconds, false, |column| column.restart_median_seconds);
         }
@@ -422,11 +493,15 @@ impl Comparison {
     /// Names the harms that no run had with any setting, in a sentence. The table leaves them out. `None`: there are
     /// none.
     pub fn never(&self) -> Option<String> {
-        let harms: [(&str, Measure); 3] = [
-            ("a kill", |column| Some(column.killed)),
-            ("a reset", |column| Some(column.resets)),
-            ("two owners of a lease", |column| Some(column.two_owners_seconds)),
-        ];
+        let reset: (&str, Measure) = ("a reset", |column| Some(column.resets));
+        let harms: Vec<(&str, Measure)> = match self.has_volumes {
+            true => vec![reset, ("two hosts that wrote to one volume", |column| column.volumes_written_twice)],
+            false => vec![
+                ("a kill", |column| Some(column.killed)),
+                reset,
+                ("two owners of a lease", |column| Some(column.two_owners_seconds)),
+            ],
+        };
         let is_absent = |measure: Measure| self.columns.iter().filter_map(measure).all(|it| it.value == 0.0);
         let absent = harms.into_iter().filter(|(_, measure)| is_absent(*measure)).map(|(words, _)| words);
         let absent = absent.collect::<Vec<_>>();

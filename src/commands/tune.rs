@@ -7,6 +7,7 @@
 //! benchmark for disks, and vdsm is oVirt's host agent.
 
 mod kinds;
+mod lvm;
 
 use crate::arguments::{Jobs, period, seconds};
 use crate::misuse::Misuse;
@@ -18,6 +19,7 @@ use inputs::boot::USUAL_WATCHDOG;
 use inputs::{Collection, Extent, Source};
 use kinds::Kinds;
 use lease_core::printable::shown;
+use lvm::Choices;
 use reports::table::columns;
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -40,7 +42,7 @@ const EPISODES: u64 = 26_000;
 
 #[derive(Args, Debug)]
 #[command(
-    after_help = "Exit status: 0 there is a recommendation, 1 no io_timeout can be recommended, a failure was no outage, or no_path_retry can \
+    after_help = "Exit status: 0 there is a recommendation, or the comparison that --leases or --lvm asks for, 1 no io_timeout can be recommended, a failure was no outage, or no_path_retry can \
     reset hosts, 2 misuse, or nothing in the files was understood, 3 the files cannot show whether there were outages."
 )]
 pub(crate) struct Arguments {
@@ -64,7 +66,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "SECONDS", value_parser = seconds::<u16>(10..=600))]
     watchdog: Option<u16>,
     /// The io_timeout that the hosts have today; by default what the logs state, or else 10
-    #[arg(long, value_name = "SECONDS", value_parser = seconds::<u32>(1..=255))]
+    #[arg(long, alias = "sanlock-timeout", value_name = "SECONDS", value_parser = seconds::<u32>(1..=255))]
     io_timeout: Option<u32>,
     /// multipath's no_path_retry, to see whether it fits: a number, fail or queue
     #[arg(long, value_name = "N")]
@@ -85,6 +87,10 @@ pub(crate) struct Arguments {
     /// a timeout
     #[arg(long)]
     leases: bool,
+    /// Answer for shared LVM: also compare the choices of `vgchange --setlockargs`, with and without a kill command, and say
+    /// whether fencing is worth it. Files that show a lockspace lvm_VG do that by themselves
+    #[arg(long)]
+    lvm: bool,
     #[command(flatten)]
     jobs: Jobs,
     /// List all outages, files and settings
@@ -112,7 +118,7 @@ struct Measurements {
 }
 
 /// Runs `leaselab tune`: finds the outages in the files or takes assumed ones, prints the recommended timeouts, and
-/// writes the requested files. Returns the exit status: 0 with a recommendation, 1 without one, with failures
+/// writes the requested files. Returns the exit status: 0 with a recommendation or a comparison that was asked for, 1 without either, with failures
 /// of other causes or with a dangerous `no_path_retry`, 3 if the files say too little.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     // Check the arguments before the work begins.
@@ -146,6 +152,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if other_causes.is_some() || measurements.collection.files.iter().any(Extent::may_hide_failures) {
         answer.limit_to(&outages);
     }
+    let lockspaces = measurements.evidence.iter().flat_map(|host| &host.lockspaces);
+    let (groups, others): (Vec<_>, Vec<_>) = lockspaces.partition(|name| name.starts_with(inputs::lvm::PREFIX));
+    answer.is_for_lvm = arguments.lvm || !groups.is_empty() && others.is_empty();
 
     // A dangerous no_path_retry comes before all else.
     let danger = arguments.no_path_retry.and_then(|own| Danger::of(&answer, own));
@@ -177,7 +186,11 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         screen.say(&simulated_losses(&answer, *rate, length, arguments.jobs.number())?)?;
     }
     let kinds = arguments.leases.then(|| Kinds::run(&answer, &outages, arguments.jobs.number())).transpose()?;
-    let kinds_text = kinds.as_ref().map(Kinds::text).unwrap_or_default();
+    let compare = || Choices::run(&answer, &outages, arguments.no_path_retry, arguments.jobs.number());
+    // Without the flag, a setting that no scenario can have only leaves the comparison out.
+    let choices =
+        if arguments.lvm { Some(compare()?) } else { (!groups.is_empty()).then(compare).and_then(Result::ok) };
+    let kinds_text = kinds.iter().map(Kinds::text).chain(choices.iter().map(Choices::text)).collect::<String>();
     screen.say(&kinds_text)?;
 
     // Write the files.
@@ -193,6 +206,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         if let Some(kinds) = &kinds {
             text["leases"] = serde_json::to_value(kinds).map_err(|error| Misuse::new(error.to_string()))?;
         }
+        if let Some(choices) = &choices {
+            text["lvm"] = serde_json::to_value(choices).map_err(|error| Misuse::new(error.to_string()))?;
+        }
         let text = serde_json::to_string_pretty(&text).map_err(|error| Misuse::new(error.to_string()))?;
         json.write_text(&(text + "\n"))?;
     }
@@ -203,7 +219,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         let content = Page { answer: &answer, outages: &outages, cluster, seen: &basis, again: &command_line() };
         page.write_text(&content.text())?;
     }
-    Ok(u8::from(answer.recommended.is_none() || needs_care))
+    Ok(u8::from(answer.recommended.is_none() && !arguments.leases && !arguments.lvm || needs_care))
 }
 
 /// Returns the text for the terminal: the headline, the `basis` (outages, assumptions and files), the settings with
@@ -237,26 +253,32 @@ fn comparison(answer: &Answer, outages: &Outages, arguments: &Arguments) -> Opti
     // `what-if` takes a 16-bit number, or `queue`.
     let as_set = |own: Retries| if own.count > u32::from(u16::MAX) { Retries::new(u32::MAX) } else { own };
     let own = arguments.no_path_retry.map_or(fitting(&today), as_set);
+    let storage_loss = if answer.is_for_lvm { "lvm-storage-lost" } else { "vm-storage-loss" };
     let (failure, scenario) = match answer.recommended? {
         _ if !(3..=255).contains(&answer.current.seconds) => return None,
         new if new > answer.current.seconds => {
             // Take the outage that has decided, or else the longest one that the recommendation survives.
             let advice = Advice::of_logs(outages.logged(), answer.current.seconds).filter(|it| it.io_timeout == new);
             let seconds = advice.and_then(|advice| advice.survived?.most()).unwrap_or(chosen.survives()).ceil();
-            (format!("an outage of {seconds} s"), format!("vm-storage-loss --outage {seconds}s"))
+            (format!("an outage of {seconds} s"), format!("{storage_loss} --outage {seconds}s"))
+        }
+        // For LVM, an outage that outlasts both settings shows the takeover.
+        new if new < answer.current.seconds && answer.is_for_lvm => {
+            let seconds = 2.0 * (today.lost_after() + today.watchdog);
+            (format!("an outage of {seconds} s"), format!("{storage_loss} --outage {seconds}s"))
         }
         new if new < answer.current.seconds => ("the crash of a host".to_owned(), "vm-power-loss".to_owned()),
         _ if !own.fits(&today) => {
             let seconds = (today.lost_after() + today.watchdog + 60.0).max(300.0);
-            (format!("an outage of {seconds} s"), format!("vm-storage-loss --outage {seconds}s"))
+            (format!("an outage of {seconds} s"), format!("{storage_loss} --outage {seconds}s"))
         }
         _ => return None,
     };
     let has_usual_watchdog = today == Setting::new(today.io_timeout);
     let watchdog = if has_usual_watchdog { String::new() } else { format!(",watchdog={}", today.watchdog) };
-    let set = |setting: &Setting, retries| {
-        format!("--set io_timeout={},no_path_retry={retries}{watchdog}", setting.io_timeout)
-    };
+    let key = if answer.is_for_lvm { "sanlock-timeout" } else { "io_timeout" };
+    let set =
+        |setting: &Setting, retries| format!("--set {key}={},no_path_retry={retries}{watchdog}", setting.io_timeout);
     Some((failure, format!("leaselab what-if {scenario} {} {}", set(&today, own), set(&chosen, fitting(&chosen)))))
 }
 

@@ -34,7 +34,8 @@ pub(crate) struct Arguments {
     #[arg(value_name = "SCENARIO")]
     scenario: String,
     /// One choice of settings: io_timeout, watchdog, kill_grace, no_path_retry, leases (classic or caw), timeout (true or
-    /// false), or any key of the manager. Repeat the option for each choice. A single choice is compared with the scenario as it is
+    /// false), or any key of the manager. For volume groups also sanlock-timeout (the io_timeout), lock_args (such as
+    /// persist,notimeout, or default), kill_command, kill_command_takes and adopt. Repeat the option for each choice. A single choice is compared with the scenario as it is
     #[arg(long, value_name = "KEY=VALUE,...", required = true)]
     set: Vec<Settings>,
     /// Let each outage of the scenario last this long, such as 143s
@@ -75,7 +76,7 @@ impl Arguments {
 }
 
 /// Runs `leaselab what-if`: runs the seeds with each choice of settings, and prints the harm side by side. Returns the
-/// exit status: 1 if an assertion has failed, 3 after an interrupt, otherwise 0.
+/// exit status: 1 if an assertion has failed, 3 after an interrupt or if a choice leaves all volumes unused, otherwise 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let [scenario] = &selection::scenarios(std::slice::from_ref(&arguments.scenario), Kind::Stories)?[..] else {
         return Err(Misuse::new(format_args!("{}: expected one scenario, found several", arguments.scenario)));
@@ -87,19 +88,20 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let choices = unchanged.iter().chain(&arguments.set).collect::<Vec<_>>();
     let variants = variants(scenario, &choices, arguments.outage)?;
     let profile = arguments.profile_of(scenario, &variants)?;
-    let needs_fencing = |variant: &Scenario| variant.lockspaces.iter().any(|it| !it.format.has_timeout());
+    let lacks_timeout = |variant: &Scenario| variant.lockspaces.iter().any(|it| !it.format.has_timeout());
     // The moment in the scenario holds only for its own io_timeout.
-    let changes_timeout = choices.iter().any(|choice| value_of(choice, "io_timeout").is_some());
+    let changes_timeout = choices.iter().any(|choice| choice.value("io_timeout").is_some());
     let is_replay = scenario.incident.is_some() && scripted::has_outage(scenario);
     let draws_moment = is_replay || changes_timeout && scripted::has_outage(scenario);
     let advice = advice_for(scenario, &variants, arguments.outage).filter(|_| draws_moment);
     // Without a timeout, no io_timeout decides whether an outage costs the leases.
-    let advice = advice.filter(|_| !variants.iter().all(needs_fencing));
+    let advice = advice.filter(|_| !variants.iter().all(lacks_timeout));
     let mut comparison = Comparison {
         scenario: scenario.name.clone(),
         profile: profile.id(),
         runs: arguments.seeds.end - arguments.seeds.start,
         has_machines: !scenario.vms.is_empty(),
+        has_volumes: !scenario.lvm.is_empty(),
         is_incident: scenario.incident.as_ref().is_some_and(|incident| incident.lost),
         draws_moment,
         advice: advice.as_ref().map(|advice| Recommendation {
@@ -127,14 +129,25 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         {
             return screen.prose(&format!("The lease engine stopped itself in seed {seed} ({settings}).")).map(|()| 1);
         }
+        if comparison.has_volumes && runs.iter().all(|run| !run.has_used_volume) {
+            return screen
+                .prose(&format!("Not decided: no host activated a volume in any run ({settings})."))
+                .map(|()| 3);
+        }
         let io_timeout = scripted::io_timeout(variant);
-        let retries = value_of(settings, "no_path_retry").and_then(|text| text.parse::<Retries>().ok());
+        // Without a kill command, or without a watchdog, no_path_retry does not decide about a reset.
+        let groups = &variant.lvm.groups;
+        let must_end_in_time =
+            groups.is_empty() || groups.iter().any(|it| it.kill_command.is_some() && it.has_watchdog);
+        let retries = settings.value("no_path_retry").and_then(|text| text.parse::<Retries>().ok());
         comparison.columns.push(Column {
             io_timeout,
             is_enough: advice.as_ref().is_none_or(|advice| advice.is_met_by(io_timeout)),
             is_caw: variant.lockspaces.iter().any(|lockspace| lockspace.format.is_caw()),
-            needs_fencing: needs_fencing(variant),
-            can_reset_hosts: retries.is_some_and(|retries| !retries.fits(&scripted::setting(variant))),
+            needs_fencing: lacks_timeout(variant),
+            fences_itself: lacks_timeout(variant) && !stays_blocked(variant),
+            can_reset_hosts: must_end_in_time
+                && retries.is_some_and(|retries| !retries.fits(&scripted::setting(variant))),
             lost_leases_at_logged_moment: is_replay.then(|| Estimate::lost_leases(&logged)),
             ..Column::new(settings.to_string(), &runs)
         });
@@ -158,13 +171,24 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     Ok(0)
 }
 
+/// Whether the leases of a dead host stay blocked until a person acts: they have no timeout, and hosts do not fence each
+/// other.
+fn stays_blocked(variant: &Scenario) -> bool {
+    let fences = |index: usize| variant.lvm.groups.get(index).is_some_and(|group| group.persist);
+    variant.lockspaces.iter().enumerate().any(|(index, lockspace)| !lockspace.format.has_timeout() && !fences(index))
+}
+
 /// Returns the paragraphs about the kinds of lease in the `variants`. Empty unless a choice names a kind, or the leases
-/// are those of sanlock 5.
+/// are those of sanlock 5. If hosts fence each other, the first paragraph says what that needs.
 fn kinds_of_lease(choices: &[&Settings], variants: &[Scenario]) -> Vec<String> {
     let formats = variants.iter().flat_map(|variant| &variant.lockspaces).map(|it| it.format).collect::<Vec<_>>();
-    let names_kind = choices.iter().any(|choice| value_of(choice, "leases").or(value_of(choice, "timeout")).is_some());
+    let names_kind = choices.iter().any(|choice| choice.value("leases").or(choice.value("timeout")).is_some());
     let has_new_kind = formats.iter().any(|format| format.is_caw() || !format.has_timeout());
-    if names_kind || has_new_kind { explain::weak_points::of_kinds(&formats) } else { Vec::new() }
+    // `FENCING_NEEDS` has the weak point of locks without a timeout, and with fencing these do not stay blocked.
+    let fences = variants.iter().flat_map(|variant| &variant.lvm.groups).any(|group| group.persist);
+    let has_other_news = !fences || variants.iter().any(stays_blocked) || formats.iter().any(|format| format.is_caw());
+    let of_kinds = ((names_kind || has_new_kind) && has_other_news).then(|| explain::weak_points::of_kinds(&formats));
+    fences.then(|| tune::lvm::FENCING_NEEDS.to_owned()).into_iter().chain(of_kinds.unwrap_or_default()).collect()
 }
 
 /// Returns the table for a terminal. Each setting of a choice has a line of its own, which keeps the columns narrow.
@@ -180,19 +204,17 @@ fn table(comparison: &Comparison) -> String {
     folded(&columns(&titles.iter().map(String::as_str).collect::<Vec<_>>(), &rows), WIDTH)
 }
 
-/// Returns the value that a choice gives to a key. `None`: it leaves the key as it is.
-fn value_of<'a>(choice: &'a Settings, key: &str) -> Option<&'a str> {
-    choice.0.iter().find(|(other, _)| other == key).map(|(_, value)| value.as_str())
-}
-
 /// Returns a variant of the scenario for each choice, ready for a comparison. `outage` replaces the length of its
 /// outages.
 fn variants(scenario: &Scenario, choices: &[&Settings], outage: Option<Duration>) -> Result<Vec<Scenario>, Misuse> {
     let with_settings =
         |it: &&Settings| scenario.with_settings(it).map_err(|why| Misuse::new(format_args!("--set {it}: {why}")));
     let mut variants = choices.iter().map(with_settings).collect::<Result<Vec<_>, _>>()?;
-    for (variant, choice) in variants.iter_mut().zip(choices).filter(|(_, it)| value_of(it, "watchdog").is_some()) {
-        scripted::follow_watchdog(variant, value_of(choice, "kill_grace").is_none());
+    for (variant, choice) in variants.iter_mut().zip(choices).filter(|(_, it)| it.value("watchdog").is_some()) {
+        scripted::follow_watchdog(variant, choice.value("kill_grace").is_none());
+    }
+    if !scenario.lvm.is_empty() {
+        variants.iter_mut().for_each(|variant| scripted::wait_for_joins(variant, scenario));
     }
     match outage {
         Some(_) if !scripted::has_outage(scenario) => {

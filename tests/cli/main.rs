@@ -33,6 +33,7 @@ mod results;
 mod risky_advice;
 mod root_causes;
 mod self_tests;
+mod shared_lvm;
 mod shrink;
 mod snapshots;
 mod status;

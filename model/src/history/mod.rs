@@ -71,6 +71,7 @@ pub use facts::Facts;
 pub use property::Property;
 pub use symptom::Symptom;
 pub use violation::{Subject, Violation};
+pub use volumes::Volumes;
 
 use crate::event::Event;
 use crate::instant::Instant;

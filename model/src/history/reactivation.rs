@@ -1,7 +1,6 @@
 //! I-ACTIVE: how long no host can use a logical volume.
 //!
-//! A host *serves* a volume while the volume is active there, the host is not paused, and its writes reach the disk.
-//! The volume is *down* from the moment at which its last host stops serving it. The setup states the range in which
+//! A volume is *down* from the moment at which its last host stops serving it ([`Service`]). The setup states the range in which
 //! a host must have activated it again (`back`). If the old host can serve it again, only the upper end applies.
 
 use super::facts::Facts;
@@ -10,11 +9,9 @@ use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use crate::event::Event;
 use crate::instant::Instant;
-use crate::lvm::LvmStep;
-use crate::outage::Outages;
-use crate::setup::{Host, ResourceIx, Setup};
-use sim_disk::PathId;
-use std::collections::{BTreeMap, BTreeSet};
+use crate::lvm::Service;
+use crate::setup::{ResourceIx, Setup};
+use std::collections::BTreeMap;
 
 /// The tests of wdmd only show that time passes.
 pub(super) const EVENTS: Kinds = Kinds::of(&[
@@ -32,11 +29,9 @@ pub(super) const EVENTS: Kinds = Kinds::of(&[
 pub(super) struct Reactivation {
     /// Those volumes.
     judged: Vec<ResourceIx>,
-    /// The hosts on which each is active.
-    active: BTreeSet<(ResourceIx, Host)>,
     /// Since when each volume is down, or `None` while it is served. A volume that was never active is missing.
     down: BTreeMap<ResourceIx, Option<Instant>>,
-    outages: Outages,
+    service: Service,
 }
 
 impl Reactivation {
@@ -53,23 +48,10 @@ impl Reactivation {
 
     /// Follows which hosts serve each volume, and checks the time of each volume that is down or has just come back.
     fn follow(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Verdict {
-        self.outages.on_event(at, event);
-        let mut activated = None;
-        match *event {
-            Event::Lvm { host, step: LvmStep::Open { lock, .. } } => {
-                activated = self.active.insert((lock, host)).then_some(lock);
-            }
-            Event::Lvm { host, step: LvmStep::Close { lock } } => drop(self.active.remove(&(lock, host))),
-            Event::Down { host, .. } => self.active.retain(|(_, on)| *on != host),
-            _ => {}
-        }
+        let activated = self.service.on_event(at, event);
         let mut verdict = Ok(());
         for &lock in &self.judged {
-            let disk = facts.setup.lvm.lock(lock).place.disk;
-            let serves = |host: Host| {
-                self.outages.since(host, disk).is_none() && facts.disks[usize::from(disk.0)].may_write(PathId(host.0))
-            };
-            let is_served = self.active.iter().any(|(of, host)| *of == lock && serves(*host));
+            let is_served = self.service.is_served(lock, facts.setup.lvm.lock(lock).place.disk);
             let before = self.down.get(&lock).copied();
             if let Some(Some(since)) = before {
                 verdict = verdict.and(check_time(since, at, lock, activated == Some(lock), facts));

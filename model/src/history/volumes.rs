@@ -21,7 +21,7 @@ pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::Lvm, Kind::VolumeWrite, Kind:
 
 /// The uses of all volumes and metadata.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub(super) struct Volumes(Vec<Use>);
+pub struct Volumes(Vec<Use>);
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 struct Use {
@@ -39,6 +39,17 @@ struct Use {
 impl Volumes {
     /// Follows the uses, and checks each write that lands.
     pub(super) fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Verdict {
+        self.follow(at, event).map_or(Ok(()), |(write, by)| Err(two_writers(at, write, by, facts).into()))
+    }
+
+    /// Follows the uses outside a history, to count harm. Returns the lock of the volume or the metadata if the event
+    /// is a write that lands after another host has opened it.
+    pub fn written_twice(&mut self, at: Instant, event: &Event) -> Option<ResourceIx> {
+        self.follow(at, event).map(|(write, _)| write.lock)
+    }
+
+    /// Follows the uses. If a superseded write lands, returns it, with the host that superseded it and the time.
+    fn follow(&mut self, at: Instant, event: &Event) -> Option<(Use, (Host, Instant))> {
         match *event {
             Event::Lvm { host, step: LvmStep::Open { lock, mode } } => self.open(at, host, lock, mode),
             Event::Lvm { host, step: LvmStep::Close { lock } } => self.0.retain(|it| !it.is_open(host, lock)),
@@ -51,15 +62,15 @@ impl Volumes {
                 self.0.extend(open.map(|open| Use { write: Some(write), ..open }));
             }
             Event::VolumeWrite { write, .. } | Event::GuestLost { write, .. } => {
-                let Some(index) = self.0.iter().position(|it| it.write == Some(write)) else { return Ok(()) };
+                let index = self.0.iter().position(|it| it.write == Some(write))?;
                 let ended = self.0.remove(index);
                 if let (Event::VolumeWrite { stage: WriteStage::Landed, .. }, Some(by)) = (event, ended.superseded) {
-                    return Err(two_writers(at, ended, by, facts).into());
+                    return Some((ended, by));
                 }
             }
             _ => {}
         }
-        Ok(())
+        None
     }
 
     /// Notes that a host opens something or changes its mode, and supersedes the uses of other hosts that conflict.

@@ -14,9 +14,11 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
     let chart = html!("<div class=panels>{}</div>\n", panels.collect::<Html>());
     let never = comparison.never().map(|text| html!("<p>{}</p>", text)).unwrap_or_default();
     let caption = html!("<p class=small>{}</p>", comparison.caption());
+    let ovirt = if comparison.has_volumes { "" } else { "in oVirt, put the storage domain into maintenance; " };
     let warning = html!(
         "<p class=caution>While hosts have different timeouts, two can own one lease. So stop the lockspace on all hosts \
-         first: in oVirt, put the storage domain into maintenance; with LVM, run vgchange --lockstop.</p>"
+         first: {}with LVM, run vgchange --lockstop.</p>",
+        ovirt
     );
     let kinds = comparison.kinds_of_lease.iter().map(|text| html!("<p>{}</p>", text)).collect::<Vec<_>>();
     let body = [

@@ -5,9 +5,11 @@ use super::outage::downtimes;
 use super::spans::{Span, Spans, State};
 use super::{Names, Subject};
 use lease_core::api::EngineEvent;
-use model::setup::{Host, Process};
+use model::history::Volumes;
+use model::lvm::LvmStep;
+use model::setup::{Host, LockKind, Process, ResourceIx};
 use model::{Event, Instant, Sink};
-use scenarios::{Case, Verdict, Wait, run_while};
+use scenarios::{Case, Loss, Verdict, Wait, run_while};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The harm of one run.
@@ -24,7 +26,12 @@ pub struct Harm {
     pub resets: u64,
     /// How long a lease had two owners or a machine two copies, in microseconds.
     pub two_owners: u64,
-    /// The time from each loss of a machine, or of the owner of a lease, to its next start.
+    /// The volumes that a write reached after another host had activated them.
+    pub written_twice: u64,
+    /// Whether any host activated a volume.
+    pub has_used_volume: bool,
+    /// The time from each loss of a machine, or of the owner of a lease, to its next start. For a volume, all its time out
+    /// of use in the run.
     pub downtimes: Vec<Wait>,
     /// The time from each stop of a machine to its next start, as the account of a run states it. Unlike `downtimes`,
     /// it leaves out the time in which the machine waited for its storage, and machines that did not run again.
@@ -38,16 +45,23 @@ pub fn harm(case: Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
     // Without checks, no violation ends the run.
     let case = Case { blind: true, ..case };
     let [exposed, failed, paused] = <[BTreeSet<_>; 3]>::default();
+    let (names, harm, spans) = (Names(&case.setup), Harm::default(), Spans::default());
     let mut tally =
-        Tally { names: Names(&case.setup), harm: Harm::default(), spans: Spans::default(), exposed, failed, paused };
+        Tally { names, harm, spans, exposed, failed, paused, volumes: Volumes::default(), written: BTreeSet::new() };
     let outcome = Some(run_while(&case, &mut tally, &mut |_| go_on())).filter(|outcome| !outcome.stopped)?;
     let spans = tally.spans.finish();
     let restarts = downtimes(&spans).into_values().flatten().filter(|(_, to)| *to != Instant::NEVER);
+    let has_asserted = matches!(outcome.verdict, Verdict::Asserted { .. });
+    // A fenced host may keep a volume active without harm, so only writes count.
+    if !case.setup.lvm.is_empty() {
+        let (written_twice, downtimes) = (tally.written.len() as u64, Loss::totals(&outcome.losses));
+        return Some(Harm { written_twice, downtimes, has_asserted, ..tally.harm });
+    }
     Some(Harm {
         two_owners: overlap_micros(&spans, Instant(outcome.micros)),
         restarts: restarts.map(|(from, to)| Wait::Over(to.micros_since(from))).collect(),
         downtimes: outcome.losses.iter().map(|loss| loss.wait).collect(),
-        has_asserted: matches!(outcome.verdict, Verdict::Asserted { .. }),
+        has_asserted,
         ..tally.harm
     })
 }
@@ -63,6 +77,9 @@ struct Tally<'a> {
     failed: BTreeSet<(Host, Process)>,
     /// The machines that such an error has paused.
     paused: BTreeSet<(Host, Process)>,
+    volumes: Volumes,
+    /// The locks of the volumes that two hosts have written.
+    written: BTreeSet<ResourceIx>,
 }
 
 impl Tally<'_> {
@@ -81,8 +98,11 @@ impl Sink for Tally<'_> {
     /// Follows which processes run a machine or hold a lease (`exposed`), and counts the harm that an event does.
     fn event(&mut self, at: Instant, event: &Event) {
         self.spans.event(at, event, self.names);
-        let counts_programs = self.names.0.vms.is_empty();
+        let counts_programs = self.names.0.vms.is_empty() && self.names.0.lvm.is_empty();
+        let is_volume = |lock: &ResourceIx| self.names.0.lvm.lock(*lock).kind == LockKind::Volume;
+        self.written.extend(self.volumes.written_twice(at, event).filter(is_volume));
         match *event {
+            Event::Lvm { step: LvmStep::Open { lock, .. }, .. } => self.harm.has_used_volume |= is_volume(&lock),
             Event::Engine { event: EngineEvent::Killing { failed: true, .. }, .. } => self.harm.has_lost_leases = true,
             Event::UseBegins { host, process, .. } if counts_programs => drop(self.exposed.insert((host, process))),
             // A program that releases its lease can no longer be killed for it.

@@ -1,8 +1,10 @@
 //! Gives a scenario other settings or behaviours. They are written into the text of its file, which is then read again,
 //! so they are checked like the values of any file.
 //!
-//! A *setting* is a key of the hosts, the lockspaces or the machines' manager, or multipath's `no_path_retry`. A *behaviour* is a
+//! A *setting* is a key of the hosts, the lockspaces, the volume groups or the machines' manager, or multipath's `no_path_retry`. A *behaviour* is a
 //! point in which `hardened` differs from the real programs, such as sanlock 3.8.5.
+
+mod lvm;
 
 use crate::file::behaviours::Behaviours;
 use crate::file::profile::ProfileName;
@@ -17,6 +19,13 @@ use toml::{Table, Value};
 const OF_HOSTS: [&str; 3] = ["io_timeout", "watchdog", "kill_grace"];
 /// The settings of lockspaces, which choose the kind of lease.
 const OF_LOCKSPACES: [&str; 2] = ["leases", "timeout"];
+/// Other names of settings, as the options of LVM spell them, each with the key that it stands for.
+const OTHER_NAMES: [(&str, &str); 4] = [
+    ("sanlock-timeout", "io_timeout"),
+    ("sanlock_timeout", "io_timeout"),
+    ("setlockargs", "lock_args"),
+    ("lvmlockctl_kill_command", "kill_command"),
+];
 /// The seconds between two retries of multipath.
 const RETRY: u64 = 5;
 /// multipath needs up to so many seconds more to notice the failure and to give up.
@@ -26,16 +35,36 @@ const NOTICED: u64 = 10;
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Settings(pub Vec<(String, String)>);
 
+impl Settings {
+    /// Returns the value of a key, under any of its names. `None`: the settings leave the key as it is.
+    pub fn value(&self, key: &str) -> Option<&str> {
+        self.0.iter().find(|(name, _)| key_of(name) == key).map(|(_, value)| value.as_str())
+    }
+}
+
+/// Returns the key of a scenario file for which the name of a setting stands.
+fn key_of(name: &str) -> &str {
+    OTHER_NAMES.iter().find(|(other, _)| *other == name).map_or(name, |(_, key)| key)
+}
+
 impl FromStr for Settings {
     type Err = String;
 
-    /// Parses `key=value` pairs that are separated by commas. Each key may appear once.
+    /// Parses `key=value` pairs that are separated by commas. Each key may appear once. The value of `lock_args` has
+    /// commas of its own.
     fn from_str(text: &str) -> Result<Settings, String> {
-        let mut settings = Vec::new();
+        let mut settings = Vec::<(String, String)>::new();
         for part in text.split(',') {
+            if let Some((_, words)) = settings.last_mut().filter(|(key, _)| key_of(key) == "lock_args")
+                && !part.contains('=')
+            {
+                words.extend([",", part.trim()]);
+                continue;
+            }
             let pair = part.split_once('=').map(|(key, value)| (key.trim().to_owned(), value.trim().to_owned()));
-            let is_new_with_value =
-                |(key, value): &(String, String)| !value.is_empty() && settings.iter().all(|(other, _)| other != key);
+            let is_new_with_value = |(key, value): &(String, String)| {
+                !value.is_empty() && settings.iter().all(|(other, _)| key_of(other) != key_of(key))
+            };
             settings
                 .push(pair.filter(is_new_with_value).ok_or("expected each key once, as in io_timeout=20,watchdog=30")?);
         }
@@ -95,7 +124,8 @@ impl Scenario {
         }
     }
 
-    /// Returns the scenario with these settings on all hosts and lockspaces, on all multipath storage, and in the manager.
+    /// Returns the scenario with these settings on all hosts, lockspaces and volume groups, on all multipath storage,
+    /// and in the manager.
     ///
     /// # Errors
     ///
@@ -103,23 +133,29 @@ impl Scenario {
     pub fn with_settings(&self, settings: &Settings) -> Result<Scenario, String> {
         let mut file = translated(&self.text).0.parse::<Table>().map_err(|error| error.message().to_owned())?;
         let known = [&OF_HOSTS[..], &OF_LOCKSPACES].concat().join(", ");
-        for (key, text) in &settings.0 {
+        for (name, text) in &settings.0 {
+            let key = key_of(name);
             // The value is a number, a boolean, or else a text.
             let value = text.parse().map(Value::Integer).or_else(|_| text.parse().map(Value::Boolean));
             let value = value.unwrap_or_else(|_| Value::from(text.as_str()));
-            if OF_HOSTS.contains(&key.as_str()) {
+            if OF_HOSTS.contains(&key) {
                 // A key of a single host would override that of `[cluster]`.
                 tables_mut(&mut file, "host").for_each(|host| drop(host.remove(key)));
-                table_mut(&mut file, "cluster").insert(key.clone(), value);
-            } else if OF_LOCKSPACES.contains(&key.as_str()) {
+                table_mut(&mut file, "cluster").insert(key.to_owned(), value);
+            } else if !self.lvm.is_empty() {
+                lvm::set(&mut file, key, text, value)?;
+            } else if OF_LOCKSPACES.contains(&key) {
                 set_kind(&mut file, key, &value);
             } else if self.vms.is_empty() {
                 return Err(format!("expected one of {known} for a scenario without [[vm]], found {key:?}"));
             } else if key == "no_path_retry" {
                 set_retries(&mut file, text)?;
             } else {
-                table_mut(&mut file, "manager").insert(key.clone(), value);
+                table_mut(&mut file, "manager").insert(key.to_owned(), value);
             }
+        }
+        if !self.lvm.is_empty() && !settings.0.is_empty() {
+            lvm::finish(&mut file, settings)?;
         }
         // The table has lost all comments, but a scenario must begin with one.
         let text = format!("# {}\n{file}", self.title());
@@ -142,12 +178,16 @@ fn set_kind(file: &mut Table, key: &str, value: &Value) {
             lockspace.remove("format");
         }
     }
-    // What the file says about sanlock 3.8.5 does not hold for leases that this release cannot use.
     if needs_sanlock_5 {
-        let old = ProfileName::Sanlock385.id();
-        table_mut(file, "expect").remove(old);
-        table_mut(file, "run").retain(|key, value| key != "profile" || value.as_str() != Some(old));
+        forget_sanlock_3(file);
     }
+}
+
+/// Removes what a file says about sanlock 3.8.5, which does not hold for leases that this release cannot use.
+fn forget_sanlock_3(file: &mut Table) {
+    let old = ProfileName::Sanlock385.id();
+    table_mut(file, "expect").remove(old);
+    table_mut(file, "run").retain(|key, value| key != "profile" || value.as_str() != Some(old));
 }
 
 /// Applies multipath's `no_path_retry` (a number, `fail` or `queue`) to all multipath storage of a file: it decides

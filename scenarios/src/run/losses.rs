@@ -7,22 +7,44 @@
 //!
 //! In scenarios with virtual machines, the machines are measured instead. A *copy* is a machine's process on one host.
 //! A loss begins when no copy of a machine can work any longer, and ends when the CPUs of the next copy run.
+//!
+//! In scenarios with volume groups, the volumes are measured instead: see `volumes`.
+
+mod volumes;
 
 use lease_core::api::{DiskId, Request};
 use model::outage::Outages;
 use model::setup::{Host, HostSet, Process, Setup};
 use model::{Action, Event, Instant};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use volumes::VolumeLosses;
 
-/// A resource that has lost its owner, or a virtual machine that has lost its host.
+/// A resource that has lost its owner, a virtual machine that has lost its host, or a volume that is out of use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Loss {
-    /// The index of the resource or machine.
+    /// The index of the resource or machine. For a volume, that of the resource that is its lock.
     pub which: u16,
     /// Since when its owner could not use it any more.
     pub at: Instant,
     /// How long it took from then until the next use began.
     pub wait: Wait,
+}
+
+impl Loss {
+    /// Returns for each resource, machine or volume among the `losses` of one run how long it was lost in all.
+    pub fn totals(losses: &[Loss]) -> Vec<Wait> {
+        let mut totals = BTreeMap::new();
+        for loss in losses {
+            let total = totals.entry(loss.which).or_insert(Wait::Over(0));
+            *total = match (*total, loss.wait) {
+                (Wait::Over(sum), Wait::Over(more)) => Wait::Over(sum + more),
+                (Wait::Over(sum) | Wait::Longer(sum), Wait::Over(more) | Wait::Longer(more)) => {
+                    Wait::Longer(sum + more)
+                }
+            };
+        }
+        totals.into_values().collect()
+    }
 }
 
 /// A duration in microseconds.
@@ -49,6 +71,8 @@ pub(crate) struct Losses {
     stopped_vms: BTreeSet<usize>,
     /// Whether the current step is a client's release.
     is_releasing: bool,
+    /// `None`: the scenario has no volume groups.
+    volumes: Option<Box<VolumeLosses>>,
     /// The losses that have ended.
     pub(crate) finished: Vec<Loss>,
     /// How many processes received SIGTERM or SIGKILL.
@@ -56,19 +80,21 @@ pub(crate) struct Losses {
 }
 
 impl Losses {
-    /// Creates the state before the first event. It follows the virtual machines of this cluster, or the resources if
-    /// there are no machines.
+    /// Creates the state before the first event. It follows the virtual machines or the volumes of this cluster, or the
+    /// resources if it has neither.
     pub(crate) fn new(setup: &Setup) -> Losses {
         Losses {
             outages: Outages::default(),
             signalled: BTreeSet::new(),
             owned: match setup.vms.is_empty() {
+                _ if !setup.lvm.is_empty() => Vec::new(),
                 true => setup.resources.iter().map(|item| (item.place.disk, 0, None)).collect(),
                 false => setup.vms.iter().map(|item| (item.place.disk, 0, None)).collect(),
             },
             machines: vec![HostSet::default(); setup.vms.len()],
             stopped_vms: BTreeSet::new(),
             is_releasing: false,
+            volumes: VolumeLosses::new(setup).map(Box::new),
             finished: Vec::new(),
             killed: 0,
         }
@@ -83,6 +109,9 @@ impl Losses {
     /// signal.
     #[inline(always)]
     pub(crate) fn on_event(&mut self, at: Instant, event: &Event) {
+        if let Some(volumes) = &mut self.volumes {
+            volumes.on_event(at, event, &mut self.finished);
+        }
         match *event {
             // Each step begins with its action. A use that ends in the step of a release is no loss.
             Event::Chosen(ref action) => {
@@ -181,6 +210,7 @@ impl Losses {
                 self.finished.push(Loss { which: index as u16, at, wait });
             }
         }
+        self.finished.extend(self.volumes.iter().flat_map(|volumes| volumes.unfinished(now)));
         self.finished
     }
 }

@@ -286,6 +286,9 @@ pub struct Answer {
     pub survivor: Option<Survivor>,
     /// The other settings for the recommended io_timeout.
     pub settings: Option<Settings>,
+    /// Whether the hosts use sanlock for shared LVM alone, so that the words leave out other products.
+    #[serde(skip)]
+    pub is_for_lvm: bool,
 }
 
 impl Answer {
@@ -361,6 +364,7 @@ pub fn answer(outages: &Outages, current: Current, watchdog: f64, accepted: f64)
         current,
         survivor,
         settings: recommended.map(|io_timeout| Settings::of(&setting(io_timeout))),
+        is_for_lvm: false,
     };
     answer.why = reason(&answer, outages, advice.as_ref(), "all that was seen");
     answer

@@ -151,6 +151,8 @@ pub struct Evidence {
     pub watchdog: Option<u32>,
     /// Its ids in all lockspaces.
     pub host_ids: BTreeSet<u64>,
+    /// The names of its lockspaces.
+    pub lockspaces: BTreeSet<String>,
     /// Whether its files show an outage or a finding.
     pub has_failed: bool,
     /// What its files show that no io_timeout changes.
@@ -222,6 +224,7 @@ fn evidence_of_host(Host { label, records, .. }: &Host) -> Evidence {
         io_timeouts: stated_io_timeouts(records),
         watchdog: records.watchdog_timeout(),
         host_ids: records.host_ids().into_values().collect(),
+        lockspaces: records.lockspaces().into_iter().map(str::to_owned).collect(),
         has_failed,
         findings,
         elsewhere: other_causes::elsewhere(records, has_failed),

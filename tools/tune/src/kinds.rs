@@ -11,7 +11,7 @@ use crate::words::longest_known_length;
 use lease_core::api::EngineEvent;
 use lease_core::format::LeaseFormat;
 use model::{Action, Event, Instant, Sink};
-use scenarios::{BadScenario, Case, ProfileName, Scenario, Wait, run_case_dyn};
+use scenarios::{BadScenario, Case, Loss, ProfileName, Scenario, Wait, run_case_dyn};
 use serde::Serialize;
 
 /// The number of seeds for each kind and scenario.
@@ -67,29 +67,31 @@ pub fn compare(setting: &Setting, outage: f64, jobs: usize) -> Result<Vec<Kind>,
     // Only leases without a timeout are safe without a watchdog.
     for (timeout, watchdog) in [(true, true), (false, true), (false, false)] {
         for caw in [false, true] {
-            let run = |outage| -> Result<Vec<Observed>, BadScenario> {
-                let scenario = scenario(setting, (caw, timeout, watchdog), outage)?;
-                Ok(scenarios::map_in_parallel(0..RUNS, jobs, &|| true, |seed| Observed::run(&scenario, seed)))
-            };
+            let run =
+                |outage| scenario(setting, (caw, timeout, watchdog), outage).map(|it| Observed::run_all(&it, jobs));
             let (crashes, outages) = (run(None)?, run(Some(outage))?);
-            let share = |has: fn(&Observed) -> bool| outages.iter().filter(|run| has(run)).count() as f64 / RUNS as f64;
-            let takeovers = crashes.iter().map(|run| run.takeover).collect::<Option<Vec<_>>>();
+            let takeovers = crashes.iter().map(Observed::takeover).collect::<Option<Vec<_>>>();
             kinds.push(Kind {
                 caw,
                 timeout,
                 watchdog,
                 join_seconds: median_seconds(crashes.iter().filter_map(|run| run.join).collect()),
                 takeover_seconds: takeovers.map(median_seconds),
-                killed: share(|run| run.is_killed),
-                reset: share(|run| run.is_reset),
+                killed: share(&outages, |run| run.is_killed),
+                reset: share(&outages, |run| run.is_reset),
             });
         }
     }
     Ok(kinds)
 }
 
+/// Returns the share of the runs that have something.
+pub(crate) fn share(runs: &[Observed], has: fn(&Observed) -> bool) -> f64 {
+    runs.iter().filter(|run| has(run)).count() as f64 / runs.len() as f64
+}
+
 /// Returns the median of times in microseconds, in seconds. Not a number if there are none.
-fn median_seconds(mut micros: Vec<u64>) -> f64 {
+pub(crate) fn median_seconds(mut micros: Vec<u64>) -> f64 {
     micros.sort_unstable();
     micros.get(micros.len() / 2).map_or(f64::NAN, |micros| *micros as f64 / 1e6)
 }
@@ -133,24 +135,29 @@ fn scenario(
 
 /// What one run has shown. Times are in microseconds.
 #[derive(Default)]
-struct Observed {
+pub(crate) struct Observed {
     /// The first request of the run, which is a join: the host, and when it asked.
     asked: Option<(model::setup::Host, Instant)>,
     join: Option<u64>,
-    takeover: Option<u64>,
+    pub(crate) losses: Vec<Loss>,
     is_killed: bool,
-    is_reset: bool,
+    pub(crate) is_reset: bool,
 }
 
 impl Observed {
-    /// Runs one seed to its end, whatever property it violates.
-    fn run(scenario: &Scenario, seed: u64) -> Observed {
-        let mut observed = Observed::default();
-        let case = Case { blind: true, ..Case::new(scenario, ProfileName::Sanlock51, seed) };
-        if let Some(Wait::Over(micros)) = run_case_dyn(&case, &mut observed).losses.first().map(|loss| loss.wait) {
-            observed.takeover = Some(micros);
-        }
-        observed
+    /// Runs all seeds to their ends, whatever property they violate. `jobs` is the number of threads.
+    pub(crate) fn run_all(scenario: &Scenario, jobs: usize) -> Vec<Observed> {
+        scenarios::map_in_parallel(0..RUNS, jobs, &|| true, |seed| {
+            let mut observed = Observed::default();
+            let case = Case { blind: true, ..Case::new(scenario, ProfileName::Sanlock51, seed) };
+            let losses = run_case_dyn(&case, &mut observed).losses;
+            Observed { losses, ..observed }
+        })
+    }
+
+    /// Returns the time from the first loss of the lease to its next owner. `None`: there was none.
+    fn takeover(&self) -> Option<u64> {
+        if let Wait::Over(micros) = self.losses.first()?.wait { Some(micros) } else { None }
     }
 }
 

@@ -5,7 +5,7 @@
 //! compares the settings for these outages. [`words`] and [`listing`] write the result as text, and [`simulated`] runs
 //! the engine itself. [`advice`] decides which io_timeout survives known outages, also those that [`scripted`] finds in
 //! a scenario. [`other_causes`] has the failures that no io_timeout changes. [`kinds`] compares the kinds of lease of
-//! sanlock 5.
+//! sanlock 5, and [`lvm`] the choices of shared LVM.
 //!
 //! A few outages are enough for a recommendation, and the answer states how certain it is. Files that cannot show
 //! outages never count as proof of reliable storage.
@@ -17,6 +17,7 @@ pub mod formulas;
 pub mod kinds;
 pub mod length;
 pub mod listing;
+pub mod lvm;
 pub mod measurements;
 pub mod multipath;
 pub mod other_causes;

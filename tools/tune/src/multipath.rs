@@ -87,8 +87,9 @@ impl Danger {
         };
         let assumed =
             if setting == today && !answer.current.stated { " (assumed; --io-timeout states yours)" } else { "" };
+        let late = if answer.is_for_lvm { "A kill command cannot end" } else { "A VM cannot be killed" };
         let mut text = format!(
-            "A VM cannot be killed while multipath queues its I/O, so the watchdog resets its whole host. With \
+            "{late} while multipath queues its I/O, so the watchdog resets its whole host. With \
              io_timeout {}{assumed}, the limit is {}. With {own}, {:.1} % of long outages end in a reset.",
             setting.io_timeout,
             setting.most_retries(),

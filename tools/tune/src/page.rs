@@ -243,7 +243,8 @@ impl Page<'_> {
         let places = words::places(self.answer).into_iter().map(|words::Place { of, setting, place }| {
             html!("<dt>{}</dt><dd><code>{}</code></dd><dd>{}</dd>\n", of, setting, place)
         });
-        let how = words::changes(self.answer).then(|| html!("<p class=caution>{}</p>", words::HOW_TO_CHANGE));
+        let how =
+            words::changes(self.answer).then(|| html!("<p class=caution>{}</p>", words::how_to_change(self.answer)));
         let text = html!("<dl class=places>{}</dl>{}", places.collect::<Html>(), how.unwrap_or_default());
         if self.answer.recommended.is_some() { text } else { Html::default() }
     }

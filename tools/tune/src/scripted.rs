@@ -8,7 +8,8 @@
 
 use crate::evidence::Outage;
 use crate::formulas::Setting;
-use scenarios::{Anchor, Command, Moment, RandomStream, Range, Scenario, ScriptedEvent};
+use model::lvm::LvmVerb;
+use scenarios::{Anchor, Command, LvmOrder, Moment, RandomStream, Range, Scenario, ScriptedEvent};
 
 /// One second, in the microseconds of a scenario.
 const SECOND: u64 = 1_000_000;
@@ -95,6 +96,20 @@ pub fn follow_watchdog(scenario: &mut Scenario, with_grace: bool) {
     }
 }
 
+/// Postpones the events that count from the start of a run by the time that the hosts of a `variant` need longer to join
+/// than those of the `original`. Otherwise a failure could come before any volume is active, and look harmless.
+pub fn wait_for_joins(variant: &mut Scenario, original: &Scenario) {
+    let joins = |scenario: &Scenario| {
+        let slow = scenario.lockspaces.iter().filter(|lockspace| !lockspace.format.is_caw()).count() as u64;
+        slow * 2 * u64::from(io_timeout(scenario)) * SECOND
+    };
+    let delay = joins(variant).saturating_sub(joins(original));
+    for event in variant.script.iter_mut().filter(|event| event.anchor == Anchor::Start) {
+        event.at = Range::new(event.at.low + delay, event.at.high + delay);
+    }
+    lengthen(variant, delay);
+}
+
 /// Makes each run longer by so many microseconds.
 fn lengthen(scenario: &mut Scenario, micros: u64) {
     scenario.run.duration.low += micros;
@@ -119,7 +134,7 @@ pub fn make_comparable(variants: &mut [Scenario]) {
         if variant.incident.is_some() && !cut_off.is_empty() {
             variant.script.retain(|event| match event.command {
                 Command::PowerLoss | Command::PowerOn => !cut_off.contains(&event.host),
-                Command::Leave(_) => false,
+                Command::Leave(_) | Command::Lvm(LvmOrder::Run(LvmVerb::Drop, _)) => false,
                 _ => true,
             });
         }

@@ -203,22 +203,26 @@ pub(crate) fn places(answer: &Answer) -> Vec<Place> {
     let Settings { no_path_retry, spm_watchdog_interval, nfs_timeo } = settings;
     let place = |of, setting: String, place: &str| Place { of, setting, place: place.to_owned() };
     let limit = answer.chosen_row().most_retries;
+    let lvm = place(
+        "LVM, Incus",
+        format!("--sanlock-timeout {io_timeout}"),
+        "option of lvmlockd: add it to ExecStart (systemctl edit --full lvmlockd). The lvmcluster pools of Incus use \
+             the host's lvmlockd",
+    );
+    let multipath = format!("multipath.conf; never above {limit}, and only with io_timeout {io_timeout}");
+    if answer.is_for_lvm {
+        return vec![lvm, place("multipath", format!("no_path_retry {no_path_retry}"), &multipath)];
+    }
     vec![
         place("oVirt", format!("io_timeout = {io_timeout}"), "[sanlock] in vdsm.conf"),
         place("oVirt", format!("watchdog_interval = {spm_watchdog_interval}"), "[spm] in vdsm.conf"),
-        place(
-            "LVM, Incus",
-            format!("--sanlock-timeout {io_timeout}"),
-            "option of lvmlockd: add it to ExecStart (systemctl edit --full lvmlockd). The lvmcluster pools of Incus use \
-             the host's lvmlockd",
-        ),
+        lvm,
         place("libvirt", format!("io_timeout = {io_timeout}"), "qemu-sanlock.conf"),
         place(
             "multipath",
             format!("no_path_retry {no_path_retry}"),
             &format!(
-                "multipath.conf; never above {limit}, and only with io_timeout {io_timeout}. oVirt: in the section overrides of \
-                 a file in /etc/multipath/conf.d, because vdsm owns multipath.conf"
+                "{multipath}. oVirt: in the section overrides of a file in /etc/multipath/conf.d, because vdsm owns multipath.conf"
             ),
         ),
         place("NFS", format!("timeo={nfs_timeo}"), "mount option, in 0.1 s; or more"),
@@ -226,9 +230,16 @@ pub(crate) fn places(answer: &Answer) -> Vec<Place> {
 }
 
 /// Says how to change the io_timeout without harm.
-pub const HOW_TO_CHANGE: &str = "While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all \
-    hosts first. oVirt: put the storage domain into maintenance. LVM and Incus: stop all that uses the volume group, run \
-    vgchange --lockstop on every host, restart lvmlockd with the option, then run vgchange --lockstart.";
+pub(crate) fn how_to_change(answer: &Answer) -> &'static str {
+    if answer.is_for_lvm {
+        return "While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all hosts first: stop \
+                all that uses the volume group, run vgchange --lockstop on every host, restart lvmlockd with the option, then \
+                run vgchange --lockstart.";
+    }
+    "While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all hosts first. oVirt: put the \
+     storage domain into maintenance. LVM and Incus: stop all that uses the volume group, run vgchange --lockstop on every \
+     host, restart lvmlockd with the option, then run vgchange --lockstart."
+}
 
 /// Whether the recommendation changes the io_timeout of a host.
 pub(crate) fn changes(answer: &Answer) -> bool {
@@ -252,7 +263,7 @@ pub fn settings(answer: &Answer) -> String {
         text += &paragraph(&place, &start, &" ".repeat(start.len()));
     }
     if changes(answer) {
-        text += &paragraph(HOW_TO_CHANGE, "", "");
+        text += &paragraph(how_to_change(answer), "", "");
     }
     text
 }

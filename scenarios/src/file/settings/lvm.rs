@@ -1,0 +1,62 @@
+//! The settings of a scenario with volume groups. Each applies to all groups.
+
+use super::{OF_HOSTS, OF_LOCKSPACES, Settings, forget_sanlock_3, set_retries, tables_mut};
+use toml::{Table, Value};
+
+/// The keys of `[[volume_group]]` that are settings.
+const OF_GROUPS: [&str; 4] = ["lock_args", "kill_command", "kill_command_takes", "adopt"];
+/// The words of `lock_args` that need sanlock 5.
+const OF_SANLOCK_5: [&str; 3] = ["persist", "notimeout", "caw"];
+
+/// Applies a setting that is not one of the hosts. `text` is its `value` as the user wrote it.
+pub(super) fn set(file: &mut Table, key: &str, text: &str, value: Value) -> Result<(), String> {
+    let value = match (key, text) {
+        ("no_path_retry", _) => return set_retries(file, text),
+        // These change `lock_args`, so `finish` applies them after it.
+        _ if OF_LOCKSPACES.contains(&key) => return Ok(()),
+        ("lock_args", "default" | "none") => "".into(),
+        ("lock_args", _) => text.replace('+', ",").into(),
+        // lvmlockd's option takes a digit.
+        ("adopt", "0" | "1") => (text == "1").into(),
+        _ if OF_GROUPS.contains(&key) => value,
+        _ => {
+            let known = [&["sanlock-timeout"][..], &OF_GROUPS, &OF_HOSTS, &OF_LOCKSPACES].concat().join(", ");
+            return Err(format!("expected one of {known}, no_path_retry for volume groups, found {key:?}"));
+        }
+    };
+    tables_mut(file, "volume_group").for_each(|group| drop(group.insert(key.to_owned(), value.clone())));
+    Ok(())
+}
+
+/// Turns the settings `leases` and `timeout` into words of `lock_args`, and removes what the file expects of its own
+/// settings alone.
+pub(super) fn finish(file: &mut Table, settings: &Settings) -> Result<(), String> {
+    let leases = match settings.value("leases") {
+        None => &[][..],
+        Some("classic") => &["nocaw"],
+        Some("caw") => &["caw"],
+        Some(other) => return Err(format!("leases: expected classic or caw, found {other:?}")),
+    };
+    let timeout = match settings.value("timeout") {
+        None => &[][..],
+        // Locks that expire need the watchdog.
+        Some("true") => &["timeout", "watchdog"],
+        Some("false") => &["notimeout"],
+        Some(other) => return Err(format!("timeout: expected true or false, found {other:?}")),
+    };
+    let (more, mut needs_sanlock_5) = ([leases, timeout].concat(), false);
+    let choice = |word: &str| word.trim_start_matches("no").to_owned();
+    for group in tables_mut(file, "volume_group") {
+        let own = group.get("lock_args").and_then(Value::as_str).unwrap_or_default().split(',').map(str::trim);
+        let kept = own.filter(|word| !word.is_empty() && more.iter().all(|new| choice(new) != choice(word)));
+        let words = kept.chain(more.iter().copied()).collect::<Vec<_>>();
+        needs_sanlock_5 |= words.iter().any(|word| OF_SANLOCK_5.contains(word));
+        let words = words.join(",");
+        group.insert("lock_args".to_owned(), words.into());
+    }
+    if needs_sanlock_5 {
+        forget_sanlock_3(file);
+    }
+    tables_mut(file, "volume").for_each(|volume| drop(volume.remove("active_within")));
+    Ok(())
+}

@@ -1,0 +1,74 @@
+//! `tune --lvm`: shows the choices of `vgchange --setlockargs` side by side, and says whether fencing is worth it.
+
+use crate::misuse::Misuse;
+use reports::table::columns;
+use serde::Serialize;
+use text::wrap::paragraph;
+use tune::answer::{Answer, Outages, Settings};
+use tune::kinds::{self, RUNS};
+use tune::lvm::{self, Choice, FENCING_NEEDS};
+use tune::multipath::Retries;
+
+/// The comparison, which is also the key `lvm` of the JSON.
+#[derive(Serialize)]
+pub(super) struct Choices {
+    sanlock_timeout: f64,
+    no_path_retry: String,
+    outage_seconds: f64,
+    /// The number of runs behind each figure.
+    runs: u64,
+    choices: Vec<Choice>,
+    /// Whether fencing is worth it.
+    fencing: String,
+    fencing_needs: &'static str,
+}
+
+impl Choices {
+    /// Runs all choices with the recommended setting, or with today's if none is recommended. `retries` is the user's
+    /// `no_path_retry`. Without it, the one that fits the setting applies.
+    pub(super) fn run(
+        answer: &Answer,
+        outages: &Outages,
+        retries: Option<Retries>,
+        jobs: usize,
+    ) -> Result<Choices, Misuse> {
+        let setting = answer.chosen_row().setting;
+        let outage_seconds = kinds::outage_seconds(outages, &setting);
+        let retries = retries.unwrap_or(Retries::new(Settings::of(&setting).no_path_retry));
+        let choices = lvm::compare(&setting, retries, outage_seconds, jobs)
+            .map_err(|why| Misuse::new(format_args!("--lvm: {why}")))?;
+        Ok(Choices {
+            sanlock_timeout: setting.io_timeout,
+            no_path_retry: retries.to_string(),
+            outage_seconds,
+            runs: RUNS,
+            fencing: lvm::verdict(&choices),
+            fencing_needs: FENCING_NEEDS,
+            choices,
+        })
+    }
+
+    /// Returns the table and the paragraphs for a terminal.
+    pub(super) fn text(&self) -> String {
+        let seconds = |seconds: Option<f64>| seconds.map_or("blocked".to_owned(), |seconds| format!("{seconds:.0} s"));
+        let row = |choice: &Choice| {
+            vec![
+                choice.lock_args.to_owned(),
+                if choice.kill_command { "yes" } else { "no" }.to_owned(),
+                seconds(choice.lost_host_seconds),
+                seconds(choice.outage_seconds),
+                format!("{:.0} %", 100.0 * choice.reset),
+            ]
+        };
+        let heading = ["--setlockargs ", "kill command ", "lost host", "outage", "host reset"];
+        let Choices { sanlock_timeout, no_path_retry, outage_seconds, runs, .. } = self;
+        let caption = format!(
+            "Shared LVM with lvmlockd --sanlock-timeout {sanlock_timeout} and no_path_retry {no_path_retry} (sanlock_5_1, \
+             {runs} runs each): how long a volume is out of use after its host is lost, and in an outage of \
+             {outage_seconds} s on that host, if another host keeps trying to activate it. The resets are those of the outage."
+        );
+        let table = columns(&heading, &self.choices.iter().map(row).collect::<Vec<_>>());
+        let notes = [self.fencing.as_str(), self.fencing_needs].map(|text| format!("\n{}", paragraph(text, "", "")));
+        format!("\n{}{table}{}", paragraph(&caption, "", ""), notes.concat())
+    }
+}

@@ -1,0 +1,125 @@
+//! Compares the choices of LVM's `vgchange --setlockargs` at one setting, by runs of the engine under `sanlock_5_1`, and
+//! says whether fencing is worth it.
+//!
+//! Each choice runs two scenarios, in which host A has a volume active and B keeps trying to activate it. In one, A
+//! loses power for good. In the other, A loses its storage for a while. *Fencing* is the choice `persist`: B removes
+//! A's key from the disk. The runs have none of the faults that its weak points need, so [`FENCING_NEEDS`] names them.
+
+use crate::formulas::Setting;
+use crate::kinds::{Observed, RUNS, median_seconds, share};
+use crate::multipath::Retries;
+use scenarios::{Loss, Scenario, Settings, Wait};
+use serde::Serialize;
+
+/// The choices that are compared, as `--set lock_args=` takes them.
+const LOCK_ARGS: [&str; 5] = [DEFAULT, FENCING, "persist,notimeout", FENCING_ALONE, "notimeout"];
+const DEFAULT: &str = "default";
+/// Fencing, with the timeout and the watchdog behind it.
+const FENCING: &str = "persist";
+/// Fencing, with nothing behind it.
+const FENCING_ALONE: &str = "persist,notimeout,nowatchdog";
+
+/// What fencing needs to be safe.
+pub const FENCING_NEEDS: &str = "Fencing needs sanlock 4.2 or newer and an lvm2 with --setlockargs on all hosts, an array \
+    that keeps its persistent reservations over a power loss (lvm-fenced-keys-forgotten), and lvmlockd --adopt 1 \
+    (lvm-fenced-wrong-generation). With notimeout,nowatchdog, shared activations, as in a live migration, are not safe in \
+    sanlock 5.1.1 (lvm-sharer-not-fenced), and a fenced host keeps its volumes active without being able to write. The \
+    runs have none of these faults; the names in brackets are scenarios that do.";
+
+/// What the runs have shown for one choice.
+#[derive(Clone, PartialEq, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Choice {
+    /// The value of `--setlockargs`, or `default`.
+    pub lock_args: &'static str,
+    /// Whether `lvmlockctl_kill_command` is set.
+    pub kill_command: bool,
+    /// The median time from the loss of the host until the volume is active again. `None`: it stayed blocked in a run.
+    pub lost_host_seconds: Option<f64>,
+    /// The median time for which the outage kept the volume out of use. `None`: it stayed blocked in a run.
+    pub outage_seconds: Option<f64>,
+    /// The share of the outages in which the watchdog reset the host.
+    pub reset: f64,
+}
+
+/// Runs each choice with and without a kill command. `outage` is the length of the outage in seconds, `retries`
+/// multipath's `no_path_retry`, and `jobs` the number of threads.
+///
+/// # Errors
+///
+/// Returns a message if no host can have this setting.
+pub fn compare(setting: &Setting, retries: Retries, outage: f64, jobs: usize) -> Result<Vec<Choice>, String> {
+    let (crash, cut) = (scenario(setting, None)?, scenario(setting, Some(outage))?);
+    // A scenario takes a 16-bit number, or `queue`.
+    let retries = if retries.count > u32::from(u16::MAX) { Retries::new(u32::MAX) } else { retries };
+    let mut choices = Vec::new();
+    for lock_args in LOCK_ARGS {
+        let run = |scenario: &Scenario, kill_command: bool| -> Result<Vec<Observed>, String> {
+            let settings = format!("lock_args={lock_args},kill_command={kill_command},no_path_retry={retries}");
+            Ok(Observed::run_all(&scenario.with_settings(&settings.parse::<Settings>()?)?, jobs))
+        };
+        // A host without power runs no kill command.
+        let lost_host_seconds = out_of_use(&run(&crash, false)?);
+        for kill_command in [false, true] {
+            let runs = run(&cut, kill_command)?;
+            let (outage_seconds, reset) = (out_of_use(&runs), share(&runs, |run| run.is_reset));
+            choices.push(Choice { lock_args, kill_command, lost_host_seconds, outage_seconds, reset });
+        }
+    }
+    Ok(choices)
+}
+
+/// Returns the median time for which the volume was out of use in a run, in seconds. `None`: in some run it did not come
+/// back.
+fn out_of_use(runs: &[Observed]) -> Option<f64> {
+    let total = |run: &Observed| match Loss::totals(&run.losses)[..] {
+        [Wait::Over(micros)] => Some(micros),
+        _ => None,
+    };
+    runs.iter().map(total).collect::<Option<Vec<_>>>().map(median_seconds)
+}
+
+/// Returns the scenario in which A loses its storage for `outage` seconds, or else its power, at any time between two
+/// renewals. A activates the volume again if it can.
+fn scenario(setting: &Setting, outage: Option<f64>) -> Result<Scenario, String> {
+    // By then, the hosts have joined and have seen each other.
+    let first = 8.0 * setting.io_timeout + 70.0;
+    let last = first + setting.period();
+    let failure =
+        outage.map_or("do = \"power-loss\"".to_owned(), |lasts| format!("do = \"cut\"\nlasts = \"{lasts}s\""));
+    let text = format!(
+        "# A host with an active volume fails.\n[cluster]\nhosts = 2\nio_timeout = {}\nstarts = \"0s..1s\"\nwatchdog = {}\n\
+         test_interval = {}\nkill_grace = {}\n[[volume_group]]\nadopt = true\n[[volume]]\non = \"A\"\nstandby = [\"A\", \"B\"]\n\
+         [[event]]\nat = \"{first}s..{last}s\"\nhost = \"A\"\n{failure}\n[run]\nduration = \"{}s\"\nheal = false\n",
+        setting.io_timeout,
+        setting.watchdog,
+        setting.test_interval(),
+        setting.kill_grace(),
+        last + outage.unwrap_or(0.0) + 2.0 * (setting.lost_after() + setting.watchdog) + 120.0,
+    );
+    Scenario::parse("lvm", "a failure of a host with a volume", &text).map_err(|bad| bad.what)
+}
+
+/// Says in one sentence whether fencing is worth it, by the figures of the `choices`. It speaks for no choice that gives
+/// up the timeout, because only fencing then keeps two hosts apart.
+pub fn verdict(choices: &[Choice]) -> String {
+    let of = |args, kill_command| choices.iter().find(|it| (it.lock_args, it.kill_command) == (args, kill_command));
+    let seconds = |args| of(args, false)?.lost_host_seconds;
+    let Some((by_time, fenced)) = seconds(DEFAULT).zip(seconds(FENCING)).filter(|(by_time, fenced)| fenced < by_time)
+    else {
+        return format!("In these {RUNS} runs, fencing brought no volume back sooner.");
+    };
+    let resets = |args, kill_command| of(args, kill_command).is_some_and(|choice| choice.reset > 0.0);
+    let of_resets = match (resets(DEFAULT, false), resets(DEFAULT, true)) {
+        (false, _) => "; this outage resets no host even without it",
+        (true, false) => {
+            "; to avoid the reset in this outage, a kill command that makes the volumes unwritable is enough"
+        }
+        (true, true) => "; it does not prevent the reset in this outage while hosts have their watchdog",
+    };
+    format!(
+        "Fencing is worth it only if {:.0} s matter: with --setlockargs persist, the volumes of a lost host are active again \
+         after {fenced:.0} s instead of {by_time:.0} s{of_resets}.",
+        by_time.round() - fenced.round()
+    )
+}
