@@ -218,6 +218,7 @@ fn listing() -> Listing {
                 Plan::Machines(_) => "machines",
                 Plan::Cluster(_) => "cluster",
                 Plan::Pool(_) => "pool",
+                Plan::Lvm(_) => "lvm",
             },
             long: check.long,
             unique_states: check.unique(world.usual_profile()),

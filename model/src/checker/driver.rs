@@ -15,7 +15,7 @@ use crate::setup::{Host, LockspaceIx, Process};
 use crate::world::{InFlight, World};
 use lease_core::api::{DiskId, Request, Task};
 use lease_core::numbers::Span;
-use sim_disk::{Ending, IoId, Landing, Sampling};
+use sim_disk::{Ending, IoId, Landing, PathState, Sampling};
 
 /// How long a healthy I/O takes, and the time between two choices.
 const STEP: Span = Span::from_millis(1);
@@ -89,9 +89,13 @@ impl<'a> Driver<'a> {
         all
     }
 
-    /// Lets an I/O take effect as a whole, and complete without an error. No time passes.
+    /// Lets an I/O take effect as a whole, and complete without an error, unless its path fails. No time passes.
     pub(super) fn finish_io(&mut self, io: &InFlight) -> Result<(), String> {
         let InFlight { disk, io: id, .. } = *io;
+        let on_disk = self.world.disk(disk);
+        if let Ok(PathState::Failing(errno)) = on_disk.io(id).map(|io| on_disk.path_of(io)) {
+            return self.act_now(&Action::Complete { disk, io: id, ending: Ending::Refused(errno) });
+        }
         match io.write {
             true => self.act_now(&Action::Land { disk, io: id, landing: Landing::Whole })?,
             false => self.act_now(&Action::Sample { disk, io: id, sampling: Sampling::Whole })?,

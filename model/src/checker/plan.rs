@@ -5,6 +5,7 @@
 //! machines on the hosts, like oVirt's engine. The *pool manager* is the one host that may change the pool's metadata.
 
 use crate::manager::{PowerManagement, Unanswered};
+use crate::setup::Host;
 use lease_core::format::LeaseFormat;
 
 /// The kinds of state spaces.
@@ -22,6 +23,8 @@ pub enum Plan {
     Cluster(ClusterPlan),
     /// The pool manager, which adds and removes the leases of machines.
     Pool(PoolPlan),
+    /// A shared volume group, with lvmlockd on each host.
+    Lvm(LvmPlan),
 }
 
 impl Plan {
@@ -31,7 +34,7 @@ impl Plan {
             Plan::Ballots(plan) => &mut plan.reductions,
             Plan::HostIds(plan) | Plan::Leases(plan) | Plan::Machines(plan) => &mut plan.reductions,
             // These kinds have no reductions, but accept their names.
-            Plan::Cluster(_) | Plan::Pool(_) => return Reductions::ALL.without(name).is_some(),
+            Plan::Cluster(_) | Plan::Pool(_) | Plan::Lvm(_) => return Reductions::ALL.without(name).is_some(),
         };
         reductions.without(name).map(|fewer| *reductions = fewer).is_some()
     }
@@ -197,6 +200,42 @@ pub enum Starts {
     /// Unless a task is about to overwrite its lease.
     Guarded,
     Always,
+}
+
+/// The plan of a volume group: which faults happen, and what the hosts do with its volumes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct LvmPlan {
+    /// How many faults may happen in total. The next six fields say of which kinds.
+    pub faults: u8,
+    /// Whether an acquire or a conversion may fail with an I/O error, and then has no effect.
+    pub errors: bool,
+    pub power_losses: bool,
+    /// Whether the path of a host to a disk may fail, for any time.
+    pub cuts: bool,
+    pub lvmlockd_kills: bool,
+    /// Whether an administrator may start the group on a host that still has volumes active or the lockspace joined.
+    pub careless_starts: bool,
+    /// Beyond the fault model: whether the disks may forget their keys.
+    pub forgotten_keys: bool,
+    /// Whether the first volume migrates from its first host to the next one.
+    pub migrations: bool,
+    /// Whether hosts deactivate their volumes at any time.
+    pub deactivations: bool,
+    /// Whether hosts change the metadata of the group at any time.
+    pub changes: bool,
+    /// Whether the group has a kill command.
+    pub kill_command: bool,
+    /// Whether a new lvmlockd adopts the locks of its predecessor.
+    pub adopt: bool,
+    /// For each volume: the host on which it is active at the start.
+    pub first_hosts: [Option<Host>; LvmPlan::VOLUMES_MAX],
+    /// For each volume: the hosts that try to activate it at any time, one bit each.
+    pub standby: [u8; LvmPlan::VOLUMES_MAX],
+}
+
+impl LvmPlan {
+    pub const VOLUMES_MAX: usize = 2;
 }
 
 /// How libvirt handles the lease of a virtual machine.

@@ -147,6 +147,7 @@ impl Capability {
             Some(Plan::Ballots(plan)) => self.is_used_by_ballots(plan, any(plan.crashes), any(plan.late_writes)),
             Some(Plan::HostIds(plan) | Plan::Leases(plan) | Plan::Machines(plan)) => self.is_used_by_timed_world(plan),
             Some(Plan::Pool(_)) => self.0 == UNRULY_CLIENTS,
+            Some(Plan::Lvm(plan)) => self.0 == CRASHES && plan.power_losses || self.0 == CUT_STORAGE && plan.cuts,
             Some(Plan::Cluster(_)) => matches!(self.0, CRASHES | CUT_STORAGE),
         }
     }

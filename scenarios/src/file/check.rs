@@ -4,7 +4,7 @@
 //!
 //! ```toml
 //! [check]
-//! world = "ballots"          # or "host-ids", "leases", "machines", "cluster", "pool": see model::checker
+//! world = "ballots"          # or "host-ids", "leases", "machines", "cluster", "pool", "lvm": see model::checker
 //! crashes = "unlimited"      # or a number; each key has a default
 //! without = ["memory"]       # reductions to switch off; the default is none
 //! unique = { hardened = 499_429 }  # the number of states
@@ -17,6 +17,7 @@
 //! verdict. *Limits* say how many faults of each kind a run may have. A *profile* is the engine under test:
 //! `sanlock_3_8_5`, `hardened`, or `without_leases`, in which machines use no leases.
 
+mod lvm;
 mod read;
 
 use crate::file::cluster::{HostPlan, LockspacePlan, ResourcePlan};
@@ -66,6 +67,11 @@ impl CheckPlan {
         matches!(self.plan, Plan::Machines(_) | Plan::Cluster(_) | Plan::Pool(_))
     }
 
+    /// Returns whether the state space contains a volume group.
+    pub(crate) fn is_about_volumes(&self) -> bool {
+        matches!(self.plan, Plan::Lvm(_))
+    }
+
     /// Returns the profiles under which the state space can be searched.
     pub(crate) const fn profiles(&self) -> &'static [ProfileName] {
         profiles_of(&self.plan)
@@ -80,6 +86,10 @@ impl CheckPlan {
         resources: &[ResourcePlan],
         vms: &[VmPlan],
     ) -> Result<(), (String, String)> {
+        // `take_group` has checked a volume group. Nothing in it depends on a timeout.
+        if self.is_about_volumes() {
+            return Ok(());
+        }
         let leased = vms.iter().filter(|vm| vm.lease.is_some()).count();
         // A cluster without leases has no resources and no time, so only its hosts and its machine matter.
         if matches!(self.plan, Plan::Cluster(_)) {
@@ -168,6 +178,11 @@ impl CheckPlan {
                 ..calm
             },
             Plan::Pool(_) => calm,
+            // The path fails for the length of a request that is to fail.
+            Plan::Lvm(plan) => {
+                let cuts = unlimited_if(plan.cuts || plan.errors);
+                Limits { crashes: unlimited_if(plan.power_losses), cuts, errors: cuts, ..calm }
+            }
             Plan::Cluster(_) => Limits { crashes: u32::MAX, cuts: u32::MAX, ..calm },
         }
     }
@@ -200,6 +215,10 @@ impl CheckPlan {
             ],
             Plan::Pool(plan) => vec![
                 format!("world: a pool with ideal leases; hosts {hosts}; {}", describe_pool_faults(*plan)),
+                "tick: none, everything takes any time".to_owned(),
+            ],
+            Plan::Lvm(plan) => vec![
+                format!("world: a volume group with ideal leases; hosts {hosts}; {}", lvm::describe(plan)),
                 "tick: none, everything takes any time".to_owned(),
             ],
             Plan::Cluster(plan) => vec![
@@ -248,7 +267,7 @@ const fn profiles_of(plan: &Plan) -> &'static [ProfileName] {
     match plan {
         // A pool can do without leases only if no machine starts.
         Plan::Pool(PoolPlan { starts: Starts::Never, .. }) => &ProfileName::ALL,
-        Plan::Pool(_) => &ProfileName::ENGINES,
+        Plan::Pool(_) | Plan::Lvm(_) => &ProfileName::ENGINES,
         Plan::Cluster(_) => &[ProfileName::WithoutLeases],
         Plan::Ballots(_) | Plan::HostIds(_) | Plan::Leases(_) | Plan::Machines(_) => &ProfileName::ENGINES,
     }

@@ -146,7 +146,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
 
     // The state space comes next, because it also changes what other tables may contain.
     let manager = reader.table("manager", vms::read_manager)?;
-    let check = match has_check {
+    let mut check = match has_check {
         true => Some(reader.table("check", |table| Ok((table.at(), CheckPlan::read(table, beyond, &manager)?)))?),
         false => None,
     };
@@ -165,12 +165,18 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         false => lvm::read_volumes(reader, groups, &lockspaces, &mut hosts, &storages)?,
     };
     let indices = areas::read_indices(reader, geometry, &lockspaces, &resources)?;
-    // No state space has a resource index or a second disk, and only some have machines.
+    // No state space has a resource index, and only some have machines, volume groups or a second disk.
     if has_check && !indices.is_empty() {
         return Err(reader.error(0, "[[index]]", "none in a scenario for model checking", "one"));
     }
     let is_about_machines = check.as_ref().is_some_and(|(_, check)| check.is_about_machines());
-    if has_check && (has_vms && !is_about_machines || storages.len() > 1) {
+    let is_about_volumes = check.as_ref().is_some_and(|(_, check)| check.is_about_volumes());
+    if let Some((at, check)) = &mut check {
+        check
+            .take_group(&lvm, hosts.len(), storages.len())
+            .map_err(|(expected, found)| reader.error(*at, "[check]", expected, found))?;
+    }
+    if has_check && (has_vms && !is_about_machines || storages.len() > 1 && !is_about_volumes) {
         let expected = "neither [[vm]] nor several [[storage]] in a scenario for model checking";
         return Err(reader.error(0, "[check]", expected, "them"));
     }

@@ -13,6 +13,7 @@ use crate::stopwatch::Stopwatch;
 use lease_core::mutants::Mutant;
 use model::checker::ballots::Ballots;
 use model::checker::cluster::Cluster;
+use model::checker::lvm::Lvm;
 use model::checker::plan::Plan;
 use model::checker::pool::Pool;
 use model::checker::search::{OnProgress, Options, Order, Outcome, Path, Progress, Stop};
@@ -131,6 +132,7 @@ pub(crate) fn search(subject: &Subject<'_>, search_options: &SearchOptions) -> R
         AnySpace::Timed(space) => search_space(space, stateright::run_timed, subject, case, search_options),
         AnySpace::Cluster(space) => search_space(space, stateright::run, subject, case, search_options),
         AnySpace::Pool(space) => search_space(space, stateright::run, subject, case, search_options),
+        AnySpace::Lvm(space) => search_space(space, stateright::run, subject, case, search_options),
     })
 }
 
@@ -142,6 +144,7 @@ pub(crate) fn serve(subject: &Subject<'_>, address: SocketAddr) -> Result<io::Re
         AnySpace::Timed(space) => stateright::serve(space, address),
         AnySpace::Cluster(space) => stateright::serve(space, address),
         AnySpace::Pool(space) => stateright::serve(space, address),
+        AnySpace::Lvm(space) => stateright::serve(space, address),
     })
 }
 
@@ -155,6 +158,8 @@ enum AnySpace {
     Cluster(Arc<Cluster>),
     /// oVirt's pool manager and its tasks.
     Pool(Arc<Pool>),
+    /// A shared volume group.
+    Lvm(Arc<Lvm>),
 }
 
 /// Builds the state space of a subject, and calls `work` with the space and the case (the cluster that the scenario
@@ -181,6 +186,7 @@ fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &Case<'_>) -
                 AnySpace::Timed(Arc::new(Timed::machines(setup, plan, libvirt)))
             }
             Plan::Pool(plan) => AnySpace::Pool(Arc::new(Pool::new(setup, plan).map_err(bad)?)),
+            Plan::Lvm(plan) => AnySpace::Lvm(Arc::new(Lvm::new(setup, plan).map_err(bad)?)),
             Plan::Cluster(plan) => AnySpace::Cluster(Arc::new(Cluster::new(setup, plan))),
         };
         Ok(work(space, &case))

@@ -332,6 +332,7 @@ impl<'a> Step<'a> {
         // The cost of one state.
         let state_cost = |world: &Scenario| match world.check.as_ref().map(|check| check.plan) {
             Some(Plan::Pool(_)) => 200,
+            Some(Plan::Lvm(_)) => 15,
             // stateright searches these, too.
             Some(Plan::Ballots(_)) if depth == Depth::Deep => 9,
             _ => 3,

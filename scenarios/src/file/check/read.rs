@@ -4,7 +4,7 @@
 //! A `Reader` is one TOML table of the file. Reading a key uses it up, and a key that stays unread is an error.
 //! `beyond` means that the scenario may leave the fault model, the faults that `hardened` must withstand.
 
-use super::{CheckPlan, profiles_of};
+use super::{CheckPlan, lvm, profiles_of};
 use crate::file::profile::ProfileName;
 use crate::file::random::Range;
 use crate::file::reader::{BadScenario, Located, Reader};
@@ -26,6 +26,7 @@ enum Kind {
     Machines,
     Cluster,
     Pool,
+    Lvm,
 }
 
 impl CheckPlan {
@@ -39,12 +40,13 @@ impl CheckPlan {
             ("machines", Kind::Machines),
             ("cluster", Kind::Cluster),
             ("pool", Kind::Pool),
+            ("lvm", Kind::Lvm),
         ];
         let Some(kind) = table.word("world", &kinds)? else {
             return Err(table.error(
                 table.at(),
                 "world",
-                "one of ballots, host-ids, leases, machines, cluster, pool",
+                "one of ballots, host-ids, leases, machines, cluster, pool, lvm",
                 "nothing",
             ));
         };
@@ -55,10 +57,11 @@ impl CheckPlan {
             Kind::Machines => Plan::Machines(read_timed_plan(table, beyond)?),
             Kind::Cluster => Plan::Cluster(read_cluster_plan(table, manager)?),
             Kind::Pool => Plan::Pool(read_pool_plan(table)?),
+            Kind::Lvm => Plan::Lvm(lvm::read(table, beyond)?),
         };
         // Only a state space with time has a tick.
         let tick = match kind.value {
-            Kind::Ballots | Kind::Cluster | Kind::Pool => None,
+            Kind::Ballots | Kind::Cluster | Kind::Pool | Kind::Lvm => None,
             Kind::HostIds | Kind::Leases | Kind::Machines => table.number("tick", Range::new(1, 60))?,
         };
         let states = table.number("states", Range::new(1, 1_000_000_000_000))?.map(|found| found.value);

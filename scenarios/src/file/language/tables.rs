@@ -587,6 +587,7 @@ pub static SECTIONS: &[Section] = sections! {
             ("cluster", "Two hosts, one `[[vm]]` without a lease on the first of them, and the manager. Of \
                 `[manager]`, only `power_management` and `unanswered_start` count."),
             ("pool", "The pool manager, one `[[vm]]` with a lease, and 1 or 2 hosts."),
+            ("lvm", "One `[[volume_group]]` with 1 or 2 volumes on 1 or 2 disks, and lvmlockd on 2 or 3 hosts."),
         ]), Required;
         /// How many states are searched at most. With this key, `[expect]` may say `"holds within the bound"`.
         "states": Number(1, 1_000_000_000_000), Means("all states");
@@ -656,6 +657,16 @@ pub static SECTIONS: &[Section] = sections! {
         "renewal_interval": Number(1, 16), Is("2");
         /// The time from the last renewal until a host gives up its leases, in multiples of the io_timeout.
         "failure_age": Number(2, 64), Is("8");
+    }
+    "check-lvm" in ["check"] {
+        /// How many faults there may be in all.
+        "faults": Number(0, 8), Is("1");
+        /// Which faults there may be: `io-error`, `power-loss`, `cut`, `kill-lvmlockd`, `start-group` (on a host that
+        /// still has volumes active or the lockspace joined), or `forget-keys`, which needs `beyond = true`.
+        "fault_kinds": List("faults"), Is("[]");
+        /// What hosts do at any time, apart from activating the volumes for which they stand by: `deactivate`,
+        /// `change-group`, or `migrate-volume`, which moves the first volume from its host `on` to the next host.
+        "commands": List("commands"), Is("[]");
     }
     "check-manager" in ["check"] {
         /// In `cluster` and `pool`: whether a person may confirm that a host was rebooted although it still runs.

@@ -1,0 +1,252 @@
+//! State spaces of a shared volume group. Each host runs the simulator's [`Lvmlockd`](crate::lvm::Lvmlockd), and the
+//! keys are those of `sim-disk`. The leases are ideal: the other spaces check them. [`crate::lvm`] explains the terms.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `state` | a state, its steps and faults, and the commands that hosts begin |
+//! | `calls` | carries out the calls of a command, and checks I-LV and I-VG |
+//! | `sanlock` | the ideal sanlock |
+//! | `parts` | lvmlockd and the disks, behind ids |
+//! | `describe` | states and steps in words |
+//! | `follow` | repeats a path in the simulator's world |
+
+mod calls;
+mod describe;
+mod follow;
+mod parts;
+mod sanlock;
+mod state;
+
+pub use state::{Action, State};
+
+use super::intern::content_hash;
+use super::plan::LvmPlan;
+use super::{Finding, FollowError, Space};
+use crate::event::Sink;
+use crate::history::Property;
+use crate::lvm::LvmVerb;
+use crate::setup::{GroupSetup, Host, LockKind, LockspaceIx, ResourceIx, Setup};
+use crate::world::World;
+use lease_core::api::{DiskId, Mode};
+use lease_core::numbers::HostId;
+use parts::Parts;
+use state::Step;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU16, Ordering};
+
+const HOSTS_MAX: usize = 3;
+const DISKS_MAX: usize = 2;
+/// The global lock, the lock of the metadata, and those of the volumes.
+const LOCKS_MAX: usize = 2 + LvmPlan::VOLUMES_MAX;
+/// The only group.
+const GROUP: LockspaceIx = LockspaceIx(0);
+
+/// Something that the search must reach in order not to be vacuous.
+#[derive(Clone, Copy)]
+enum Situation {
+    Migrated,
+    MigrationUndone,
+    RefusedBySharers,
+    Adopted,
+    Expired,
+    KillCommandDone,
+    MarkedDead,
+    FencingFailed,
+    FencedMutually,
+    StoppedByKey,
+    Rejoined,
+}
+
+/// A state space of a volume group.
+pub struct Lvm {
+    setup: Arc<Setup>,
+    plan: LvmPlan,
+    /// The locks of the volumes.
+    volumes: Vec<ResourceIx>,
+    parts: Parts,
+    /// Each action that a state may have, in the order in which a search tries them.
+    candidates: Vec<Action>,
+    /// The situations that any step has reached, one bit each.
+    reached: AtomicU16,
+}
+
+impl Lvm {
+    /// Creates the space.
+    ///
+    /// # Errors
+    ///
+    /// If the setup has not exactly one group, or too many hosts, volumes or disks.
+    pub fn new(setup: Arc<Setup>, plan: LvmPlan) -> Result<Lvm, String> {
+        let is_volume = |lock: &ResourceIx| setup.lvm.lock(*lock).kind == LockKind::Volume;
+        let volumes = setup.lvm.all_locks().filter(is_volume).collect::<Vec<_>>();
+        let sizes = (setup.lvm.groups.len(), volumes.len(), setup.hosts.len(), setup.disks.len());
+        if !matches!(sizes, (1, 1..=LvmPlan::VOLUMES_MAX, 2..=HOSTS_MAX, 1..=DISKS_MAX)) {
+            return Err(
+                "expected one group with 1 or 2 volumes, 2 or 3 hosts and 1 or 2 disks, found others".to_owned()
+            );
+        }
+        let parts = Parts::new(Arc::clone(&setup));
+        let mut space = Lvm { setup, plan, volumes, parts, candidates: Vec::new(), reached: AtomicU16::new(0) };
+        space.candidates = space.all_actions();
+        Ok(space)
+    }
+
+    fn hosts(&self) -> impl Iterator<Item = Host> + use<> {
+        (0..self.setup.hosts.len() as u8).map(Host)
+    }
+
+    fn group(&self) -> &GroupSetup {
+        self.setup.lvm.group(GROUP)
+    }
+
+    /// The disk of the lockspace and of all leases.
+    fn lock_disk(&self) -> DiskId {
+        self.setup.lockspace(GROUP).place.disk
+    }
+
+    fn host_id(&self, host: Host) -> HostId {
+        self.setup.hosts[usize::from(host.0)].memberships[0].host_id
+    }
+
+    fn has_timeout(&self) -> bool {
+        self.setup.lockspace(GROUP).format.has_timeout()
+    }
+
+    fn has_watchdog(&self, host: Host) -> bool {
+        let parameters = &self.setup.hosts[usize::from(host.0)].config.parameters;
+        parameters.use_watchdog && parameters.join_watchdog
+    }
+
+    /// Returns the source and the target of the migration.
+    fn migration_hosts(&self) -> (Host, Host) {
+        let source = self.plan.first_hosts[0].unwrap_or(Host(0));
+        (source, Host((source.0 + 1) % self.setup.hosts.len() as u8))
+    }
+
+    fn note(&self, situation: Situation) {
+        self.reached.fetch_or(1 << situation as u16, Ordering::Relaxed);
+    }
+
+    /// Returns the initial state, and the calls that lead to it: all hosts boot and start the group, and each volume is
+    /// activated on its first host.
+    fn opening(&self, log: calls::Log<'_>) -> State {
+        let mut state = State::new(self);
+        let starts = self.hosts().map(|host| (host, LvmVerb::Start, self.group().metadata));
+        let first_hosts = self.volumes.iter().zip(self.plan.first_hosts);
+        let activations = first_hosts.filter_map(|(lock, host)| Some((host?, LvmVerb::Activate, *lock)));
+        for (host, verb, lock) in starts.chain(activations) {
+            state.begin(self, host, verb, lock);
+            while state.go_on(self, host, false, log).is_some() {}
+        }
+        state
+    }
+}
+
+impl Space for Lvm {
+    type State = State;
+    type Action = Action;
+    type Room = ();
+
+    fn initial(&self) -> Vec<State> {
+        vec![self.opening(&mut |_, _, _| ())]
+    }
+
+    fn actions(&self, state: &State, actions: &mut Vec<Action>) {
+        self.each_next(state, &mut (), &mut |action, _| actions.push(action));
+    }
+
+    /// Returns the state after an action. `None` if the action is not possible or changes nothing.
+    fn next(&self, state: &State, action: Action) -> Option<State> {
+        state.after(self, action, &mut |_, _, _| ()).filter(|next| next != state)
+    }
+
+    fn room(&self) {}
+
+    fn each_next(&self, state: &State, (): &mut (), each: &mut impl FnMut(Action, Option<State>)) {
+        for action in &self.candidates {
+            self.next(state, *action).into_iter().for_each(|next| each(*action, Some(next)));
+        }
+    }
+
+    /// Hashes the state with the values of its parts in place of their ids.
+    fn fingerprint(&self, state: &State) -> u64 {
+        let mut rest = *state;
+        let lvmlockds = rest.hosts.each_mut().map(|it| self.parts.hash_of_lvmlockd(std::mem::take(&mut it.lvmlockd)));
+        let disks = std::mem::take(&mut rest.disks).map(|disk| self.parts.hash_of_disk(disk));
+        content_hash(&(rest, lvmlockds, disks))
+    }
+
+    fn finding(&self, state: &State) -> Option<Finding> {
+        state.wrong.map(Finding::Violated)
+    }
+
+    /// Returns the hosts that have the first volume exclusively, and have not been superseded.
+    fn owners(&self, state: &State) -> u8 {
+        let lock = self.volumes[0];
+        let owns = |host: &Host| {
+            state.open_mode(self, *host, lock) == Some(Mode::Exclusive) && !state.host(*host).lock(lock).is_superseded
+        };
+        self.hosts().filter(owns).map(|host| 1 << host.0).sum()
+    }
+
+    fn is_crash(&self, action: Action) -> bool {
+        action.step == Step::LosePower
+    }
+
+    fn describe_state(&self, state: &State) -> String {
+        describe::state(self, state)
+    }
+
+    fn describe_action(&self, state: &State, action: Action) -> String {
+        describe::action(self, state, action)
+    }
+
+    fn describe_finding(&self, state: &State) -> String {
+        state.wrong.map_or_else(String::new, |property| property.title().to_owned())
+    }
+
+    fn follow(
+        &self,
+        start: &State,
+        path: &[Action],
+        world: &mut World,
+        sink: &mut dyn Sink,
+    ) -> Result<(), FollowError> {
+        follow::follow_path(self, start, path, world, sink)
+    }
+
+    fn watched(&self) -> &'static [Property] {
+        if self.plan.changes { &[Property::ActiveVolume, Property::GroupMetadata] } else { &[Property::ActiveVolume] }
+    }
+
+    /// Returns the situations that plan and setup make possible, and whether the search has reached each.
+    fn reached(&self) -> Vec<(&'static str, bool)> {
+        use Situation::*;
+        let plan = &self.plan;
+        let (one, two) = (plan.faults >= 1, plan.faults >= 2);
+        let stands_by =
+            |volume: usize, host: Option<Host>| host.is_some_and(|it| plan.standby[volume] >> it.0 & 1 != 0);
+        let (source, target) = self.migration_hosts();
+        let stands_by_for_first = |host: &Host| *host != source && stands_by(0, Some(*host));
+        let has_third = self.hosts().filter(stands_by_for_first).any(|host| host != target);
+        let fences = self.group().persist && plan.cuts && self.hosts().any(|host| stands_by_for_first(&host));
+        let [first, second] = plan.first_hosts;
+        let are_rivals = first != second && stands_by(0, second) && stands_by(1, first);
+        let all = [
+            (Migrated, "a migration ends on its target", plan.migrations),
+            (MigrationUndone, "the source takes the volume back", plan.migrations && one && plan.errors),
+            (RefusedBySharers, "a host is refused a volume that two others share", plan.migrations && has_third),
+            (Adopted, "a new lvmlockd adopts a lock", one && plan.lvmlockd_kills && plan.adopt),
+            (Expired, "the locks of a host expire", one && plan.power_losses && self.has_timeout()),
+            (KillCommandDone, "the kill command ends", one && plan.cuts && plan.kill_command),
+            (MarkedDead, "a host is fenced and marked dead", one && fences),
+            (FencingFailed, "a key cannot be removed", two && fences),
+            (FencedMutually, "two hosts are about to fence each other", two && fences && are_rivals),
+            (StoppedByKey, "only the missing key stops a write", one && fences),
+            (Rejoined, "a host joins with a new generation", one && plan.power_losses),
+        ];
+        let reached = self.reached.load(Ordering::Relaxed);
+        let possible = all.into_iter().filter(|(.., is_possible)| *is_possible);
+        possible.map(|(situation, name, _)| (name, reached >> situation as u16 & 1 != 0)).collect()
+    }
+}
