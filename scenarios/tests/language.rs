@@ -97,6 +97,7 @@ fn places(key: &Key) -> Vec<Place> {
             place("", &[("world", "'leases'")]),
             place("[cluster]\nhosts = 2\n[[vm]]", &[("world", "'cluster'")]),
             place("[[vm]]\nlease = 'R1'", &[("world", "'pool'")]),
+            place("[cluster]\nhosts = 2\n[[volume_group]]\n[[volume]]\non = 'A'", &[("world", "'lvm'")]),
         ],
         _ => vec![place("", &[]), place("[[vm]]", &[])],
     }

@@ -5,7 +5,8 @@
 //! is *superseded* when another host opens the same thing, unless both share it.
 //!
 //! A conversion to shared counts from before its request. If it fails, the host goes back to exclusive within the same
-//! command. That is no new claim, so it supersedes no other use.
+//! command. That is no new claim, so it supersedes no other use. Neither does a host that was fenced between its lock
+//! and its activation. In both cases, the host's own use is the superseded one.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};
@@ -15,13 +16,18 @@ use crate::event::Event;
 use crate::instant::Instant;
 use crate::lvm::{LvmStep, WriteStage};
 use crate::setup::{Host, LockKind, ResourceIx};
-use lease_core::api::Mode;
+use lease_core::api::{DiskId, Mode};
 
-pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::Lvm, Kind::VolumeWrite, Kind::GuestLost, Kind::Down]);
+pub(super) const EVENTS: Kinds =
+    Kinds::of(&[Kind::Lvm, Kind::VolumeWrite, Kind::WriteAccess, Kind::GuestLost, Kind::Down]);
 
 /// The uses of all volumes and metadata.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub struct Volumes(Vec<Use>);
+pub struct Volumes {
+    uses: Vec<Use>,
+    /// The hosts that have lost their key, each with the disk.
+    fenced: Vec<(Host, DiskId)>,
+}
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 struct Use {
@@ -52,18 +58,22 @@ impl Volumes {
     fn follow(&mut self, at: Instant, event: &Event) -> Option<(Use, (Host, Instant))> {
         match *event {
             Event::Lvm { host, step: LvmStep::Open { lock, mode } } => self.open(at, host, lock, mode),
-            Event::Lvm { host, step: LvmStep::Close { lock } } => self.0.retain(|it| !it.is_open(host, lock)),
-            Event::Lvm { host, step: LvmStep::End { .. } } => {
-                self.0.iter_mut().filter(|it| it.host == host).for_each(|it| it.converts = false);
+            Event::WriteAccess { host, disk, may_write } => {
+                self.fenced.retain(|other| *other != (host, disk));
+                self.fenced.extend((!may_write).then_some((host, disk)));
             }
-            Event::Down { host, .. } => self.0.retain(|it| it.host != host || it.write.is_some()),
+            Event::Lvm { host, step: LvmStep::Close { lock } } => self.uses.retain(|it| !it.is_open(host, lock)),
+            Event::Lvm { host, step: LvmStep::End { .. } } => {
+                self.uses.iter_mut().filter(|it| it.host == host).for_each(|it| it.converts = false);
+            }
+            Event::Down { host, .. } => self.uses.retain(|it| it.host != host || it.write.is_some()),
             Event::VolumeWrite { host, lock, write, stage: WriteStage::Issued } => {
-                let open = self.0.iter().find(|it| it.is_open(host, lock)).copied();
-                self.0.extend(open.map(|open| Use { write: Some(write), ..open }));
+                let open = self.uses.iter().find(|it| it.is_open(host, lock)).copied();
+                self.uses.extend(open.map(|open| Use { write: Some(write), ..open }));
             }
             Event::VolumeWrite { write, .. } | Event::GuestLost { write, .. } => {
-                let index = self.0.iter().position(|it| it.write == Some(write))?;
-                let ended = self.0.remove(index);
+                let index = self.uses.iter().position(|it| it.write == Some(write))?;
+                let ended = self.uses.remove(index);
                 if let (Event::VolumeWrite { stage: WriteStage::Landed, .. }, Some(by)) = (event, ended.superseded) {
                     return Some((ended, by));
                 }
@@ -75,21 +85,24 @@ impl Volumes {
 
     /// Notes that a host opens something or changes its mode, and supersedes the uses of other hosts that conflict.
     fn open(&mut self, at: Instant, host: Host, lock: ResourceIx, mode: Mode) {
-        let own = self.0.iter().find(|it| it.is_open(host, lock)).copied();
-        let goes_back = own.is_some_and(|it| it.converts);
-        let is_new_claim = own.is_none() || mode == Mode::Exclusive && !goes_back;
-        let is_sharer = |it: &&Use| goes_back && it.lock == lock && it.host != host && it.superseded.is_none();
-        let sharer = self.0.iter().find(is_sharer).map(|it| (it.host, at));
-        for other in self.0.iter_mut().filter(|it| it.lock == lock) {
+        let is_fenced = self.fenced.iter().any(|(fenced, _)| *fenced == host);
+        let own = self.uses.iter().find(|it| it.is_open(host, lock)).copied();
+        let yields = is_fenced || own.is_some_and(|it| it.converts);
+        let is_new_claim = !yields && (own.is_none() || mode == Mode::Exclusive);
+        let conflicts =
+            |it: &Use| it.lock == lock && it.host != host && (it.mode, mode) != (Mode::Shared, Mode::Shared);
+        let rival =
+            self.uses.iter().find(|it| yields && conflicts(it) && it.superseded.is_none()).map(|it| (it.host, at));
+        for other in self.uses.iter_mut().filter(|it| it.lock == lock) {
             if other.host == host {
                 (other.mode, other.converts) = (mode, mode == Mode::Shared);
-                other.superseded = other.superseded.or(sharer);
-            } else if is_new_claim && (other.mode, mode) != (Mode::Shared, Mode::Shared) {
+                other.superseded = other.superseded.or(rival);
+            } else if is_new_claim && conflicts(other) {
                 other.superseded.get_or_insert((host, at));
             }
         }
         if own.is_none() {
-            self.0.push(Use { host, lock, mode, write: None, superseded: None, converts: false });
+            self.uses.push(Use { host, lock, mode, write: None, superseded: rival, converts: false });
         }
     }
 }

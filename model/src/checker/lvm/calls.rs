@@ -121,18 +121,22 @@ impl State {
         Ok(Answer::Done)
     }
 
-    /// Opens what a lock protects, and supersedes the other hosts that have it open in a conflicting mode. Like the
-    /// world, refuses that without the lease, unless it only begins a conversion to shared.
+    /// Opens what a lock protects, and supersedes the other hosts that have it open in a conflicting mode. A fenced
+    /// host is superseded by them instead. Like the world, refuses a host without the lease, unless it only begins a
+    /// conversion to shared.
     fn open(&mut self, space: &Lvm, host: Host, lock: ResourceIx, mode: Mode) -> Result<(), Refusal> {
         let hold = self.host(host).lock(lock).hold.filter(|hold| !hold.is_orphan);
         let has_lease = hold.is_some_and(|hold| hold.mode == Mode::Exclusive || hold.mode == mode);
         if !has_lease && (self.open_mode(space, host, lock), mode) != (Some(Mode::Exclusive), Mode::Shared) {
             return Err(Refusal::ClientGone);
         }
+        let is_fenced = space.group().disks.iter().any(|disk| !self.disk(space, *disk).may_write(path_of(host)));
         for other in space.hosts().filter(|other| *other != host) {
-            let conflicts = |theirs| (theirs, mode) != (Mode::Shared, Mode::Shared);
-            self.host_mut(other).lock_mut(lock).is_superseded |=
-                self.open_mode(space, other, lock).is_some_and(conflicts);
+            if self.open_mode(space, other, lock).is_some_and(|theirs| (theirs, mode) != (Mode::Shared, Mode::Shared)) {
+                let yields = is_fenced && !self.host(other).lock(lock).is_superseded;
+                self.host_mut(host).lock_mut(lock).is_superseded |= yields;
+                self.host_mut(other).lock_mut(lock).is_superseded |= !is_fenced;
+            }
         }
         Ok(())
     }

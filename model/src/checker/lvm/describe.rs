@@ -59,7 +59,7 @@ pub(super) fn action(space: &Lvm, state: &State, action @ Action { host, step }:
         Step::Reset => format!("the watchdog resets {label}"),
         Step::Expire => format!("the locks of {label} expire"),
         Step::Mend(disk) => format!("the path of {label} to {} returns", name(disk)),
-        Step::MendLate => format!("the path of {label} returns just in time, but others see {label} as FAIL"),
+        Step::SeemFailed => format!("others see {label} as FAIL, although it has not given its lockspace up"),
         Step::Revive => format!("others see that {label} renews"),
         Step::Boot => format!("{label} boots"),
         Step::StartLvmlockd => format!("lvmlockd starts on {label}"),

@@ -101,7 +101,7 @@ impl Walk<'_> {
             Step::Reset => self.wait_until("no watchdog fires", |walk| !walk.driver.world.is_up(host))?,
             Step::Expire => self.wait(config.parameters.watchdog_fire_timeout + self.time_to_notice() + io_timeout)?,
             Step::Mend(disk) => self.set_path(host, disk, PathState::Open)?,
-            Step::MendLate | Step::Revive => return Err("the moment of a renewal cannot be chosen".to_owned()),
+            Step::SeemFailed | Step::Revive => return Err("the moment of a renewal cannot be chosen".to_owned()),
             Step::Boot => self.driver.act(Action::PowerOn { host })?,
             Step::Cut(disk) => self.set_path(host, disk, PathState::Failing(EIO))?,
             Step::LosePower => self.driver.act(Action::PowerLoss { host })?,

@@ -127,5 +127,5 @@ impl Parts {
 }
 
 pub(super) fn path_of(host: Host) -> PathId {
-    PathId(host.0.into())
+    PathId(host.0)
 }

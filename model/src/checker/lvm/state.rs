@@ -91,8 +91,8 @@ pub(super) enum Step {
     /// The others have waited for the host's watchdog, too.
     Expire,
     Mend(DiskId),
-    /// The path to the leases returns at the last moment: the host keeps its lockspace, but others see it as FAIL.
-    MendLate,
+    /// Others see the host as FAIL before it gives its lockspace up. Its path may still return in time.
+    SeemFailed,
     /// The others see that the host has renewed after all.
     Revive,
     Boot,
@@ -139,7 +139,7 @@ impl Lvm {
             let disks = self.group().disks.iter().filter(|_| plan.cuts);
             steps.extend(disks.flat_map(|disk| [Step::Cut(*disk), Step::Mend(*disk)]));
             // Without fencing, it makes no difference whether a host is seen as FAIL.
-            steps.extend([Step::MendLate, Step::Revive].into_iter().filter(|_| plan.cuts && self.group().persist));
+            steps.extend([Step::SeemFailed, Step::Revive].into_iter().filter(|_| plan.cuts && self.group().persist));
             steps.extend(plan.power_losses.then_some(Step::LosePower));
             steps.extend(plan.lvmlockd_kills.then_some(Step::KillLvmlockd));
             steps.extend((plan.forgotten_keys && host == Host(0)).then_some(Step::ForgetKeys));
@@ -242,7 +242,7 @@ impl State {
             _ => 0,
         };
         let mut next = State { faults_left: self.faults_left.checked_sub(faults)?, ..*self };
-        let (node, lock_disk) = (self.host(host), space.lock_disk());
+        let node = self.host(host);
         let set_path = |state| DiskChange::SetPath(host, state);
         match step {
             _ if self.wrong.is_some() => return None,
@@ -262,9 +262,8 @@ impl State {
             Step::Mend(disk) if !self.reaches(space, host, disk) => {
                 next.change_disk(space, disk, set_path(PathState::Open))?;
             }
-            Step::MendLate if !self.reaches(space, host, lock_disk) && node.seen == HostState::Live => {
-                next.change_disk(space, lock_disk, set_path(PathState::Open))?;
-                next.renews(space, host).then(|| next.host_mut(host).seen = HostState::Fail)?;
+            Step::SeemFailed if node.seen == HostState::Live && node.membership == Membership::Joined => {
+                (!self.reaches(space, host, space.lock_disk())).then(|| next.host_mut(host).seen = HostState::Fail)?;
             }
             Step::Revive if self.renews(space, host) => next.host_mut(host).seen = HostState::Live,
             Step::Boot if !node.is_up => {
