@@ -61,6 +61,7 @@ impl Answers<'_> {
                 // Only seeds that ran to their end are counted.
                 screen.say(if judged.counts.seeds == 0 { "Up to the interrupt:\n" } else { "" })?;
                 described::print(account, &engine, &run.head().story, self.detail, screen)?;
+                screen.prose(&described::advice(&run.head().case(), account))?;
                 screen.lines(crash)?;
                 if let Some((sentence, command)) = reports::confirmed::of_run(run.head()) {
                     screen.prose(&format!("{sentence}\nConfirm: {command}\n"))?;
@@ -88,9 +89,15 @@ impl Answers<'_> {
         // An incident can cost machines without breaking a rule. So one of its runs is described in any case.
         let is_incident = scenario.incident.is_some() && finished.judged.verdict != CampaignVerdict::Undecided;
         let is_requested = matches!(options.seeds, Seeds::One(_)) && (self.is_alone || self.run_files.are_requested());
+        // The page about a scenario of shared LVM says more with a run than with a verdict.
+        let is_example = !scenario.lvm.is_empty()
+            && holds_as_expected(&finished.judged)
+            && matches!(options.seeds, Seeds::Usual(_))
+            && self.is_alone
+            && self.run_files.has_pages();
         let first = || Case::new(scenario, profile, options.seeds.range().start).with(options.mutant);
         let case = violating_case(&finished.judged, scenario, profile, options.mutant);
-        let case = case.or_else(|| (is_incident || is_requested).then(first))?;
+        let case = case.or_else(|| (is_incident || is_requested || is_example).then(first))?;
         let route = if options.guided { case.route } else { options.route.clone() };
         Some(Case { wanted: options.property.or(case.wanted), route, ..case })
     }

@@ -12,7 +12,7 @@ use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
 use model::history::Property;
 use model::{Event, Instant, Sink};
-use reports::account::{Account, Observer};
+use reports::account::{Account, Advice, Observer};
 use reports::outcome;
 use reports::results::CheckResult;
 use reports::story::Story;
@@ -92,6 +92,16 @@ pub(crate) fn violating_case<'a>(
 /// Returns the line that names the engine of a recorded run.
 pub(crate) fn engine_of(run: &Trace) -> String {
     outcome::engine_line(run.profile, run.scenario.external.as_ref().map(|real| real.0.name()))
+}
+
+/// Returns what helps against the result of a run with shared LVM, in paragraphs that each end with an empty line. Empty
+/// for other runs.
+pub(crate) fn advice(case: &Case<'_>, account: &Account) -> String {
+    let paragraph = |advice: Advice| {
+        let command = advice.scenario.map(|name| format!("See it work: leaselab simulate {name} --seed 0\n"));
+        format!("{}. {}\n{}\n", advice.title, advice.text, command.unwrap_or_default())
+    };
+    reports::account::advice(case, account).into_iter().map(paragraph).collect()
 }
 
 /// Prints the account of a run and, with `--verbose`, its summary. `engine` has the lines that name the engine. Ends

@@ -26,6 +26,7 @@ pub(crate) fn describe(subject: Subject<'_>, judged: &CheckResult, first_seed: u
     let hits = answers.into_iter().filter(|answer| *answer == Some(true)).count() as u64;
     let first = if runs < judged.counts.seeds { "the first " } else { "" };
     let (holder, untested, tie) = match scenario.vms.is_empty() {
+        true if !scenario.lvm.is_empty() => ("held a lock", "takeover", "the host of an active volume in `host`"),
         true => (
             "held a lease",
             "takeover",

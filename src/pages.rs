@@ -72,6 +72,8 @@ pub(crate) fn page_with(run: &dyn Run, explorer: Explorer<'_>, about: &About<'_>
     if about.tries_remedies && is_engine {
         remedies = Remedies::of(run, account, &may_go_on);
         remedies.helpful.extend(crate::advice::remedies(&run.head().scenario, run.head().profile));
+    } else {
+        remedies.helpful = Remedies::of_lvm(run.head(), account);
     }
     Ok(RunPage { head: run.head(), account, remedies: &remedies, evidence, again: about.again, explorer }.text())
 }

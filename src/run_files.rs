@@ -130,6 +130,11 @@ impl RunFiles {
     pub(crate) fn are_requested(&self) -> bool {
         !matches!((&self.traces, &self.pages), (Target::None, Target::None))
     }
+
+    /// Whether the user has asked for pages.
+    pub(crate) fn has_pages(&self) -> bool {
+        !matches!(self.pages, Target::None)
+    }
 }
 
 /// Replays a trace, and replaces the summary in its head with that of the replay.

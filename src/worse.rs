@@ -17,7 +17,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// How many expeditions a guided search adds to look for a split brain.
 const EXPEDITIONS: u64 = 2;
 
-/// Whether a violation of this rank of harm is a split brain: two owners of a lease, or two copies of a machine.
+/// Whether a violation of this rank of harm is a split brain: two owners of a lease, two writers of a volume or of
+/// its group's metadata, or two copies of a machine.
 fn is_split_brain(rank: u8) -> bool {
     rank <= rule(Property::OneCopy).rank
 }
@@ -100,8 +101,9 @@ fn search_guided(
 ) -> Option<u64> {
     let first = (options.seeds.range().start + judged.counts.seeds).saturating_sub(1);
     let seeds = Seeds::Range(first..first.saturating_add(EXPEDITIONS));
-    let options =
-        CampaignOptions { property: Some(Property::Exclusion), guided: true, count: false, seeds, ..options.clone() };
+    // An active volume can have two writers although its lock has one owner.
+    let wanted = if subject.scenario.lvm.is_empty() { Property::Exclusion } else { Property::ActiveVolume };
+    let options = CampaignOptions { property: Some(wanted), guided: true, count: false, seeds, ..options.clone() };
     let further = campaigns::run_with(&[subject], &options, progress).remove(0);
     let Some(found) = further.violations.iter().find(|found| is_split_brain(found.rank())) else {
         return Some(further.runs());

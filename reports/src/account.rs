@@ -11,6 +11,7 @@ mod aftermath;
 mod facts;
 mod headlines;
 mod logged;
+mod lvm;
 mod observer;
 mod outage;
 mod rules;
@@ -23,6 +24,7 @@ mod words;
 pub use aftermath::aftermath;
 pub use facts::Fact;
 pub use logged::LogLine;
+pub use lvm::{Advice, Period, advice};
 pub use model::history::Subject;
 pub use observer::Observer;
 pub use rules::{Rule, rule};
@@ -66,7 +68,7 @@ pub struct Finding {
     pub headline: String,
     /// Who, what and since when, in paragraphs.
     pub lead: Vec<String>,
-    /// The cause, in at most five steps.
+    /// The cause, in at most five steps, or eight with shared LVM.
     pub steps: Vec<Fact>,
     /// The hosts that the finding is about. Of two owners, the earlier one comes first.
     pub hosts: Vec<Host>,
@@ -158,14 +160,15 @@ impl Account {
         // The end of the trace, if leaselab has chosen what follows.
         let mut added_from = None;
         let record = match verdict {
-            Verdict::Violated(violation) if violation::lasts(violation.property) => {
+            Verdict::Violated(violation) if violation::lasts(violation.property, &case.setup) => {
                 let new_observer = || {
                     let mut further = Observer::new(case);
                     further.keep_all_from(violation.at);
                     further
                 };
-                // Only the manager ends a downtime, and nothing but a seed says what the manager does.
-                let run = Violated { run: run.run.filter(|_| violation.property != Property::Up), ..run };
+                // Only the manager or a command ends a downtime, and nothing but a seed says what these do.
+                let is_downtime = matches!(violation.property, Property::Up | Property::Reactivation);
+                let run = Violated { run: run.run.filter(|_| !is_downtime), ..run };
                 match run.follow(case, new_observer, violation.at.after_micros(AFTERMATH), go_on) {
                     Some(followed) => {
                         added_from = followed.is_added.then_some(violation.at);
@@ -192,7 +195,8 @@ impl Account {
                 record.clock.time(at)
             )
         }));
-        let observer::RunRecord { clock, facts, spans, end, .. } = record;
+        let observer::RunRecord { clock, mut facts, spans, end, .. } = record;
+        facts.retain(|fact| case.setup.lvm.is_empty() || !lvm::is_routine(fact));
         Account {
             finding,
             verdict: verdict.clone(),

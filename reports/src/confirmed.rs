@@ -90,7 +90,9 @@ pub fn of_run(run: &Trace) -> Option<(String, String)> {
     Scenario::named(&scenario.name).filter(|known| known.text == scenario.text && scenario.external.is_none())?;
     let sentence =
         format!("This violation in this scenario with the real sanlock: {}.", by_releases(&scenario.name, *property)?);
-    Some((sentence, format!("leaselab confirm {} --property {property}", scenario.name)))
+    // Few computers have sanlock 5 installed.
+    let build = if scenario.needs_sanlock_5() { " --sanlock PATH-OF-SANLOCK-5" } else { "" };
+    Some((sentence, format!("leaselab confirm {} --property {property}{build}", scenario.name)))
 }
 
 /// Returns three sections of `docs/concepts/weak-points.md`: tables of the findings with two owners and with two writers

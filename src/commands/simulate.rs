@@ -46,7 +46,7 @@ pub(crate) struct Arguments {
     scenarios: Vec<String>,
     /// The engine, in place of the one that the scenario names under [run]: sanlock_3_8_5, hardened or without_leases.
     /// If neither names one, your own files run under both hardened and sanlock_3_8_5, and hardened decides the exit
-    /// status [default: hardened]
+    /// status. A single scenario of the catalogue with volume groups runs under its sanlock [default: hardened]
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
     #[command(flatten)]
@@ -130,7 +130,11 @@ impl Arguments {
 
     /// Returns the profile whose result for a scenario determines the exit status.
     fn profile_of(&self, scenario: &Scenario) -> ProfileName {
-        self.chosen_profile(scenario).unwrap_or_else(|| scenario.usual_profile())
+        // Users of LVM ask for such a scenario to learn what their own hosts do.
+        let is_lvm_example =
+            !scenario.lvm.is_empty() && self.scenarios == [scenario.name.clone()] && !selection::is_own(scenario);
+        let of_example = is_lvm_example.then(|| scenario.profile.unwrap_or(scenario.sanlock_profile()));
+        self.chosen_profile(scenario).or(of_example).unwrap_or_else(|| scenario.usual_profile())
     }
 
     /// Returns the seeds and the options of the campaigns. With `--shard`, the seeds are only those of that part.
@@ -236,7 +240,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     sanlock::print_impossible(&impossible, screen)?;
     answers::print_conclusion(&judged, arguments.detail, screen)?;
-    screen.prose(if in_production.is_empty() { "" } else { engines::WHOSE_STATUS })?;
+    screen.prose(&engines::whose_status(&scenarios, arguments, &options))?;
     if let Err(error) = outputs.write_with(&judged, &in_production) {
         screen.report_write_error(&error);
     }

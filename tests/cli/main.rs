@@ -19,6 +19,7 @@ mod kinds_of_lease;
 mod links;
 mod long_runs;
 mod lookups;
+mod lvm_pages;
 mod mutants;
 mod names;
 mod no_text;

@@ -283,6 +283,7 @@ impl Explainer {
         let entry = self.entry_of(kind);
         let reason = Reason::of(hit);
         let Texts { means, mut next, advice, see } = Texts::choose(entry, hit, reason.as_ref());
+        let simulation = entry.simulation.or(reason.as_ref().and_then(|reason| reason.entry?.simulation));
         if entry.severity != Severity::Loss && depends_on(next, &["8N"]) && self.timings.has_no_timeout(*run, hit) {
             next = NO_EXPIRY;
         }
@@ -331,7 +332,7 @@ impl Explainer {
             means: fill(&means, &values) + &also,
             next: fill_unless_empty(next),
             advice: fill_unless_empty(advice).map(|advice| advice + likewise),
-            see: see.iter().copied().map(See::words).collect(),
+            see: see.iter().copied().map(See::words).chain(simulation).collect(),
             io_timeout: uses(&["N"]).then_some(io_timeout),
             watchdog: uses(&["W", "G"]).then_some(watchdog),
         }

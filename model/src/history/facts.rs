@@ -139,17 +139,24 @@ impl<'a> Facts<'a> {
         Some(&bytes[..bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1)])
     }
 
-    /// Names a process for the message of a violation: "process 1 of A".
+    /// Names a process for the message of a violation: "process 1 of A", or "lvmlockd on A".
     pub(super) fn process(&self, host: Host, process: crate::setup::Process) -> String {
-        format!("process {} of {}", process.0, self.label(host))
+        match self.setup.lvm.group_of(process) {
+            Some(_) => self.setup.process_name(host, process),
+            None => format!("process {} of {}", process.0, self.label(host)),
+        }
     }
 
     pub(super) fn lockspace_name(&self, lockspace: LockspaceIx) -> Cow<'a, str> {
         text(&self.lockspace(lockspace).name)
     }
 
+    /// Names a resource. A lock of LVM is named by what it protects.
     pub(super) fn resource_name(&self, resource: ResourceIx) -> Cow<'a, str> {
-        text(&self.resource(resource).name)
+        match self.setup.lvm.locks.get(usize::from(resource.0)) {
+            Some(lock) => Cow::Owned(lock.lock_words().to_owned() + &lock.name),
+            None => text(&self.resource(resource).name),
+        }
     }
 }
 

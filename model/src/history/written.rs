@@ -68,6 +68,7 @@ impl DecodedWrite {
     pub(super) fn place(&self, facts: &Facts<'_>) -> String {
         match self.role.map(|role| role.area) {
             Some(Area::Lockspace(lockspace)) => format!("lockspace {}", facts.lockspace_name(lockspace)),
+            Some(Area::Resource(lock)) if !facts.setup.lvm.is_empty() => facts.resource_name(lock).into_owned(),
             Some(Area::Resource(resource)) => format!("resource {}", facts.resource_name(resource)),
             None if facts.setup.index_at(self.disk, self.offset).is_some() => "an index".to_string(),
             None => "no area at all".to_string(),

@@ -83,6 +83,15 @@ impl LvmSetup {
 }
 
 impl LockSetup {
+    /// Returns the words that name the lock itself if its `name` follows them: `the lock of volume `.
+    pub fn lock_words(&self) -> &'static str {
+        match self.kind {
+            LockKind::Global => "the global lock in group ",
+            LockKind::Metadata => "the lock of group ",
+            LockKind::Volume => "the lock of volume ",
+        }
+    }
+
     /// Names what the lock protects, for people: `volume vg0/db`.
     pub fn subject(&self) -> String {
         match self.kind {

@@ -7,7 +7,8 @@
 use crate::recorder::UseKey;
 use lease_core::api::Mode;
 use model::Event;
-use model::setup::{Host, Process, ResourceIx, Setup};
+use model::lvm::LvmStep;
+use model::setup::{Host, LvmSetup, Process, ResourceIx, Setup};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A conflict that has ended: its beginning, its end, and a description.
@@ -35,7 +36,26 @@ impl Conflicts {
     /// Updates the uses and the running machines with an event, which may begin or end conflicts. Returns the conflicts
     /// that end with it.
     pub(crate) fn event(&mut self, at: u64, event: &Event, setup: &Setup) -> Vec<Conflict> {
+        let of_lvm = |host: &Host, lock: &ResourceIx| UseKey {
+            host: *host,
+            process: LvmSetup::connection(setup.resource(*lock).lockspace),
+            resource: *lock,
+        };
         match event {
+            // With shared LVM, a host uses a resource while its volume is active, whatever becomes of the lock.
+            Event::Lvm { host, step: LvmStep::Open { lock, mode } } => {
+                self.using.insert(of_lvm(host, lock), *mode);
+                self.update_resource(at, *lock, setup).into_iter().collect()
+            }
+            Event::Lvm { host, step: LvmStep::Close { lock } } => {
+                self.using.remove(&of_lvm(host, lock));
+                self.update_resource(at, *lock, setup).into_iter().collect()
+            }
+            Event::Down { host, .. } if !setup.lvm.is_empty() => {
+                self.using.retain(|key, _| key.host != *host);
+                setup.lvm.all_locks().filter_map(|lock| self.update_resource(at, lock, setup)).collect()
+            }
+            _ if !setup.lvm.is_empty() => Vec::new(),
             Event::UseBegins { host, process, resource, mode, .. }
             | Event::UseChanges { host, process, resource, mode, .. } => {
                 self.using.insert(UseKey { host: *host, process: *process, resource: *resource }, *mode);
@@ -110,7 +130,10 @@ impl Conflicts {
 
 /// Describes the conflict about a resource, for the timeline.
 fn resource_conflict_text(resource: ResourceIx, setup: &Setup) -> String {
-    format!("more than one host can use {}", setup.resources[usize::from(resource.0)].name)
+    match setup.lvm.is_empty() {
+        true => format!("more than one host can use {}", setup.resource(resource).name),
+        false => format!("{} is open on more than one host", reports::account::Names(setup).guarded(resource)),
+    }
 }
 
 /// Describes the conflict about a virtual machine, for the timeline.

@@ -13,7 +13,8 @@ use crate::recorder::UseKey;
 use crate::words::{path_label, renewal_kind, signal_name, stall_label};
 use lease_core::api::{DiskId, EngineEvent, LsId, Mode};
 use model::action::Part;
-use model::setup::{Host, Process, Setup};
+use model::lvm::{LvmStep, WriteStage};
+use model::setup::{Host, Process, ResourceIx, Setup};
 use model::{Event, Instant};
 use reports::account::Names;
 use sim_disk::{IoId, PathState};
@@ -72,7 +73,7 @@ pub(crate) struct Lanes {
     pub(crate) window: Window,
     /// For each host, the finished bars of its processes' uses of resources.
     uses: Vec<Vec<Bar>>,
-    /// For each host, the finished bars of its copies of virtual machines.
+    /// For each host, the finished bars of its copies of virtual machines, or of its active volumes.
     machines: Vec<Vec<Bar>>,
     /// For each host, the finished bars in its daemon's lane: its lifetime, late renewals, and stalls.
     daemons: Vec<Vec<Bar>>,
@@ -96,6 +97,10 @@ pub(crate) struct Lanes {
     guests: BTreeMap<u64, (u64, DiskId, String)>,
     /// For each copy of a virtual machine: since when it runs (true) or is stopped (false).
     copies: BTreeMap<(Host, Process), (u64, bool)>,
+    /// The volumes and the metadata that hosts have open: since when, and in which mode.
+    open: BTreeMap<(Host, ResourceIx), (u64, Mode)>,
+    /// Since when the key of a host is removed from a disk.
+    fenced: BTreeMap<(Host, DiskId), u64>,
     /// The I/Os of daemons that are in flight.
     under_way: BTreeMap<(DiskId, IoId), PendingIo>,
     /// For each host, since when its daemon runs. `None` while it does not.
@@ -186,6 +191,21 @@ impl Lanes {
                 self.set_copy_state(at, (*host, *process), Some(false), setup);
             }
             Event::Ended { host, process } => self.set_copy_state(at, (*host, *process), None, setup),
+            // Shared LVM.
+            Event::Lvm { host, step: LvmStep::Open { lock, mode } } => {
+                self.end_volume(at, (*host, *lock), setup);
+                self.open.insert((*host, *lock), (at, *mode));
+            }
+            Event::Lvm { host, step: LvmStep::Close { lock } } => self.end_volume(at, (*host, *lock), setup),
+            Event::VolumeWrite { host, lock, write, stage: WriteStage::Issued } => {
+                let words = format!("{} writes to {}", setup.label(*host), Names(setup).guarded(*lock));
+                self.guests.insert(*write, (at, setup.lvm.lock(*lock).place.disk, words));
+            }
+            Event::VolumeWrite { write, .. } => self.end_guest_write(at, *write, "write"),
+            Event::WriteAccess { host, disk, may_write: true } => self.end_fencing(at, (*host, *disk)),
+            Event::WriteAccess { host, disk, .. } => {
+                self.fenced.insert((*host, *disk), at);
+            }
             // I/O of daemons.
             Event::ReadIssued { host, disk, io, offset, length, .. } => {
                 let words = format!("{} reads {}", setup.label(*host), setup.place_text(*disk, *offset, *length));
@@ -242,6 +262,7 @@ impl Lanes {
                 for vm in 0..setup.vms.len() {
                     self.set_copy_state(at, (*host, Process(vm as u16)), None, setup);
                 }
+                setup.lvm.all_locks().for_each(|lock| self.end_volume(at, (*host, lock), setup));
                 for stall in self.stalled.keys().filter(|(of, _)| of == host).copied().collect::<Vec<_>>() {
                     self.end_stall(at, stall);
                 }
@@ -289,7 +310,23 @@ impl Lanes {
         }
     }
 
-    /// Ends the bar for a write of a virtual machine to its disk, if one has begun.
+    /// Ends the bar for a volume that is active on a host, or for a change of the metadata, if one has begun.
+    fn end_volume(&mut self, at: u64, (host, lock): (Host, ResourceIx), setup: &Setup) {
+        if let Some((start, mode)) = self.open.remove(&(host, lock)) {
+            let (kind, how) = if mode == Mode::Shared { ("shares", "shared") } else { ("owns", "exclusive") };
+            let words = format!("{}, {how}", Names(setup).guarded(lock));
+            self.window.add_if_shown(&mut self.machines[usize::from(host.0)], Bar { start, end: at, kind, words });
+        }
+    }
+
+    /// Ends the band for a host whose key was removed from a disk, if one has begun.
+    fn end_fencing(&mut self, at: u64, (host, disk): (Host, DiskId)) {
+        if let Some(since) = self.fenced.remove(&(host, disk)) {
+            self.add_band(host, since, at, "cut", format!("key removed (d{})", disk.0));
+        }
+    }
+
+    /// Ends the bar for a write to a volume, or of a virtual machine to its disk, if one has begun.
     fn end_guest_write(&mut self, at: u64, write: u64, kind: &'static str) {
         if let Some((start, disk, words)) = self.guests.remove(&write) {
             self.window.add_if_shown(&mut self.ios[usize::from(disk.0)], Bar { start, end: at, kind, words });
@@ -391,6 +428,12 @@ impl Lanes {
         for copy in self.copies.keys().copied().collect::<Vec<_>>() {
             self.set_copy_state(end, copy, None, setup);
         }
+        for key in self.open.keys().copied().collect::<Vec<_>>() {
+            self.end_volume(end, key, setup);
+        }
+        for key in self.fenced.keys().copied().collect::<Vec<_>>() {
+            self.end_fencing(end, key);
+        }
         self.conflicts.extend(self.contest.finish(end, setup));
         for (disk, io) in self.under_way.keys().copied().collect::<Vec<_>>() {
             self.end_io(end, disk, io);
@@ -419,7 +462,16 @@ impl Lanes {
             if !setup.vms.is_empty() {
                 layout.add_lanes(index, "VMs", "use", &self.machines[index], MOST_USES);
             }
-            layout.add_lanes(index, "uses", "use", &self.uses[index], MOST_USES);
+            if !setup.lvm.is_empty() {
+                layout.add_lanes(index, "active", "use", &self.machines[index], MOST_USES);
+            }
+            layout.add_lanes(
+                index,
+                if setup.lvm.is_empty() { "uses" } else { "locks" },
+                "use",
+                &self.uses[index],
+                MOST_USES,
+            );
             // All bars and marks of the daemon share one lane.
             let daemon_lane = layout.lanes.len();
             layout.lanes.push((index, "sanlock".to_owned(), "daemon"));

@@ -8,7 +8,7 @@
 //! the first two, and 3.8.5's side of it is a *weak point*. A *mutant* is a deliberate bug in the engine.
 
 use model::history::Property;
-use reports::account::{Account, Observer, rule};
+use reports::account::{Account, Observer, advice, rule};
 use reports::weak_points::{self, WeakPoint};
 use scenarios::{Behaviours, Case, Claim, Outcome, ProfileName, Run, Scenario, Trace, Verdict, replay_run, run_while};
 
@@ -85,11 +85,21 @@ impl Remedies {
         if let Verdict::Violated(violation) = &account.verdict {
             remedies = trials.remedies_for(violation.property, &account.finding.hosts, run);
         }
+        // The general advice is about programs that hold leases. That of LVM takes its place.
+        let of_lvm = Remedies::of_lvm(head, account);
+        remedies.helpful.retain(|remedy| of_lvm.is_empty() || remedy.proof.is_some());
+        remedies.helpful.splice(0..0, of_lvm);
         if head.scenario.incident.is_some() {
             remedies.prevented = trials.harm_prevented_by_leases();
             remedies.two_owners = Some(two_owners(&head.scenario, head.profile, go_on));
         }
         remedies
+    }
+
+    /// Returns the advice about a run with shared LVM, which needs no further runs. Empty for other runs.
+    pub fn of_lvm(head: &Trace, account: &Account) -> Vec<Remedy> {
+        let advice = advice(&head.case(), account).into_iter();
+        advice.map(|advice| Remedy { title: advice.title.to_owned(), text: advice.sentences(), proof: None }).collect()
     }
 }
 
@@ -239,7 +249,7 @@ impl Trials<'_> {
                     cause = Some(crate::cause::paragraph(point, &self.head.case().setup, hosts));
                     let advice =
                         Remedy { title: "In operation".to_owned(), text: point.advice.to_owned(), proof: None };
-                    remedies.extend((!point.advice.is_empty()).then_some(advice));
+                    remedies.extend((!point.advice.is_empty() && scenario.lvm.is_empty()).then_some(advice));
                     Some(remedy)
                 });
                 single.or_else(try_hardened)

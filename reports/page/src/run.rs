@@ -20,6 +20,26 @@ use text::number::grouped;
 
 /// The largest number of events in the list, apart from the steps and the lines of logs.
 const EVENTS_MAX: usize = 60;
+/// The terms that a page about shared LVM explains.
+const LVM_TERMS: [(&str, &str); 4] = [
+    (
+        "lock",
+        "A host activates a volume only with its lock, which lvmlockd gets from sanlock. From then on the volume is \
+         writable until it is deactivated, even if the lock is lost or a daemon dies.",
+    ),
+    (
+        "watchdog",
+        "A device that resets a host before its locks expire, unless sanlock renews them. The daemon wdmd serves it.",
+    ),
+    (
+        "kill command",
+        "A program that makes the volumes of a host unwritable when its storage is lost, in place of a reset.",
+    ),
+    (
+        "key",
+        "With the lock_args persist, only a host with a key can write. Another host fences it by removing that key.",
+    ),
+];
 
 /// A line of a log that supports the account of an incident.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -56,9 +76,10 @@ impl RunPage<'_> {
         let timeline = Timeline::new(self.account, Names(&case.setup));
         let why = if finding.severity == Severity::Good { "What happened" } else { "Why it happened" };
         let setting = html!(
-            "<p class=small>The scenario: {}<br>{}</p>",
+            "<p class=small>The scenario: {}<br>{}{}</p>",
             settings::description(&self.head.scenario),
-            settings::timeouts(&case.setup, &finding.hosts)
+            settings::timeouts(&case.setup, &finding.hosts),
+            settings::volume_groups(&self.head.scenario)
         );
         // The steps that led to the finding. A simulated run also names its scenario.
         let cause =
@@ -70,6 +91,7 @@ impl RunPage<'_> {
             self.events_section(&timeline),
             self.certainty_section(),
             self.reproduction_section(),
+            self.terms_section(),
             engines::section(self.real().as_deref(), &[self.head.sanlock_profile()]),
         ];
         // The first line of the page says where the run is from, and which clock its times use.
@@ -100,12 +122,18 @@ impl RunPage<'_> {
             let items = remedies.iter().map(|item| remedy_item(item, change)).collect::<Html>();
             if remedies.is_empty() { items } else { section(title, html!("<ul class=fixes>{}</ul>", items)) }
         };
-        let title =
-            if self.account.verdict.holds() { "What would have helped" } else { "What would have prevented it" };
+        let title = match self.account.verdict.holds() {
+            _ if !self.head.scenario.lvm.is_empty() => "What helps",
+            true => "What would have helped",
+            false => "What would have prevented it",
+        };
         let prevented = list("What the lease prevented", self.remedies.prevented.as_slice(), "the lease");
         // Against a violation with leases, the remedies are those of the hardened engine.
         let has_leases = self.head.profile != ProfileName::WithoutLeases;
-        let names_hardened = has_leases && !self.account.verdict.holds() && !self.remedies.helpful.is_empty();
+        // Those of LVM are advice, unless one is measured.
+        let is_of_engine = |remedy: &Remedy| self.head.scenario.lvm.is_empty() || remedy.proof.is_some();
+        let names_hardened =
+            has_leases && !self.account.verdict.holds() && self.remedies.helpful.iter().any(is_of_engine);
         let note =
             if names_hardened { html!("<p class='small note'>{}</p>", engines::HARDENED) } else { Html::default() };
         html!("<div>{}{}{}</div>", list(title, &self.remedies.helpful, "this change"), note, prevented)
@@ -178,6 +206,17 @@ impl RunPage<'_> {
             counted
         );
         section("How sure is this?", text)
+    }
+
+    /// Returns the section that explains the terms of shared LVM. Empty for other runs.
+    fn terms_section(&self) -> Html {
+        let terms = LVM_TERMS.iter().map(|(term, meaning)| html!("<dt>{}</dt> <dd>{}</dd>\n", *term, *meaning));
+        match self.head.scenario.lvm.is_empty() {
+            true => Html::default(),
+            false => {
+                section("How shared LVM protects a volume", html!("<dl class=terms>{}</dl>", terms.collect::<Html>()))
+            }
+        }
     }
 
     /// Returns the section "See it yourself": the command that repeats the run, its scenario, its verdict, and the

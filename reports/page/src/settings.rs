@@ -1,9 +1,10 @@
 //! Describes the cluster of a run for its page: the scenario, and the settings that the seed has given its hosts.
 
+use lease_core::format::LeaseFormat;
 use lease_core::printable::shown;
 use model::setup::{Device, Host, HostSetup, Setup};
 use reports::account::Names;
-use scenarios::Scenario;
+use scenarios::{GroupPlan, LockspacePlan, Scenario};
 use text::html;
 use text::html::{Html, Row, table};
 use text::number::counted;
@@ -82,6 +83,9 @@ pub(crate) fn description(scenario: &Scenario) -> String {
     let [hosts, leases, machines] =
         [scenario.hosts.len(), scenario.resources.len(), scenario.vms.len()].map(|n| n as u64);
     match (scenario.story.is_empty(), machines) {
+        (true, _) if !scenario.lvm.is_empty() => {
+            format!("{} with {}.", counted(hosts, "host"), counted(scenario.lvm.volumes.len() as u64, "volume"))
+        }
         (true, 0) => format!("{} with {}.", counted(hosts, "host"), counted(leases, "lease")),
         (true, _) => format!("{} with {}.", counted(hosts, "host"), counted(machines, "VM")),
         (false, _) => shown(scenario.title()).to_string(),
@@ -92,6 +96,31 @@ pub(crate) fn description(scenario: &Scenario) -> String {
 pub(crate) fn timeouts(setup: &Setup, concerned: &[Host]) -> String {
     let [io, watchdog] = [Setting::IoTimeout, Setting::WatchdogTimeout].map(|setting| setting.values(setup, concerned));
     format!("Its settings: {io}; {watchdog}.")
+}
+
+/// States how the first volume groups are set up, in a sentence each. Empty without groups.
+pub(crate) fn volume_groups(scenario: &Scenario) -> String {
+    let sentence = |(group, space): (&GroupPlan, &LockspacePlan)| {
+        let (caw, timeout) = match space.format {
+            LeaseFormat::Sanlock5 { caw, timeout } => (caw, timeout),
+            _ => (false, true),
+        };
+        let args =
+            [(group.persist, "persist"), (!timeout, "notimeout"), (!group.has_watchdog, "nowatchdog"), (caw, "caw")];
+        let args = args.into_iter().filter_map(|(is_set, word)| is_set.then_some(word)).collect::<Vec<_>>();
+        format!(
+            " Group {} has {} and {} kill command; a new lvmlockd {} its locks.",
+            shown(&group.name),
+            if args.is_empty() {
+                "the default lock_args".to_owned()
+            } else {
+                format!("the lock_args {}", args.join(","))
+            },
+            if group.kill_command.is_some() { "a" } else { "no" },
+            if group.adopt { "adopts" } else { "does not adopt" }
+        )
+    };
+    scenario.lvm.groups.iter().zip(&scenario.lockspaces).take(NAMED_MAX).map(sentence).collect()
 }
 
 /// Returns a table of the hosts with their settings, and the deadlines that follow from them.

@@ -7,8 +7,8 @@
 //! drawn as bars.
 
 use model::Instant;
-use model::setup::{Host, Process};
-use reports::account::{Account, Clock, Fact, Names, Span, State, Subject};
+use model::setup::{Host, LockKind, Process};
+use reports::account::{Account, Clock, Fact, Names, Period, Phrase, Span, State, Subject};
 use text::html;
 use text::html::timeline::Window;
 use text::html::{Html, section};
@@ -85,12 +85,19 @@ impl<'a> Timeline<'a> {
 
         // Add the title and the key.
         let title = match subject {
+            Some(Subject::Lease(lock)) if self.volume(subject).is_some() => {
+                format!("Where {} was active, and when", self.names.guarded(lock))
+            }
             Some(lease @ Subject::Lease(_)) => format!("Who used {}, and when", self.names.subject(lease)),
             Some(machine) => format!("Where {} ran, and when", self.names.subject(machine)),
             None => "What ran where, and when".to_owned(),
         };
         let is_part = self.names.0.hosts.len() > HOSTS_MAX || by_machine && self.names.0.vms.len() > MACHINES_MAX;
-        let part = if is_part { " Not all hosts and VMs are drawn." } else { "" };
+        let part = match (is_part, self.names.0.vms.is_empty()) {
+            (false, _) => "",
+            (true, true) => " Not all hosts are drawn.",
+            (true, false) => " Not all hosts and VMs are drawn.",
+        };
         // Only the lanes of machines need a key: their bars have the colour of their host.
         let coloured = finding.hosts.iter().take(if by_machine { 2 } else { 0 });
         let key = coloured
@@ -104,6 +111,12 @@ impl<'a> Timeline<'a> {
                 drawn
             ),
         )
+    }
+
+    /// Names the subject if it is the lock of a volume of LVM.
+    fn volume(&self, subject: Option<Subject>) -> Option<Phrase> {
+        let Some(Subject::Lease(lock)) = subject else { return None };
+        (self.names.0.lvm.locks.get(usize::from(lock.0))?.kind == LockKind::Volume).then(|| self.names.guarded(lock))
     }
 
     /// Returns the CSS class that colours the first or the second host of the finding. Empty for other hosts.
@@ -123,17 +136,36 @@ impl<'a> Timeline<'a> {
         let spans = || self.account.spans.iter().filter(|span| span.host == host);
         let name = subject.map(|subject| self.names.subject(subject).to_string()).unwrap_or_default();
         let verb = if matches!(subject, Some(Subject::Machine(_))) { "run" } else { "use" };
+        let volume = self.volume(subject);
         let uses = spans().filter(|span| subject.is_some() && span.subject() == subject).map(|span| {
-            let verb = if matches!(span.state, State::Shares(_)) { "share" } else { verb };
-            self.bar("", span.from, span.to, &format!("{verb}s {name}"))
+            let label = match (&volume, matches!(span.state, State::Shares(_))) {
+                (Some(_), true) => "active, shared".to_owned(),
+                (Some(_), false) => "active, exclusive".to_owned(),
+                (None, true) => format!("shares {name}"),
+                (None, false) => format!("{verb}s {name}"),
+            };
+            self.bar("", span.from, span.to, &label)
+        });
+        let of_lvm = [self.account.late_writes(host, subject), self.account.fenced(host)].map(|periods| {
+            track(
+                "thin",
+                periods.iter().map(|Period { from, to, label, .. }| self.bar("gone", *from, *to, label)).collect(),
+            )
         });
         let faults = FAULTS.iter().map(|(state, text)| {
             let spans = spans().filter(|span| span.state == *state);
-            track("thin", spans.map(|span| self.bar("gone", span.from, span.to, text)).collect())
+            let is_reset =
+                |span: &Span| volume.is_some() && *state == State::Off && self.account.was_reset(host, span.from);
+            let label = |span| if is_reset(span) { "reset by its watchdog" } else { text };
+            track("thin", spans.map(|span| self.bar("gone", span.from, span.to, label(span))).collect())
         });
         let marks = self.step_marks(|step| step.host.map_or(is_first, |other| other == host));
-        let tracks = [track("", uses.collect())].into_iter().chain(faults).chain([marks]).collect();
-        let idle = if subject.is_some() { format!("does not {verb} {name}") } else { "has no fault".to_owned() };
+        let tracks = [track("", uses.collect())].into_iter().chain(of_lvm).chain(faults).chain([marks]).collect();
+        let idle = match (volume, subject) {
+            (Some(volume), _) => format!("{volume} is not active"),
+            (None, Some(_)) => format!("does not {verb} {name}"),
+            (None, None) => "has no fault".to_owned(),
+        };
         lane(self.colour(host), &format!("{:#}", self.names.host(host)), &idle, tracks)
     }
 
@@ -202,7 +234,11 @@ impl<'a> Timeline<'a> {
     /// Draws a labelled frame across two lanes, around the time in which both hosts had the subject.
     fn frame_overlap(&self, (from, to): (Instant, Instant), lanes: Html) -> Html {
         let Account { finding, clock, end, .. } = self.account;
-        let what = if matches!(finding.subject, Some(Subject::Machine(_))) { "Two copies" } else { "Two owners" };
+        let what = match finding.subject {
+            Some(Subject::Machine(_)) => "Two copies",
+            subject if self.volume(subject).is_some() => "Active on both",
+            _ => "Two owners",
+        };
         // An overlap that lasts until the end of the run has no known length, and reaches the right edge.
         let (label, until) = match to == *end {
             true => (format!("{what} from {}", clock.time(from)), self.window.to),

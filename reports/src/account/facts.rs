@@ -5,14 +5,16 @@
 //! changes the storage. An *incident* is a real failure that a scenario replays from logs. *Spans* are the lasting
 //! states of hosts, such as "off". `{:#}` writes a name for the beginning of a sentence.
 
+use super::lvm::{Hazard, LateWrites, LvmNarrator};
 use super::spans::{Spans, State};
 use super::{Names, Phrase, SECOND};
 use lease_core::api::{DiskId, EngineEvent, Mode, Request, Signal, TakeoverReason};
 use model::action::{HostReport, Part};
 use model::history::Subject;
 use model::hosted::AgentState;
+use model::lvm::Outcome;
 use model::pool::{PoolStep, PoolTask};
-use model::setup::{Host, Process, ResourceIx};
+use model::setup::{Host, LockspaceIx, Process, ResourceIx};
 use model::{Action, Event, Instant};
 use scenarios::Case;
 use sim_disk::{Completion, IoId, PathState};
@@ -76,6 +78,24 @@ pub(super) enum Kind {
     Asked,
     /// An acquire was refused, or a join failed.
     Refused,
+    // --- Shared LVM ---
+    /// A host activated a volume, changed its mode, or began to change the metadata of a group.
+    Activated,
+    Deactivated,
+    /// lvmlockd, sanlock or wdmd was killed.
+    ServicesKilled,
+    /// sanlock ran lvmlockd's kill path.
+    KillPath,
+    /// A host stopped a group, or dropped its locks.
+    Stopped,
+    GroupRemoved(LockspaceIx),
+    CommandFailed(Outcome),
+    /// The key of the fact's host was removed.
+    Fenced,
+    /// A host that was fenced may write again.
+    Unfenced,
+    Hazard(Hazard),
+    LateWrites(LateWrites),
 }
 
 impl Kind {
@@ -85,6 +105,9 @@ impl Kind {
         matches!(
             self,
             Asked | FailedIo | Joined | LeasesLost | MachineKilled | Refused | Rejoined | Repaired | Signalled
+        ) || matches!(
+            self,
+            Kind::CommandFailed(_) | Kind::Hazard(Hazard::Dropped | Hazard::KeyMissed | Hazard::KeyReplaced)
         )
     }
 }
@@ -127,7 +150,7 @@ impl Fact {
     }
 
     /// Returns the fact with the lease or machine that it concerns. `None`: it concerns neither.
-    fn with_subject(self, subject: Option<Subject>) -> Fact {
+    pub(super) fn with_subject(self, subject: Option<Subject>) -> Fact {
         Fact { subject, ..self }
     }
 
@@ -174,6 +197,8 @@ pub(super) struct Narrator<'a> {
     reasons: BTreeMap<Host, (u64, TakeoverReason)>,
     /// The last signal to each process.
     signals: BTreeMap<(Host, Process), Signal>,
+    /// `None` in a run without volume groups.
+    lvm: Option<LvmNarrator<'a>>,
 }
 
 impl<'a> Narrator<'a> {
@@ -190,6 +215,7 @@ impl<'a> Narrator<'a> {
             were_away: BTreeSet::new(),
             reasons: BTreeMap::new(),
             signals: BTreeMap::new(),
+            lvm: LvmNarrator::new(case),
         }
     }
 
@@ -203,6 +229,10 @@ impl<'a> Narrator<'a> {
             Event::Engine { host, event } => self.engine_fact(at, *host, event),
             Event::Asked { host, request, .. } => self.request_fact(*host, request),
             _ => self.io_fact(at, event).or_else(|| self.host_fact(event, spans)).or_else(|| self.program_fact(event)),
+        };
+        let fact = match &mut self.lvm {
+            Some(lvm) => lvm.fact(at, event, fact),
+            None => fact,
         };
         let mut fact = Fact { at, host: event.host(), ..fact? };
 

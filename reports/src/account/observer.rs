@@ -59,7 +59,7 @@ impl<'a> Observer<'a> {
             names: Names(&case.setup),
             narrator: Narrator::new(case),
             facts: Vec::new(),
-            spans: Spans::default(),
+            spans: Spans::of_account(&case.setup),
             incident: case.scenario.incident.clone(),
             clock: Clock::Run,
             now: Instant::START,
@@ -100,6 +100,7 @@ impl<'a> Observer<'a> {
             spans.iter_mut().filter(|span| span.from < first_fault).for_each(|span| span.from = Instant::START);
         }
         self.facts.sort_by_key(|fact| fact.at);
+        self.facts = super::lvm::condensed(self.facts);
         RunRecord { clock: self.clock, facts: self.facts, spans, end: end.max(self.now), healed_at: self.healed_at }
     }
 

@@ -76,7 +76,8 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
     }
     if let Some(fact) = gave_up.filter(|_| down.is_empty() && is_incident) {
         let (time, who) = (record.clock.time(fact.at), fact.host.map_or(faulty_host, |host| names.host(host)));
-        lead.push(format!("At {time}, {who} lost its leases, which ends all programs that use them."));
+        let effect = if case.setup.lvm.is_empty() { ", which ends all programs that use them" } else { "" };
+        lead.push(format!("At {time}, {who} lost its leases{effect}."));
     }
     if only_replay_loses {
         lead.insert(0, "No file shows a lost lease, but this replay of the failure has one.".to_owned());
@@ -90,7 +91,11 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
             hosts.push(host);
         }
     }
-    Finding { severity, kind, headline, lead, steps, hosts, subject: None, overlap: None }
+    let mut finding = Finding { severity, kind, headline, lead, steps, hosts, subject: None, overlap: None };
+    if !case.setup.lvm.is_empty() && !only_replay_loses && !only_logs_lose {
+        super::lvm::describe_failover(&mut finding, case, record);
+    }
+    finding
 }
 
 /// Says when a host first left a lockspace and so killed its machines, because such a loss has no fault as its cause. A

@@ -132,7 +132,7 @@ pub fn rule(property: Property) -> Rule {
             rank: 19,
             short: "wrong host status",
             can: "A host can report a wrong state of another",
-            harm: "Managers decide by this report whether to fence a host.",
+            harm: "Programs decide by this report whether to fence a host.",
         },
         Property::Answers => Rule {
             rank: 20,

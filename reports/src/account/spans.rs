@@ -4,7 +4,8 @@
 use super::{Names, Subject};
 use lease_core::api::Mode;
 use model::action::Part;
-use model::setup::Host;
+use model::lvm::LvmStep;
+use model::setup::{Host, ResourceIx, Setup};
 use model::{Event, Instant};
 use sim_disk::PathState;
 use std::collections::BTreeMap;
@@ -12,7 +13,7 @@ use std::collections::BTreeMap;
 /// A state of a host.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum State {
-    /// The host uses a lease exclusively, or runs a machine.
+    /// The host uses a lease exclusively, or runs a machine. With shared LVM, it has the lock's volume active.
     Has(Subject),
     /// The host uses a lease in shared mode.
     Shares(Subject),
@@ -62,9 +63,22 @@ pub(super) struct Spans {
     pub(super) ended: Vec<Span>,
     /// The states that still last: since when, and their origins.
     open: BTreeMap<(Host, State), (Instant, Vec<Origin>)>,
+    /// Whether a lease counts as used while its volume is active, and not while a process holds it.
+    follows_volumes: bool,
 }
 
 impl Spans {
+    /// Creates the spans for the account of a run in this cluster.
+    pub(super) fn of_account(setup: &Setup) -> Spans {
+        Spans { follows_volumes: !setup.lvm.is_empty(), ..Spans::default() }
+    }
+
+    /// Notes in which mode an origin uses a lease from now on. `None`: not at all.
+    fn set_use(&mut self, at: Instant, host: Host, lease: ResourceIx, origin: Origin, mode: Option<Mode>) {
+        self.set_origin(at, host, State::Has(Subject::Lease(lease)), origin, mode == Some(Mode::Exclusive));
+        self.set_origin(at, host, State::Shares(Subject::Lease(lease)), origin, mode == Some(Mode::Shared));
+    }
+
     /// Whether a host is in this state at present.
     pub(super) fn has(&self, host: Host, state: State) -> bool {
         self.open.contains_key(&(host, state))
@@ -75,26 +89,19 @@ impl Spans {
         let whole_host = Origin::Part(Part::Host);
         let of_process = |process| Origin::Part(Part::Process(process));
         match *event {
+            Event::Lvm { host, step: LvmStep::Open { lock, mode } } if self.follows_volumes => {
+                self.set_use(at, host, lock, whole_host, Some(mode));
+            }
+            Event::Lvm { host, step: LvmStep::Close { lock } } if self.follows_volumes => {
+                self.set_use(at, host, lock, whole_host, None);
+            }
+            Event::UseBegins { .. } | Event::UseChanges { .. } | Event::UseEnds { .. } if self.follows_volumes => {}
             Event::UseBegins { host, process, resource, mode, .. }
             | Event::UseChanges { host, process, resource, mode, .. } => {
-                self.set_origin(
-                    at,
-                    host,
-                    State::Has(Subject::Lease(resource)),
-                    of_process(process),
-                    mode == Mode::Exclusive,
-                );
-                self.set_origin(
-                    at,
-                    host,
-                    State::Shares(Subject::Lease(resource)),
-                    of_process(process),
-                    mode == Mode::Shared,
-                );
+                self.set_use(at, host, resource, of_process(process), Some(mode));
             }
             Event::UseEnds { host, process, resource, .. } => {
-                self.set_origin(at, host, State::Has(Subject::Lease(resource)), of_process(process), false);
-                self.set_origin(at, host, State::Shares(Subject::Lease(resource)), of_process(process), false);
+                self.set_use(at, host, resource, of_process(process), None)
             }
             Event::CpusRun { host, process, .. }
             | Event::CpusStop { host, process }

@@ -71,7 +71,7 @@ pub(super) fn causes(facts: &[Fact], focus: &Focus<'_>, most: usize) -> Vec<Fact
 fn relevance_points(fact: &Fact, focus: &Focus<'_>) -> i64 {
     use Property::{Agreement, Answers, Calm, Events, Generations, HostId, Index, Residue, Status, Value, Zombie};
     let is_about_subject = fact.subject.is_some() && fact.subject == focus.subject;
-    // From 0 to 11 points. The first four arms adapt them to the violated property.
+    // From 0 to 13 points. The first four arms adapt them to the violated property.
     let of_kind = match (fact.kind, focus.property) {
         (Kind::Won(_) | Kind::Ballot(_), Some(Agreement))
         | (Kind::Pool, Some(Property::PoolManager | Property::Xlease | Property::Volume))
@@ -83,6 +83,8 @@ fn relevance_points(fact: &Fact, focus: &Focus<'_>) -> i64 {
         (Kind::LateIo, Some(Property::Exclusion | Agreement | Property::Durable)) if is_about_subject => 11,
         // Whatever the manager believes, sanlock alone decides who gets a lease.
         (Kind::Concluded | Kind::Manager, Some(Property::Exclusion)) => 6,
+        // The old host's writes land only when it has its storage again.
+        (Kind::Repaired, Some(Property::ActiveVolume)) => 9,
         (Kind::Asked, Some(Zombie | Answers)) | (Kind::Released, Some(Residue | Value)) => 7,
         (
             Kind::Violation | Kind::StorageLost | Kind::DaemonKilled | Kind::PowerLost | Kind::Fault | Kind::Concluded,
@@ -96,6 +98,14 @@ fn relevance_points(fact: &Fact, focus: &Focus<'_>) -> i64 {
         (Kind::Asked | Kind::Refused, _) => 3,
         (Kind::Won(_) | Kind::Ballot(_), _) => 0,
         (Kind::Joined, _) => 1,
+        (Kind::Hazard(_), property) if property.is_none_or(super::lvm::is_about_volumes) => 13,
+        (Kind::Hazard(_), _) => 6,
+        (Kind::ServicesKilled | Kind::GroupRemoved(_), _) => 10,
+        (Kind::Fenced, _) => 10,
+        (Kind::KillPath, _) => 8,
+        (Kind::Deactivated | Kind::Stopped, _) => 7,
+        (Kind::Activated | Kind::Unfenced, _) => 6,
+        (Kind::CommandFailed(_) | Kind::LateWrites(_), _) => 2,
     };
     let other_host = fact.host.is_some_and(|host| !focus.hosts.is_empty() && !focus.hosts.contains(&host));
     let penalty = match (fact.subject, focus.subject) {

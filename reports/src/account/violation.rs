@@ -14,14 +14,16 @@ use super::{Clock, Finding, Names, Phrase, Severity, Span, State, Subject, rule}
 use lease_core::printable::shown;
 use model::Instant;
 use model::history::{Property, Symptom, Violation};
-use model::setup::{Host, Process};
+use model::setup::{Host, Process, Setup};
 use scenarios::Case;
 use text::number::length;
 
-/// Whether a violation of this property is a state with an end, and not a single event.
-pub(super) fn lasts(property: Property) -> bool {
+/// Whether a violation of this property is a state with an end, and not a single event. With shared LVM, writes of
+/// two hosts may follow any violation but a blocked lock.
+pub(super) fn lasts(property: Property, setup: &Setup) -> bool {
     use Property::{Deadline, Exclusion, Image, OneCopy, Up};
     matches!(property, Exclusion | Deadline | OneCopy | Image | Up)
+        || !setup.lvm.is_empty() && property != Property::Progress
 }
 
 /// Returns the finding of a run that ended because an assertion failed at `at`. `what` is its message.
@@ -86,6 +88,7 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord, violation: &Violation
 
     // Some properties have more precise words.
     match violation.property {
+        Property::Exclusion | Property::Residue if !case.setup.lvm.is_empty() => None,
         Property::Exclusion => draft.describe_two_owners(case.scenario.incident.is_some()),
         Property::OneCopy | Property::Image => draft.describe_two_copies(violation.property),
         Property::Deadline => draft.describe_overdue_use(),
@@ -124,6 +127,9 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord, violation: &Violation
     steps.extend(first);
     steps.sort_by_key(|step| step.at);
     finding.steps = steps.into_iter().chain([moment]).chain(end).collect();
+    if !case.setup.lvm.is_empty() {
+        super::lvm::describe_violation(&mut finding, case, record, violation);
+    }
     finding
 }
 

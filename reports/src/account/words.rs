@@ -2,8 +2,9 @@
 //! the run replays a real incident, the account states its times in the clock of the incident's logs.
 
 use super::{SECOND, Subject};
+use lease_core::printable::shown;
 use model::Instant;
-use model::setup::{Host, Process, ResourceIx, Setup, VmSetup};
+use model::setup::{Host, LockKind, Process, ResourceIx, Setup, VmSetup};
 use scenarios::ProfileName;
 use std::fmt;
 use text::number::length;
@@ -117,6 +118,11 @@ impl Phrase {
     pub(super) const fn general(words: &'static str) -> Phrase {
         Phrase { words, name: String::new() }
     }
+
+    /// Creates a phrase with a name that a user has chosen.
+    pub(super) fn named(words: &'static str, name: &str) -> Phrase {
+        Phrase { words, name: shown(name).to_string() }
+    }
 }
 
 impl fmt::Display for Phrase {
@@ -150,15 +156,31 @@ impl Names<'_> {
     }
 
     /// Names a lease: `lease R1`, or `the lease of db`, because the lease of a machine is usually named by a UUID.
+    /// A lock of LVM is named by what it protects: `the lock of volume vg0/db`.
     pub fn lease(self, resource: ResourceIx) -> Phrase {
+        if let Some(lock) = self.0.lvm.locks.get(usize::from(resource.0)) {
+            return Phrase::named(lock.lock_words(), &lock.name);
+        }
         match self.0.vms.iter().find(|vm| vm.lease == Some(resource)) {
             Some(vm) => Phrase { words: "the lease of ", name: machine_name(vm).to_string() },
             None => Phrase { words: "lease ", name: self.0.resource(resource).name.shown().to_string() },
         }
     }
 
-    /// Names a process: by its virtual machine, by its role in oVirt's storage pool, or as `a program`.
+    /// Names what a lock of LVM protects: `volume vg0/db`. Any other lease stands for itself.
+    pub fn guarded(self, resource: ResourceIx) -> Phrase {
+        match self.0.lvm.locks.get(usize::from(resource.0)).map(|lock| (lock.kind, &lock.name)) {
+            Some((LockKind::Volume, name)) => Phrase::named("volume ", name),
+            Some((LockKind::Metadata, name)) => Phrase::named("the metadata of group ", name),
+            _ => self.lease(resource),
+        }
+    }
+
+    /// Names a process: by its virtual machine, by its role in oVirt's storage pool, as `lvmlockd`, or as `a program`.
     pub fn program(self, process: Process) -> Phrase {
+        if self.0.lvm.group_of(process).is_some() {
+            return Phrase::named("", "lvmlockd");
+        }
         let Some(vm) = self.0.vms.get(usize::from(process.0)) else {
             return Phrase::general(self.0.pool_program(process).unwrap_or("a program"));
         };

@@ -12,6 +12,7 @@ use lease_core::api::{DiskId, EngineEvent, Mode, Request, Signal, TakeoverReason
 use lease_core::format::{HostEvent, RequestRecord};
 use model::action::HostReport;
 use model::event::Ping;
+use model::lvm::{LvmStep, LvmVerb, Outcome};
 use model::pool::{PoolStep, PoolTask};
 use model::setup::{Host, Process, ResourceIx};
 use model::{Action, Event, Instant};
@@ -119,6 +120,25 @@ impl Story {
             }
             Event::Pool { host, task, .. } if *task != PoolTask::Extend => {
                 self.note_host(at, *host, weight::CONSEQUENCE, None, event.text(&self.setup));
+            }
+            // Shared LVM.
+            Event::Lvm { host, step: LvmStep::Open { lock, .. } | LvmStep::Close { lock } } => {
+                self.note_use(at, *host, *lock, weight::CRUCIAL, event.text(&self.setup));
+            }
+            Event::Lvm { host, step: LvmStep::End { command, outcome } } => {
+                let kind = (*outcome != Outcome::Done).then_some("command");
+                self.add_note(at, Some(*host), None, end_weight(command.verb), kind, event.text(&self.setup));
+            }
+            Event::Lvm { host, .. } | Event::WriteAccess { host, .. } | Event::WdmdUp { host } => {
+                self.note_host(at, *host, weight::FAULT, None, event.text(&self.setup));
+            }
+            Event::Ended { host, process } if self.setup.lvm.group_of(*process).is_some() => {
+                let text = format!("the connection of {} ends", self.setup.process_name(*host, *process));
+                self.note_host(at, *host, weight::FAULT, Some("connection"), text);
+            }
+            Event::KillpathRun { host, .. } if !self.setup.lvm.is_empty() => {
+                let text = format!("{} runs lvmlockctl --kill", self.label(*host));
+                self.note_host(at, *host, weight::BEHAVIOUR, Some("program"), text);
             }
             // Signals and messages that a daemon sends.
             Event::SelfSignalled { host } => {
@@ -229,9 +249,13 @@ impl Story {
             Action::JumpClock { host, micros } => (*host, format!("'s clock jumps forward by {} s", Seconds(*micros))),
             Action::SetDrift { host, ppm } => (*host, format!("'s clock runs at {ppm:+} ppm")),
             Action::SplitOff { host, disk } => (*host, format!(" has a copy of d{} of its own from now on", disk.0)),
-            Action::Rollback { disk } | Action::Edit { disk, .. } => {
-                let what = if matches!(action, Action::Edit { .. }) { "edited directly" } else { "rolled back" };
-                let text = format!("d{} is {what}", disk.0);
+            Action::Rollback { disk } | Action::Edit { disk, .. } | Action::ForgetKeys { disk } => {
+                let what = match action {
+                    Action::Edit { .. } => "is edited directly",
+                    Action::Rollback { .. } => "is rolled back",
+                    _ => "forgets its keys",
+                };
+                let text = format!("d{} {what}", disk.0);
                 // The note is about no host and no resource.
                 self.add_note(at, None, None, weight::FAULT, None, text);
                 return;
@@ -450,6 +474,16 @@ impl Story {
     pub(super) fn only_pending_acquire(&self, host: Host) -> Option<ResourceIx> {
         let (first, rest) = self.hosts[usize::from(host.0)].acquiring.split_first()?;
         rest.iter().all(|(_, resource)| *resource == first.1).then_some(first.1)
+    }
+}
+
+/// Returns the weight of the note about the end of a command of LVM. Those that start or stop a group change all its locks.
+fn end_weight(verb: LvmVerb) -> u8 {
+    match verb {
+        LvmVerb::Start | LvmVerb::Adopt | LvmVerb::Stop | LvmVerb::Drop | LvmVerb::Kill | LvmVerb::RemoveGroup => {
+            weight::BEHAVIOUR
+        }
+        _ => weight::DETAIL,
     }
 }
 

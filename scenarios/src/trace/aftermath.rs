@@ -2,20 +2,24 @@
 //!
 //! The continuation draws nothing. No fault begins or ends, and no client asks for anything. Daemons and watchdogs act
 //! when they must, and an I/O succeeds at once if its path works. A process ends as late as the scenario's workload
-//! allows: after a signal, after the end of its daemon, or when it has held its lease long enough.
+//! allows: after a signal, after the end of its daemon, or when it has held its lease long enough. An
+//! active volume of LVM is written every few seconds, until a kill command closes it.
 
 use crate::run::case::Case;
 use crate::trace::BadTrace;
 use crate::trace::replay::{Player, action_due};
 use crate::trace::run::Run;
 use lease_core::api::{DiskId, Signal};
-use model::setup::{Host, Process};
+use model::lvm::{LvmStep, WriteStage};
+use model::setup::{Host, LockKind, Process, ResourceIx};
 use model::{Action, Event, Instant, Sink, World};
 use sim_disk::{Ending, IoId, Landing, Sampling};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The time from the issue of an I/O to its completion, in microseconds.
 const LATENCY: u64 = 2_000;
+/// The pause between two writes to an active volume, in microseconds.
+const WRITE_PAUSE: u64 = 4_000_000;
 
 /// Replays a run, and continues it after its violation while `go_on` returns true. Returns the simulated time that the
 /// run has reached.
@@ -29,7 +33,8 @@ pub fn run_past_trace(
     sink: &mut dyn Sink,
     go_on: &mut dyn FnMut(Instant) -> bool,
 ) -> Result<Instant, BadTrace> {
-    let mut plans = Plans { case, sink, exits: BTreeMap::new(), transferred: BTreeSet::new() };
+    let (exits, transferred, volumes, writes) = Default::default();
+    let mut plans = Plans { case, sink, exits, transferred, volumes, writes };
     let mut player = Player::new(case, &mut plans);
     player.play(run, Instant::NEVER)?;
     player.go_past_violation();
@@ -66,6 +71,10 @@ struct Plans<'a> {
     exits: BTreeMap<(Host, Process, Reason), Instant>,
     /// The I/Os that the continuation has let land or be sampled.
     transferred: BTreeSet<(DiskId, IoId)>,
+    /// For each volume that a host has activated: when it is written next, and when a kill command closes it.
+    volumes: BTreeMap<(Host, ResourceIx), (Instant, Instant)>,
+    /// The writes to volumes that are in flight: their host, and whether they have landed.
+    writes: BTreeMap<u64, (Host, bool)>,
 }
 
 impl Plans<'_> {
@@ -84,6 +93,18 @@ impl Plans<'_> {
     fn plan_exit(&mut self, at: Instant, host: Host, process: Process, reason: Reason) {
         let due = at.after_micros(self.delay(reason));
         self.exits.entry((host, process, reason)).or_insert(due);
+    }
+
+    /// Plans that the kill command closes the volumes of a connection's group, if that has such a command.
+    fn plan_kill_command(&mut self, at: Instant, host: Host, connection: Process) {
+        let Case { setup, scenario, .. } = self.case;
+        let Some(group) = setup.lvm.group_of(connection) else { return };
+        let Some(takes) = scenario.lvm.groups[usize::from(group.0)].kill_command else { return };
+        for ((on, lock), (_, closed)) in &mut self.volumes {
+            if (*on, setup.resource(*lock).lockspace) == (host, group) {
+                *closed = at.after_micros(takes.high);
+            }
+        }
     }
 
     /// Replaces the exits that should have happened before the `end` of the trace. A process that has survived a signal
@@ -119,6 +140,16 @@ impl Plans<'_> {
             }
             planned.push((at, Action::Exit { host, process }));
         }
+        for (&write, &(host, has_landed)) in &self.writes {
+            let success =
+                if has_landed { Action::GuestDone { host, write } } else { Action::GuestLands { host, write } };
+            planned.extend([success, Action::GuestFails { host, write }].map(|action| (world.now(), action)));
+        }
+        for (&(host, lock), &(written, closed)) in &self.volumes {
+            let (at, step) =
+                if closed <= written { (closed, LvmStep::Close { lock }) } else { (written, LvmStep::Write { lock }) };
+            planned.push((at, Action::Lvm { host, step }));
+        }
         let planned = planned.into_iter().map(|(at, action)| (at.max(world.now()), action));
         planned.filter(|(at, action)| world.may(*at, action).is_ok()).min_by_key(|(at, _)| *at).or_else(|| {
             let (deadline, due) = world.horizon();
@@ -130,10 +161,23 @@ impl Plans<'_> {
 impl Sink for Plans<'_> {
     fn event(&mut self, at: Instant, event: &Event) {
         let Case { setup, scenario, .. } = self.case;
-        // Machines and the programs of a pool keep their leases, and do not follow the workload.
-        let is_client =
-            |process: Process| usize::from(process.0) >= setup.vms.len() && setup.pool_program(process).is_none();
+        // Machines, lvmlockd and the programs of a pool keep their leases, and do not follow the workload.
+        let is_client = |process: Process| {
+            usize::from(process.0) >= setup.vms.len() && setup.pool_program(process).is_none() && setup.lvm.is_empty()
+        };
         match *event {
+            Event::Lvm { host, step: LvmStep::Open { lock, .. } } if setup.lvm.lock(lock).kind == LockKind::Volume => {
+                self.volumes.insert((host, lock), (at.after_micros(WRITE_PAUSE), Instant::NEVER));
+            }
+            Event::VolumeWrite { host, lock, write, stage: WriteStage::Issued } => {
+                self.writes.insert(write, (host, false));
+                self.volumes.entry((host, lock)).and_modify(|(next, _)| *next = at.after_micros(WRITE_PAUSE));
+            }
+            Event::VolumeWrite { host, write, stage: WriteStage::Landed, .. } => {
+                self.writes.insert(write, (host, true));
+            }
+            Event::VolumeWrite { write, .. } | Event::GuestLost { write, .. } => drop(self.writes.remove(&write)),
+            Event::KillpathRun { host, process, .. } => self.plan_kill_command(at, host, process),
             Event::Signalled { host, process, signal } => self.plan_exit(at, host, process, Reason::Signalled(signal)),
             Event::UseBegins { host, process, .. } if is_client(process) => {
                 // Without clients of its own, a scenario leaves each release to its script.

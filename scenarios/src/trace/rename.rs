@@ -13,7 +13,7 @@ use crate::file::scenario::Scenario;
 use crate::run::case::Case;
 use crate::trace::run::Run;
 use crate::trace::{BadTrace, Head, Line, Trace};
-use lease_core::api::{DiskId, IndexOperation, Request};
+use lease_core::api::{DiskId, IndexOperation, Killpath, Request};
 use lease_core::format::{Name, RINDEX_LEASE, RindexEntry, Sector, SectorKind, checksum};
 use model::Action;
 use model::pool::{PoolStep, PoolTask};
@@ -38,6 +38,9 @@ struct Renaming {
     resources: Names,
     storages: Names,
     vms: Names,
+    groups: Names,
+    /// The names of volumes, alone and with their groups: `db` and `vg0/db`.
+    volumes: Names,
     /// Names that are in no table of the scenario. For example, a client may give a new name to a resource.
     unlisted: RefCell<Names>,
 }
@@ -59,7 +62,7 @@ impl Renaming {
     /// such as `[[vm]]`. Without such tables, the names of that kind are defaults and stay.
     fn new(old: &Scenario, has: impl Fn(&str) -> bool) -> Renaming {
         let hosts = old.hosts.iter().enumerate();
-        Renaming {
+        let mut names = Renaming {
             labels: hosts.clone().map(|(index, host)| (host.label.clone(), default_label(index))).collect(),
             // If several hosts have the same name, they still do afterwards.
             host_names: hosts
@@ -69,7 +72,26 @@ impl Renaming {
             resources: numbered_in_order(old.resources.iter().map(|area| &area.name), "R", !has("resource")),
             storages: numbered_in_order(old.storages.iter().map(|storage| &storage.name), "SD", !has("storage")),
             vms: numbered_in_order(old.vms.iter().map(|vm| &vm.name), "vm", !has("vm")),
+            groups: numbered_in_order(old.lvm.groups.iter().map(|group| &group.name), "vg", false),
+            volumes: numbered_in_order(old.lvm.volumes.iter().map(|volume| &volume.name), "lv", false),
             unlisted: RefCell::default(),
+        };
+        if !old.lvm.is_empty() {
+            names.follow_lvm(old);
+        }
+        names
+    }
+
+    /// Names lockspaces and resources as LVM does: after their groups and volumes. Its own leases keep their names.
+    fn follow_lvm(&mut self, old: &Scenario) {
+        for (group, space) in old.lvm.groups.iter().zip(&old.lockspaces) {
+            let prefix = space.name.strip_suffix(&group.name).unwrap_or_default();
+            self.lockspaces.insert(space.name.clone(), format!("{prefix}{}", self.groups[&group.name]));
+        }
+        self.resources.extend(self.volumes.clone());
+        for volume in &old.lvm.volumes {
+            let (group, name) = (&old.lvm.groups[usize::from(volume.group)].name, &volume.name);
+            self.volumes.insert(format!("{group}/{name}"), format!("{}/{}", self.groups[group], self.resources[name]));
         }
     }
 
@@ -159,7 +181,16 @@ impl Renaming {
             | Request::ReadLockspace { lockspace, .. }
             | Request::SetConfig { lockspace, .. } => self.rename_lockspace(lockspace),
             Request::InquireLockspace { name, .. } => self.rename_lockspace(name),
-            Request::Inquire | Request::SetKillpath(_) | Request::Restrict(_) | Request::Shutdown { .. } => {}
+            // lvmlockd gives the name of its group as the last argument.
+            Request::SetKillpath(Killpath { arguments, .. }) => {
+                let text = String::from_utf8_lossy(arguments).into_owned();
+                let renamed =
+                    |(old, new): (&String, &String)| Some(format!("{} {new}", text.strip_suffix(&format!(" {old}"))?));
+                if let Some(text) = self.groups.iter().find_map(renamed) {
+                    *arguments = text.as_bytes().into();
+                }
+            }
+            Request::Inquire | Request::Restrict(_) | Request::Shutdown { .. } => {}
         }
     }
 

@@ -13,7 +13,8 @@
 //!
 //! Two violations are the same if they violate the same invariant and their messages have the same words, whatever the
 //! numbers. An invariant that can be violated in two ways has a message for each. The result has no cause that
-//! the original lacks, such as an I/O that hangs without the outage that made it hang ([`causes`]).
+//! the original lacks, such as an I/O that hangs without the outage that made it hang ([`causes`]). Of LVM, it has only
+//! whole commands ([`lvm`]).
 //!
 //! Some violations are found only at a *mark*, a point at which the world is checked: at the *rest*, when all is quiet,
 //! or at a deadline after the *healing* of all faults. Then a run must not become smaller because the mark comes at the
@@ -24,6 +25,7 @@
 //! search.
 
 mod causes;
+mod lvm;
 mod plan;
 mod walk;
 
@@ -33,6 +35,7 @@ use crate::run::simulate::Verdict;
 use crate::trace::replay::replay_and_record;
 use crate::trace::{Claim, Line, Trace};
 use causes::Causes;
+use lvm::Conduct;
 use model::Instant;
 use model::history::Property;
 use model::setup::Host;
@@ -164,6 +167,10 @@ struct Search<'a> {
     /// The causes that a candidate must have. The manager's decisions are commands of a plan, and would remain without
     /// the faults that led to them. So a run with machines keeps the recent faults of the violation's hosts.
     required: Causes,
+    /// What lvmlockd has done in the original run. A candidate may only leave out whole commands.
+    conduct: Conduct,
+    /// Whether all of that must stay, too. A lock that no command asks for would look blocked.
+    keeps_conduct: bool,
     /// How many commands at the end of the plan must stay because of a deadline. Zero for all other violations.
     kept: usize,
     /// The smallest run with the violation so far.
@@ -194,7 +201,10 @@ impl<'a> Search<'a> {
         };
         let heal_index = walked.exact.commands.iter().position(|command| command.what == StepKind::Mark(Mark::Heal));
         // After a missed deadline, the healing and all later commands must stay. Without a healing, all commands must.
+        let keeps_conduct = !case.setup.lvm.is_empty()
+            && (detected_at == DetectionPoint::Deadline || walked.claim() == Claim::Violated(Property::Reactivation));
         let kept = match detected_at {
+            _ if keeps_conduct => walked.exact.commands.len(),
             DetectionPoint::Deadline => walked.exact.commands.len() - heal_index.unwrap_or(0),
             _ => 0,
         };
@@ -202,14 +212,29 @@ impl<'a> Search<'a> {
         let allowed = walked.causes.clone();
         let has_manager = !case.setup.vms.is_empty() && case.scenario.check.is_none();
         let required = match &walked.verdict {
+            _ if keeps_conduct => allowed.without_ios(),
             // Two owners of a lease need no manager.
             Verdict::Violated(violation) if has_manager && violation.property != Property::Exclusion => {
                 allowed.recent_faults(&violation.hosts, violation.at)
             }
             _ => Causes::default(),
         };
+        let conduct = walked.conduct.clone();
         let best = Candidate::new(walked.exact.clone(), walked);
-        Search { case, words, detected_at, allowed, required, kept, best, tried: 0, stopped: false, go_on }
+        Search {
+            case,
+            words,
+            detected_at,
+            allowed,
+            required,
+            conduct,
+            keeps_conduct,
+            kept,
+            best,
+            tried: 0,
+            stopped: false,
+            go_on,
+        }
     }
 
     /// Repeats all ways of shrinking until none of them makes the run smaller, or the caller stops the search. They
@@ -271,7 +296,7 @@ impl<'a> Search<'a> {
         if !self.has_same_violation(&walked) {
             return false;
         }
-        let found = Candidate::new(pruned(plan, &walked), walked);
+        let found = Candidate::new(pruned(plan, &walked, !self.case.setup.lvm.is_empty()), walked);
         if must_be_smaller && found.size >= self.best.size {
             return false;
         }
@@ -287,6 +312,8 @@ impl<'a> Search<'a> {
             && self.is_detected_alike(walked)
             && walked.causes.are_among(&self.allowed)
             && self.required.are_among(&walked.causes)
+            && walked.conduct.is_part_of(&self.conduct)
+            && (!self.keeps_conduct || self.conduct.is_part_of(&walked.conduct))
     }
 
     /// Returns whether the violation was found in the same way as in the original run: at an action, at a true rest, or
@@ -363,35 +390,42 @@ impl<'a> Search<'a> {
     fn try_without_hosts(&mut self) {
         for host in self.hosts() {
             let mut plan = self.best.plan.clone();
-            let removable = self.removable_commands();
-            let mut count = 0;
-            plan.commands.retain(|command| {
-                count += 1;
-                let of_host = matches!(&command.what, StepKind::Choice(action) if action.host() == Some(host));
-                count > removable || !of_host
-            });
+            let is_of_host = |index: &usize| matches!(&plan.commands[*index].what, StepKind::Choice(action) if action.host() == Some(host));
+            let of_host = (0..self.removable_commands()).filter(is_of_host).collect();
+            lvm::remove(&mut plan.commands, &of_host);
             if plan != self.best.plan {
                 self.attempt(plan);
             }
         }
     }
 
-    /// Tries to remove commands: first in ranges, then in all pairs.
+    /// Returns the indices of the commands that may be removed from the best plan, in units that go together.
+    fn removable_units(&self) -> Vec<Vec<usize>> {
+        match self.case.setup.lvm.is_empty() {
+            true => (0..self.removable_commands()).map(|index| vec![index]).collect(),
+            false => lvm::units(&self.best.plan.commands[..self.removable_commands()]),
+        }
+    }
+
+    /// Returns the best plan without these of its removable units.
+    fn without_units(&self, removed: impl IntoIterator<Item = usize>) -> Plan {
+        let (mut plan, units) = (self.best.plan.clone(), self.removable_units());
+        lvm::remove(&mut plan.commands, &removed.into_iter().flat_map(|unit| &units[unit]).copied().collect());
+        plan
+    }
+
+    /// Tries to remove units of commands: first in ranges, then in all pairs.
     fn try_fewer_commands(&mut self) {
         self.try_removing_in_pieces(
-            |search| search.removable_commands(),
-            |plan, range| {
-                plan.commands.drain(range);
-            },
+            |search| search.removable_units().len(),
+            |search, range| search.without_units(range),
         );
         // Some commands can only be removed in pairs: a stall and its end, or a power loss and the next power-on.
         let mut first = 0;
-        while first < self.removable_commands() && !self.stopped {
+        while first < self.removable_units().len() && !self.stopped {
             let mut second = first + 1;
-            while second < self.removable_commands() && !self.stopped {
-                let mut plan = self.best.plan.clone();
-                plan.commands.remove(second);
-                plan.commands.remove(first);
+            while second < self.removable_units().len() && !self.stopped {
+                let plan = self.without_units([first, second]);
                 // After a success, other commands have moved to these indices.
                 if !self.attempt(plan) {
                     second += 1;
@@ -405,9 +439,11 @@ impl<'a> Search<'a> {
     fn try_default_ios(&mut self) {
         self.try_removing_in_pieces(
             |search| search.best.plan.fates.len(),
-            |plan, range| {
+            |search, range| {
+                let mut plan = search.best.plan.clone();
                 let names = plan.fates.keys().skip(range.start).take(range.len()).copied().collect::<Vec<_>>();
                 plan.fates.retain(|name, _| !names.contains(name));
+                plan
             },
         );
     }
@@ -416,20 +452,22 @@ impl<'a> Search<'a> {
     fn try_default_routines(&mut self) {
         self.try_removing_in_pieces(
             |search| search.best.plan.routines.len(),
-            |plan, range| {
+            |search, range| {
+                let mut plan = search.best.plan.clone();
                 let names = plan.routines.keys().skip(range.start).take(range.len()).copied().collect::<Vec<_>>();
                 plan.routines.retain(|name, _| !names.contains(name));
+                plan
             },
         );
     }
 
     /// Does delta debugging on one part of the best plan: tries to remove half of its items, then quarters, and in the
     /// end single items. Begins at the end, because late items are needed less often. `count` returns the number of
-    /// items, and `without` removes a range of them from a plan.
+    /// items, and `without` the best plan without a range of them.
     fn try_removing_in_pieces(
         &mut self,
         count: impl Fn(&Search<'_>) -> usize,
-        without: impl Fn(&mut Plan, Range<usize>),
+        without: impl Fn(&Search<'_>, Range<usize>) -> Plan,
     ) {
         let mut piece = count(self).div_ceil(2);
         while piece > 0 && !self.stopped {
@@ -437,8 +475,7 @@ impl<'a> Search<'a> {
             let mut helped = false;
             while end > 0 {
                 let start = end.saturating_sub(piece);
-                let mut plan = self.best.plan.clone();
-                without(&mut plan, start..end);
+                let plan = without(self, start..end);
                 helped |= self.attempt(plan);
                 // An accepted plan may have lost more items than this range.
                 end = start.min(count(self));
@@ -624,13 +661,16 @@ fn is_usual(name: &Nth<IoKind>, moves: &[plan::Timed<plan::Move>]) -> bool {
 }
 
 /// Returns the plan without the commands that its walk skipped, and without the I/Os and routines that never came up in
-/// the walk.
-fn pruned(mut plan: Plan, walked: &ShrinkAttempt) -> Plan {
+/// the walk. If commands `may_wait` for an answer, each gets the time at which it was carried out.
+fn pruned(mut plan: Plan, walked: &ShrinkAttempt, may_wait: bool) -> Plan {
     plan.fates.retain(|name, _| walked.exact.fates.contains_key(name));
     plan.routines.retain(|name, _| walked.exact.routines.contains_key(name));
     // Both lists are in the order of time, so one pass finds the commands that were skipped.
     let mut done = walked.exact.commands.iter().peekable();
-    plan.commands.retain(|command| done.next_if(|done| done.what == command.what && done.at == command.at).is_some());
+    plan.commands.retain_mut(|command| {
+        let is_it = |done: &&Command| done.what == command.what && (done.at == command.at || may_wait);
+        done.next_if(is_it).map(|done| command.at = done.at).is_some()
+    });
     plan
 }
 

@@ -27,17 +27,26 @@ pub(super) fn print(findings: &[Finding], real: &External, detail: Detail, scree
         screen.prose(&format!("{}.\n{}.\n", headline(finding, &name), capitalised(&evidence(finding))))?;
         return print_sides(confirmation, sides, detail, screen);
     }
+    if let [Finding { word, result: Err(why), .. }] = findings {
+        let help = "Nothing was tried. --sanlock PATH chooses another build.";
+        return screen.prose(&format!("{} cannot run {word}: {why}.\n{help}\n", capitalised(&name)));
+    }
+    let tried = findings.iter().filter(|finding| finding.result.is_ok());
     let count = |conclusion: Conclusion| {
-        format!("{} {}", findings.iter().filter(|one| one.conclusion() == conclusion).count(), conclusion.words())
+        format!("{} {}", tried.clone().filter(|one| one.conclusion() == conclusion).count(), conclusion.words())
     };
     let counts = [Conclusion::Confirmed, Conclusion::Refuted, Conclusion::NotReproduced].map(count).join(", ");
-    screen.prose(&format!("With {name}: {counts}.\n\n"))?;
+    let impossible = match findings.len() - tried.count() {
+        0 => String::new(),
+        left => format!(", {left} that it cannot run"),
+    };
+    screen.prose(&format!("With {name}: {counts}{impossible}.\n\n"))?;
     findings.iter().try_for_each(|finding| {
         screen.prose(&format!(
             "{} ({}): {}, {}\n",
             finding.word,
             claim_words(finding),
-            finding.conclusion().words(),
+            if finding.result.is_ok() { finding.conclusion().words() } else { "cannot run it" },
             evidence(finding)
         ))
     })

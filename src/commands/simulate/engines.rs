@@ -19,10 +19,6 @@ use scenarios::Scenario;
 /// Without a budget, the search for a worse violation ends after about this many actions.
 const WORSE_ACTIONS: u64 = 30_000_000;
 
-/// The last lines of a command that has run two engines.
-pub(super) const WHOSE_STATUS: &str = "The exit status is about hardened. To make it follow sanlock 3.8.5, write \
-    profile = \"sanlock_3_8_5\" under [run].\n";
-
 /// The campaigns of one scenario.
 pub(super) struct Trial<'a> {
     pub(super) deciding: Finished<'a>,
@@ -32,16 +28,20 @@ pub(super) struct Trial<'a> {
 impl<'a> Trial<'a> {
     /// Whether the answer shows the engine in production. It shows the more harmful violation, or else a doubt about
     /// the exit status, or else what real hosts do. The deciding engine wins a tie between violations, and also gives
-    /// the run of `--seed` if neither engine has a violation and the scenario is no incident.
+    /// the run of `--seed` if neither engine has a violation and the scenario is no incident. Neither applies to a
+    /// scenario with volume groups.
     fn shows_production(&self, options: &CampaignOptions) -> bool {
         let Some(production) = &self.in_production else { return false };
+        let is_lvm = !production.subject.scenario.lvm.is_empty();
         let harm = |it: &Finished<'_>| it.judged.violations.iter().map(ViolatedProperty::rank).min();
         match (harm(production), harm(&self.deciding)) {
-            (Some(of_production), Some(of_deciding)) => of_production < of_deciding,
+            (Some(of_production), Some(of_deciding)) => {
+                of_production < of_deciding || is_lvm && of_production == of_deciding
+            }
             (Some(_), None) => true,
             (None, Some(_)) => false,
             _ if self.deciding.judged.standing != Expectation::Expected => false,
-            _ => !matches!(options.seeds, Seeds::One(_)) || production.subject.scenario.incident.is_some(),
+            _ => !matches!(options.seeds, Seeds::One(_)) || production.subject.scenario.incident.is_some() || is_lvm,
         }
     }
 
@@ -76,6 +76,18 @@ fn has_two_engines(scenario: &Scenario, arguments: &Arguments, options: &Campaig
         || options.mutant.is_some()
         || !behaviours::given().is_empty();
     !needs_one_engine && arguments.chosen_profile(scenario).or(scenario.profile).is_none() && is_own(scenario)
+}
+
+/// Returns the last lines of a command that has run two engines. Empty if each scenario has run under one.
+pub(super) fn whose_status(scenarios: &[Scenario], arguments: &Arguments, options: &CampaignOptions) -> String {
+    let with_two = scenarios.iter().filter(|scenario| has_two_engines(scenario, arguments, options));
+    let releases = with_two.map(Scenario::sanlock_profile).collect::<std::collections::BTreeSet<_>>();
+    let ways = releases.into_iter().map(|profile| {
+        let release = profile.release().unwrap_or_default();
+        format!(" To make it follow sanlock {release}, write profile = \"{profile}\" under [run].")
+    });
+    let ways = ways.collect::<String>();
+    if ways.is_empty() { ways } else { format!("The exit status is about hardened.{ways}\n") }
 }
 
 /// Returns a scenario under each engine that it runs with, the deciding one first.

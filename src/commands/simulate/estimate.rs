@@ -47,7 +47,7 @@ pub(super) fn run(scenarios: &[Scenario], arguments: &Arguments, screen: &mut Sc
         screen.with_headline(severity).prose(&format!("{headline}.\n{engine}{}", estimate.evidence()))?;
         estimates.push(estimate);
     }
-    screen.prose(if subjects.len() > scenarios.len() { engines::WHOSE_STATUS } else { "" })?;
+    screen.prose(&engines::whose_status(scenarios, arguments, &options))?;
     if let Some(Err(error)) = json.map(|json| json.write_text(&estimate::json(&estimates))) {
         screen.report_write_error(&error);
     }

@@ -71,6 +71,18 @@ const REPAIR: &str = "Look before you repair: a healthy lease that a newer sanlo
 const ADOPT: &str = "An earlier lvmlockd of this host has left it behind. Repeat the command with `--lockopt adopt`.";
 const WHO_HAS_IT: &str = "`lvmlockctl --info` on each host shows who holds it.";
 
+// The scenarios of the catalogue that show such cases.
+const STORAGE_LOST: (&str, &str) =
+    ("leaselab simulate lvm-storage-lost --seed 0", "how this ends without a kill command");
+const DROPPED: (&str, &str) =
+    ("leaselab simulate lvm-storage-lost-dropped", "what happens if a volume is still active");
+const ORPHANED: (&str, &str) = ("leaselab simulate lvm-daemon-restart", "how an orphan blocks a volume");
+const RESTARTED: (&str, &str) =
+    ("leaselab simulate lvm-reset-of-the-services", "why not to restart with active volumes");
+const SAME_ID: (&str, &str) = ("leaselab simulate lvm-same-host-id", "what two hosts with one id can do");
+const GLOBAL_LOST: (&str, &str) = ("leaselab simulate lvm-global-lock-lost", "which commands still work");
+const FENCED: (&str, &str) = ("leaselab simulate lvm-fenced --seed 0", "how a host fences a failed owner");
+
 /// Explains `lvm-starting` without the times of sanlock.
 static STARTING_WITH_DLM: Entry = log("lvm-starting", &[], "The locks[ of volume group {vg}] are being started.")
     .problem()
@@ -80,14 +92,15 @@ pub(super) static LVM: &[Entry] = &[
     code(-210, "ENOLS", "the locks of the volume group are not started").next(READS_ONLY).advice(START),
     code(-211, "ESTARTING", "the locks of the volume group are being started").next(STARTING).advice("Wait, then try again."),
     code(-212, "EARGS", "lvmlockd cannot use the arguments or the lock volume").advice(REASON),
-    code(-213, "EHOSTID", "the host id is missing or invalid").advice(HOST_ID),
+    code(-213, "EHOSTID", "the host id is missing or invalid").advice(HOST_ID).simulated(SAME_ID),
     code(-214, "EMANAGER", "lvmlockd cannot use the lock manager").advice(NO_MANAGER),
     code(-215, "EPREPARE", "lvmlockd could not prepare the lockspace").advice(REASON),
     code(-216, "ELOCKD", "the command got no answer from lvmlockd").advice("`systemctl status lvmlockd` says why."),
     code(-217, "EVGKILLED", "sanlock has lost the storage of the volume group")
         .loss()
         .next(LOST_NEXT)
-        .drastic(LOST_ADVICE),
+        .drastic(LOST_ADVICE)
+    .simulated(STORAGE_LOST),
     code(-218, "ELOCKIO", "one request for a lock met an I/O error").next(MAY_PASS).advice(STORAGE),
     code(-219, "EREMOVED", "the volume group was removed"),
     code(-220, "EDEVOPEN", "sanlock cannot open the lock volume")
@@ -95,7 +108,7 @@ pub(super) static LVM: &[Entry] = &[
     code(-221, "ELMERR", "sanlock refused the lock")
         .next("The command does nothing. Volumes that are active go on.")
         .advice("Try again after a minute. `lvmlockctl --dump` has sanlock's own code; explain that one."),
-    code(-222, "EORPHAN", "the lock is an orphan").advice(ADOPT),
+    code(-222, "EORPHAN", "the lock is an orphan").advice(ADOPT).simulated(ORPHANED),
     code(-223, "EADOPT_NONE", "there is no orphan to adopt").advice("Repeat the command without `--lockopt adopt`."),
     code(-224, "EADOPT_RETRY", "the orphan has another mode")
         .advice("Adopt it in the mode in which it was held, exclusive or shared."),
@@ -241,6 +254,7 @@ pub(super) static LVM: &[Entry] = &[
     .loss()
     .next(LOST_NEXT)
     .drastic(LOST_ADVICE)
+    .simulated(STORAGE_LOST)
     .with_links(&[See::Tune]),
     log(
         "lvm-kill",
@@ -257,6 +271,7 @@ pub(super) static LVM: &[Entry] = &[
     .loss()
     .next(LOST_NEXT)
     .drastic(LOST_ADVICE)
+    .simulated(STORAGE_LOST)
     .with_links(&[See::Tune]),
     log(
         "lvm-dropped",
@@ -264,7 +279,8 @@ pub(super) static LVM: &[Entry] = &[
         "This host gives up the locks of volume group {vg}. Other hosts can then activate its volumes.",
     )
     .problem()
-    .advice("When the storage is back, start the locks again: `vgchange --lock-start {group}`."),
+    .advice("When the storage is back, start the locks again: `vgchange --lock-start {group}`.")
+    .simulated(DROPPED),
     log(
         "lvm-needs-repair",
         failures!("sanlock lease needs repair"),
@@ -275,7 +291,7 @@ pub(super) static LVM: &[Entry] = &[
     .with_links(&[See::Disk]),
     log("lvm-orphan", failures!("orphan lock needs to be adopted"), "The lock[ of volume group {vg}][ of volume {lv}] is an orphan.")
         .problem()
-        .advice(ADOPT),
+        .advice(ADOPT).simulated(ORPHANED),
     log("lvm-manager-error", failures!("lock manager error"), "sanlock refused the lock[ of volume group {vg}].")
         .problem()
         .advice(REASON),
@@ -306,7 +322,7 @@ pub(super) static LVM: &[Entry] = &[
         "This host has no valid host id, so it cannot start the locks[ of volume group {vg}].",
     )
     .problem()
-    .advice(HOST_ID),
+    .advice(HOST_ID).simulated(SAME_ID),
     log(
         "lvm-no-manager",
         failures!("lock manager sanlock is not running"),
@@ -353,9 +369,11 @@ pub(super) static LVM: &[Entry] = &[
     .problem()
     .next(READS_ONLY)
     .advice(
-        "`systemctl start wdmd sanlock lvmlockd`. If lvmlockd crashed while volumes were active, its locks are \
+        "If sanlock has died while a volume is active here, deactivate it or reboot the host first. Then \
+         `systemctl start wdmd sanlock lvmlockd`. If only lvmlockd crashed while volumes were active, its locks are \
          left behind; `lvmlockd --adopt 1` takes them over.",
-    ),
+    )
+    .simulated(RESTARTED),
     log(
         "lvmlockd-off",
         &["VG {vg} start failed: lvmlockd is not enabled", "Cannot access VG {vg} with lock type sanlock that requires lvmlockd"],
@@ -388,7 +406,8 @@ pub(super) static LVM: &[Entry] = &[
     )
     .problem()
     .next("Until another group has it, LVM can create or remove no shared volume group.")
-    .drastic("Enable it in one group that all hosts see: `lvmlockctl --gl-enable VG`."),
+    .drastic("Enable it in one group that all hosts see: `lvmlockctl --gl-enable VG`.")
+    .simulated(GLOBAL_LOST),
     log(
         "lvm-unknown-reason",
         failures!("{why*}"),
@@ -429,6 +448,7 @@ pub(super) static LVM: &[Entry] = &[
     .problem()
     .role(Role::Row)
     .advice("A line with LK for the same lock names its holder. If this host has none, look on the other hosts.")
+    .simulated(FENCED)
     .with_links(&[See::Disk]),
     // --- Names ---
     log("lvm-gllk", &["GLLK"], "GLLK is the global lock of LVM.")

@@ -218,6 +218,8 @@ pub struct Entry {
     /// Whether the advice stops something or writes to a disk. It is withheld if a part of the line is unknown.
     pub is_drastic: bool,
     pub(crate) role: Role,
+    /// The command that simulates such a case, and what it shows.
+    pub(crate) simulation: Option<(&'static str, &'static str)>,
     /// The entry that explains the message if a condition holds.
     pub(crate) instead: Option<(Condition, &'static Entry)>,
 }
@@ -237,6 +239,7 @@ impl Entry {
             title: "",
             is_drastic: false,
             role: Role::Message,
+            simulation: None,
             instead: None,
         }
     }
@@ -293,6 +296,11 @@ impl Entry {
     /// evidence.
     const fn drastic(self, advice: &'static str) -> Entry {
         Entry { advice, is_drastic: true, ..self }
+    }
+
+    /// Sets the command that simulates such a case, and what it shows.
+    const fn simulated(self, simulation: (&'static str, &'static str)) -> Entry {
+        Entry { simulation: Some(simulation), ..self }
     }
 
     const fn role(self, role: Role) -> Entry {

@@ -100,6 +100,8 @@ impl Rewriter<'_> {
             "resource" => self.old.resources.get(index).map(|area| &area.name),
             "storage" => self.old.storages.get(index).map(|storage| &storage.name),
             "vm" => self.old.vms.get(index).map(|vm| &vm.name),
+            "volume_group" => self.old.lvm.groups.get(index).map(|group| &group.name),
+            "volume" => self.old.lvm.volumes.get(index).map(|volume| &volume.name),
             _ => None,
         };
         let added_name = old_name.filter(|_| !has_name).map(|name| self.renamed_text(section, "name", 0, name));
@@ -155,7 +157,9 @@ impl Rewriter<'_> {
             ("resource", "name") | (_, "resource" | "lease") => &names.resources,
             ("storage", "name") | (_, "storage") => &names.storages,
             ("vm", "name") | (_, "vm") => &names.vms,
-            (_, "label" | "host" | "hosts" | "of" | "to" | "on") => &names.labels,
+            ("volume_group", "name") | (_, "group") => &names.groups,
+            ("volume", "name") | (_, "volume") => &names.volumes,
+            (_, "label" | "host" | "hosts" | "of" | "to" | "on" | "standby") => &names.labels,
             // An event gives a new name to a resource, or to a host.
             (_, "name") => {
                 let known = names.resources.get(text).or_else(|| names.host_names.get(text));

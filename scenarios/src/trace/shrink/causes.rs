@@ -51,6 +51,11 @@ impl Causes {
         Causes { faults: self.faults.iter().copied().filter(is_recent).collect(), odd_ios: BTreeMap::new() }
     }
 
+    /// Returns only the faults.
+    pub(super) fn without_ios(&self) -> Causes {
+        Causes { faults: self.faults.clone(), odd_ios: BTreeMap::new() }
+    }
+
     fn has(&self, fault: Injected) -> bool {
         self.faults.iter().any(|(known, _)| *known == fault)
     }

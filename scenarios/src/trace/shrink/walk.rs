@@ -7,6 +7,7 @@
 //! step is removed. An *agent* is the administrator's program on a host.
 
 use super::causes::{CauseWatch, Causes};
+use super::lvm::{Conduct, must_wait, shows_conduct};
 use super::plan::{Command, Counts, IoKind, Move, Nth, Plan, Routine, StepKind, Timed};
 use crate::run::case::Case;
 use crate::run::marks::Mark;
@@ -41,6 +42,7 @@ pub(super) struct ShrinkAttempt {
     /// The reasons why the world was not at rest at the end of the walk.
     pub(super) unrest: BTreeSet<Unrest>,
     pub(super) causes: Causes,
+    pub(super) conduct: Conduct,
 }
 
 /// A reason why a run is not at rest.
@@ -94,6 +96,8 @@ struct WalkSink {
     /// When a request or an answer was last sent, or a daemon or host last went down.
     busy: Instant,
     causes: CauseWatch,
+    /// The events that show the conduct of lvmlockd. `None` in a run without volume groups.
+    of_lvm: Option<Vec<Event>>,
 }
 
 /// A new I/O, with the number that its disk has given it and the time of its issue.
@@ -137,6 +141,9 @@ impl Sink for WalkSink {
             _ => {}
         }
         self.causes.event(at, event);
+        if let Some(events) = self.of_lvm.as_mut().filter(|_| shows_conduct(event)) {
+            events.push(event.clone());
+        }
     }
 
     fn healing(&mut self, at: Instant) {
@@ -212,6 +219,7 @@ pub(super) fn along_plan(plan: &Plan, case: &Case<'_>, limit: WalkLimit) -> Shri
 impl<'a> Walk<'a> {
     /// Begins a walk in the world of this case, with an empty exact plan.
     fn new(case: &Case<'_>, sink: &'a mut WalkSink) -> Walk<'a> {
+        sink.of_lvm = (!case.setup.lvm.is_empty()).then(Vec::new);
         Walk {
             player: Player::new(case, sink),
             known: BTreeMap::new(),
@@ -323,6 +331,8 @@ impl<'a> Walk<'a> {
         let sink = self.player.sink();
         let (lines, busy) = (std::mem::take(&mut sink.lines), sink.busy);
         let causes = std::mem::take(&mut sink.causes).finish(ended);
+        let of_lvm = sink.of_lvm.take().unwrap_or_default();
+        let conduct = Conduct::of(&of_lvm, self.player.world().setup());
         let (replayed, _) = self.player.finish();
         ShrinkAttempt {
             verdict: replayed.verdict,
@@ -335,6 +345,7 @@ impl<'a> Walk<'a> {
             busy,
             unrest,
             causes,
+            conduct,
         }
     }
 
@@ -423,7 +434,12 @@ impl PlanWalk<'_, '_> {
     /// the world refuses a routine or a deadline.
     fn run(&mut self, limit: WalkLimit) {
         while self.walk.player.verdict().is_none() {
-            let Some((at, next)) = self.next() else { return };
+            // An answer may come later than in the original run. All further commands then wait for it.
+            let waits = match (self.plan.commands.get(self.next), &self.walk.player.sink().of_lvm) {
+                (Some(Command { what: StepKind::Choice(action), .. }), Some(events)) => must_wait(action, events),
+                _ => false,
+            };
+            let Some((at, next)) = self.next(waits) else { return };
             let at = at.max(self.walk.world().now());
             if at > limit.until || self.walk.player.actions() > limit.actions {
                 return;
@@ -467,8 +483,8 @@ impl PlanWalk<'_, '_> {
     }
 
     /// Returns what comes first, and when: a command, a step of an I/O, a routine, or something that is due. `None`:
-    /// nothing is left to do.
-    fn next(&self) -> Option<(Instant, Next)> {
+    /// nothing is left to do. No command comes while the next one `waits`.
+    fn next(&self, waits: bool) -> Option<(Instant, Next)> {
         let world = self.walk.world();
         let mut first: Option<(Instant, u32, Next)> = None;
         let mut offer = |at: Instant, order: u32, next: Next| {
@@ -477,7 +493,7 @@ impl PlanWalk<'_, '_> {
                 first = Some((at, order, next));
             }
         };
-        if let Some(command) = self.plan.commands.get(self.next) {
+        if let Some(command) = self.plan.commands.get(self.next).filter(|_| !waits) {
             offer(command.at, command.order, Next::Command);
         }
         if let Some((key, _)) = self.moves.first_key_value() {

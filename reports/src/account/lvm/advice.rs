@@ -1,0 +1,215 @@
+//! Says what helps against the result of a run with shared LVM, in LVM's commands and settings. The advice follows from
+//! the steps of the run's account, and from the settings of its group.
+//!
+//! No advice may drop locks, restart a lock service or start a group while a volume is active.
+
+use super::Hazard;
+use crate::account::facts::Kind;
+use crate::account::{Account, Names, State, Subject};
+use lease_core::format::LeaseFormat;
+use lease_core::printable::shown;
+use model::history::Property;
+use model::lvm::Outcome;
+use model::setup::{LockKind, LockspaceIx};
+use scenarios::{Case, Verdict};
+
+/// Something that an operator can do.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Advice {
+    /// The advice in a few words.
+    pub title: &'static str,
+    /// Its commands and its reason.
+    pub text: String,
+    /// A scenario of the catalogue that follows the advice, and holds.
+    pub scenario: Option<&'static str>,
+}
+
+impl Advice {
+    fn new(title: &'static str, text: impl Into<String>, scenario: impl Into<Option<&'static str>>) -> Advice {
+        Advice { title, text: text.into(), scenario: scenario.into() }
+    }
+
+    /// Returns the text, with the command that runs the scenario.
+    pub fn sentences(&self) -> String {
+        let command = self.scenario.map(|name| format!(" To see it work: leaselab simulate {name} --seed 0"));
+        format!("{}{}", self.text, command.unwrap_or_default())
+    }
+}
+
+/// Returns what helps against the result of a run, the most important advice first. Empty without volume groups.
+pub fn advice(case: &Case<'_>, account: &Account) -> Vec<Advice> {
+    if case.setup.lvm.is_empty() {
+        return Vec::new();
+    }
+    let group = match account.finding.subject {
+        Some(Subject::Lease(lock)) => case.setup.resource(lock).lockspace,
+        _ => LockspaceIx(0),
+    };
+    let adviser = Adviser { case, account, group, name: shown(&case.setup.lvm.group(group).name).to_string() };
+    let hazards = account.finding.steps.iter().filter_map(|step| match step.kind {
+        Kind::Hazard(hazard) => Some(adviser.against(hazard)),
+        _ => None,
+    });
+    let property = if let Verdict::Violated(violation) = &account.verdict { Some(violation.property) } else { None };
+    let hazards = hazards.filter(|_| property.is_none_or(super::is_about_volumes)).collect::<Vec<_>>();
+    let others = match property {
+        Some(Property::Progress) => adviser.for_global_lock(),
+        Some(Property::Reactivation) | None if hazards.is_empty() => adviser.for_takeover(property.is_some()),
+        Some(Property::ActiveVolume | Property::GroupMetadata | Property::Exclusion | Property::Deadline) => {
+            adviser.for_unstopped_host().filter(|_| hazards.is_empty())
+        }
+        _ => None,
+    };
+    let mut all = Vec::<Advice>::new();
+    for advice in hazards.into_iter().chain(others).chain(adviser.for_overlap()) {
+        all.extend((!all.contains(&advice)).then_some(advice));
+    }
+    all
+}
+
+struct Adviser<'a> {
+    case: &'a Case<'a>,
+    account: &'a Account,
+    /// The group that the finding is about, and its name.
+    group: LockspaceIx,
+    name: String,
+}
+
+impl Adviser<'_> {
+    fn has_step(&self, kind: Kind) -> bool {
+        self.account.finding.steps.iter().any(|step| step.kind == kind)
+    }
+
+    /// Whether the locks of a failed host expire.
+    fn has_timeout(&self) -> bool {
+        !matches!(self.case.setup.lockspace(self.group).format, LeaseFormat::Sanlock5 { timeout: false, .. })
+    }
+
+    fn against(&self, hazard: Hazard) -> Advice {
+        let name = &self.name;
+        match hazard {
+            Hazard::Rejoined | Hazard::WdmdRestarted => Advice::new(
+                "Restart the lock services only when no volume is active",
+                format!(
+                    "For each shared group, end what uses its volumes, then run vgchange -an {name} and vgchange \
+                     --lockstop {name}. Only if both succeed, restart lvmlockd, sanlock or wdmd. If one hangs or fails, or \
+                     sanlock has died, reboot the host instead."
+                ),
+                "lvm-reset-of-the-services-safely",
+            ),
+            Hazard::Dropped => Advice::new(
+                "Drop the locks only when no volume is active",
+                format!(
+                    "First end what uses the volumes, and run vgchange -an {name}. Only if that succeeds, run lvmlockctl \
+                     --drop {name}. Otherwise let the watchdog reset the host, or power it off."
+                ),
+                "lvm-storage-lost-deactivated",
+            ),
+            Hazard::KeyReplaced | Hazard::KeyMissed => Advice::new(
+                "Let a new lvmlockd adopt its locks",
+                "Always run lvmlockd with --adopt 1. If one has ended without that, do not start the group again: that \
+                 replaces the key by which others fence the host. Deactivate the volumes, and reboot the host.",
+                "lvm-fenced-after-adoption",
+            ),
+            Hazard::OrphanLeft => Advice::new(
+                "Let a new lvmlockd adopt its locks",
+                "Always run lvmlockd with --adopt 1, so that it knows the locks of active volumes after a crash. A reboot \
+                 of the host frees an orphan that is left.",
+                "lvm-daemon-restart-adopted",
+            ),
+            Hazard::KeysForgotten => Advice::new(
+                "Have the storage keep its reservations",
+                format!(
+                    "vgchange --setpersist ptpl {name} asks it to keep them through a power loss. Power a fenced host off \
+                     before its storage returns: its volumes are still active."
+                ),
+                None,
+            ),
+            Hazard::SameHostId => Advice::new(
+                "Give each host its own host id",
+                "Compare host_id in /etc/lvm/lvmlocal.conf on all hosts before a new one starts a group. Classic leases, \
+                 without caw in --setlockargs, refuse the second host.",
+                "lvm-same-host-id-classic",
+            ),
+            Hazard::ConversionFailed => Advice::new(
+                "End a migration whose conversion fails",
+                "If lvchange -asy fails on the source, its lock may be shared on disk all the same. Activate the volume on \
+                 no other host until lvchange -an has succeeded on the source.",
+                None,
+            ),
+        }
+    }
+
+    /// Returns the advice for a host that nothing has stopped when its lock expired.
+    fn for_unstopped_host(&self) -> Option<Advice> {
+        let old = *self.account.finding.hosts.first()?;
+        let plan = self.case.scenario.hosts.get(usize::from(old.0))?;
+        let since = self.account.finding.overlap.map(|(from, _)| from);
+        let has_shared = self.account.spans.iter().any(|span| {
+            let covers = since.is_some_and(|since| (span.from..=span.to).contains(&since));
+            span.host == old && covers && Some(span.state) == self.account.finding.subject.map(State::Shares)
+        });
+        if has_shared && !self.has_timeout() && !plan.join_watchdog {
+            let text = "A shared lock expires in spite of notimeout, and lvmlockd then removes no key. So leave nowatchdog \
+                out of --setlockargs for a group whose volumes are ever shared, as in a live migration.";
+            return Some(Advice::new("Keep the watchdog where volumes are shared", text, None));
+        }
+        let text = "Only the watchdog stops a host whose volumes stay active when its locks expire. Give each host a \
+            watchdog device, run wdmd, and start sanlock with -w 1, not -w 0. Change that with a reboot of the host.";
+        let advice = Advice::new("Run sanlock with a watchdog", text, "lvm-storage-lost");
+        (!plan.use_watchdog).then_some(advice)
+    }
+
+    /// Returns what to do if a volume is active on two real hosts.
+    fn for_overlap(&self) -> Option<Advice> {
+        let (Some(Subject::Lease(lock)), Some(_)) = (self.account.finding.subject, self.account.finding.overlap) else {
+            return None;
+        };
+        let old = Names(&self.case.setup).host(*self.account.finding.hosts.first()?);
+        let text = format!(
+            "lvs -o lv_name,lv_active {} on each host shows where a volume is active. Power off the host that had it first, \
+             here {old}. Then check the data on the volume before you use it again.",
+            self.name
+        );
+        (self.case.setup.lvm.lock(lock).kind == LockKind::Volume)
+            .then(|| Advice::new("If it has already happened", text, None))
+    }
+
+    fn for_global_lock(&self) -> Option<Advice> {
+        let lvm = &self.case.setup.lvm;
+        let is_left =
+            |group: &LockspaceIx| self.account.facts.iter().all(|fact| fact.kind != Kind::GroupRemoved(*group));
+        let other = lvm.all_groups().find(is_left).filter(|_| self.has_step(Kind::GroupRemoved(self.group)))?;
+        let text = format!(
+            "Run lvmlockctl --gl-enable {} on one host. Choose a group that all hosts have started, and only one.",
+            shown(&lvm.group(other).name)
+        );
+        Some(Advice::new("Enable the global lock in another group", text, "lvm-global-lock-moved"))
+    }
+
+    /// Returns the advice for a takeover that was blocked, cost a reset, or `is_off_time`.
+    fn for_takeover(&self, is_off_time: bool) -> Option<Advice> {
+        let plan = &self.case.scenario.lvm.groups[usize::from(self.group.0)];
+        Some(if self.has_step(Kind::CommandFailed(Outcome::FencingFailed)) {
+            let text = "A host can take a volume over only if it can remove the old key from all disks of the group. Repair \
+                its paths, and activate the volume again. Do not force the lock: the old host may still write.";
+            Advice::new("Let each host reach all disks of the group", text, None)
+        } else if self.has_step(Kind::Reset) && self.has_step(Kind::KillPath) && plan.kill_command.is_none() {
+            let text = "Set lvmlockctl_kill_command in lvm.conf to a program that makes all volumes of the group unwritable, \
+                and fails if it cannot. Only after its success does lvmlockd drop the locks, which spares the host its reset.";
+            Advice::new("Set a kill command", text, "lvm-storage-lost-kill-command")
+        } else if is_off_time && !self.has_timeout() && !plan.persist {
+            let text = "With notimeout alone, the locks of a failed host never become free by themselves. With persist in \
+                --setlockargs, another host removes its key and takes them.";
+            Advice::new("Let hosts fence each other", text, "lvm-fenced")
+        } else if is_off_time && (self.has_step(Kind::StorageLost) || self.has_step(Kind::PowerLost)) {
+            let text = "The locks of a failed host expire after 8 io_timeouts and the watchdog's timeout. With persist in \
+                --setlockargs, it can be fenced after the 8 io_timeouts. lvmlockd --sanlock-timeout sets the io_timeout; a \
+                shorter one also survives only shorter outages. leaselab what-if compares such settings.";
+            Advice::new("Choose the timeout, or fencing", text, None)
+        } else {
+            return None;
+        })
+    }
+}

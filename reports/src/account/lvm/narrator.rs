@@ -1,0 +1,325 @@
+//! Turns the events of shared LVM into *facts*: sentences for an operator. It also rewords the facts about sanlock that
+//! speak of programs, because a lock of LVM protects a volume.
+//!
+//! A host has *open* the volumes that are active there, and the metadata that one of its commands changes.
+
+use super::{Hazard, LateWrites};
+use crate::account::facts::{Fact, Kind};
+use crate::account::{Names, Phrase, Subject};
+use lease_core::api::{DiskId, Mode, Request};
+use lease_core::printable::shown;
+use model::lvm::{LvmCommand, LvmStep, LvmVerb, Outcome, WriteStage};
+use model::setup::{Host, LockKind, LockspaceIx, ResourceIx};
+use model::{Action, Event, Instant};
+use scenarios::Case;
+use sim_disk::Key;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The bits of a key that are the host id.
+const HOST_ID_BITS: u64 = 0xffff;
+
+/// The last time that a host has had something open.
+#[derive(Clone, Copy, Debug)]
+struct Use {
+    mode: Mode,
+    /// False if the host has gone down since. Its writes may land all the same.
+    is_open: bool,
+    /// Whether sanlock keeps the lock for an lvmlockd that was killed.
+    is_orphan: bool,
+    /// The first other host that has opened it since, and when.
+    superseded: Option<(Host, Instant)>,
+}
+
+/// Remembers the earlier events to which the sentences refer.
+#[derive(Debug)]
+pub(in crate::account) struct LvmNarrator<'a> {
+    case: &'a Case<'a>,
+    names: Names<'a>,
+    uses: BTreeMap<(Host, ResourceIx), Use>,
+    /// The groups that each host has started, and in which lvmlockd is connected to sanlock.
+    started: BTreeSet<(Host, LockspaceIx)>,
+    /// The groups whose lockspace the sanlock of each host has joined.
+    joined: BTreeSet<(Host, LockspaceIx)>,
+    /// The key of each host on each disk.
+    keys: BTreeMap<(DiskId, Host), Key>,
+    /// The host that has last removed a key.
+    fencer: Option<Host>,
+    /// Why each host has last got each lock, as a sentence. Empty if the lock was free.
+    reasons: BTreeMap<(Host, ResourceIx), String>,
+    /// The daemons that were killed last, with their host and the moment.
+    killed: Vec<(Host, Instant, &'static str)>,
+}
+
+impl<'a> LvmNarrator<'a> {
+    /// Creates a narrator for a case. `None` if it has no volume groups.
+    pub(in crate::account) fn new(case: &'a Case<'_>) -> Option<LvmNarrator<'a>> {
+        let (uses, started, joined, keys, reasons, killed) = Default::default();
+        let narrator =
+            LvmNarrator { case, names: Names(&case.setup), uses, started, joined, keys, fencer: None, reasons, killed };
+        (!case.setup.lvm.is_empty()).then_some(narrator)
+    }
+
+    /// Returns the fact for an event. `general` is the one that a run without LVM would have.
+    pub(in crate::account) fn fact(&mut self, at: Instant, event: &Event, general: Option<Fact>) -> Option<Fact> {
+        let Some(host) = event.host() else {
+            let Event::Chosen(Action::ForgetKeys { disk }) = *event else { return general };
+            self.keys.retain(|(on, _), _| *on != disk);
+            let text = format!("{:#} forgot its persistent reservation", self.disk(disk));
+            return Some(Fact::new(Kind::Hazard(Hazard::KeysForgotten), text).with_detail("Each host could write."));
+        };
+        let who = self.names.host(host);
+        match *event {
+            Event::Lvm { step, .. } => self.step_fact(at, host, step),
+            Event::VolumeWrite { lock, stage: WriteStage::Landed, .. } => {
+                let other = self.uses.get(&(host, lock))?.superseded?;
+                let text = format!("A write of {who} reached {}", self.names.guarded(lock));
+                Some(about(lock, Kind::LateWrites(LateWrites { other, count: 1, until: at }), text))
+            }
+            Event::WriteAccess { disk, may_write: false, .. } => {
+                let text = format!("{:#} fenced {who}", self.names.host(self.fencer?));
+                let detail = format!("It removed that host's key, so {} refused its writes.", self.disk(disk));
+                Some(Fact::new(Kind::Fenced, text).with_detail(detail))
+            }
+            Event::WriteAccess { disk, .. } => {
+                Some(Fact::new(Kind::Unfenced, format!("{who:#} could write to {} again", self.disk(disk))))
+            }
+            Event::Asked { ref request, .. } => self.request_fact(host, request, general),
+            Event::Told { request: Request::AddLockspace { ref name, .. }, result: Ok(_), .. } => {
+                let group = self.names.0.lockspace_named(name)?;
+                self.joined.insert((host, group));
+                self.join_fact(host, group)
+            }
+            // The end of the command tells a refusal.
+            Event::Told { .. } => None,
+            Event::UseBegins { resource, .. } | Event::UseChanges { resource, .. } => {
+                self.uses.entry((host, resource)).and_modify(|used| used.is_orphan = false);
+                self.reasons.insert((host, resource), general.as_ref()?.detail.clone());
+                general.map(|fact| Fact { kind: Kind::Granted, ..fact })
+            }
+            Event::KillpathRun { process, .. } => Some(self.kill_path_fact(host, self.names.0.lvm.group_of(process)?)),
+            Event::Chosen(Action::Exit { process, .. }) => {
+                // lvmlockd closes a connection only after it has stopped the group, or has failed to start it.
+                self.started.remove(&(host, self.names.0.lvm.group_of(process)?)).then_some(())?;
+                self.uses_of(host).for_each(|used| used.is_orphan = true);
+                Some(self.kill_fact(at, host, "lvmlockd"))
+            }
+            Event::Chosen(Action::KillDaemon { .. }) => Some(self.kill_fact(at, host, "sanlock")),
+            Event::Chosen(Action::KillWdmd { .. }) => Some(self.kill_fact(at, host, "wdmd")),
+            Event::Chosen(Action::StartDaemon { .. }) => Some(general?.with_detail("It had no record of any lock.")),
+            Event::WdmdUp { .. } => {
+                let fact = Fact::new(Kind::Repaired, format!("wdmd was started again on {who}"));
+                let Some(_) = self.active(host, None) else { return Some(fact) };
+                let fact = Fact { kind: Kind::Hazard(Hazard::WdmdRestarted), ..fact };
+                Some(fact.with_detail("It knew of no lock, and kept the watchdog from resetting the host."))
+            }
+            Event::DaemonDown { .. } | Event::Down { .. } => {
+                self.started.retain(|(on, _)| *on != host);
+                self.joined.retain(|(on, _)| *on != host);
+                for used in self.uses_of(host) {
+                    used.is_orphan = false;
+                    used.is_open &= matches!(event, Event::DaemonDown { .. });
+                }
+                general
+            }
+            Event::Chosen(Action::Ask { request: Request::MarkDead { host_id, .. }, .. }) => {
+                Some(Fact::new(Kind::Command, format!("{who:#} marked host id {host_id} dead, which frees its locks")))
+            }
+            _ => general.map(|fact| match fact.kind {
+                Kind::LeasesLost => Fact { text: format!("sanlock on {who} gave up renewing its locks."), ..fact },
+                _ => fact,
+            }),
+        }
+    }
+
+    fn uses_of(&mut self, host: Host) -> impl Iterator<Item = &mut Use> {
+        self.uses.iter_mut().filter(move |((on, _), _)| *on == host).map(|(_, used)| used)
+    }
+
+    /// Returns the first volume that is active on a host, in one group or in any.
+    fn active(&self, host: Host, group: Option<LockspaceIx>) -> Option<ResourceIx> {
+        let setup = self.names.0;
+        let open = self.uses.iter().filter(|((on, _), used)| *on == host && used.is_open).map(|((_, lock), _)| *lock);
+        open.filter(|lock| setup.lvm.lock(*lock).kind == LockKind::Volume)
+            .find(|lock| group.is_none_or(|group| setup.resource(*lock).lockspace == group))
+    }
+
+    fn group_name(&self, group: LockspaceIx) -> String {
+        shown(&self.names.0.lvm.group(group).name).to_string()
+    }
+
+    /// Names a disk by its storage, unless there is only one.
+    fn disk(&self, disk: DiskId) -> Phrase {
+        match self.case.scenario.storages.get(usize::from(disk.0)).filter(|_| self.names.0.disks.len() > 1) {
+            Some(storage) => Phrase::named("the storage ", &storage.name),
+            None => Phrase::general("the storage"),
+        }
+    }
+
+    /// Describes the end of a daemon, together with those that were killed in the same moment.
+    fn kill_fact(&mut self, at: Instant, host: Host, daemon: &'static str) -> Fact {
+        self.killed.retain(|killed| (killed.0, killed.1) == (host, at) && killed.2 != daemon);
+        let earlier = self.killed.iter().map(|killed| killed.2).collect::<Vec<_>>().join(", ");
+        self.killed.push((host, at, daemon));
+        let daemons = if earlier.is_empty() { format!("{daemon} was") } else { format!("{earlier} and {daemon} were") };
+        let stays = self.active(host, None).map(|lock| format!("{:#} stayed active.", self.names.guarded(lock)));
+        Fact::new(Kind::ServicesKilled, format!("{daemons} killed on {}", self.names.host(host)))
+            .with_detail(stays.unwrap_or_else(|| "No volume was active there.".to_owned()))
+    }
+
+    fn kill_path_fact(&self, host: Host, group: LockspaceIx) -> Fact {
+        let text = format!("sanlock on {} ran lvmlockctl --kill {}", self.names.host(host), self.group_name(group));
+        Fact::new(Kind::KillPath, text).with_detail(
+            match self.case.scenario.lvm.groups[usize::from(group.0)].kill_command {
+                Some(_) => "That started the kill command.",
+                None => "Without a kill command, that only logs a warning.",
+            },
+        )
+    }
+
+    /// Describes a join with the host id of another host. `None` for other joins.
+    fn join_fact(&self, host: Host, group: LockspaceIx) -> Option<Fact> {
+        let (names, name) = (self.names, self.group_name(group));
+        let id_of = |host: Host| {
+            let mut members = names.0.hosts[usize::from(host.0)].memberships.iter();
+            members.find(|member| member.lockspace == group).map(|member| member.host_id)
+        };
+        let is_twin =
+            |(other, its): &&(Host, LockspaceIx)| *other != host && *its == group && id_of(*other) == id_of(host);
+        let (twin, _) = self.started.iter().find(is_twin)?;
+        let (who, id, twin) = (names.host(host), id_of(host)?, names.host(*twin));
+        let text = format!("{who:#} started group {name} with host id {id}, which {twin} was using");
+        Some(Fact::new(Kind::Hazard(Hazard::SameHostId), text))
+    }
+
+    /// Describes a request that frees the lock of an active volume. The end of its command tells any other request.
+    fn request_fact(&mut self, host: Host, request: &Request, general: Option<Fact>) -> Option<Fact> {
+        let setup = self.names.0;
+        let lock = match request {
+            Request::Release { lockspace, resource } => setup.resource_named(lockspace, resource)?,
+            Request::RemLockspace { name, .. } => {
+                let group = setup.lockspace_named(name)?;
+                self.started.remove(&(host, group));
+                self.joined.remove(&(host, group));
+                self.active(host, Some(group))?
+            }
+            // Other hosts see the new generation before the join has ended.
+            Request::AddLockspace { name, .. } => {
+                let group = setup.lockspace_named(name).filter(|group| !self.joined.contains(&(host, *group)))?;
+                let Some(lock) = self.active(host, Some(group)) else { return general };
+                let (who, name, volume) = (self.names.host(host), self.group_name(group), self.names.guarded(lock));
+                let text = format!("{who:#} started group {name} again while {volume} was active");
+                let detail = "A new start frees the host's old locks.";
+                return Some(Fact::new(Kind::Hazard(Hazard::Rejoined), text).with_detail(detail));
+            }
+            _ => return general.filter(|fact| fact.kind == Kind::Joined),
+        };
+        self.uses.get(&(host, lock)).filter(|used| used.is_open)?;
+        let group = self.group_name(setup.resource(lock).lockspace);
+        let text = format!("lvmlockctl --drop {group} gave up the locks of {}", self.names.host(host));
+        let detail = format!("{:#} was still active there.", self.names.guarded(lock));
+        Some(Fact::new(Kind::Hazard(Hazard::Dropped), text).with_detail(detail))
+    }
+
+    /// Follows a step of LVM, and describes it if it matters to an operator.
+    fn step_fact(&mut self, at: Instant, host: Host, step: LvmStep) -> Option<Fact> {
+        let (names, who) = (self.names, self.names.host(host));
+        let is_volume = |lock| names.0.lvm.lock(lock).kind == LockKind::Volume;
+        match step {
+            LvmStep::Open { lock, mode } => {
+                let (was_open, it) = (self.open(at, host, lock, mode), names.guarded(lock));
+                let text = match (is_volume(lock), was_open, mode) {
+                    (false, ..) => format!("{who:#} began to change {it}"),
+                    (true, false, Mode::Exclusive) => format!("{who:#} activated {it} exclusively"),
+                    (true, false, Mode::Shared) => format!("{who:#} activated {it} in shared mode"),
+                    (true, true, Mode::Exclusive) => format!("{who:#} had {it} exclusively from here on"),
+                    (true, true, Mode::Shared) => format!("{who:#} began to share {it}"),
+                };
+                Some(
+                    about(lock, Kind::Activated, text)
+                        .with_detail(self.reasons.remove(&(host, lock)).unwrap_or_default()),
+                )
+            }
+            LvmStep::Close { lock } => {
+                let used = self.uses.remove(&(host, lock)).filter(|_| is_volume(lock))?;
+                let text = format!("{who:#} deactivated {}", names.guarded(lock));
+                Some(match used.is_orphan {
+                    true => about(lock, Kind::Hazard(Hazard::OrphanLeft), text)
+                        .with_detail("The new lvmlockd did not know its lock, so sanlock kept that as an orphan."),
+                    false => about(lock, Kind::Deactivated, text),
+                })
+            }
+            LvmStep::Register { disk, key } => {
+                self.keys.insert((disk, host), key);
+                None
+            }
+            LvmStep::Preempt { disk, key } => {
+                self.fencer = Some(host);
+                self.keys.retain(|(on, _), other| (*on, *other) != (disk, key));
+                let has_same_id = |other: &Key| other.0 & HOST_ID_BITS == key.0 & HOST_ID_BITS;
+                let ((_, missed), _) = self.keys.iter().find(|((on, _), other)| *on == disk && has_same_id(other))?;
+                let text = format!("{who:#} tried to fence {}, and removed nothing", names.host(*missed));
+                let detail = "That host had the key of another generation, but lvmlockd took it for fenced.";
+                Some(Fact::new(Kind::Hazard(Hazard::KeyMissed), text).with_detail(detail))
+            }
+            LvmStep::End { command, outcome } => self.command_fact(host, command, outcome),
+            _ => None,
+        }
+    }
+
+    /// Notes that a host opens something or changes its mode, and supersedes the uses of other hosts that conflict, as
+    /// the property I-LV does. Returns whether the host had it open before.
+    fn open(&mut self, at: Instant, host: Host, lock: ResourceIx, mode: Mode) -> bool {
+        for (_, other) in self.uses.iter_mut().filter(|((on, its), _)| *on != host && *its == lock) {
+            if (other.mode, mode) != (Mode::Shared, Mode::Shared) {
+                other.superseded.get_or_insert((host, at));
+            }
+        }
+        let before = self.uses.get(&(host, lock)).copied().filter(|used| used.is_open);
+        let new = Use { mode, is_open: true, is_orphan: false, superseded: None };
+        self.uses.insert((host, lock), before.map_or(new, |used| Use { mode, ..used }));
+        before.is_some()
+    }
+
+    /// Describes the end of a command. `None` if its steps have told all.
+    fn command_fact(&mut self, host: Host, command: LvmCommand, outcome: Outcome) -> Option<Fact> {
+        let (setup, who, LvmCommand { verb, lock }) = (self.names.0, self.names.host(host), command);
+        let (group, words) = (setup.resource(lock).lockspace, shown(&command.words(setup)).to_string());
+        if outcome != Outcome::Done {
+            let why = outcome.words().trim_start_matches("fails: ");
+            let is_open = self.uses.get(&(host, lock)).is_some_and(|used| used.is_open);
+            let replaces_key = setup.lvm.group(group).persist && outcome == Outcome::AlreadyJoined;
+            let (kind, more) = match verb {
+                LvmVerb::Start if replaces_key => {
+                    (Kind::Hazard(Hazard::KeyReplaced), " It had already replaced the host's key.")
+                }
+                LvmVerb::Share if is_open && outcome == Outcome::StorageFailed => {
+                    (Kind::Hazard(Hazard::ConversionFailed), " The host kept the volume exclusively.")
+                }
+                _ => (Kind::CommandFailed(outcome), ""),
+            };
+            let volume = (setup.lvm.lock(lock).kind == LockKind::Volume).then_some(Subject::Lease(lock));
+            let fact = Fact::new(kind, format!("{words} failed on {who}")).with_subject(volume);
+            return Some(fact.with_detail(format!("The reason: {why}.{more}")));
+        }
+        if let LvmVerb::Start | LvmVerb::Adopt = verb {
+            self.started.insert((host, group));
+        }
+        let name = self.group_name(group);
+        Some(match verb {
+            LvmVerb::Start | LvmVerb::Activate | LvmVerb::Share | LvmVerb::Deactivate => return None,
+            LvmVerb::Adopt => {
+                Fact::new(Kind::Repaired, format!("A new lvmlockd on {who} adopted the locks of group {name}"))
+            }
+            LvmVerb::Kill => Fact::new(Kind::Stopped, format!("The kill command finished on {who}"))
+                .with_detail(format!("No volume of group {name} was active any more, and lvmlockd dropped the locks.")),
+            LvmVerb::Stop | LvmVerb::Drop => Fact::new(Kind::Stopped, format!("{who:#} ran {words}")),
+            LvmVerb::RemoveGroup => Fact::new(Kind::GroupRemoved(group), format!("{who:#} removed group {name}")),
+            _ => Fact::new(Kind::Command, format!("{who:#} ran {words}")),
+        })
+    }
+}
+
+/// Creates a fact about what a lock protects.
+fn about(lock: ResourceIx, kind: Kind, text: String) -> Fact {
+    Fact::new(kind, text).with_subject(Some(Subject::Lease(lock)))
+}
