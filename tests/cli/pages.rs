@@ -40,6 +40,21 @@ const OF_MUTANTS: [(&str, &str, &str); 5] = [
     ("I-PACE", "P01", "Host A renewed its leases too late"),
 ];
 
+/// For the properties of shared LVM: the scenario, and the headline of its seed 0 with sanlock 3.8.5.
+const OF_LVM: [(&str, &str, &str); 3] = [
+    ("I-LV", "lvm-reset-of-the-services", "Host A wrote to volume vg0/db after host B had activated it"),
+    (
+        "I-VG",
+        "lvm-changes-without-watchdog",
+        "Host A wrote to the metadata of group vg0 after host B had begun to change it",
+    ),
+    (
+        "I-ACTIVE",
+        "lvm-daemon-restart",
+        "Volume vg0/db was out of use for at least 15 min 13 s, not for 11 seconds at most",
+    ),
+];
+
 /// Runs a command in which `ROOT` is the checkout. Returns its output, and the text that a reader sees of `page.html`.
 fn run(folder: &Path, command: &str) -> (String, String) {
     let _ = std::fs::remove_file(folder.join("page.html"));
@@ -82,7 +97,20 @@ fn each_property_has_its_headline_and_three_to_five_steps() {
         );
         seen.push(id);
     }
+    seen.extend(OF_LVM.map(|(id, ..)| id));
     assert_eq!(Property::ALL.iter().find(|property| !seen.contains(&property.id())), None);
+}
+
+#[test]
+fn each_property_of_lvm_has_its_headline_and_advice() {
+    let folder = folder("pages-lvm");
+    for (id, scenario, headline) in OF_LVM {
+        let (terminal, page) =
+            run(&folder, &format!("simulate {scenario} --seed 0 --property {id} --report page.html"));
+        assert!(terminal.replace('\n', " ").starts_with(headline) && page.contains(headline), "{terminal}");
+        assert!(terminal.contains("\n  3. ") && !terminal.contains("\n  9. "), "{terminal}");
+        assert!(terminal.contains("See it work: ") && page.contains(&format!("The property is {id}:")), "{page}");
+    }
 }
 
 #[cfg(feature = "mutants")]

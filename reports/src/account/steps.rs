@@ -84,7 +84,7 @@ fn relevance_points(fact: &Fact, focus: &Focus<'_>) -> i64 {
         // Whatever the manager believes, sanlock alone decides who gets a lease.
         (Kind::Concluded | Kind::Manager, Some(Property::Exclusion)) => 6,
         // The old host's writes land only when it has its storage again.
-        (Kind::Repaired, Some(Property::ActiveVolume)) => 9,
+        (Kind::Repaired, Some(Property::ActiveVolume | Property::GroupMetadata)) => 9,
         (Kind::Asked, Some(Zombie | Answers)) | (Kind::Released, Some(Residue | Value)) => 7,
         (
             Kind::Violation | Kind::StorageLost | Kind::DaemonKilled | Kind::PowerLost | Kind::Fault | Kind::Concluded,

@@ -152,11 +152,11 @@ impl Writer<'_> {
 
         // The first paragraph has the harm, and the second one its end.
         let ended = [first, second].into_iter().min_by_key(|span| span.to)?;
-        let (full, start, state) =
-            (self.in_full(lock), self.time(since), if is_volume { "active" } else { "being changed" });
-        let both = match ended.to > since {
-            true => format!("From {start} on, {full} was {state} on both {old_host} and {new_host}."),
-            false => format!("From {start} on, {full} was {state} on {new_host}, while a write was still on its way."),
+        let (full, start, overlaps) = (self.in_full(lock), self.time(since), is_volume && ended.to > since);
+        let both = match (is_volume, overlaps) {
+            (true, true) => format!("From {start} on, {full} was active on both {old_host} and {new_host}."),
+            (true, false) => format!("From {start} on, {full} was active on {new_host}, while a write was on its way."),
+            (false, _) => format!("At {start}, {new_host} began to change {full}, before {old_host} had finished."),
         };
         let count = self.record.facts.iter().filter(|fact| (fact.host, fact.subject) == (write.host, write.subject));
         let count = count.map(|fact| if let Kind::LateWrites(series) = fact.kind { series.count } else { 0 }).sum();
@@ -165,8 +165,8 @@ impl Writer<'_> {
             _ => format!("{} writes of {old_host} reached it, the first at {}.", grouped(count), self.time(write.at)),
         };
         let mut lead = vec![format!("{both} {writes} {}", rule(property).harm)];
-        self.finding.overlap = (ended.to > since).then_some((since, ended.to.min(self.record.end)));
-        let end = self.closing(ended).filter(|_| ended.to > since);
+        self.finding.overlap = overlaps.then_some((since, ended.to.min(self.record.end)));
+        let end = self.closing(ended).filter(|_| overlaps);
         lead.extend(self.finding.overlap.and_then(|_| self.end_sentence(since, ended, end.as_ref())));
         if violation.property == Property::Exclusion {
             let time = self.time(violation.at);
@@ -181,7 +181,10 @@ impl Writer<'_> {
         let converted = of_old.filter(|span| span.from <= since && span.to > span.from).map(|span| span.from).max()?;
         let openings =
             [self.opening(lock, old, converted).map(|it| it.with_detail("")), self.opening(lock, new, since)];
-        let causes = self.causes(first.from, write.at, Some(property));
+        // The old host may have lost its storage just after it got the lock.
+        let is_cut = |span: &&Span| (span.host, span.state) == (old, State::NoStorage) && span.to > first.from;
+        let began = self.record.spans.iter().filter(is_cut).map(|cut| cut.from).fold(first.from, Ord::min);
+        let causes = self.causes(began, write.at, Some(property));
         let harm = Fact { kind: Kind::Violation, ..write.clone() };
         self.set_steps(causes.into_iter().chain(openings.into_iter().flatten()).chain([harm]).chain(end));
         Some(())
