@@ -6,7 +6,7 @@ use model::lvm::LvmStep;
 use page::remedies::Remedies;
 use page::{Explorer, Recording, RunPage};
 use reports::account::{Account, advice};
-use scenarios::{Case, Line, ProfileName, Renamed, Run, Scenario, Trace, catalogue, record, replay_run, shrink};
+use scenarios::{Case, Claim, Line, ProfileName, Renamed, Run, Scenario, Trace, catalogue, record, replay_run, shrink};
 
 /// Words of the other users of sanlock, in lower case.
 const FOREIGN: [&str; 8] = ["ovirt", "vdsm", "libvirt", "vm", "vms", "manager", "managers", "machine"];
@@ -48,9 +48,10 @@ fn each_page_names_group_volume_and_host_and_no_other_user_of_sanlock() {
         let setup = run.case().setup;
         let mut volumes = setup.lvm.locks.iter().filter(|lock| lock.name.contains('/'));
         assert!(volumes.any(|volume| page.contains(&volume.name)), "{}", scenario.name);
-        for name in advice(&run.case(), &account).iter().filter_map(|advice| advice.scenario) {
-            let control = named(name);
-            assert!(control.expected(control.sanlock_profile()).witnesses().is_empty(), "{name} must hold");
+        for advice in advice(&run.case(), &account) {
+            let (Some(name), Some(command)) = (advice.scenario, advice.command()) else { continue };
+            let profile = command.rsplit(' ').next().and_then(|word| word.parse().ok()).expect("it names a profile");
+            assert_eq!(record(&Case::new(&named(name), profile, 0)).1.verdict, Claim::Holds, "{command}");
         }
     }
 }
@@ -60,7 +61,7 @@ fn an_account_has_the_cause_the_writes_and_what_helps() {
     let cases: [(&str, &[&str]); 8] = [
         ("lvm-sanlock-restarted", &["started group vg0 again while", "until the watchdog reset host A", "Restart the"]),
         ("lvm-storage-lost-dropped", &["--drop vg0 gave up the locks of host A", "Drop the locks only"]),
-        ("lvm-storage-lost-no-watchdog", &["writes of host A reached it", "with a watchdog"]),
+        ("lvm-storage-lost-no-watchdog", &["Worse followed (I-LV)", "A write of host A reached", "with a watchdog"]),
         ("lvm-fenced-wrong-generation", &["tried to fence host A, and removed nothing", "adopt its locks"]),
         ("lvm-daemon-restart", &["vg0/db was out of use for at least", "as an orphan", "adopt its locks"]),
         ("lvm-global-lock-lost", &["The global lock was lost with group vg0", "Enable the global lock"]),
@@ -101,8 +102,8 @@ fn shrinking_keeps_commands_whole_and_the_cause_true() {
         [[event]]\nat = \"40s\"\nhost = \"A\"\ndo = \"activate\"\n\
         [run]\nduration = \"60s\"\nheal = false\n[expect]\nbeyond = true\n";
     let scenario = Scenario::parse("handover", "handover.toml", text).expect("it is valid");
-    let (run, mut budget) = (run_of(&scenario), 0..400);
-    let small = shrink(&run, &mut || budget.next().is_some()).expect("it has a violation").trace;
+    let run = run_of(&scenario);
+    let small = shrink(&run, &mut || true).expect("it has a violation").trace;
     assert!(3 * small.actions < 2 * run.actions, "{} of {}", small.actions, run.actions);
     assert!(told(&small).contains("--drop vg0 gave up the locks of host B"), "{}", told(&small));
     let is_close =

@@ -8,7 +8,7 @@
 //! the first two, and 3.8.5's side of it is a *weak point*. A *mutant* is a deliberate bug in the engine.
 
 use model::history::Property;
-use reports::account::{Account, Observer, advice, rule};
+use reports::account::{Account, Advice, Observer, advice, rule};
 use reports::weak_points::{self, WeakPoint};
 use scenarios::{Behaviours, Case, Claim, Outcome, ProfileName, Run, Scenario, Trace, Verdict, replay_run, run_while};
 
@@ -99,7 +99,11 @@ impl Remedies {
     /// Returns the advice about a run with shared LVM, which needs no further runs. Empty for other runs.
     pub fn of_lvm(head: &Trace, account: &Account) -> Vec<Remedy> {
         let advice = advice(&head.case(), account).into_iter();
-        advice.map(|advice| Remedy { title: advice.title.to_owned(), text: advice.sentences(), proof: None }).collect()
+        let remedy = |advice: Advice| {
+            let command = advice.command().map(|command| format!(" To see it work: {command}"));
+            Remedy { title: advice.title.to_owned(), text: advice.text + &command.unwrap_or_default(), proof: None }
+        };
+        advice.map(remedy).collect()
     }
 }
 

@@ -369,7 +369,7 @@ pub(super) static LVM: &[Entry] = &[
     .problem()
     .next(READS_ONLY)
     .advice(
-        "If sanlock has died while a volume is active here, deactivate it or reboot the host first. Then \
+        "If sanlock has died while a volume is active here, start nothing: that can free its lock. Otherwise \
          `systemctl start wdmd sanlock lvmlockd`. If only lvmlockd crashed while volumes were active, its locks are \
          left behind; `lvmlockd --adopt 1` takes them over.",
     )

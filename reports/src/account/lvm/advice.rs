@@ -11,7 +11,7 @@ use lease_core::printable::shown;
 use model::history::Property;
 use model::lvm::Outcome;
 use model::setup::{LockKind, LockspaceIx};
-use scenarios::{Case, Verdict};
+use scenarios::{Case, ProfileName, Scenario, Verdict};
 
 /// Something that an operator can do.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -30,10 +30,12 @@ impl Advice {
         Advice { title, text: text.into(), scenario: scenario.into() }
     }
 
-    /// Returns the text, with the command that runs the scenario.
-    pub fn sentences(&self) -> String {
-        let command = self.scenario.map(|name| format!(" To see it work: leaselab simulate {name} --seed 0"));
-        format!("{}{}", self.text, command.unwrap_or_default())
+    /// Returns the command that runs the scenario, with the oldest release of sanlock in which it holds.
+    pub fn command(&self) -> Option<String> {
+        let scenario = Scenario::named(self.scenario?)?;
+        let usual = scenario.sanlock_profile();
+        let profile = if scenario.expected(usual).witnesses().is_empty() { usual } else { ProfileName::Sanlock51 };
+        Some(format!("leaselab simulate {} --seed 0 --profile {profile}", scenario.name))
     }
 }
 
@@ -141,7 +143,7 @@ impl Adviser<'_> {
         }
     }
 
-    /// Returns the advice for a host that nothing has stopped when its lock expired.
+    /// Returns the advice for a host that nothing has stopped when it lost its lock.
     fn for_unstopped_host(&self) -> Option<Advice> {
         let old = *self.account.finding.hosts.first()?;
         let plan = self.case.scenario.hosts.get(usize::from(old.0))?;
@@ -158,7 +160,9 @@ impl Adviser<'_> {
         let text = "Only the watchdog stops a host whose volumes stay active when its locks expire. Give each host a \
             watchdog device, run wdmd, and start sanlock with -w 1, not -w 0. Change that with a reboot of the host.";
         let advice = Advice::new("Run sanlock with a watchdog", text, "lvm-storage-lost");
-        (!plan.use_watchdog).then_some(advice)
+        // sanlock releases all locks of an lvmlockd that is killed within a request.
+        let of_kill = || self.has_step(Kind::ServicesKilled).then(|| self.against(Hazard::Rejoined));
+        (!plan.use_watchdog).then_some(advice).or_else(of_kill)
     }
 
     /// Returns what to do if a volume is active on two real hosts.
