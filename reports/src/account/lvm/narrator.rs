@@ -40,6 +40,8 @@ pub(in crate::account) struct LvmNarrator<'a> {
     started: BTreeSet<(Host, LockspaceIx)>,
     /// The groups whose lockspace the sanlock of each host has joined.
     joined: BTreeSet<(Host, LockspaceIx)>,
+    /// The hosts on which lvmlockd waits for sanlock to acquire a lock.
+    acquiring: BTreeSet<Host>,
     /// The key of each host on each disk.
     keys: BTreeMap<(DiskId, Host), Key>,
     /// The host that has last removed a key.
@@ -53,9 +55,19 @@ pub(in crate::account) struct LvmNarrator<'a> {
 impl<'a> LvmNarrator<'a> {
     /// Creates a narrator for a case. `None` if it has no volume groups.
     pub(in crate::account) fn new(case: &'a Case<'_>) -> Option<LvmNarrator<'a>> {
-        let (uses, started, joined, keys, reasons, killed) = Default::default();
-        let narrator =
-            LvmNarrator { case, names: Names(&case.setup), uses, started, joined, keys, fencer: None, reasons, killed };
+        let (uses, started, joined, acquiring, keys, reasons, killed) = Default::default();
+        let narrator = LvmNarrator {
+            case,
+            names: Names(&case.setup),
+            uses,
+            started,
+            joined,
+            acquiring,
+            keys,
+            fencer: None,
+            reasons,
+            killed,
+        };
         (!case.setup.lvm.is_empty()).then_some(narrator)
     }
 
@@ -68,6 +80,13 @@ impl<'a> LvmNarrator<'a> {
             return Some(Fact::new(Kind::Hazard(Hazard::KeysForgotten), text).with_detail("Each host could write."));
         };
         let who = self.names.host(host);
+        match event {
+            Event::Asked { request: Request::Acquire { .. }, .. } => self.acquiring.extend([host]),
+            Event::Told { .. } | Event::Ended { .. } | Event::DaemonDown { .. } => {
+                self.acquiring.retain(|on| *on != host)
+            }
+            _ => {}
+        }
         match *event {
             Event::Lvm { step, .. } => self.step_fact(at, host, step),
             Event::VolumeWrite { lock, stage: WriteStage::Landed, .. } => {
@@ -101,7 +120,11 @@ impl<'a> LvmNarrator<'a> {
                 // lvmlockd closes a connection only after it has stopped the group, or has failed to start it.
                 self.started.remove(&(host, self.names.0.lvm.group_of(process)?)).then_some(())?;
                 self.uses_of(host).for_each(|used| used.is_orphan = true);
-                Some(self.kill_fact(at, host, "lvmlockd"))
+                let mut fact = self.kill_fact(at, host, "lvmlockd");
+                if self.acquiring.contains(&host) && self.active(host, None).is_some() {
+                    fact.detail += " A command was waiting for a lock, and sanlock can then release all of them.";
+                }
+                Some(fact)
             }
             Event::Chosen(Action::KillDaemon { .. }) => Some(self.kill_fact(at, host, "sanlock")),
             Event::Chosen(Action::KillWdmd { .. }) => Some(self.kill_fact(at, host, "wdmd")),
