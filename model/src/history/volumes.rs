@@ -54,6 +54,11 @@ impl Volumes {
         self.follow(at, event).map(|(write, _)| write.lock)
     }
 
+    /// Does what [`Volumes::written_twice`] does, but returns the other host, and since when the uses conflict.
+    pub fn superseded_by(&mut self, at: Instant, event: &Event) -> Option<(Host, Instant)> {
+        self.follow(at, event).map(|(_, by)| by)
+    }
+
     /// Follows the uses. If a superseded write lands, returns it, with the host that superseded it and the time.
     fn follow(&mut self, at: Instant, event: &Event) -> Option<(Use, (Host, Instant))> {
         match *event {

@@ -1,7 +1,7 @@
 //! The headline with which the account of a run begins, for each *symptom*: each way in which a rule (an invariant) can
 //! be broken.
 
-use super::{Names, Phrase};
+use super::{Names, Phrase, Subject};
 use model::history::{Symptom, Violation};
 
 /// Returns the headline of a violation, without a full stop.
@@ -12,6 +12,7 @@ pub(super) fn headline(violation: &Violation, names: Names<'_>) -> String {
     let host = violation.actor.map_or(Phrase::general("a host"), |host| names.host(host));
     // The lease or machine that the violation is about.
     let it = violation.subject.map_or(Phrase::general("a lease"), |subject| names.subject(subject));
+    let guarded = if let Some(Subject::Lease(lock)) = violation.subject { names.guarded(lock) } else { it.clone() };
     match violation.symptom {
         Symptom::TwoOwnersOnTwoHosts => "Two hosts owned the same lease".to_owned(),
         Symptom::TwoOwnersOnOneHost => format!("Two programs on {host} owned the same lease"),
@@ -75,6 +76,9 @@ pub(super) fn headline(violation: &Violation, names: Names<'_>) -> String {
         Symptom::MachineLeaseLost => format!("{host:#} lost the lease of a VM"),
         Symptom::IndexDisagreesWithLeases => format!("{host:#} left a lease in the index that is not on the disk"),
         Symptom::TwoJobs => "Two storage jobs changed the same volume".to_owned(),
+        Symptom::TwoHostsWriteVolume => format!("Two hosts wrote to {guarded}"),
+        Symptom::TwoCommandsChangeGroup => format!("Two hosts changed {guarded} at once"),
+        Symptom::WrongTimeInactive => format!("{guarded:#} was not active again within its stated time"),
         // Any other symptom gets the general headline of the violated property.
         _ => super::rule(violation.property).can.to_owned(),
     }

@@ -172,7 +172,7 @@ impl Adviser<'_> {
         };
         let old = Names(&self.case.setup).host(*self.account.finding.hosts.first()?);
         let text = format!(
-            "lvs -o lv_name,lv_active {} on each host shows where a volume is active. Power off the host that had it first, \
+            "lvs -o lv_name,lv_active {} on each host shows where a volume is active. Power off the host that has lost its lock, \
              here {old}. Then check the data on the volume before you use it again.",
             self.name
         );

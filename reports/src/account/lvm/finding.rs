@@ -179,8 +179,10 @@ impl Writer<'_> {
         // The old host's last activation or conversion says in which mode it had the volume.
         let of_old = self.record.spans.iter().filter(|span| (span.host, span.subject()) == (old, write.subject));
         let converted = of_old.filter(|span| span.from <= since && span.to > span.from).map(|span| span.from).max()?;
-        let openings =
-            [self.opening(lock, old, converted).map(|it| it.with_detail("")), self.opening(lock, new, since)];
+        let openings = [
+            self.opening(lock, old, converted).map(|it| it.with_detail("")),
+            self.opening(lock, new, since).or_else(|| self.opening(lock, new, second.from)),
+        ];
         // The old host may have lost its storage just after it got the lock.
         let is_cut = |span: &&Span| (span.host, span.state) == (old, State::NoStorage) && span.to > first.from;
         let began = self.record.spans.iter().filter(is_cut).map(|cut| cut.from).fold(first.from, Ord::min);

@@ -8,6 +8,7 @@ use crate::account::facts::{Fact, Kind};
 use crate::account::{Names, Phrase, Subject};
 use lease_core::api::{DiskId, Mode, Request};
 use lease_core::printable::shown;
+use model::history::Volumes;
 use model::lvm::{LvmCommand, LvmStep, LvmVerb, Outcome, WriteStage};
 use model::setup::{Host, LockKind, LockspaceIx, ResourceIx};
 use model::{Action, Event, Instant};
@@ -18,16 +19,11 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The bits of a key that are the host id.
 const HOST_ID_BITS: u64 = 0xffff;
 
-/// The last time that a host has had something open.
-#[derive(Clone, Copy, Debug)]
+/// Something that a host has open.
+#[derive(Clone, Copy, Debug, Default)]
 struct Use {
-    mode: Mode,
-    /// False if the host has gone down since. Its writes may land all the same.
-    is_open: bool,
     /// Whether sanlock keeps the lock for an lvmlockd that was killed.
     is_orphan: bool,
-    /// The first other host that has opened it since, and when.
-    superseded: Option<(Host, Instant)>,
 }
 
 /// Remembers the earlier events to which the sentences refer.
@@ -36,6 +32,8 @@ pub(in crate::account) struct LvmNarrator<'a> {
     case: &'a Case<'a>,
     names: Names<'a>,
     uses: BTreeMap<(Host, ResourceIx), Use>,
+    /// Finds the late writes, as the property I-LV does.
+    volumes: Volumes,
     /// The groups that each host has started, and in which lvmlockd is connected to sanlock.
     started: BTreeSet<(Host, LockspaceIx)>,
     /// The groups whose lockspace the sanlock of each host has joined.
@@ -55,11 +53,12 @@ pub(in crate::account) struct LvmNarrator<'a> {
 impl<'a> LvmNarrator<'a> {
     /// Creates a narrator for a case. `None` if it has no volume groups.
     pub(in crate::account) fn new(case: &'a Case<'_>) -> Option<LvmNarrator<'a>> {
-        let (uses, started, joined, acquiring, keys, reasons, killed) = Default::default();
+        let (uses, volumes, started, joined, acquiring, keys, reasons, killed) = Default::default();
         let narrator = LvmNarrator {
             case,
             names: Names(&case.setup),
             uses,
+            volumes,
             started,
             joined,
             acquiring,
@@ -73,6 +72,7 @@ impl<'a> LvmNarrator<'a> {
 
     /// Returns the fact for an event. `general` is the one that a run without LVM would have.
     pub(in crate::account) fn fact(&mut self, at: Instant, event: &Event, general: Option<Fact>) -> Option<Fact> {
+        let superseded = self.volumes.superseded_by(at, event);
         let Some(host) = event.host() else {
             let Event::Chosen(Action::ForgetKeys { disk }) = *event else { return general };
             self.keys.retain(|(on, _), _| *on != disk);
@@ -88,9 +88,9 @@ impl<'a> LvmNarrator<'a> {
             _ => {}
         }
         match *event {
-            Event::Lvm { step, .. } => self.step_fact(at, host, step),
+            Event::Lvm { step, .. } => self.step_fact(host, step),
             Event::VolumeWrite { lock, stage: WriteStage::Landed, .. } => {
-                let other = self.uses.get(&(host, lock))?.superseded?;
+                let other = superseded?;
                 let text = format!("A write of {who} reached {}", self.names.guarded(lock));
                 Some(about(lock, Kind::LateWrites(LateWrites { other, count: 1, until: at }), text))
             }
@@ -138,10 +138,8 @@ impl<'a> LvmNarrator<'a> {
             Event::DaemonDown { .. } | Event::Down { .. } => {
                 self.started.retain(|(on, _)| *on != host);
                 self.joined.retain(|(on, _)| *on != host);
-                for used in self.uses_of(host) {
-                    used.is_orphan = false;
-                    used.is_open &= matches!(event, Event::DaemonDown { .. });
-                }
+                self.uses_of(host).for_each(|used| used.is_orphan = false);
+                self.uses.retain(|(on, _), _| *on != host || matches!(event, Event::DaemonDown { .. }));
                 general
             }
             Event::Chosen(Action::Ask { request: Request::MarkDead { host_id, .. }, .. }) => {
@@ -161,7 +159,7 @@ impl<'a> LvmNarrator<'a> {
     /// Returns the first volume that is active on a host, in one group or in any.
     fn active(&self, host: Host, group: Option<LockspaceIx>) -> Option<ResourceIx> {
         let setup = self.names.0;
-        let open = self.uses.iter().filter(|((on, _), used)| *on == host && used.is_open).map(|((_, lock), _)| *lock);
+        let open = self.uses.keys().filter(|(on, _)| *on == host).map(|(_, lock)| *lock);
         open.filter(|lock| setup.lvm.lock(*lock).kind == LockKind::Volume)
             .find(|lock| group.is_none_or(|group| setup.resource(*lock).lockspace == group))
     }
@@ -236,7 +234,7 @@ impl<'a> LvmNarrator<'a> {
             }
             _ => return general.filter(|fact| fact.kind == Kind::Joined),
         };
-        self.uses.get(&(host, lock)).filter(|used| used.is_open)?;
+        self.uses.get(&(host, lock))?;
         let group = self.group_name(setup.resource(lock).lockspace);
         let text = format!("lvmlockctl --drop {group} gave up the locks of {}", self.names.host(host));
         let detail = format!("{:#} was still active there.", self.names.guarded(lock));
@@ -244,12 +242,13 @@ impl<'a> LvmNarrator<'a> {
     }
 
     /// Follows a step of LVM, and describes it if it matters to an operator.
-    fn step_fact(&mut self, at: Instant, host: Host, step: LvmStep) -> Option<Fact> {
+    fn step_fact(&mut self, host: Host, step: LvmStep) -> Option<Fact> {
         let (names, who) = (self.names, self.names.host(host));
         let is_volume = |lock| names.0.lvm.lock(lock).kind == LockKind::Volume;
         match step {
             LvmStep::Open { lock, mode } => {
-                let (was_open, it) = (self.open(at, host, lock, mode), names.guarded(lock));
+                let (was_open, it) = (self.uses.contains_key(&(host, lock)), names.guarded(lock));
+                self.uses.entry((host, lock)).or_default();
                 let text = match (is_volume(lock), was_open, mode) {
                     (false, ..) => format!("{who:#} began to change {it}"),
                     (true, false, Mode::Exclusive) => format!("{who:#} activated {it} exclusively"),
@@ -289,27 +288,13 @@ impl<'a> LvmNarrator<'a> {
         }
     }
 
-    /// Notes that a host opens something or changes its mode, and supersedes the uses of other hosts that conflict, as
-    /// the property I-LV does. Returns whether the host had it open before.
-    fn open(&mut self, at: Instant, host: Host, lock: ResourceIx, mode: Mode) -> bool {
-        for (_, other) in self.uses.iter_mut().filter(|((on, its), _)| *on != host && *its == lock) {
-            if (other.mode, mode) != (Mode::Shared, Mode::Shared) {
-                other.superseded.get_or_insert((host, at));
-            }
-        }
-        let before = self.uses.get(&(host, lock)).copied().filter(|used| used.is_open);
-        let new = Use { mode, is_open: true, is_orphan: false, superseded: None };
-        self.uses.insert((host, lock), before.map_or(new, |used| Use { mode, ..used }));
-        before.is_some()
-    }
-
     /// Describes the end of a command. `None` if its steps have told all.
     fn command_fact(&mut self, host: Host, command: LvmCommand, outcome: Outcome) -> Option<Fact> {
         let (setup, who, LvmCommand { verb, lock }) = (self.names.0, self.names.host(host), command);
         let (group, words) = (setup.resource(lock).lockspace, shown(&command.words(setup)).to_string());
         if outcome != Outcome::Done {
             let why = outcome.words().trim_start_matches("fails: ");
-            let is_open = self.uses.get(&(host, lock)).is_some_and(|used| used.is_open);
+            let is_open = self.uses.contains_key(&(host, lock));
             let replaces_key = setup.lvm.group(group).persist && outcome == Outcome::AlreadyJoined;
             let (kind, more) = match verb {
                 LvmVerb::Start if replaces_key => {
