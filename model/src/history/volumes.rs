@@ -15,7 +15,7 @@ use super::violation::{Verdict, Violation};
 use crate::event::Event;
 use crate::instant::Instant;
 use crate::lvm::{LvmStep, WriteStage};
-use crate::setup::{Host, LockKind, ResourceIx};
+use crate::setup::{Host, LockKind, ResourceIx, Setup};
 use lease_core::api::{DiskId, Mode};
 
 pub(super) const EVENTS: Kinds =
@@ -45,24 +45,24 @@ struct Use {
 impl Volumes {
     /// Follows the uses, and checks each write that lands.
     pub(super) fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Verdict {
-        self.follow(at, event).map_or(Ok(()), |(write, by)| Err(two_writers(at, write, by, facts).into()))
+        self.follow(at, event, facts.setup).map_or(Ok(()), |(write, by)| Err(two_writers(at, write, by, facts).into()))
     }
 
     /// Follows the uses outside a history, to count harm. Returns the lock of the volume or the metadata if the event
     /// is a write that lands after another host has opened it.
-    pub fn written_twice(&mut self, at: Instant, event: &Event) -> Option<ResourceIx> {
-        self.follow(at, event).map(|(write, _)| write.lock)
+    pub fn written_twice(&mut self, at: Instant, event: &Event, setup: &Setup) -> Option<ResourceIx> {
+        self.follow(at, event, setup).map(|(write, _)| write.lock)
     }
 
     /// Does what [`Volumes::written_twice`] does, but returns the other host, and since when the uses conflict.
-    pub fn superseded_by(&mut self, at: Instant, event: &Event) -> Option<(Host, Instant)> {
-        self.follow(at, event).map(|(_, by)| by)
+    pub fn superseded_by(&mut self, at: Instant, event: &Event, setup: &Setup) -> Option<(Host, Instant)> {
+        self.follow(at, event, setup).map(|(_, by)| by)
     }
 
     /// Follows the uses. If a superseded write lands, returns it, with the host that superseded it and the time.
-    fn follow(&mut self, at: Instant, event: &Event) -> Option<(Use, (Host, Instant))> {
+    fn follow(&mut self, at: Instant, event: &Event, setup: &Setup) -> Option<(Use, (Host, Instant))> {
         match *event {
-            Event::Lvm { host, step: LvmStep::Open { lock, mode } } => self.open(at, host, lock, mode),
+            Event::Lvm { host, step: LvmStep::Open { lock, mode } } => self.open(at, host, lock, mode, setup),
             Event::WriteAccess { host, disk, may_write } => {
                 self.fenced.retain(|other| *other != (host, disk));
                 self.fenced.extend((!may_write).then_some((host, disk)));
@@ -89,8 +89,8 @@ impl Volumes {
     }
 
     /// Notes that a host opens something or changes its mode, and supersedes the uses of other hosts that conflict.
-    fn open(&mut self, at: Instant, host: Host, lock: ResourceIx, mode: Mode) {
-        let is_fenced = self.fenced.iter().any(|(fenced, _)| *fenced == host);
+    fn open(&mut self, at: Instant, host: Host, lock: ResourceIx, mode: Mode, setup: &Setup) {
+        let is_fenced = self.fenced.contains(&(host, setup.lvm.lock(lock).place.disk));
         let own = self.uses.iter().find(|it| it.is_open(host, lock)).copied();
         let yields = is_fenced || own.is_some_and(|it| it.converts);
         let is_new_claim = !yields && (own.is_none() || mode == Mode::Exclusive);

@@ -100,7 +100,7 @@ impl Sink for Tally<'_> {
         self.spans.event(at, event, self.names);
         let counts_programs = self.names.0.vms.is_empty() && self.names.0.lvm.is_empty();
         let is_volume = |lock: &ResourceIx| self.names.0.lvm.lock(*lock).kind == LockKind::Volume;
-        self.written.extend(self.volumes.written_twice(at, event).filter(is_volume));
+        self.written.extend(self.volumes.written_twice(at, event, self.names.0).filter(is_volume));
         match *event {
             Event::Lvm { step: LvmStep::Open { lock, .. }, .. } => self.harm.has_used_volume |= is_volume(&lock),
             Event::Engine { event: EngineEvent::Killing { failed: true, .. }, .. } => self.harm.has_lost_leases = true,

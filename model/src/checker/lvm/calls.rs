@@ -130,7 +130,7 @@ impl State {
         if !has_lease && (self.open_mode(space, host, lock), mode) != (Some(Mode::Exclusive), Mode::Shared) {
             return Err(Refusal::ClientGone);
         }
-        let is_fenced = space.group().disks.iter().any(|disk| !self.disk(space, *disk).may_write(path_of(host)));
+        let is_fenced = !self.disk(space, space.setup.lvm.lock(lock).place.disk).may_write(path_of(host));
         for other in space.hosts().filter(|other| *other != host) {
             if self.open_mode(space, other, lock).is_some_and(|theirs| (theirs, mode) != (Mode::Shared, Mode::Shared)) {
                 let yields = is_fenced && !self.host(other).lock(lock).is_superseded;

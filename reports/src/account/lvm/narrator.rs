@@ -72,7 +72,7 @@ impl<'a> LvmNarrator<'a> {
 
     /// Returns the fact for an event. `general` is the one that a run without LVM would have.
     pub(in crate::account) fn fact(&mut self, at: Instant, event: &Event, general: Option<Fact>) -> Option<Fact> {
-        let superseded = self.volumes.superseded_by(at, event);
+        let superseded = self.volumes.superseded_by(at, event, self.names.0);
         let Some(host) = event.host() else {
             let Event::Chosen(Action::ForgetKeys { disk }) = *event else { return general };
             self.keys.retain(|(on, _), _| *on != disk);
