@@ -6,7 +6,7 @@ use crate::action::Action;
 use crate::event::Event;
 use crate::pool::PoolStep;
 
-/// Defines [`Kind`], with one variant for each listed variant of [`Event`] and five special ones.
+/// Defines [`Kind`], with one variant for each listed variant of [`Event`] and six special ones.
 macro_rules! kinds {
     ($( $name:ident )*) => {
         /// An event without its fields.
@@ -23,10 +23,12 @@ macro_rules! kinds {
             Belief,
             /// A request is sent. A stalled daemon receives it later.
             Sent,
+            /// A disk forgets its reservation.
+            KeysForgotten,
         }
 
         impl Kind {
-            /// Returns the kind of an event. That is the name of its variant, except for four chosen actions that
+            /// Returns the kind of an event. That is the name of its variant, except for five chosen actions that
             /// invariants need, and for all events that damage a disk.
             #[inline(always)]
             pub(super) fn of(event: &Event) -> Kind {
@@ -35,6 +37,7 @@ macro_rules! kinds {
                     Event::Chosen(Action::Pool { step: PoolStep::TakeRole, .. }) => Kind::RoleTaken,
                     Event::Chosen(Action::Belief { .. }) => Kind::Belief,
                     Event::Chosen(Action::Ask { .. }) => Kind::Sent,
+                    Event::Chosen(Action::ForgetKeys { .. }) => Kind::KeysForgotten,
                     event if damages_medium(event) => Kind::Damage,
                     $( Event::$name { .. } => Kind::$name, )*
                 }

@@ -51,6 +51,7 @@ mod pool;
 mod progress;
 mod property;
 mod reactivation;
+mod reservations;
 mod residue;
 mod sectors;
 mod status;
@@ -108,6 +109,7 @@ pub struct History {
     pool: pool::Pool,
     vm_downtime: vm_downtime::VmDowntime,
     volumes: volumes::Volumes,
+    reservations: reservations::Reservations,
     reactivation: reactivation::Reactivation,
     counter: counts::Counter,
     violations: Violations,
@@ -144,6 +146,7 @@ impl History {
             pool: pool::Pool::new(setup),
             vm_downtime: vm_downtime::VmDowntime::new(setup),
             volumes: volumes::Volumes::default(),
+            reservations: reservations::Reservations::default(),
             reactivation: reactivation::Reactivation::new(setup),
             counter: counts::Counter::new(setup),
             violations: Violations::default(),
@@ -511,6 +514,7 @@ listeners! { |h, e|
     vm_downtime::EVENTS => h.vm_downtime.on_event(e.at, e.event, e.facts),
     Kinds::ALL => h.vm_downtime.check_overdue(e.at, e.facts),
     volumes::EVENTS => h.volumes.on_event(e.at, e.event, e.facts),
+    reservations::EVENTS => h.reservations.on_event(e.at, e.event, e.facts),
     reactivation::EVENTS => h.reactivation.on_event(e.at, e.event, e.facts),
     pace::EVENTS => pace::check_renewal_time(e.at, e.event, &h.ledger, e.facts),
     events::EVENTS => h.events.on_event(e, &h.ledger),

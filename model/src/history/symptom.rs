@@ -46,7 +46,8 @@ symptoms! {
     Zombie:
         WriteAfterGivingUp "A daemon writes into a lockspace that it has lost or left.";
     Sector:
-        ForeignSectorWritten "A write covers more than one sector, or one that is not the host's to write.";
+        ForeignSectorWritten "A write covers more than one sector, or one that is not the host's to write.",
+        ReservationIgnored "A disk accepts a write or a command that its persistent reservation forbids.";
     Life:
         TwoWritesToOneSector "A host writes to a sector while its older write to it is in flight.",
         UsedTwiceAtOnce "A host uses one I/O slot twice, or has two renewal loops for one lockspace.";
@@ -87,6 +88,7 @@ symptoms! {
         UntrueRefusal "An acquire is refused for a reason that does not exist.",
         RequestRefusedWithoutReason "Any other request is refused for a reason that does not exist.",
         TermsIgnored "A request succeeds, but not on the terms that it states.",
+        CommandBreaksRule "An LVM command asks sanlock what it must not, or has not done what its outcome says.",
         UntrueAnswer "Any other answer is not true.";
     Pace:
         RenewedTooLate "A renewal begins later than its interval allows.",

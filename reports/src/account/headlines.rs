@@ -43,6 +43,8 @@ pub(super) fn headline(violation: &Violation, names: Names<'_>) -> String {
         Symptom::SignalledWithoutNeed => format!("{host:#} signalled a program without need"),
         Symptom::LeftWithoutOrder => format!("{host:#} left a lockspace without a failure or an order"),
         Symptom::WatchdogWithoutNeed => format!("{host:#} risked a reset by its watchdog without need"),
+        Symptom::CommandBreaksRule => format!("An LVM command on {host} broke the rules of lvmlockd"),
+        Symptom::ReservationIgnored => format!("The disk accepted from {host} what its reservation forbids"),
         Symptom::ManagerActsWithoutNeed => format!("The manager acted against {host} without need"),
         Symptom::ProgramsEndedLate => format!("{host:#} did not end its programs in time after it lost its leases"),
         Symptom::WrongKillSequence => {

@@ -1,9 +1,10 @@
 //! Shared LVM on all hosts: carries out the calls of each host's [`Lvmlockd`], and lets the active volumes be written.
 //!
-//! `users.rs` chooses the commands, and `services.rs` has the faults of lvmlockd. A *job* is a command that waits for
+//! `users.rs` chooses the commands, `services.rs` has the faults of lvmlockd, and `audit.rs` judges it. A *job* is a command that waits for
 //! its turn on a host. `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the
 //! world refuses it (`Illegal`). An *entry* is an item of the run's queue, which is scheduled for a time.
 
+mod audit;
 pub(crate) mod services;
 mod state;
 pub(crate) mod users;
@@ -24,7 +25,7 @@ use model::action::Part;
 use model::lvm::{Call, LvmCommand, LvmStep, LvmVerb, WriteStage};
 use model::setup::{Host, LockKind, LvmSetup};
 use model::{Action, Event, Illegal};
-use state::{Job, of_host, wake};
+use state::{Job, audit, of_host, wake};
 
 /// The pause between two writes to an active volume.
 const WRITE_PAUSE: Range = Range::secs(2, 6);
@@ -58,8 +59,10 @@ pub(crate) fn on_event(cx: &mut Context<'_, impl HasLvm>, event: &Event) {
         }
         Event::KillpathRun { host, process, .. } => {
             let Some(group) = setup.lvm.group_of(process) else { return };
+            let plan = &cx.case.scenario.lvm;
+            of_host(cx, host).audit.on_killpath(group, plan);
             of_host(cx, host).lvmlockd.on_killpath(group);
-            if cx.case.scenario.lvm.groups[usize::from(group.0)].kill_command.is_some() {
+            if plan.groups[usize::from(group.0)].kill_command.is_some() {
                 of_host(cx, host).jobs.push_front(Job::of(LvmVerb::Kill, setup.lvm.group(group).metadata));
                 wake(cx, host);
             }
@@ -67,6 +70,7 @@ pub(crate) fn on_event(cx: &mut Context<'_, impl HasLvm>, event: &Event) {
         Event::VolumeWrite { host, lock, write, stage } => match stage {
             WriteStage::Issued => guest::follow_write(cx, host, None, setup.lvm.lock(lock).place.disk, write, true),
             WriteStage::Failed if setup.lvm.lock(lock).kind == LockKind::Metadata => {
+                of_host(cx, host).audit.on_write_failed();
                 of_host(cx, host).lvmlockd.on_write_failed();
                 wake(cx, host);
             }
@@ -83,6 +87,10 @@ pub(crate) fn on_event(cx: &mut Context<'_, impl HasLvm>, event: &Event) {
 /// Gives the command its reply, and lets it go on after `pause` microseconds.
 fn reply(cx: &mut Context<'_, impl HasLvm>, host: Host, reply: Result<Answer, Refusal>, pause: u64) {
     let (setup, resumes_at) = (&cx.case.setup, cx.now.after_micros(pause));
+    let lvmlockd = &of_host(cx, host).lvmlockd;
+    if let Some((command, call)) = lvmlockd.command().zip(lvmlockd.call(setup)) {
+        audit(cx, host, command, |audit, view| audit.on_call(view, call, reply.clone()));
+    }
     let state = of_host(cx, host);
     state.lvmlockd.on_reply(reply, setup);
     state.resumes_at = resumes_at;

@@ -31,6 +31,7 @@ pub(super) fn on_host_down(cx: &mut Context<'_, impl HasLvm>, host: Host) {
     let state = of_host(cx, host);
     state.lvmlockd.on_host_down(setup);
     state.jobs.clear();
+    state.audit = Default::default();
     (state.awaited, state.migration, state.resumes_at) = (None, None, now);
     let HostLvm { command, write, start, start_all, .. } = *state;
     [command, write, start, start_all].into_iter().for_each(|entry| cx.queue.cancel(entry));
@@ -54,6 +55,7 @@ pub(crate) fn kill_lvmlockd(cx: &mut Context<'_, impl HasLvm>, host: Host, lasts
     cx.overdue().map_or(Ok(()), Err)?;
     let (setup, now) = (&cx.case.setup, cx.now);
     let state = of_host(cx, host);
+    state.audit.on_killed();
     state.lvmlockd.on_killed(setup);
     (state.awaited, state.resumes_at, state.was_killed) = (None, now, true);
     let start = state.start;
@@ -78,11 +80,13 @@ pub(crate) fn stall_lvmlockd(cx: &mut Context<'_, impl HasLvm>, host: Host, last
 
 /// Starts lvmlockd after it was killed. Before any other command, it adopts the groups that are set up for this.
 pub(super) fn start_lvmlockd(cx: &mut Context<'_, impl HasLvm>, host: Host) -> Result<(), Illegal> {
-    let groups = cx.case.scenario.lvm.groups.iter().zip(&cx.case.setup.lvm.groups);
+    let plan = &cx.case.scenario.lvm;
+    let groups = plan.groups.iter().zip(&cx.case.setup.lvm.groups);
     let state = of_host(cx, host);
     if state.lvmlockd.runs() {
         return Err(Illegal::SoAlready);
     }
+    state.audit.on_restarted(plan);
     state.lvmlockd.start();
     for (_, group) in groups.filter(|(plan, _)| plan.adopt).rev() {
         state.jobs.push_front(Job::of(LvmVerb::Adopt, group.metadata));

@@ -1,15 +1,18 @@
 //! The state of shared LVM in a run: lvmlockd and the waiting commands of each host, and what all hosts know from the
 //! metadata. An *entry* is an item of the run's queue, which is scheduled for a time.
 
+use super::audit::{Audit, View};
 use crate::file::lvm::LvmPlan;
 use crate::run::case::Case;
 use crate::run::clients::state::HasClients;
 use crate::run::context::Context;
 use crate::run::machines::copies::HasMachines;
+use crate::run::outcome::Verdict;
 use crate::run::queue::{Entry, EventQueue};
 use crate::run::steps::{LvmTurn, QueuedStep};
 use lease_core::api::Request;
 use model::Instant;
+use model::history::{Property, Symptom, Violation};
 use model::lvm::{LvmCommand, LvmVerb, Lvmlockd};
 use model::setup::{Host, Process, ResourceIx};
 use std::collections::VecDeque;
@@ -36,6 +39,7 @@ pub(crate) struct Lvm {
 #[derive(Clone)]
 pub(super) struct HostLvm {
     pub(super) lvmlockd: Lvmlockd,
+    pub(super) audit: Audit,
     /// The entries of [`LvmTurn`]'s variants.
     pub(super) command: Entry,
     pub(super) write: Entry,
@@ -92,6 +96,7 @@ impl Lvm {
             let mut entry = |turn| queue.entry(QueuedStep::Lvm(host, turn));
             HostLvm {
                 lvmlockd: Lvmlockd::new(host, &case.setup),
+                audit: Audit::default(),
                 command: entry(LvmTurn::Command),
                 write: entry(LvmTurn::Write),
                 start: entry(LvmTurn::Start),
@@ -126,4 +131,22 @@ pub(super) fn of_host<'c>(cx: &'c mut Context<'_, impl HasLvm>, host: Host) -> &
 pub(super) fn wake(cx: &mut Context<'_, impl HasLvm>, host: Host) {
     let HostLvm { command, resumes_at, .. } = *of_host(cx, host);
     cx.schedule(command, resumes_at);
+}
+
+/// Lets the audit of a host make a check about a command, and ends the run with a violation of I-ANS if that fails.
+pub(super) fn audit(
+    cx: &mut Context<'_, impl HasLvm>,
+    host: Host,
+    command: LvmCommand,
+    check: impl FnOnce(&mut Audit, View<'_>) -> Result<(), &'static str>,
+) {
+    let audit = &mut cx.actors.lvm_mut().hosts[usize::from(host.0)].audit;
+    let Err(breach) = check(audit, View { host, command, world: &cx.world }) else { return };
+    // The world does not make this check, so the settings of the case about checks are applied here. A mutant must
+    // show the harm that it does.
+    let (case, setup) = (cx.case, &cx.case.setup);
+    if !case.blind && case.mutant.is_none() && case.wanted.is_none_or(|wanted| wanted == Property::Answers) {
+        let what = format!("{} on {} {breach}", command.words(setup), setup.label(host));
+        cx.verdict.get_or_insert(Verdict::Violated(Violation::new(Symptom::CommandBreaksRule, cx.now, &[host], what)));
+    }
 }

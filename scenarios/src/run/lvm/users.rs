@@ -8,7 +8,7 @@
 //! `cx` is the run in progress. A *job* is a command that waits for its turn.
 
 use super::services;
-use super::state::{HasLvm, Job, Migration, of_host, wake};
+use super::state::{HasLvm, Job, Migration, audit, of_host, wake};
 use crate::file::lvm::{LvmOrder, LvmPlan};
 use crate::file::random::Range;
 use crate::run::clients::state::{end_when_idle, note_grant};
@@ -80,11 +80,12 @@ pub(super) fn begin_next_command(cx: &mut Context<'_, impl HasLvm>, host: Host) 
     // LVM refuses a command about something that does not exist before it asks for a lock.
     let fits = |job: &Job| match job.command.verb {
         LvmVerb::Create => !lvm.exists(job.command.lock),
-        LvmVerb::Deactivate | LvmVerb::Kill => true,
+        LvmVerb::Deactivate | LvmVerb::Kill | LvmVerb::Adopt => true,
         _ => lvm.exists(job.command.lock),
     };
     match job.map(|job| (job, fits(&job))) {
         Some((job, true)) => {
+            audit(cx, host, job.command, |audit, view| audit.on_begin(view, global));
             let state = of_host(cx, host);
             state.migration = job.migration;
             state.lvmlockd.begin(job.command, global, setup);
