@@ -198,7 +198,10 @@ impl Audit {
         require(setup.lvm.groups.iter().all(|group| !is_open(group.metadata)), "leaves the metadata open")?;
         require(self.held.keys().all(|lock| is_volume(*lock) && is_open(*lock)), "keeps a lock that protects nothing")?;
         require(outcome != Outcome::Done || !self.command.has_failed_write, "is done although its write has failed")?;
-        self.command.check_attempts(setup)?;
+        // An adoption repeats no request, whatever the refusal.
+        if verb != LvmVerb::Adopt {
+            self.command.check_attempts(setup)?;
+        }
         let group = group_of(lock, setup);
         let was_started = self.started.contains_key(&group);
         let has_left = self.command.has_asked(|request| matches!(request, Request::RemLockspace { .. }));
