@@ -201,9 +201,11 @@ impl Lvmlockd {
     /// Plans the end of a command. Only the locks of active volumes outlast it, and only a started group keeps its
     /// connection.
     fn clean_up(&mut self, setup: &Setup) {
-        // A new lvmlockd writes its file anew, without the groups that it has not adopted (lvmlockd §5).
-        let (runs, group) = (self.runs, self.group_mut(self.own_group(setup)));
-        group.may_be_adopted &= !runs || group.state != GroupState::Stopped;
+        // A new lvmlockd writes its file anew, without the groups that it has not adopted (lvmlockd §5). Other commands
+        // may have begun before it started.
+        let starts = self.command().is_some_and(|command| matches!(command.verb, LvmVerb::Start | LvmVerb::Adopt));
+        let (rewrites, group) = (self.runs && starts, self.group_mut(self.own_group(setup)));
+        group.may_be_adopted &= !rewrites || group.state != GroupState::Stopped;
         let is_volume = |lock: &ResourceIx| setup.lvm.lock(*lock).kind == LockKind::Volume;
         let closed = self.open.keys().filter(|lock| !is_volume(lock)).map(|lock| Close(*lock));
         let unlocked = self.held.keys().rev().filter(|lock| !is_volume(lock) || !self.open.contains_key(lock));
