@@ -59,6 +59,7 @@ pub mod notice;
 pub mod outage;
 pub mod pool;
 mod released;
+pub mod service;
 pub mod setup;
 #[doc(hidden)]
 pub mod text;

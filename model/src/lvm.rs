@@ -8,10 +8,8 @@
 //! [`Lvmlockd`] decides what a command asks of sanlock. The world only knows the [`LvmStep`]s that follow from it.
 
 mod lvmlockd;
-mod service;
 
 pub use lvmlockd::{Call, GroupState, Lvmlockd};
-pub use service::Service;
 
 use crate::setup::{ResourceIx, Setup};
 use lease_core::api::{DiskId, Mode};

@@ -153,7 +153,7 @@ fn mistakes_in_a_world_to_be_checked_are_told_like_all_others() {
     );
     check(
         "[check]\nworld = \"leases\"\nlost_ticks = 1",
-        "x.toml:2: [check] lost_ticks: expected [expect] beyond = true for this, found a fault model that is kept",
+        "x.toml:2: [check] lost_ticks: expected beyond = true under [expect], as this is beyond the fault model, found no such line",
     );
     // Only a scenario with a `[check]` table can change constants that sanlock compiles in. Only a search about host
     // ids alone can have two hosts with the same id.
@@ -286,7 +286,7 @@ fn areas_and_faults_and_events_are_checked() {
     );
     check(
         "[[event]]\nat = \"1s\"\nhost = \"A\"\ndo = \"rollback\"",
-        "x.toml:5: [[event]] do: expected [expect] beyond = true for this, found a fault model that is kept",
+        "x.toml:5: [[event]] do: expected beyond = true under [expect], as this is beyond the fault model, found no such line",
     );
 }
 

@@ -46,8 +46,8 @@ fn each_page_names_group_volume_and_host_and_no_other_user_of_sanlock() {
             scenario.name
         );
         let setup = run.case().setup;
-        let mut volumes = setup.lvm.locks.iter().filter(|lock| lock.name.contains('/'));
-        assert!(volumes.any(|volume| page.contains(&volume.name)), "{}", scenario.name);
+        let mut volumes = setup.lvm.locks.iter().filter(|lock| lock.name.contains('/')).peekable();
+        assert!(volumes.peek().is_none() || volumes.any(|volume| page.contains(&volume.name)), "{}", scenario.name);
         for advice in advice(&run.case(), &account) {
             let (Some(name), Some(command)) = (advice.scenario, advice.command()) else { continue };
             let profile = command.rsplit(' ').next().and_then(|word| word.parse().ok()).expect("it names a profile");

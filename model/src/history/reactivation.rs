@@ -9,7 +9,7 @@ use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use crate::event::Event;
 use crate::instant::Instant;
-use crate::lvm::Service;
+use crate::service::Service;
 use crate::setup::{ResourceIx, Setup};
 use std::collections::BTreeMap;
 

@@ -105,7 +105,7 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord, violation: &Violation
     }
     if let Some(healed_at) = record.healed_at.filter(|healed_at| *healed_at <= at) {
         finding.lead.push(format!(
-            "This came after the scenario's end at {}. leaselab then repairs all faults, and may take one host away, to \
+            "This was found after the scenario's end at {}. leaselab then repairs all faults, and may take one host away, to \
              test recovery. heal = false under [run] leaves that out.",
             record.clock.time(healed_at)
         ));

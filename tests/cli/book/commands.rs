@@ -9,10 +9,11 @@ use std::path::{Path, PathBuf};
 pub(crate) const SLOW_PAGE: &str = "docs/guides/gate-in-ci.md";
 
 /// The beginnings of commands that are not run, with the reason. Their options are still checked.
-const EXCEPTIONS: [(&str, &str); 8] = [
+const EXCEPTIONS: [(&str, &str); 9] = [
     ("compare-daemon --seeds 0..5000", "takes minutes; tests/interop runs a sample"),
     ("confirm --all", "takes minutes"),
     ("gate --sanlock src/", "needs sanlock's source"),
+    ("doctor locks.txt", "needs a host with LVM; tests/cli/operators_hosts.rs has such files"),
     ("doctor --tls", "needs a server"),
     ("doctor --etc /etc", "depends on the host"),
     ("list --markdown", "tests/cli/documents.rs compares these pages"),

@@ -18,8 +18,8 @@ fn classic_leases_have_the_split_brains_and_the_safe_procedures_of_the_guide() {
     says(here, &format!("confirm --property I-LV {splits}"), 0, "5 confirmed");
     says(here, &format!("simulate {SAFE} --seeds 0..1 --sanlock {SANLOCK}"), 0, "7 of 7 verdicts as expected");
     // With 3.8.5, an adoption also shows the harmless weak point `orphan_only`.
-    let adopted = "simulate lvm-daemon-restart-adopted --property I-LV --seeds 0..1";
-    says(here, &format!("{adopted} --sanlock {SANLOCK}"), 0, "real sanlock");
+    let adopted = "simulate lvm-daemon-restart-adopted --seed 35";
+    says(here, &format!("{adopted} --sanlock {SANLOCK}"), 0, "I-ANS is violated");
 }
 
 #[test]

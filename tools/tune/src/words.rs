@@ -233,12 +233,13 @@ pub(crate) fn places(answer: &Answer) -> Vec<Place> {
 pub(crate) fn how_to_change(answer: &Answer) -> &'static str {
     if answer.is_for_lvm {
         return "While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all hosts first: stop \
-                all that uses the volume group, run vgchange --lockstop on every host, restart lvmlockd with the option, then \
-                run vgchange --lockstart.";
+                all that uses the volume group, then run vgchange -an and vgchange --lockstop on every host. Only if both \
+                succeed everywhere, restart lvmlockd with the option, and run vgchange --lockstart.";
     }
     "While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all hosts first. oVirt: put the \
-     storage domain into maintenance. LVM and Incus: stop all that uses the volume group, run vgchange --lockstop on every \
-     host, restart lvmlockd with the option, then run vgchange --lockstart."
+     storage domain into maintenance. LVM and Incus: stop all that uses the volume group, then run vgchange -an and \
+     vgchange --lockstop on every host. Only if both succeed everywhere, restart lvmlockd with the option, and run vgchange \
+     --lockstart."
 }
 
 /// Whether the recommendation changes the io_timeout of a host.

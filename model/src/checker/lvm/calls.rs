@@ -7,16 +7,13 @@
 
 use super::parts::{DiskChange, EIO, Input, Reply, path_of};
 use super::sanlock::IO_ERROR;
-use super::state::State;
+use super::state::{Log, State};
 use super::{Lvm, Situation};
 use crate::history::Property;
 use crate::lvm::{Call, LvmStep, LvmVerb, Outcome};
 use crate::setup::{Host, ResourceIx};
 use lease_core::Refusal;
 use lease_core::api::{Answer, Mode, Orphan, Request};
-
-/// Receives each call of a host with its reply.
-pub(super) type Log<'a> = &'a mut dyn FnMut(Host, &Call, &Reply);
 
 impl Lvm {
     /// Whether no other host can notice a call. That includes the lock of the metadata if all hosts only share it.

@@ -1,8 +1,7 @@
 //! States and steps of a volume group in words.
 
 use super::parts::path_of;
-use super::sanlock::Membership;
-use super::state::{Action, State, Step, Turn};
+use super::state::{Action, Membership, State, Step, Turn};
 use super::{GROUP, Lvm};
 use crate::lvm::{Call, GroupState, LvmCommand, LvmStep};
 use crate::setup::{Host, ResourceIx};

@@ -129,7 +129,7 @@ impl Lvm {
 
     /// Returns the initial state, and the calls that lead to it: all hosts boot and start the group, and each volume is
     /// activated on its first host.
-    fn opening(&self, log: calls::Log<'_>) -> State {
+    fn opening(&self, log: state::Log<'_>) -> State {
         let mut state = State::new(self);
         let starts = self.hosts().map(|host| (host, LvmVerb::Start, self.group().metadata));
         let first_hosts = self.volumes.iter().zip(self.plan.first_hosts);

@@ -8,7 +8,7 @@
 //! It *expires* only after it has left its lockspace or was reset, unless it has no watchdog.
 
 use super::parts::{Input, Reply};
-use super::state::{Node, State};
+use super::state::{Hold, Membership, Node, State};
 use super::{Lvm, Situation};
 use crate::setup::{Host, ResourceIx};
 use lease_core::Refusal;
@@ -21,23 +21,6 @@ use lease_core::profile::SharerExpiry;
 pub(super) const IO_ERROR: Refusal = Refusal::DblockWrite;
 /// Any timestamp but that of a free record. lvmlockd reads none.
 const STAMP: Stamp = Stamp(1);
-
-/// Whether a daemon has the lockspace.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(super) enum Membership {
-    Out,
-    Joined,
-    /// The daemon has given the lockspace up, and waits until nothing uses it. The watchdog is no longer fed.
-    Failing,
-}
-
-/// A lease that a daemon holds.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(super) struct Hold {
-    pub(super) mode: Mode,
-    is_persistent: bool,
-    pub(super) is_orphan: bool,
-}
 
 impl Lvm {
     /// Returns the lock whose lease has this name.

@@ -4,15 +4,16 @@
 //! Hosts are as careful as in the simulator: they stop and start the group only while none of its volumes is active
 //! there. A migration has several *legs*, each of which is a command of its source or its target.
 
-use super::calls::Log;
-use super::parts::{DiskChange, EIO, Input, path_of};
-use super::sanlock::{Hold, Membership};
+use super::parts::{DiskChange, EIO, Input, Reply, path_of};
 use super::{DISKS_MAX, GROUP, HOSTS_MAX, LOCKS_MAX, Lvm, Situation};
 use crate::history::Property;
-use crate::lvm::{GroupState, LvmCommand, LvmVerb, Lvmlockd};
+use crate::lvm::{Call, GroupState, LvmCommand, LvmVerb, Lvmlockd};
 use crate::setup::{Host, ResourceIx};
 use lease_core::api::{DiskId, HostState, Mode};
 use sim_disk::{Disk, PathState};
+
+/// Receives each call of a host with its reply.
+pub(super) type Log<'a> = &'a mut dyn FnMut(Host, &Call, &Reply);
 
 /// A state of all hosts and disks.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -54,6 +55,23 @@ pub(super) struct Lock {
     pub(super) claim: Option<Mode>,
     /// Whether another host has opened in a conflicting mode what this host has open.
     pub(super) is_superseded: bool,
+}
+
+/// Whether a daemon has the lockspace.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) enum Membership {
+    Out,
+    Joined,
+    /// The daemon has given the lockspace up, and waits until nothing uses it. The watchdog is no longer fed.
+    Failing,
+}
+
+/// A lease that a daemon holds.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) struct Hold {
+    pub(super) mode: Mode,
+    pub(super) is_persistent: bool,
+    pub(super) is_orphan: bool,
 }
 
 /// A command of a migration.

@@ -37,7 +37,12 @@ pub(super) fn read(table: &mut Reader<'_>, beyond: bool) -> Result<LvmPlan, BadS
             };
             *flag(&mut plan) = true;
             if plan.forgotten_keys && !beyond {
-                return Err(table.error(word.at, key, "[expect] beyond = true for this", "a fault model that is kept"));
+                return Err(table.error(
+                    word.at,
+                    key,
+                    "beyond = true under [expect], as this is beyond the fault model",
+                    "no such line",
+                ));
             }
         }
     }

@@ -116,7 +116,12 @@ fn read_ballot_plan(table: &mut Reader<'_>, beyond: bool) -> Read<BallotPlan> {
     let names = BrokenDisk::ALL.map(|broken| (broken.name(), broken));
     let broken = table.word("broken", &names)?.map(|found| found.value);
     if broken.is_some() && !beyond {
-        return Err(table.error(table.at(), "broken", "[expect] beyond = true for this", "a fault model that is kept"));
+        return Err(table.error(
+            table.at(),
+            "broken",
+            "beyond = true under [expect], as this is beyond the fault model",
+            "no such line",
+        ));
     }
     Ok(BallotPlan {
         acquires,
@@ -172,8 +177,8 @@ fn read_timed_plan(table: &mut Reader<'_>, beyond: bool) -> Read<TimedPlan> {
     ];
     match beyond_fault_model.iter().find(|(on, _)| *on) {
         Some((_, key)) if !beyond => {
-            let found = "a fault model that is kept";
-            Err(table.error(table.at(), key, "[expect] beyond = true for this", found))
+            let found = "no such line";
+            Err(table.error(table.at(), key, "beyond = true under [expect], as this is beyond the fault model", found))
         }
         _ => Ok(plan),
     }

@@ -138,7 +138,12 @@ impl Cast<'_> {
         table.set_verb(verb);
         let word = verb.name;
         if verb.is_beyond() && !self.beyond {
-            return Err(table.error(verb_at, "do", "[expect] beyond = true for this", "a fault model that is kept"));
+            return Err(table.error(
+                verb_at,
+                "do",
+                "beyond = true under [expect], as this is beyond the fault model",
+                "no such line",
+            ));
         }
         if verb.host == HostKey::Needed && host.is_none() {
             return Err(table.error(table.at(), "host", "the host that it happens to", "nothing"));

@@ -3,7 +3,8 @@
 
 use super::{Loss, Wait};
 use lease_core::api::DiskId;
-use model::lvm::{LvmCommand, LvmStep, LvmVerb, Outcome, Service};
+use model::lvm::{LvmCommand, LvmStep, LvmVerb, Outcome};
+use model::service::Service;
 use model::setup::{LockKind, ResourceIx, Setup};
 use model::{Event, Instant};
 

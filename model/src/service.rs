@@ -2,9 +2,9 @@
 //!
 //! A host *serves* a volume while the volume is active there, the host is not paused, and its writes reach the disk.
 
-use super::LvmStep;
 use crate::event::Event;
 use crate::instant::Instant;
+use crate::lvm::LvmStep;
 use crate::outage::Outages;
 use crate::setup::{Host, ResourceIx};
 use lease_core::api::DiskId;
