@@ -41,7 +41,7 @@ fn each_page_names_group_volume_and_host_and_no_other_user_of_sanlock() {
         let foreign = page.split(|char: char| !char.is_alphanumeric()).find(|word| FOREIGN.contains(word));
         assert_eq!(foreign, None, "{}", scenario.name);
         assert!(
-            text.contains(" vg") && text.contains("ost A") && !text.contains("process"),
+            text.contains(" vg") && (text.contains("ost A") || text.contains("ost B")) && !text.contains("process"),
             "{}: {text}",
             scenario.name
         );

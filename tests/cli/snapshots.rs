@@ -233,8 +233,9 @@ fn tune_recommends_from_an_assumption() {
               NFS         timeo=150               mount option, in 0.1 s; or more
             While hosts have different io_timeouts, two can own one lease. So stop the
             lockspace on all hosts first. oVirt: put the storage domain into maintenance.
-            LVM and Incus: stop all that uses the volume group, run vgchange --lockstop on
-            every host, restart lvmlockd with the option, then run vgchange --lockstart.
+            LVM and Incus: stop all that uses the volume group, then run vgchange -an and
+            vgchange --lockstop on every host. Only if both succeed everywhere, restart
+            lvmlockd with the option, and run vgchange --lockstart.
 
             io_timeout  survives  lost per year      takeover  no_path_retry
                    5 s      28 s           0.87  101 to 110 s   13
@@ -287,8 +288,9 @@ fn tune_recommends_from_logs() {
               NFS         timeo=250               mount option, in 0.1 s; or more
             While hosts have different io_timeouts, two can own one lease. So stop the
             lockspace on all hosts first. oVirt: put the storage domain into maintenance.
-            LVM and Incus: stop all that uses the volume group, run vgchange --lockstop on
-            every host, restart lvmlockd with the option, then run vgchange --lockstart.
+            LVM and Incus: stop all that uses the volume group, then run vgchange -an and
+            vgchange --lockstop on every host. Only if both succeed everywhere, restart
+            lvmlockd with the option, and run vgchange --lockstart.
 
             io_timeout  survives  of 2 seen      takeover  no_path_retry
                    5 s      28 s          0  101 to 110 s   13
@@ -359,7 +361,7 @@ fn doctor_reads_the_status_of_a_daemon() {
               5. the daemon: a daemon that is killed and started again lets others take what its clients still use
                  after a crash of sanlock, reset the host before you start sanlock again.
                  What can come of it: leaselab simulate daemon-crash --profile sanlock_3_8_5
-              6. lockspace 6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01 and 2 more: this release and kind of lease have the weak points rejoin, peer_fire_timeout, owner_io_timeout, renewal_age, lost_host_id, outstanding_write, own_vote, regressed_leader, winner, retract, grant, client_gone, join_confirmation, held_by_another, late_answer, late_free, free_under_writes, shared_liveness, local_holders, convert_down, index_rebuild, request_of_shared, host_states, num_hosts, safe_xleases, resumed_version
+              6. lockspace 6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01 and 2 more: this release and kind of lease have the weak points rejoin, peer_fire_timeout, owner_io_timeout, renewal_age, lost_host_id, outstanding_write, own_vote, regressed_leader, winner, retract, grant, client_gone, join_confirmation, held_by_another, late_answer, late_free, free_under_writes, shared_liveness, local_holders, convert_down, index_rebuild, request_of_shared, host_states, num_hosts, busy_orphan, safe_xleases, resumed_version
                  --weak-points describes each, with its advice.
         "#]],
     );
@@ -373,7 +375,7 @@ fn doctor_reads_a_lease_disk() {
             status 0
             Nothing is wrong.
             Worth knowing:
-              1. lockspace LS: the release of sanlock is unknown; 26 known weak points may apply
+              1. lockspace LS: the release of sanlock is unknown; 27 known weak points may apply
                  --weak-points describes each, with its advice.
 
             Lockspace LS (sectors of 512, areas of 1 MiB)

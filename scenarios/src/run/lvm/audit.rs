@@ -9,7 +9,7 @@ use crate::file::lvm::LvmPlan;
 use lease_core::Refusal;
 use lease_core::api::{Answer, HostState, HostStatus, Mode, Orphan, Request, Setting};
 use model::lvm::{Call, LvmCommand, LvmStep, LvmVerb, Outcome, key_of};
-use model::setup::{Host, LockKind, LockspaceIx, LvmSetup, ResourceIx};
+use model::setup::{Host, LockKind, LockspaceIx, LvmSetup, Process, ResourceIx};
 use model::{Setup, World};
 use sim_disk::{Key, PathId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,7 +68,9 @@ pub(super) struct View<'a> {
 }
 
 impl Audit {
-    pub(super) fn on_killpath(&mut self, group: LockspaceIx, plan: &LvmPlan) {
+    pub(super) fn on_killpath(&mut self, process: Process, plan: &LvmPlan) {
+        let mut groups = (0..).map(LockspaceIx).take(plan.groups.len());
+        let Some(group) = groups.find(|group| LvmSetup::connection(*group) == process) else { return };
         self.started.entry(group).and_modify(|is_killed| *is_killed = true);
         self.command.is_disturbed = true;
         self.owed.extend(plan.groups[usize::from(group.0)].kill_command.map(|_| (group, LvmVerb::Kill)));
@@ -104,6 +106,14 @@ impl Audit {
         require(may_begin, "begins before an adoption or a kill command that is due")
     }
 
+    /// Checks a migration after one of its commands. `goes_on`: whether another command about its volume waits.
+    pub(super) fn check_migration(view: View<'_>, hosts: [Host; 2], goes_on: bool) -> Checked {
+        let is_shared = |host: &Host| view.world.open_mode(*host, view.command.lock) == Some(Mode::Shared);
+        let is_stranded = !goes_on && hosts.iter().all(|host| view.world.is_up(*host)) && hosts.iter().any(is_shared);
+        let has_begun = view.host == hosts[1] || view.command.verb != LvmVerb::Share;
+        require(!is_stranded || !has_begun, "ends a migration that has left its volume shared")
+    }
+
     /// Follows a call with its reply.
     pub(super) fn on_call(&mut self, view: View<'_>, call: Call, reply: Reply) -> Checked {
         let checked = match &call {
@@ -119,6 +129,7 @@ impl Audit {
     fn on_request(&mut self, view: View<'_>, request: &Request, reply: &Reply) -> Checked {
         let (verb, setup) = (view.command.verb, view.world.setup());
         let Some(lock) = lock_of(request, setup) else {
+            require(!matches!(request, Request::RemLockspace { unused: true, .. }), "leaves only an unused lockspace")?;
             let Request::MarkDead { lockspace, host_id, generation } = request else { return Ok(()) };
             let group = setup.lockspace_named(lockspace).ok_or("names no group")?;
             let is_removed = |disk: u8| self.removed.contains(&(disk, key_of(*host_id, *generation)));

@@ -58,9 +58,9 @@ pub(crate) fn on_event(cx: &mut Context<'_, impl HasLvm>, event: &Event) {
             reply(cx, host, Err(Refusal::ClientGone), 0);
         }
         Event::KillpathRun { host, process, .. } => {
-            let Some(group) = setup.lvm.group_of(process) else { return };
             let plan = &cx.case.scenario.lvm;
-            of_host(cx, host).audit.on_killpath(group, plan);
+            of_host(cx, host).audit.on_killpath(process, plan);
+            let Some(group) = setup.lvm.group_of(process) else { return };
             of_host(cx, host).lvmlockd.on_killpath(group);
             if plan.groups[usize::from(group.0)].kill_command.is_some() {
                 of_host(cx, host).jobs.push_front(Job::of(LvmVerb::Kill, setup.lvm.group(group).metadata));

@@ -7,6 +7,7 @@
 //!
 //! `cx` is the run in progress. A *job* is a command that waits for its turn.
 
+use super::audit::Audit;
 use super::services;
 use super::state::{HasLvm, Job, Migration, audit, of_host, wake};
 use crate::file::lvm::{LvmOrder, LvmPlan};
@@ -214,6 +215,10 @@ pub(super) fn on_command_ended(cx: &mut Context<'_, impl HasLvm>, host: Host, co
     pause(cx, host);
     if let Some(migration) = of_host(cx, host).migration.take().filter(|_| cx.phase == Phase::Safety) {
         continue_migration(cx, host, command, outcome == Outcome::Done, migration);
+        let hosts = [migration.from, migration.to];
+        let has_job = |host: &Host| of_host(cx, *host).jobs.iter().any(|job| job.command.lock == lock);
+        let goes_on = hosts.iter().any(has_job);
+        audit(cx, host, command, |_, view| Audit::check_migration(view, hosts, goes_on));
     }
 }
 
