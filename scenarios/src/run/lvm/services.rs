@@ -17,6 +17,7 @@ pub(super) fn on_boot(cx: &mut Context<'_, impl HasLvm>, host: Host) {
     let pause = cx.dice.lvm.within(cx.case.scenario.workload.rejoin);
     let looks_at = cx.now.after_micros(pause);
     let state = of_host(cx, host);
+    assert!(state.jobs.is_empty(), "no command outlasts its host");
     state.lvmlockd.start();
     state.stays_stopped.fill(false);
     (state.looks_at, state.was_killed) = (looks_at, false);
