@@ -194,7 +194,9 @@ impl Audit {
                     setup.hosts[usize::from(view.host.0)].memberships[usize::from(group_of(own, setup).0)].host_id;
                 let hosts = self.command.hosts();
                 let is_gone = |host: &HostStatus| matches!(host.state, HostState::Free | HostState::Dead);
-                let is_alone = !hosts.is_empty() && hosts.iter().all(|host| host.host_id == own_id || is_gone(host));
+                // Just after a join, sanlock's list is still empty.
+                let has_asked = self.command.calls.iter().any(|(_, reply)| matches!(reply, Ok(Answer::Hosts(_))));
+                let is_alone = has_asked && hosts.iter().all(|host| host.host_id == own_id || is_gone(host));
                 require(verb != LvmVerb::RemoveGroup || is_alone, "removes a group that another host may use")
             }
             _ => Ok(()),
