@@ -1,4 +1,4 @@
-//! Tests the gate. `.ci/run` runs the deep gate on the whole catalogue, and the quick one with each mutant.
+//! Tests the gate. `.ci/run` runs the deep gate on the whole catalogue, and with `--long` the quick one with each mutant.
 
 use crate::support::{folder, json, leaselab_in, printed, unwrapped};
 use lease_core::api::Coverage;
