@@ -9,7 +9,10 @@ mod first_library;
 mod flags;
 #[rustfmt::skip]
 #[path = "items/0.2.0.rs"]
-mod items;
+mod items_0_2_0;
+#[rustfmt::skip]
+#[path = "items/0.3.0.rs"]
+mod items_0_3_0;
 mod keys;
 #[allow(deprecated)]
 mod library;
