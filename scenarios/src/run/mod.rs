@@ -1,18 +1,18 @@
 //! A run: one path through the world, chosen by a seed.
 //!
-//! The actors are the disks (`io_outcomes`), the `clients`, the `machines`, the `pool`, the agents of the `hosted`
-//! engine, `lvm`, and the `manager`. Each has its own state. The manager only gets and sends `messages`, which the `network`
-//! carries. The others act through a `context`.
+//! The actors are the disks (`io_outcomes`), the `clients`, the `machines`, the agents of the `hosted` engine, `lvm`,
+//! and oVirt's `management` with the manager and the pool. Each has its own state. The manager only gets and sends
+//! `messages`. The others act through a `context`.
 
 pub(crate) mod absence;
 pub(crate) mod actors;
-pub(crate) mod audit;
 pub(crate) mod case;
 pub(crate) mod clients;
 pub(crate) mod context;
 pub(crate) mod digest;
 mod fencing;
 mod formatting;
+pub(crate) mod guided;
 pub(crate) mod hosted;
 pub(crate) mod hosts;
 pub(crate) mod injection;
@@ -21,23 +21,17 @@ pub(crate) mod liveness;
 pub(crate) mod losses;
 pub(crate) mod lvm;
 pub(crate) mod machines;
-pub(crate) mod manager;
+pub(crate) mod management;
 pub(crate) mod marks;
 pub(crate) mod messages;
 pub(crate) mod named_faults;
-pub(crate) mod network;
-pub(crate) mod operator;
 pub(crate) mod outcome;
 pub(crate) mod panics;
-pub(crate) mod pool;
 pub(crate) mod queue;
 pub(crate) mod quiet;
-pub(crate) mod redraw;
 pub(crate) mod script;
 pub(crate) mod simulate;
-pub(crate) mod situation;
 pub(crate) mod steering;
 pub(crate) mod steps;
-pub(crate) mod tactic;
 pub(crate) mod tape;
 pub(crate) mod windows;

@@ -1,13 +1,13 @@
 //! Leads a run along its route: takes each branch, and begins the faults that the tactic chooses.
 //!
-//! [`crate::file::route`] explains branches, and [`crate::run::tactic`] tactics and occasions.
+//! [`crate::file::route`] explains branches, and [`crate::run::guided::tactic`] tactics and occasions.
 
 use crate::file::faults::{Fault, Trigger};
 use crate::file::route::Branch;
 use crate::run::actors::Simulation;
 use crate::run::context::{Phase, RandomStreams};
-use crate::run::situation::Occasion;
-use crate::run::tactic::{Frequencies, Steering, Strike, Tactic};
+use crate::run::guided::situation::Occasion;
+use crate::run::guided::tactic::{Frequencies, Steering, Strike, Tactic};
 use crate::run::{hosts, injection};
 use model::action::Part;
 

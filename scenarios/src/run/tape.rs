@@ -7,8 +7,8 @@
 
 use crate::file::scenario::Moment;
 use crate::run::digest::Digest;
+use crate::run::guided::situation::Situation;
 use crate::run::losses::Losses;
-use crate::run::situation::Situation;
 use lease_core::api::{Coverage, DiskId, EngineEvent};
 use model::setup::{Host, Setup};
 use model::{Event, Instant, Notice, Sink};

@@ -2,8 +2,9 @@
 //!
 //! One *expedition* has a fixed amount of work, and depends only on its number. So expeditions take the place of seeds
 //! in a campaign, on any number of threads and computers. An expedition begins runs from seeds of its own, each with a
-//! tactic ([`crate::run::tactic`]). For each situation ([`crate::run::situation`]) it remembers a way that leads
-//! there. Most of its runs continue such a way with new choices, and prefer situations that were seldom seen.
+//! tactic ([`crate::run::guided::tactic`]). For each situation ([`crate::run::guided::situation`]) it remembers a way
+//! that leads there. Most of its runs continue such a way with new choices, and prefer situations that were seldom
+//! seen.
 //!
 //! Guided runs are no sample. They say that a violation can happen, and nothing about how often.
 
@@ -13,8 +14,8 @@ use crate::file::scenario::Scenario;
 use crate::run::actors::Simulation;
 use crate::run::case::Case;
 use crate::run::context::Phase;
+use crate::run::guided::situation::{DANGER_MAX, mix};
 use crate::run::outcome::{Guidance, Outcome, Verdict};
-use crate::run::situation::{DANGER_MAX, mix};
 use crate::study::campaign::{Campaign, GoOn, Summary, run_each};
 use model::Instant;
 use std::borrow::Cow;

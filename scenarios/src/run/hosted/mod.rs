@@ -17,7 +17,7 @@ use crate::run::clients::state::Membership;
 use crate::run::context::Context;
 use crate::run::machines::copies::CopyState;
 use crate::run::machines::{agent, libvirt};
-use crate::run::network::{self, HasNetwork};
+use crate::run::management::network::{self, HasNetwork};
 use crate::run::queue::Entry;
 use crate::run::steps::QueuedStep;
 use lease_core::Refusal;

@@ -4,8 +4,8 @@
 //! switch it off. A host reports a storage domain (a disk) that it cannot read as *invalid*.
 
 use crate::file::timers::{GRACE_OF_SPM, GRACE_PER_VM, NEXT_TRY, SECOND};
-use crate::run::manager::beliefs::{Contact, Manager};
-use crate::run::manager::{fencing, starts};
+use crate::run::management::manager::beliefs::{Contact, Manager};
+use crate::run::management::manager::{fencing, starts};
 use crate::run::messages::{Order, Status, Timer, VmReport};
 use lease_core::api::DiskId;
 use model::Instant;

@@ -4,7 +4,7 @@
 //! and their result `Next` says what to do. A *silent* host has long answered no poll, so its machines may still run. A
 //! machine is named by the number of its `Process`.
 
-use crate::run::manager::beliefs::{KnownVm, Manager, Tries};
+use crate::run::management::manager::beliefs::{KnownVm, Manager, Tries};
 use crate::run::messages::{Order, Output, Timer, VmReport};
 use model::manager::{Next, Report, VmLocation};
 use model::setup::{Host, Process};

@@ -10,7 +10,7 @@ use crate::file::random::{RandomStream, Range};
 use crate::file::route::Branch;
 use crate::file::scenario::Workload;
 use crate::run::case::Case;
-use crate::run::situation::{Occasion, Work, io_timeout};
+use crate::run::guided::situation::{Occasion, Work, io_timeout};
 
 /// A kind of occasion is frequent if more than one in so many occasions has it. Its faults are then made rarer.
 const USUAL_ONE_IN: u64 = 30;

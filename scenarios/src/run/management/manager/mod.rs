@@ -15,7 +15,7 @@ mod pool;
 mod starts;
 
 use crate::file::random::Range;
-use crate::run::manager::beliefs::{Contact, Manager};
+use crate::run::management::manager::beliefs::{Contact, Manager};
 use crate::run::messages::{Input, Operation, Order, Output, Reply, Timer};
 use model::Instant;
 use model::action::HostReport;

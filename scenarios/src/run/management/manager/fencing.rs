@@ -11,8 +11,8 @@
 //! management* is a device that reports and switches the power of a host.
 
 use crate::file::timers::SECOND;
-use crate::run::manager::beliefs::{Awaited, Contact, Manager};
-use crate::run::manager::starts;
+use crate::run::management::manager::beliefs::{Awaited, Contact, Manager};
+use crate::run::management::manager::starts;
 use crate::run::messages::{Order, Output, Timer};
 use model::Instant;
 use model::action::HostReport;

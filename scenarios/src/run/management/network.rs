@@ -10,15 +10,15 @@
 
 use crate::file::random::Range;
 use crate::file::timers::{NO_ROUTE, VM_START};
-use crate::run::audit::Audit;
 use crate::run::case::Case;
 use crate::run::clients::state::HasClients;
 use crate::run::context::Context;
 use crate::run::machines::agent;
-use crate::run::manager::beliefs::Manager;
+use crate::run::management::audit::Audit;
+use crate::run::management::manager::beliefs::Manager;
+use crate::run::management::pool::{self, HasPool};
 use crate::run::messages::{Input, Operation, Order, Output, Reply, Timer};
 use crate::run::outcome::Verdict;
-use crate::run::pool::{self, HasPool};
 use crate::run::queue::{Entry, EventQueue};
 use crate::run::steps::{NetworkStep, QueuedStep};
 use model::action::HostReport;

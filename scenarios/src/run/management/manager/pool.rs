@@ -3,7 +3,7 @@
 //! is the pool manager. A *preferred* host is one that the scenario or a person has chosen for the next election.
 
 use crate::file::timers::PERIOD;
-use crate::run::manager::beliefs::{Contact, KnownHost, Manager};
+use crate::run::management::manager::beliefs::{Contact, KnownHost, Manager};
 use crate::run::messages::{Order, PoolOrder, Timer};
 use model::action::HostReport;
 use model::pool::election::Role;
