@@ -56,9 +56,11 @@ pub mod limits;
 pub mod lvm;
 pub mod manager;
 pub mod notice;
+#[doc(hidden)]
 pub mod outage;
 pub mod pool;
 mod released;
+#[doc(hidden)]
 pub mod service;
 pub mod setup;
 #[doc(hidden)]

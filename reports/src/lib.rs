@@ -50,9 +50,11 @@ pub mod confidence;
 pub mod confirmed;
 #[doc(hidden)]
 pub mod documents;
+#[doc(hidden)]
 pub mod estimate;
 pub mod json;
 pub mod junit;
+#[doc(hidden)]
 pub mod libvirt;
 #[doc(hidden)]
 pub mod markdown;

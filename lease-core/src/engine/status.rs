@@ -123,6 +123,7 @@ pub struct ClientInfo {
     pub kill_last: Second,
 }
 
+#[doc(hidden)]
 impl Engine {
     /// Returns the status of the lockspaces: first those in use, then those being joined, then those being left.
     pub fn told_lockspaces(&self, now: Time) -> Vec<LockspaceInfo> {
