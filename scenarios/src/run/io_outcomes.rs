@@ -683,7 +683,7 @@ pub(crate) fn retry_held(cx: &mut Context<'_, impl HasIos>, host: Host) {
 /// Brings the steps of all I/Os forward to at most 0.5 s from now. Call this when all faults are healed, so that no I/O
 /// takes unusually long in the liveness phase that follows.
 pub(crate) fn finish_ios_soon(cx: &mut Context<'_, impl HasIos>) {
-    debug_assert_eq!(cx.phase, Phase::Liveness);
+    assert_eq!(cx.phase, Phase::Liveness);
     for index in 0..cx.actors.ios().plans.len() {
         let Some(entry) = cx.actors.ios().plans[index].entry else { continue };
         let pause = cx.dice.healing.within(Range::millis(0, 500));
