@@ -27,8 +27,44 @@ pub enum Trigger {
     Client,
 }
 
+/// All that is stated about one fault.
+struct Row {
+    id: &'static str,
+    words: &'static str,
+    trigger: Trigger,
+    scope: Scope,
+    needs: Needs,
+    /// See [`Fault::usual_length`].
+    lasts: Range,
+}
+
+/// The side of the fault model on which a fault is.
+enum Scope {
+    Within,
+    Beyond,
+}
+
+/// What a scenario must have for a fault to happen.
+enum Needs {
+    Nothing,
+    Vms,
+    Lvm,
+    /// Compare-and-write leases.
+    Caw,
+}
+
+/// Expands to the first expression, so that a column of a row can have a default.
+macro_rules! first {
+    ($first:expr $(, $other:expr)?) => {
+        $first
+    };
+}
+
 macro_rules! faults {
-    ($( $(#[doc = $doc:literal])* $name:ident = $id:literal, $trigger:ident, $beyond:literal; )*) => {
+    ($(
+        $(#[doc = $doc:literal])*
+        $name:ident = $id:literal, $trigger:ident, $scope:ident $(, needs: $needs:ident)? $(, lasts: $lasts:expr)?;
+    )*) => {
         /// A fault that a scenario can enable. `lasts` is the duration that the scenario states.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
         pub enum Fault {
@@ -37,167 +73,160 @@ macro_rules! faults {
 
         impl Fault {
             pub const ALL: &'static [Fault] = &[ $( Fault::$name, )* ];
-
-            /// Returns the name in scenarios, results and reports.
-            pub const fn id(self) -> &'static str {
-                match self { $( Fault::$name => $id, )* }
-            }
-
-            /// Says what happens, in a sentence or two.
-            pub const fn words(self) -> &'static str {
-                match self { $( Fault::$name => concat!($($doc),*).trim_ascii(), )* }
-            }
-
-            pub const fn trigger(self) -> Trigger {
-                match self { $( Fault::$name => Trigger::$trigger, )* }
-            }
-
-            /// Returns whether the fault is beyond the fault model.
-            pub const fn beyond(self) -> bool {
-                match self { $( Fault::$name => $beyond, )* }
-            }
         }
+
+        /// In the order of [`Fault::ALL`].
+        static ROWS: [Row; Fault::COUNT] = [$(
+            Row {
+                id: $id,
+                words: concat!($($doc),*).trim_ascii(),
+                trigger: Trigger::$trigger,
+                scope: Scope::$scope,
+                needs: first!($(Needs::$needs,)? Needs::Nothing),
+                lasts: first!($($lasts,)? Range::exactly(0)),
+            },
+        )*];
     };
 }
 
-// Each line has the variant, its name, its trigger, and whether the fault is beyond the fault model. `leaselab list` and
-// `leaselab explain` print the comment above it.
+// Each row has the variant, its name, its trigger and its scope. A fault that `needs` something, or that usually `lasts`
+// some time, says so. `leaselab list` and `leaselab explain` print the comment above the row.
 faults! {
     /// An I/O takes `lasts`, which is longer than usual. If it is short enough, it does no harm.
-    SlowIo = "slow-io", Io, false;
+    SlowIo = "slow-io", Io, Within, lasts: Range::millis(200, 9_000);
     /// An I/O takes as long as its host's io_timeout: exactly, or up to `lasts` less or more.
-    NearTimeout = "near-timeout", Io, false;
+    NearTimeout = "near-timeout", Io, Within, lasts: Range::millis(0, 1_000);
     /// A write lands `lasts` after its issue and completes even later, so it has timed out by then.
-    LateWrite = "late-write", Io, false;
+    LateWrite = "late-write", Io, Within, lasts: Range::secs(10, 200);
     /// An I/O takes effect soon, but completes `lasts` after its issue. The result of a read is stale by then.
-    LateAnswer = "late-answer", Io, false;
+    LateAnswer = "late-answer", Io, Within, lasts: Range::secs(10, 200);
     /// An I/O fails without an effect.
-    IoError = "io-error", Io, false;
+    IoError = "io-error", Io, Within;
     /// A write takes effect, but completes with an error.
-    LostAnswer = "lost-answer", Io, false;
+    LostAnswer = "lost-answer", Io, Within;
     /// An I/O transfers fewer bytes than requested.
-    ShortIo = "short-io", Io, false;
+    ShortIo = "short-io", Io, Within;
     /// A read of many sectors samples them in two parts, the second one as late as `lasts` after its issue.
-    SplitRead = "split-read", Io, false;
+    SplitRead = "split-read", Io, Within, lasts: Range::millis(50, 5_000);
     /// A write of a 4096-byte sector lands in two parts, the second one `lasts` later or never.
-    Torn = "torn", Io, false;
+    Torn = "torn", Io, Within, lasts: Range::millis(1, 30_000);
     /// The path of one host hangs for `lasts`.
-    CutOne = "cut", Timed, false;
+    CutOne = "cut", Timed, Within, lasts: Range::secs(5, 200);
     /// The paths of all hosts hang for `lasts`.
-    CutAll = "cut-all", Timed, false;
+    CutAll = "cut-all", Timed, Within, lasts: Range::secs(5, 200);
     /// The path of one host answers every I/O with an error for `lasts`.
-    PathFails = "path-fails", Timed, false;
+    PathFails = "path-fails", Timed, Within, lasts: Range::secs(5, 200);
     /// A host loses power, or its kernel panics. It boots after `lasts`.
-    PowerLoss = "power-loss", Timed, false;
+    PowerLoss = "power-loss", Timed, Within, lasts: Range::secs(20, 300);
     /// A daemon is killed. It starts again after `lasts`, if its host still runs.
-    DaemonKill = "kill-daemon", Timed, false;
+    DaemonKill = "kill-daemon", Timed, Within, lasts: Range::secs(1, 120);
     /// wdmd is killed.
-    WdmdKill = "kill-wdmd", Timed, false;
+    WdmdKill = "kill-wdmd", Timed, Within;
     /// One thread of a daemon does not run for `lasts`.
-    TaskStall = "stall-task", Timed, false;
+    TaskStall = "stall-task", Timed, Within, lasts: Range::secs(1, 180);
     /// A daemon does not run for `lasts`.
-    DaemonStall = "stall-daemon", Timed, false;
+    DaemonStall = "stall-daemon", Timed, Within, lasts: Range::secs(1, 180);
     /// wdmd does not run for `lasts`.
-    WdmdStall = "stall-wdmd", Timed, false;
+    WdmdStall = "stall-wdmd", Timed, Within, lasts: Range::secs(1, 180);
     /// Nothing on a host runs for `lasts`, but its clock and its watchdog device continue.
-    HostPause = "pause-host", Timed, false;
+    HostPause = "pause-host", Timed, Within, lasts: Range::secs(1, 200);
     /// The rate of a host's clock changes. It differs from true time by at most 200 ppm, or 50,000 ppm if the scenario
     /// leaves the fault model.
-    Drift = "drift", Timed, false;
+    Drift = "drift", Timed, Within;
     /// A host's wall clock is stepped.
-    WallClockStep = "step-wall-clock", Timed, false;
+    WallClockStep = "step-wall-clock", Timed, Within;
     /// An agent asks to leave a lockspace, which may be in use.
-    Leave = "leave", Timed, false;
+    Leave = "leave", Timed, Within;
     /// A write lands up to `lasts` after its host went down or its daemon was killed. All other such writes vanish.
-    GhostLands = "ghost-lands", Ghost, false;
+    GhostLands = "ghost-lands", Ghost, Within, lasts: Range::secs(0, 200);
     /// A client closes its connection, but continues to use what it holds for `lasts`.
-    HangUp = "hang-up", Client, false;
+    HangUp = "hang-up", Client, Within, lasts: Range::secs(1, 200);
     /// A client exits while it waits for an answer.
-    ExitMidRequest = "exit-mid-request", Client, false;
+    ExitMidRequest = "exit-mid-request", Client, Within;
     /// A client exits without releasing what it holds.
-    ExitHolding = "exit-holding", Client, false;
+    ExitHolding = "exit-holding", Client, Within;
     /// A client ignores SIGTERM.
-    IgnoreTerm = "ignore-term", Client, false;
+    IgnoreTerm = "ignore-term", Client, Within;
     /// A client survives SIGKILL for `lasts`, because it is in an uninterruptible sleep.
-    SlowDeath = "slow-death", Client, false;
+    SlowDeath = "slow-death", Client, Within, lasts: Range::secs(1, 120);
     /// A read returns old content, which has been overwritten since.
-    StaleRead = "stale-read", Io, true;
+    StaleRead = "stale-read", Io, Beyond;
     /// A write lands with one wrong bit.
-    Rot = "rot", Io, true;
+    Rot = "rot", Io, Beyond;
     /// A write lands in the wrong place.
-    Misdirect = "misdirect", Io, true;
+    Misdirect = "misdirect", Io, Beyond;
     /// A write lands in two parts, which may be split at any byte, even within a block of 512 bytes.
-    TornInside = "torn-inside", Io, true;
+    TornInside = "torn-inside", Io, Beyond, lasts: Range::millis(1, 30_000);
     /// From now on, a host reads and writes its own copy of the disk.
-    SplitDisk = "split", Timed, true;
+    SplitDisk = "split", Timed, Beyond;
     /// A disk gets back the content that it had `lasts` ago.
-    Rollback = "rollback", Timed, true;
+    Rollback = "rollback", Timed, Beyond, lasts: Range::secs(1, 120);
     /// A host's clock jumps forward by `lasts`.
-    ClockJump = "jump-clock", Timed, true;
+    ClockJump = "jump-clock", Timed, Beyond, lasts: Range::secs(1, 200);
     /// A host is paused for `lasts`, and its clock stops as well.
-    ClockStop = "stop-clock", Timed, true;
+    ClockStop = "stop-clock", Timed, Beyond, lasts: Range::secs(1, 200);
     /// A sector of a lease is overwritten with zeros.
-    Edit = "edit", Timed, true;
+    Edit = "edit", Timed, Beyond;
     // Append new faults at the end: each fault draws its random numbers in this order.
     /// Every read of one host fails for `lasts`. Its writes work.
-    ReadsFail = "reads-fail", Timed, false;
+    ReadsFail = "reads-fail", Timed, Within, lasts: Range::secs(5, 200);
     /// Every write of one host fails for `lasts`. Its reads work.
-    WritesFail = "writes-fail", Timed, false;
+    WritesFail = "writes-fail", Timed, Within, lasts: Range::secs(5, 200);
     /// A client sends bytes that are no valid message, and continues to run.
-    Garbage = "garbage", Client, false;
+    Garbage = "garbage", Client, Within;
     /// One bit of a record in use flips on the medium.
-    Decay = "decay", Timed, true;
+    Decay = "decay", Timed, Beyond;
     /// A resource is initialised again, in use or not.
-    Init = "init", Timed, true;
+    Init = "init", Timed, Beyond;
     /// One client process is stopped for `lasts`.
-    ProcessStop = "stop-process", Timed, false;
+    ProcessStop = "stop-process", Timed, Within, lasts: Range::secs(1, 200);
     /// An administrator shuts a daemon down by force. It starts again `lasts` after its end.
-    Shutdown = "shutdown", Timed, false;
+    Shutdown = "shutdown", Timed, Within, lasts: Range::secs(1, 120);
     /// Something other than a client uses a lockspace for `lasts`, and an administrator declares this to the daemon.
-    Used = "used", Timed, false;
+    Used = "used", Timed, Within, lasts: Range::secs(1, 120);
     /// A host loses power and is reinstalled. It boots after `lasts` with another name.
-    Reinstall = "reinstall", Timed, false;
+    Reinstall = "reinstall", Timed, Within, lasts: Range::secs(20, 300);
     /// A write of a host that went down makes the 4096 bytes around it unreadable, including what other hosts wrote
     /// there.
-    TornNeighbours = "torn-neighbours", Ghost, true;
+    TornNeighbours = "torn-neighbours", Ghost, Beyond;
     /// The disks refuse all I/O of a host, including I/O in flight, until the host registers again after `lasts`.
-    Revoke = "revoke", Timed, false;
+    Revoke = "revoke", Timed, Within, lasts: Range::secs(5, 200);
     /// The manager of the VMs cannot reach one host for `lasts`.
-    CutLink = "cut-link", Timed, false;
+    CutLink = "cut-link", Timed, Within, needs: Vms, lasts: Range::secs(5, 400);
     /// A person reports to the manager that a host was rebooted, whether or not this is true.
-    Confirm = "confirm-rebooted", Timed, false;
+    Confirm = "confirm-rebooted", Timed, Within, needs: Vms;
     /// The process of a VM crashes.
-    CrashVm = "crash-vm", Timed, false;
+    CrashVm = "crash-vm", Timed, Within, needs: Vms;
     /// A VM moves to another host. The last answer may be lost.
-    MigrateVm = "migrate-vm", Timed, false;
+    MigrateVm = "migrate-vm", Timed, Within, needs: Vms, lasts: Range::secs(5, 30);
     /// A person suspends a VM, and resumes it after `lasts`.
-    SuspendVm = "suspend-vm", Timed, false;
+    SuspendVm = "suspend-vm", Timed, Within, needs: Vms, lasts: Range::secs(5, 200);
     /// The messages between the manager and a host wait for `lasts`, and then arrive in order.
-    DelayMessages = "delay-messages", Timed, false;
+    DelayMessages = "delay-messages", Timed, Within, needs: Vms, lasts: Range::secs(5, 200);
     /// For `lasts`, the manager's orders reach a host, and nothing comes back.
-    LoseAnswers = "lose-answers", Timed, false;
+    LoseAnswers = "lose-answers", Timed, Within, needs: Vms, lasts: Range::secs(5, 200);
     /// For `lasts`, each order of the manager reaches a host a second time, up to a minute later.
-    RepeatOrders = "repeat-orders", Timed, false;
+    RepeatOrders = "repeat-orders", Timed, Within, needs: Vms, lasts: Range::secs(5, 200);
     /// What a host reports to the manager at this moment arrives again after `lasts`.
-    RepeatReport = "repeat-report", Timed, false;
+    RepeatReport = "repeat-report", Timed, Within, needs: Vms, lasts: Range::secs(3_600, 3_600);
     /// A compare-and-write lands, but is never answered, so its host aborts it.
-    CawUnanswered = "caw-unanswered", Io, false;
+    CawUnanswered = "caw-unanswered", Io, Within, needs: Caw;
     /// A compare-and-write never reaches the disk, so its host aborts it.
-    CawLost = "caw-lost", Io, false;
+    CawLost = "caw-lost", Io, Within, needs: Caw;
     /// A compare-and-write times out, and its abort is lost. It reaches the disk up to 30 s later.
-    CawLandsLate = "caw-lands-late", Io, true;
+    CawLandsLate = "caw-lands-late", Io, Beyond, needs: Caw;
     /// A host loses power, and another host marks it dead while it is off. It boots after `lasts`.
-    Fence = "fence", Timed, false;
+    Fence = "fence", Timed, Within, lasts: Range::secs(20, 300);
     /// lvmlockd is killed. Its volumes stay active. It starts again after `lasts`, if its host still runs.
-    LvmlockdKill = "kill-lvmlockd", Timed, false;
+    LvmlockdKill = "kill-lvmlockd", Timed, Within, needs: Lvm, lasts: Range::secs(1, 120);
     /// lvmlockd does not run for `lasts`.
-    LvmlockdStall = "stall-lvmlockd", Timed, false;
+    LvmlockdStall = "stall-lvmlockd", Timed, Within, needs: Lvm, lasts: Range::secs(1, 200);
     /// lvmlockd, sanlock and wdmd are killed, and wdmd's marker is removed. After `lasts`, all three start again, and
     /// so do the volume groups, even if volumes are active.
-    ServicesReset = "reset-services", Timed, true;
+    ServicesReset = "reset-services", Timed, Beyond, needs: Lvm, lasts: Range::secs(1, 5);
     /// The disks forget their persistent reservations, as an array does at a power loss unless it keeps them. Every host
     /// can write again.
-    KeysForgotten = "forget-keys", Timed, true;
+    KeysForgotten = "forget-keys", Timed, Beyond, needs: Lvm;
 }
 
 /// Earlier names of faults and commands, with the current ones.
@@ -238,50 +267,44 @@ impl Fault {
         Fault::ALL.iter().copied().find(|fault| fault.id() == id)
     }
 
-    /// Returns whether the fault needs virtual machines. Such faults follow each other in [`Fault::ALL`].
+    /// Returns the name in scenarios, results and reports.
+    pub const fn id(self) -> &'static str {
+        ROWS[self.index()].id
+    }
+
+    /// Says what happens, in a sentence or two.
+    pub const fn words(self) -> &'static str {
+        ROWS[self.index()].words
+    }
+
+    pub const fn trigger(self) -> Trigger {
+        ROWS[self.index()].trigger
+    }
+
+    /// Returns whether the fault is beyond the fault model.
+    pub const fn beyond(self) -> bool {
+        matches!(ROWS[self.index()].scope, Scope::Beyond)
+    }
+
+    /// Returns whether the fault needs virtual machines.
     pub const fn is_about_vms(self) -> bool {
-        self.index() >= Fault::CutLink.index() && self.index() <= Fault::RepeatReport.index()
+        matches!(ROWS[self.index()].needs, Needs::Vms)
     }
 
     /// Returns whether the fault needs a volume group.
     pub const fn is_about_lvm(self) -> bool {
-        matches!(self, Fault::LvmlockdKill | Fault::LvmlockdStall | Fault::ServicesReset | Fault::KeysForgotten)
+        matches!(ROWS[self.index()].needs, Needs::Lvm)
     }
 
     /// Returns whether the fault happens only to a compare-and-write.
     pub const fn is_about_caw(self) -> bool {
-        matches!(self, Fault::CawUnanswered | Fault::CawLost | Fault::CawLandsLate)
+        matches!(ROWS[self.index()].needs, Needs::Caw)
     }
 
     /// Returns how long the fault lasts if the scenario does not state `lasts`, in microseconds. Zero for faults that
     /// have no duration.
     pub const fn usual_length(self) -> Range {
-        match self {
-            Fault::SlowIo => Range::millis(200, 9_000),
-            Fault::NearTimeout => Range::millis(0, 1_000),
-            Fault::LateWrite | Fault::LateAnswer => Range::secs(10, 200),
-            Fault::SplitRead => Range::millis(50, 5_000),
-            Fault::Torn | Fault::TornInside => Range::millis(1, 30_000),
-            Fault::CutOne | Fault::CutAll | Fault::PathFails | Fault::ReadsFail | Fault::WritesFail | Fault::Revoke => {
-                Range::secs(5, 200)
-            }
-            Fault::PowerLoss | Fault::Reinstall | Fault::Fence => Range::secs(20, 300),
-            Fault::DaemonKill | Fault::Shutdown | Fault::Used => Range::secs(1, 120),
-            Fault::LvmlockdKill => Range::secs(1, 120),
-            Fault::ServicesReset => Range::secs(1, 5),
-            Fault::ProcessStop | Fault::LvmlockdStall => Range::secs(1, 200),
-            Fault::TaskStall | Fault::DaemonStall | Fault::WdmdStall => Range::secs(1, 180),
-            Fault::HostPause | Fault::ClockStop | Fault::ClockJump => Range::secs(1, 200),
-            Fault::GhostLands => Range::secs(0, 200),
-            Fault::HangUp => Range::secs(1, 200),
-            Fault::CutLink => Range::secs(5, 400),
-            Fault::SlowDeath => Range::secs(1, 120),
-            Fault::MigrateVm => Range::secs(5, 30),
-            Fault::SuspendVm | Fault::DelayMessages | Fault::LoseAnswers | Fault::RepeatOrders => Range::secs(5, 200),
-            Fault::RepeatReport => Range::secs(3_600, 3_600),
-            Fault::Rollback => Range::secs(1, 120),
-            _ => Range::exactly(0),
-        }
+        ROWS[self.index()].lasts
     }
 
     /// Returns the default rate. For a timed fault, the microseconds between two occurrences. For any other fault, the

@@ -211,7 +211,31 @@ pub(crate) fn inject_into(cx: &mut Simulation<'_>, fault: Fault, host: Host, las
         Fault::LvmlockdStall => lvm::services::stall_lvmlockd(cx, host, lasts),
         Fault::ServicesReset => lvm::services::reset(cx, host, lasts),
         Fault::KeysForgotten => selected_disks(cx, None).try_for_each(|disk| cx.act(Action::ForgetKeys { disk })),
-        _ => unreachable!("only timed faults strike by the clock"),
+        // No wildcard, so that a timed fault without an arm does not compile.
+        Fault::SlowIo
+        | Fault::NearTimeout
+        | Fault::LateWrite
+        | Fault::LateAnswer
+        | Fault::IoError
+        | Fault::LostAnswer
+        | Fault::ShortIo
+        | Fault::SplitRead
+        | Fault::Torn
+        | Fault::GhostLands
+        | Fault::HangUp
+        | Fault::ExitMidRequest
+        | Fault::ExitHolding
+        | Fault::IgnoreTerm
+        | Fault::SlowDeath
+        | Fault::StaleRead
+        | Fault::Rot
+        | Fault::Misdirect
+        | Fault::TornInside
+        | Fault::Garbage
+        | Fault::TornNeighbours
+        | Fault::CawUnanswered
+        | Fault::CawLost
+        | Fault::CawLandsLate => unreachable!("only timed faults strike by the clock"),
     }
 }
 
