@@ -224,6 +224,65 @@ pub enum Action {
     RestartWdmd { host: Host },
 }
 
+impl Action {
+    /// Whether a person would give this action as a cause, such as a lost storage, a killed daemon or a false report to
+    /// the manager. Routine, requests and repairs are no faults, and neither are the single steps of an I/O.
+    #[doc(hidden)]
+    pub fn is_fault(&self) -> bool {
+        match self {
+            Action::SetPath { state, .. } => *state != PathState::Open,
+            Action::Manager { learns, .. } => !matches!(learns, HostReport::Reachable | HostReport::Elected),
+            Action::PowerLoss { .. }
+            | Action::KillDaemon { .. }
+            | Action::KillWdmd { .. }
+            | Action::Stall { .. }
+            | Action::StopClock { .. }
+            | Action::JumpClock { .. }
+            | Action::SetDrift { .. }
+            | Action::StepWallClock { .. }
+            | Action::Revoke { .. }
+            | Action::LoseAbort { .. }
+            | Action::SplitOff { .. }
+            | Action::Rollback { .. }
+            | Action::Edit { .. }
+            | Action::ForgetKeys { .. }
+            | Action::RestartWdmd { .. }
+            | Action::HangUp { .. }
+            | Action::Garble { .. }
+            | Action::LeaveChild { .. } => true,
+            Action::Wake { .. }
+            | Action::Sample { .. }
+            | Action::Land { .. }
+            | Action::Complete { .. }
+            | Action::Vanish { .. }
+            | Action::Ask { .. }
+            | Action::Spawn { .. }
+            | Action::Exit { .. }
+            | Action::Belief { .. }
+            | Action::Hosted { .. }
+            | Action::Pool { .. }
+            | Action::RunCpus { .. }
+            | Action::ReceiveMemory { .. }
+            | Action::StopCpus { .. }
+            | Action::GuestWrite { .. }
+            | Action::GuestLands { .. }
+            | Action::GuestDone { .. }
+            | Action::GuestFails { .. }
+            | Action::GuestLost { .. }
+            | Action::PowerOn { .. }
+            | Action::Rename { .. }
+            | Action::Upgrade { .. }
+            | Action::StartDaemon { .. }
+            | Action::Resume { .. }
+            | Action::Test { .. }
+            | Action::Fire { .. }
+            | Action::Register { .. }
+            | Action::Snapshot { .. }
+            | Action::Lvm { .. } => false,
+        }
+    }
+}
+
 /// The parts of a host that can stall.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Part {

@@ -294,7 +294,18 @@ impl<'a> Narrator<'a> {
                 Fact::new(Kind::Manager, format!("{:#} began to bring up the hosted engine", who()))
             }
             Action::Manager { learns, .. } => manager_fact(*learns, &who()),
-            _ => return None,
+            // These faults give no fact as actions. Most of them cause an event that gives one.
+            Action::PowerLoss { .. }
+            | Action::Stall { .. }
+            | Action::SetPath { .. }
+            | Action::HangUp { .. }
+            | Action::RestartWdmd { .. }
+            | Action::StepWallClock { .. }
+            | Action::ForgetKeys { .. } => return None,
+            _ => {
+                debug_assert!(!action.is_fault(), "the account has no words for {action:?}");
+                return None;
+            }
         })
     }
 

@@ -260,7 +260,16 @@ impl Story {
                 self.add_note(at, None, None, weight::FAULT, None, text);
                 return;
             }
-            _ => return,
+            // These faults get no note as actions. Most of them cause an event that gets one.
+            Action::PowerLoss { .. }
+            | Action::Stall { .. }
+            | Action::SetPath { .. }
+            | Action::Revoke { .. }
+            | Action::RestartWdmd { .. }
+            | Action::StepWallClock { .. }
+            | Action::LoseAbort { .. }
+            | Action::LeaveChild { .. } => return,
+            _ => return debug_assert!(!action.is_fault(), "the summary has no words for {action:?}"),
         };
         self.note_routine(host);
         let text = format!("{}{what}", self.label(host));

@@ -1,10 +1,8 @@
-//! Recognises the *named faults* among the actions of a run: those that a person would give as a cause, such as a lost
-//! storage, a killed daemon or a false report to the manager. The single steps of an I/O are not among them.
+//! The *named faults* of a run: the actions that [`Action::is_fault`] accepts, in a form that can be compared.
 
 use model::Action;
 use model::action::HostReport;
 use model::setup::Host;
-use sim_disk::PathState;
 use std::mem::{Discriminant, discriminant};
 
 /// A named fault, without its time and its numbers.
@@ -20,31 +18,7 @@ pub(crate) struct NamedFault {
 impl NamedFault {
     /// Returns the fault that an action injects. `None` for routine, requests and repairs.
     pub(crate) fn of(action: &Action) -> Option<NamedFault> {
-        let report = match *action {
-            Action::SetPath { state: PathState::Open, .. }
-            | Action::Manager { learns: HostReport::Reachable | HostReport::Elected, .. } => return None,
-            Action::Manager { learns, .. } => Some(learns),
-            Action::PowerLoss { .. }
-            | Action::KillDaemon { .. }
-            | Action::KillWdmd { .. }
-            | Action::Stall { .. }
-            | Action::StopClock { .. }
-            | Action::JumpClock { .. }
-            | Action::SetDrift { .. }
-            | Action::StepWallClock { .. }
-            | Action::SetPath { .. }
-            | Action::Revoke { .. }
-            | Action::LoseAbort { .. }
-            | Action::SplitOff { .. }
-            | Action::Rollback { .. }
-            | Action::Edit { .. }
-            | Action::ForgetKeys { .. }
-            | Action::RestartWdmd { .. }
-            | Action::HangUp { .. }
-            | Action::Garble { .. }
-            | Action::LeaveChild { .. } => None,
-            _ => return None,
-        };
-        Some(NamedFault { host: action.host(), action: discriminant(action), report })
+        let report = if let Action::Manager { learns, .. } = *action { Some(learns) } else { None };
+        action.is_fault().then(|| NamedFault { host: action.host(), action: discriminant(action), report })
     }
 }
