@@ -70,6 +70,8 @@ mod tests;
 pub use counts::Counts;
 pub use facts::Facts;
 pub use property::Property;
+#[doc(hidden)]
+pub use property::Rule;
 pub use symptom::Symptom;
 pub use violation::{Subject, Violation};
 pub use volumes::Volumes;

@@ -21,9 +21,7 @@ use text::number::length;
 /// Whether a violation of this property is a state with an end, and not a single event. With shared LVM, writes of
 /// two hosts may follow any violation but a blocked lock.
 pub(super) fn lasts(property: Property, setup: &Setup) -> bool {
-    use Property::{Deadline, Exclusion, Image, OneCopy, Up};
-    matches!(property, Exclusion | Deadline | OneCopy | Image | Up)
-        || !setup.lvm.is_empty() && property != Property::Progress
+    rule(property).lasts || !setup.lvm.is_empty() && property != Property::Progress
 }
 
 /// Returns the finding of a run that ended because an assertion failed at `at`. `what` is its message.
@@ -99,7 +97,7 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord, violation: &Violation
 
     // Complete the lead.
     let Draft { mut finding, first, moment, restated, end, lead, .. } = draft;
-    finding.lead.push(format!("{lead} {}", rule.harm));
+    finding.lead.push(format!("{lead} {}", rule.harm()));
     if let (Property::Up, Some(Subject::Machine(vm))) = (violation.property, finding.subject) {
         finding.lead.extend(case.explain_window(usize::from(vm.0)));
     }

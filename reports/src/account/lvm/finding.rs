@@ -164,7 +164,7 @@ impl Writer<'_> {
             1 => format!("A write of {old_host} reached it at {}.", self.time(write.at)),
             _ => format!("{} writes of {old_host} reached it, the first at {}.", grouped(count), self.time(write.at)),
         };
-        let mut lead = vec![format!("{both} {writes} {}", rule(property).harm)];
+        let mut lead = vec![format!("{both} {writes} {}", rule(property).harm())];
         self.finding.overlap = overlaps.then_some((since, ended.to.min(self.record.end)));
         let end = self.closing(ended).filter(|_| overlaps);
         lead.extend(self.finding.overlap.and_then(|_| self.end_sentence(since, ended, end.as_ref())));
@@ -224,7 +224,7 @@ impl Writer<'_> {
         let is_volume = self.names.0.lvm.lock(lock).kind == LockKind::Volume;
         let property = if is_volume { Property::ActiveVolume } else { Property::GroupMetadata };
         let (old, new) = (self.names.host(write.host?), self.names.host(series.other.0));
-        let (time, it, harm) = (self.time(write.at), self.names.guarded(lock), rule(property).harm);
+        let (time, it, harm) = (self.time(write.at), self.names.guarded(lock), rule(property).harm());
         let text =
             format!("Worse followed ({property}): at {time}, {old} wrote to {it}, which {new} had taken over. {harm}");
         self.finding.lead.insert(1, text);
@@ -286,7 +286,7 @@ impl Writer<'_> {
             self.time(since),
             self.in_full(lock),
             format_args!("{:#}", self.names.host(last.host)),
-            rule(Property::Reactivation).harm
+            rule(Property::Reactivation).harm()
         );
         let failure = self.record.facts.iter().rfind(|fact| {
             matches!(fact.kind, Kind::CommandFailed(_)) && fact.subject == last.subject() && fact.at <= at
