@@ -3,8 +3,11 @@
 
 use crate::file::profile::ProfileName;
 use crate::file::random::{Range, Signed};
-use lease_core::format::{Geometry, LeaseFormat};
+use lease_core::format::{Geometry, LeaseFormat, Name};
 use model::setup::Device;
+
+/// The maximum length of a host name. sanlock writes so many bytes of it into a lease, followed by a zero.
+pub(crate) const HOST_NAME_MAX: usize = Name::LENGTH - 1;
 
 /// The configuration of a host.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -27,19 +27,13 @@ impl IncidentClock {
     pub(crate) fn read(table: &mut Reader<'_>, hosts: &[HostPlan]) -> Result<IncidentClock, BadScenario> {
         let labels = hosts.iter().map(|host| host.label.as_str()).collect::<Names<'_>>();
         let of = Host(table.named("of", &labels)?.map_or(0, |found| found.value as u8));
-        let nth = table.number("nth", Range { low: 1, high: 1_000_000 })?.map_or(1, |found| found.value);
+        let nth = table.number_or_default("nth")?;
         let time = table.text("time")?.map(|found| {
             let bad = || table.error(found.at, "time", "a time such as \"15:23:42\"", format!("{:?}", found.value));
             parse_time_of_day(&found.value).ok_or_else(bad)
         });
-        let lost = table.flag("lost", false)?;
-        Ok(IncidentClock {
-            lost,
-            of,
-            nth,
-            time: time.transpose()?,
-            day: table.name("day", 32)?.map(|found| found.value),
-        })
+        let lost = table.flag("lost")?;
+        Ok(IncidentClock { lost, of, nth, time: time.transpose()?, day: table.name("day")?.map(|found| found.value) })
     }
 }
 
@@ -57,7 +51,7 @@ impl LoggedOutage {
     /// Reads the tables `[[incident.outage]]` from the table `[incident]`.
     pub(crate) fn read_all(incident: &mut Reader<'_>) -> Result<Vec<LoggedOutage>, BadScenario> {
         incident.array("outage", |_, table| {
-            let (lasts, ended) = (table.durations("lasts")?, table.flag("ended", true)?);
+            let (lasts, ended) = (table.durations("lasts")?, table.flag("ended")?);
             let missing = || table.error(table.at(), "lasts", "a length such as \"123s..143s\"", "nothing");
             Ok(LoggedOutage { lasts: lasts.ok_or_else(missing)?.value, ended })
         })

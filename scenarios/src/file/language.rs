@@ -1,8 +1,8 @@
 //! The language of scenario files: each table, key, verb and word, with its kind of value, its default and its meaning.
 //!
 //! The reader of scenario files accepts only what is listed here, and docs/reference/scenario-format.md is generated
-//! from these rows. To add a key, add its row and read it. scenarios/tests/language.rs checks each row against the
-//! reader: the kind, the bounds, the words and the default.
+//! from these rows. To add a key, add its row and read it. The reader takes the bounds and the default from the row,
+//! unless they depend on other keys. scenarios/tests/language.rs checks that it reads each key as the row states.
 //!
 //! A *verb* is a value of `do` in an `[[event]]`. The faults have their rows in [`Fault`], and the timers of formulas in
 //! [`timers`]. All texts are Markdown.
@@ -17,8 +17,10 @@ macro_rules! rows {
 mod tables;
 mod verbs;
 
+use crate::file::durations::parse_duration;
 use crate::file::faults::Fault;
 pub use crate::file::formula::timers;
+use crate::file::random::Range;
 pub use tables::SECTIONS;
 pub use verbs::{Group, HostKey, Verb, verbs};
 
@@ -37,6 +39,45 @@ pub struct Row {
     pub missing: Missing,
     /// What the key means, in sentences.
     pub meaning: &'static str,
+}
+
+// A reader that asks a row for something that the row does not state has a bug, so these methods panic.
+impl Row {
+    /// Returns the lowest and the highest value of a number, of its magnitude if it has a sign, or of the length of a
+    /// name.
+    pub(crate) fn bounds(&self) -> Range {
+        match self.kind {
+            Kind::Number(low, high)
+            | Kind::NumberOrRange(low, high)
+            | Kind::NumberOrUnlimited(low, high)
+            | Kind::Seconds(low, high)
+            | Kind::SecondsOrRange(low, high) => Range { low, high },
+            Kind::Signed(most) => Range { low: 0, high: most },
+            Kind::Name(most) => Range { low: 1, high: most as u64 },
+            _ => panic!("the row of {} states no bounds", self.key),
+        }
+    }
+
+    /// Returns the default, without quotation marks. If it follows from other keys, it assumes their defaults.
+    pub(crate) fn default_text(&self) -> &'static str {
+        match self.missing {
+            Missing::Is(value) | Missing::Follows(_, value) => value.trim_matches('"'),
+            Missing::Required | Missing::Means(_) => panic!("the row of {} states no default", self.key),
+        }
+    }
+
+    pub(crate) fn default_flag(&self) -> bool {
+        self.default_text().parse().expect("the default of a flag is true or false")
+    }
+
+    pub(crate) fn default_number(&self) -> u64 {
+        self.default_text().parse().expect("the default of a number is a number")
+    }
+
+    /// In microseconds.
+    pub(crate) fn default_durations(&self) -> Range {
+        parse_duration(self.default_text()).expect("the default of a duration is a duration")
+    }
 }
 
 /// The kind of a value. Two numbers are its lowest and its highest value within the fault model.
@@ -133,9 +174,10 @@ pub fn keys() -> Vec<Key> {
     keys
 }
 
-/// Returns the row of a key in the table with this path, or else in the verb of an event.
-pub(crate) fn row(table: &str, verb: Option<&Verb>, key: &str) -> Option<&'static Row> {
+/// Returns the row of a key in the table with this path, or else in the verb of an event. Panics if there is none.
+pub(crate) fn row(table: &str, verb: Option<&Verb>, key: &str) -> &'static Row {
     let of_table = SECTIONS.iter().filter(|section| section.tables.contains(&table)).flat_map(|section| section.rows);
     let of_verb = verb.into_iter().flat_map(|verb| verb.rows().chain(verb.tolerated()));
-    of_table.chain(of_verb).find(|row| row.key == key)
+    let row = of_table.chain(of_verb).find(|row| row.key == key);
+    row.unwrap_or_else(|| panic!("[{table}] {key} has no row in scenarios/src/file/language/"))
 }

@@ -12,6 +12,8 @@ use model::lvm::LvmVerb;
 pub(crate) const GROUPS_MAX: usize = 16;
 /// The maximum number of volumes in all groups together.
 pub(crate) const VOLUMES_MAX: usize = 900;
+/// What LVM puts before the name of a group to name its lockspace.
+pub(crate) const LOCKSPACE_PREFIX: &str = "lvm_";
 
 /// The volume groups of a scenario, and their volumes. Empty if it has none.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

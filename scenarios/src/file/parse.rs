@@ -77,8 +77,6 @@ use std::path::Path;
 
 type Read<T> = Result<T, BadScenario>;
 
-/// The bounds of a number that may have any value.
-const ANY: Range = Range { low: 0, high: u64::MAX };
 /// EIO: the error of all I/O on a failing path.
 const EIO: u16 = 5;
 
@@ -321,7 +319,7 @@ struct ExpectTable {
 /// Reads the table `[expect]`. `has_check` and `has_vms`: whether the file has `[check]`, and virtual machines.
 fn read_expect_table(table: &mut Reader<'_>, has_check: bool, has_vms: bool) -> Read<ExpectTable> {
     Ok(ExpectTable {
-        beyond: table.flag("beyond", false)?,
+        beyond: table.flag("beyond")?,
         bugs: read_bugs(table)?,
         sanlock: read_expectation(table, "sanlock_3_8_5", has_check)?,
         sanlock_5_1: {
@@ -340,8 +338,8 @@ fn read_expect_table(table: &mut Reader<'_>, has_check: bool, has_vms: bool) -> 
 /// lease must be granted again.
 fn read_run(table: &mut Reader<'_>, no_healing: Option<&str>) -> Read<RunPlan> {
     Ok(RunPlan {
-        duration: table.durations("duration")?.map_or(Range::secs(300, 900), |found| found.value),
-        heal: match (table.flag("heal", no_healing.is_none())?, no_healing) {
+        duration: table.durations_or_default("duration")?,
+        heal: match (table.flag_or("heal", no_healing.is_none())?, no_healing) {
             (true, Some(what)) => return Err(table.error(table.at(), "heal", format!("false beside {what}"), "true")),
             (heal, _) => heal,
         },
@@ -401,7 +399,7 @@ fn read_expectation(table: &mut Reader<'_>, key: &'static str, has_check: bool) 
 fn read_witnesses(table: &mut Reader<'_>) -> Read<Vec<Witness>> {
     let mut witnesses = Vec::new();
     for property in Property::ALL {
-        if let Some(seed) = table.number(property.id(), ANY)? {
+        if let Some(seed) = table.number_within(property.id(), Range::new(0, language::OPEN))? {
             witnesses.push(Witness { property: *property, seed: Some(seed.value) });
         }
     }
@@ -412,41 +410,42 @@ fn read_witnesses(table: &mut Reader<'_>) -> Read<Vec<Witness>> {
 /// volume groups (`has_lvm`) rule out client processes.
 fn read_workload(table: &mut Reader<'_>, has_vms: bool, has_lvm: bool) -> Read<Workload> {
     let styles = [("contend", Style::Contend), ("failover", Style::Failover), ("own", Style::Own)];
-    let mut duration =
-        |key, usual: Range| -> Read<Range> { Ok(table.durations(key)?.map_or(usual, |found| found.value)) };
     Ok(Workload {
-        hold: duration("hold", Range::secs(0, 30))?,
-        idle: duration("idle", Range::secs(0, 10))?,
-        retry: duration("retry", Range::millis(500, 5_000))?,
-        respawn: duration("respawn", Range::millis(100, 10_000))?,
-        term_exit: duration("term_exit", Range::millis(10, 10_000))?,
-        kill_exit: duration("kill_exit", Range::millis(1, 1_000))?,
-        orphan_exit: duration("orphan_exit", Range::secs(0, 300))?,
-        rejoin: duration("rejoin", Range::millis(100, 10_000))?,
-        reboot: duration("reboot", Range::secs(20, 120))?,
-        inquire: duration("inquire", if has_lvm { Range::exactly(0) } else { Range::secs(20, 60) })?,
-        index: duration("index", Range::exactly(0))?,
-        processes: match table.range_of_numbers("processes", Range::new(0, 16))? {
+        hold: table.durations_or_default("hold")?,
+        idle: table.durations_or_default("idle")?,
+        retry: table.durations_or_default("retry")?,
+        respawn: table.durations_or_default("respawn")?,
+        term_exit: table.durations_or_default("term_exit")?,
+        kill_exit: table.durations_or_default("kill_exit")?,
+        orphan_exit: table.durations_or_default("orphan_exit")?,
+        rejoin: table.durations_or_default("rejoin")?,
+        reboot: table.durations_or_default("reboot")?,
+        inquire: match has_lvm {
+            true => table.durations("inquire")?.map_or(Range::exactly(0), |found| found.value),
+            false => table.durations_or_default("inquire")?,
+        },
+        index: table.durations_or_default("index")?,
+        processes: match table.range_of_numbers("processes")? {
             Some(found) if (has_vms || has_lvm) && found.value.high > 0 => {
                 let expected = if has_vms { "0 beside [[vm]]" } else { "0 beside [[volume_group]]" };
                 return Err(table.error(found.at, "processes", expected, found.value.high));
             }
             Some(found) => found.value,
-            None => Range::exactly(if has_vms || has_lvm { 0 } else { 2 }),
+            None => Range::exactly(if has_vms || has_lvm { 0 } else { table.row("processes").default_number() }),
         },
-        style: table.word("style", &styles)?.map_or(Style::Contend, |found| found.value),
+        style: table.word_or_default("style", &styles)?,
         // In all keys `.._one_in`, 0 means never.
-        zero_hold_one_in: table.number("zero_hold_one_in", ANY)?.map_or(8, |found| found.value),
-        shared_one_in: table.number("shared_one_in", ANY)?.map_or(0, |found| found.value),
-        convert_one_in: table.number("convert_one_in", ANY)?.map_or(0, |found| found.value),
-        value_one_in: table.number("value_one_in", ANY)?.map_or(0, |found| found.value),
-        persistent_one_in: table.number("persistent_one_in", ANY)?.map_or(0, |found| found.value),
-        nowait_one_in: table.number("nowait_one_in", ANY)?.map_or(0, |found| found.value),
-        version_one_in: table.number("version_one_in", ANY)?.map_or(0, |found| found.value),
-        request_one_in: table.number("request_one_in", ANY)?.map_or(0, |found| found.value),
-        event_one_in: table.number("event_one_in", ANY)?.map_or(0, |found| found.value),
-        killpath_one_in: table.number("killpath_one_in", ANY)?.map_or(0, |found| found.value),
-        restrict_one_in: table.number("restrict_one_in", ANY)?.map_or(0, |found| found.value),
+        zero_hold_one_in: table.number_or_default("zero_hold_one_in")?,
+        shared_one_in: table.number_or_default("shared_one_in")?,
+        convert_one_in: table.number_or_default("convert_one_in")?,
+        value_one_in: table.number_or_default("value_one_in")?,
+        persistent_one_in: table.number_or_default("persistent_one_in")?,
+        nowait_one_in: table.number_or_default("nowait_one_in")?,
+        version_one_in: table.number_or_default("version_one_in")?,
+        request_one_in: table.number_or_default("request_one_in")?,
+        event_one_in: table.number_or_default("event_one_in")?,
+        killpath_one_in: table.number_or_default("killpath_one_in")?,
+        restrict_one_in: table.number_or_default("restrict_one_in")?,
     })
 }
 
@@ -461,9 +460,9 @@ fn read_faults(
     has_vms: bool,
     lvm: &LvmPlan,
 ) -> Read<ReadFaults> {
-    let latency = table.durations("latency")?.map_or(Range::new(200, 20_000), |found| found.value);
+    let latency = table.durations_or_default("latency")?;
     let mixes = [("uniform", Mix::Uniform), ("swarm", Mix::Swarm), ("turns", Mix::Turns)];
-    let mix = table.word("mix", &mixes)?.map_or(Mix::Turns, |found| found.value);
+    let mix = table.word_or_default("mix", &mixes)?;
     let mut faults = PerFault::all(None);
     let labels = hosts.iter().map(|host| host.label.as_str()).collect::<Names<'_>>();
     // Each remaining key must be the table of a fault that this scenario may have.
@@ -498,7 +497,7 @@ fn read_faults(
 fn read_fault_wish(table: &mut Reader<'_>, fault: Fault, labels: &Names<'_>) -> Read<FaultWish> {
     let rate = match fault.trigger() {
         Trigger::Timed => table.durations("every")?,
-        Trigger::Io | Trigger::Ghost | Trigger::Client => table.range_of_numbers("one_in", Range::new(1, u64::MAX))?,
+        Trigger::Io | Trigger::Ghost | Trigger::Client => table.range_of_numbers("one_in")?,
     };
     // Only `every` can be zero here, because the bounds of `one_in` begin at 1.
     if let Some(Located { value: Range { low: 0, .. }, at }) = rate {
@@ -531,7 +530,7 @@ fn read_fault_wish(table: &mut Reader<'_>, fault: Fault, labels: &Names<'_>) -> 
 fn read_limits(table: &mut Reader<'_>) -> Read<Vec<(Budget, u32)>> {
     let mut limits = Vec::new();
     for budget in Budget::ALL {
-        if let Some(found) = table.number(budget.name(), Range::new(0, u64::from(u32::MAX)))? {
+        if let Some(found) = table.number(budget.name())? {
             limits.push((budget, found.value as u32));
         }
     }

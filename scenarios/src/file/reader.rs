@@ -4,14 +4,15 @@
 //! The caller reads each table key by key. All keys that are left at the end are unknown keys. An error contains text
 //! of the TOML library only if the mistake is in TOML's own syntax. [`crate::file::durations`] reads durations.
 //!
-//! Only a key with a row in [`language`] can be read. To ask for another key is a bug, and panics.
+//! Only a key with a row in [`language`] can be read. To ask for another key is a bug, and panics. The row has the
+//! bounds and the default of the key. Only bounds that depend on other keys are passed, to a method `.._within`.
 //!
 //! A method that *reads* a key removes it from the unread keys. If such a method returns an `Option`, `None` means that
 //! the key is missing. `at` is always a byte offset in the file. A *remark* is a warning about a line that is valid.
 
 use crate::file::durations::{DURATION, DurationError, parse_duration};
 use crate::file::faults::current_name;
-use crate::file::language::{self, Kind, Verb};
+use crate::file::language::{self, Kind, Row, Verb};
 use crate::file::nearest::nearest;
 use crate::file::random::{Range, Signed};
 use std::cell::RefCell;
@@ -105,6 +106,8 @@ pub(crate) struct Reader<'a> {
 type Read<T> = Result<T, BadScenario>;
 
 const SECOND: u64 = 1_000_000;
+/// How much the rate of a clock may be wrong beyond the fault model, in parts per million.
+const PPM_MAX_BEYOND: i32 = 500_000;
 /// Errors do not list more words than this, because a longer list would hide the suggestion.
 const MANY: usize = 12;
 
@@ -254,16 +257,15 @@ impl<'a> Reader<'a> {
         self.rest.get(key).map(|(_, value)| value.span().start)
     }
 
-    /// Returns the row of a key. `None`: the keys of this table have no rows. Panics if only this key has none.
-    fn row(&self, key: &str) -> Option<&'static language::Row> {
-        let row = language::row(self.path?, self.verb, key);
-        Some(row.unwrap_or_else(|| panic!("{} {key} has no row in scenarios/src/file/language/", self.title)))
+    /// Returns the row of a key. Panics if it has none.
+    pub(crate) fn row(&self, key: &str) -> &'static Row {
+        language::row(self.path.expect("the keys of this table have rows"), self.verb, key)
     }
 
     /// Removes a key from the unread ones, and returns its span and value. `None`: the table does not have it. Notes
     /// the key as known in both cases, for the error about unknown keys.
     fn take(&mut self, key: &'static str) -> Option<(ops::Range<usize>, Spanned<DeValue<'a>>)> {
-        self.asked.push(self.row(key).map_or(key, |row| row.key));
+        self.asked.push(self.path.map_or(key, |_| self.row(key).key));
         self.rest.remove(key)
     }
 
@@ -289,8 +291,8 @@ impl<'a> Reader<'a> {
             "" => format!("[{key}]"),
             outer => format!("[{outer}.{key}]"),
         };
-        let path = match self.row(key).map(|row| row.kind) {
-            Some(Kind::Table(path)) => Some(path),
+        let path = match self.row(key).kind {
+            Kind::Table(path) => Some(path),
             _ => None,
         };
         Ok(Reader::new(self.source, title, path, at, table))
@@ -331,7 +333,7 @@ impl<'a> Reader<'a> {
         key: &'static str,
         mut read: impl FnMut(usize, &mut Reader<'a>) -> Read<T>,
     ) -> Read<Vec<T>> {
-        let Some(Kind::Tables(path, most)) = self.row(key).map(|row| row.kind) else {
+        let Kind::Tables(path, most) = self.row(key).kind else {
             panic!("the row of {key} is not one of an array of tables");
         };
         let Some((span, value)) = self.take(key) else { return Ok(Vec::new()) };
@@ -372,9 +374,15 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads a name of 1 to `most` bytes. The name must not contain a zero byte, which ends a name on disk.
-    pub(crate) fn name(&mut self, key: &'static str, most: usize) -> Read<Option<Located<String>>> {
+    fn text_or_default(&mut self, key: &'static str) -> Read<Located<String>> {
+        let found = self.text(key)?;
+        Ok(found.unwrap_or_else(|| Located { value: self.row(key).default_text().to_owned(), at: self.at }))
+    }
+
+    /// Reads a name. It must not contain a zero byte, which ends a name on disk.
+    pub(crate) fn name(&mut self, key: &'static str) -> Read<Option<Located<String>>> {
         let Some(found) = self.text(key)? else { return Ok(None) };
+        let most = self.row(key).bounds().high as usize;
         let mistake = match found.value.len() {
             _ if found.value.contains('\0') => "a zero byte in it".to_owned(),
             length if (1..=most).contains(&length) => return Ok(Some(found)),
@@ -388,6 +396,11 @@ impl<'a> Reader<'a> {
         let Some(found) = self.text(key)? else { return Ok(None) };
         let index = self.index_of(key, &found, &mut words.iter().map(|(word, _)| *word))?;
         Ok(Some(Located { value: words[index].1.clone(), at: found.at }))
+    }
+
+    pub(crate) fn word_or_default<T: Clone>(&mut self, key: &'static str, words: &[(&str, T)]) -> Read<T> {
+        let found = self.text_or_default(key)?;
+        Ok(words[self.index_of(key, &found, &mut words.iter().map(|(word, _)| *word))?].1.clone())
     }
 
     /// Returns the position of a word among `words`, or an error that lists them.
@@ -464,8 +477,13 @@ impl<'a> Reader<'a> {
         Ok(Some(texts))
     }
 
-    /// Reads true or false. If the key is missing, returns `otherwise`.
-    pub(crate) fn flag(&mut self, key: &'static str, otherwise: bool) -> Read<bool> {
+    /// Reads true or false. If the key is missing, returns its default.
+    pub(crate) fn flag(&mut self, key: &'static str) -> Read<bool> {
+        self.flag_or(key, self.row(key).default_flag())
+    }
+
+    /// Reads a flag whose default depends on other keys.
+    pub(crate) fn flag_or(&mut self, key: &'static str, otherwise: bool) -> Read<bool> {
         let Some((_, value)) = self.take(key) else { return Ok(otherwise) };
         match value.get_ref() {
             DeValue::Boolean(yes) => Ok(*yes),
@@ -480,8 +498,12 @@ impl<'a> Reader<'a> {
         entries.map(|(key, (span, value))| (Located { value: key, at: span.start }, value)).collect()
     }
 
-    /// Reads a whole number within `bounds`, or a range of such numbers.
-    pub(crate) fn range_of_numbers(&mut self, key: &'static str, bounds: Range) -> Read<Option<Located<Range>>> {
+    /// Reads a whole number, or a range of such numbers.
+    pub(crate) fn range_of_numbers(&mut self, key: &'static str) -> Read<Option<Located<Range>>> {
+        self.range_within(key, self.row(key).bounds())
+    }
+
+    pub(crate) fn range_within(&mut self, key: &'static str, bounds: Range) -> Read<Option<Located<Range>>> {
         // `true`: an error mentions that a range is allowed.
         self.take(key).map(|(_, value)| self.parse_numbers(key, &value, bounds, true)).transpose()
     }
@@ -529,8 +551,16 @@ impl<'a> Reader<'a> {
         Ok(Located { value: range, at })
     }
 
-    /// Reads a single whole number within `bounds`.
-    pub(crate) fn number(&mut self, key: &'static str, bounds: Range) -> Read<Option<Located<u64>>> {
+    /// Reads a single whole number.
+    pub(crate) fn number(&mut self, key: &'static str) -> Read<Option<Located<u64>>> {
+        self.number_within(key, self.row(key).bounds())
+    }
+
+    pub(crate) fn number_or_default(&mut self, key: &'static str) -> Read<u64> {
+        Ok(self.number(key)?.map_or_else(|| self.row(key).default_number(), |found| found.value))
+    }
+
+    pub(crate) fn number_within(&mut self, key: &'static str, bounds: Range) -> Read<Option<Located<u64>>> {
         self.take(key).map(|(_, value)| self.number_of(key, &value, bounds)).transpose()
     }
 
@@ -564,22 +594,21 @@ impl<'a> Reader<'a> {
         Err(self.error(found.at, key, "one whole number", range))
     }
 
-    /// Reads a single whole number within `bounds`, or `"unlimited"`. The outer `None` means that the key is missing,
-    /// and the inner one stands for `"unlimited"`.
-    pub(crate) fn number_or_unlimited(
-        &mut self,
-        key: &'static str,
-        bounds: Range,
-    ) -> Read<Option<Located<Option<u64>>>> {
-        let Some((_, value)) = self.take(key) else { return Ok(None) };
+    /// Reads a single whole number, or `"unlimited"`, for which it returns `None`. If the key is missing, returns its
+    /// default.
+    pub(crate) fn number_or_unlimited(&mut self, key: &'static str) -> Read<Option<u64>> {
+        let (row, bounds) = (self.row(key), self.row(key).bounds());
+        let Some((_, value)) = self.take(key) else {
+            return Ok((row.default_text() != "unlimited").then(|| row.default_number()));
+        };
         let at = value.span().start;
         let number = match value.get_ref() {
-            DeValue::String(text) if text == "unlimited" => return Ok(Some(Located { value: None, at })),
+            DeValue::String(text) if text == "unlimited" => return Ok(None),
             DeValue::Integer(integer) => u64::from_str_radix(&integer.as_str().replace('_', ""), integer.radix()).ok(),
             _ => None,
         };
         match number.filter(|number| (bounds.low..=bounds.high).contains(number)) {
-            Some(number) => Ok(Some(Located { value: Some(number), at })),
+            Some(number) => Ok(Some(number)),
             None => {
                 let expected = format!("a whole number from {} to {} or \"unlimited\"", bounds.low, bounds.high);
                 Err(self.error(at, key, expected, describe_value(value.get_ref())))
@@ -587,9 +616,11 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads a whole number with a sign, or a range of such numbers such as `"-200..200"`, within `bounds`. `None`: the
-    /// key is missing.
-    pub(crate) fn signed(&mut self, key: &'static str, bounds: Signed) -> Read<Option<Located<Signed>>> {
+    /// Reads parts per million: a whole number with a sign, or a range of such numbers such as `"-200..200"`. `beyond`:
+    /// whether the scenario leaves the fault model.
+    pub(crate) fn ppm(&mut self, key: &'static str, beyond: bool) -> Read<Option<Located<Signed>>> {
+        let most = if beyond { PPM_MAX_BEYOND } else { self.row(key).bounds().high as i32 };
+        let bounds = Signed { low: -most, high: most };
         let Some((_, value)) = self.take(key) else { return Ok(None) };
         let at = value.span().start;
         let read = |text: &str| match text.split_once("..") {
@@ -613,17 +644,17 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a whole number of seconds within `bounds`, or a range of such numbers: `10`, `"10..20"` or `"10s"`.
-    pub(crate) fn seconds(&mut self, key: &'static str, bounds: Range) -> Read<Option<Located<Range>>> {
+    pub(crate) fn seconds_within(&mut self, key: &'static str, bounds: Range) -> Read<Option<Located<Range>>> {
         let Some((_, value)) = self.take(key) else { return Ok(None) };
         // `true`: an error mentions that a range is allowed.
         self.parse_seconds(key, &value, bounds, true).map(Some)
     }
 
-    /// Reads a single whole number of seconds within `bounds`.
-    pub(crate) fn second(&mut self, key: &'static str, bounds: Range) -> Read<Option<Located<u64>>> {
+    /// Reads a single whole number of seconds.
+    pub(crate) fn second(&mut self, key: &'static str) -> Read<Option<Located<u64>>> {
         let Some((_, value)) = self.take(key) else { return Ok(None) };
         // `false`: an error does not offer a range.
-        let found = self.parse_seconds(key, &value, bounds, false)?;
+        let found = self.parse_seconds(key, &value, self.row(key).bounds(), false)?;
         self.expect_single(key, found).map(Some)
     }
 
@@ -671,6 +702,10 @@ impl<'a> Reader<'a> {
             Err(DurationError::Unreadable) => DURATION.to_owned(),
         };
         Err(self.error(at, key, expected, found))
+    }
+
+    pub(crate) fn durations_or_default(&mut self, key: &'static str) -> Read<Range> {
+        Ok(self.durations(key)?.map_or_else(|| self.row(key).default_durations(), |found| found.value))
     }
 
     /// Ends the reading of the table. A key that was not read is unknown: returns an error that lists the known keys,

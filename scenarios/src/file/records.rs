@@ -53,27 +53,26 @@ impl RecordPlan {
         resources: &[ResourcePlan],
         names: &Names<'_>,
     ) -> Read<RecordPlan> {
-        let number = |table: &mut Reader<'_>, key, low, high, usual| -> Read<u64> {
-            Ok(table.number(key, Range::new(low, high))?.map_or(usual, |found| found.value))
-        };
         let (kind, geometry) = match table.named("resource", names)? {
             Some(found) => {
-                let kind = Kind::Leader { resource: found.value, is_shared: table.flag("shared", false)? };
+                let kind = Kind::Leader { resource: found.value, is_shared: table.flag("shared")? };
                 (kind, resources[found.value].geometry)
             }
             None => {
                 let spaces = lockspaces.iter().map(|space| space.name.as_str()).collect();
                 let lockspace = table.named("lockspace", &spaces)?.map_or(0, |found| found.value);
-                let name = table.name("name", Name::LENGTH - 1)?.map_or("earlier-host".to_owned(), |found| found.value);
-                let io_timeout = number(table, "io_timeout", 0, 255, 10)? as u16;
-                let event = number(table, "event", 0, u64::MAX, 0)?;
-                (Kind::Delta { lockspace, name: to_name(&name), io_timeout, event }, lockspaces[lockspace].geometry)
+                let name = table.name("name")?.map(|found| found.value);
+                let name = to_name(name.as_deref().unwrap_or(table.row("name").default_text()));
+                let io_timeout = table.number_or_default("io_timeout")? as u16;
+                let event = table.number_or_default("event")?;
+                (Kind::Delta { lockspace, name, io_timeout, event }, lockspaces[lockspace].geometry)
             }
         };
-        let id = HostId(number(table, "id", 1, geometry.max_hosts(), 0)?);
-        let generation = Generation(number(table, "generation", 1, 1 << 60, 1)?);
-        let stamp = Stamp(number(table, "stamp", 0, 1 << 60, 0)?);
-        let minor = number(table, "minor", 0, u16::MAX.into(), STATES_SIZE)?;
+        let id =
+            table.number_within("id", Range::new(1, geometry.max_hosts()))?.map_or(HostId::NONE, |it| HostId(it.value));
+        let generation = Generation(table.number_or_default("generation")?);
+        let stamp = Stamp(table.number_or_default("stamp")?);
+        let minor = table.number_or_default("minor")?;
 
         let may_lack_owner = matches!(kind, Kind::Leader { is_shared: false, .. }) && stamp.is_free();
         if id == HostId::NONE && !may_lack_owner {

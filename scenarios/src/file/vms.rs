@@ -25,15 +25,13 @@ use crate::file::cluster::HostPlan;
 use crate::file::durations::{DurationError, parse_duration};
 use crate::file::faults::Fault;
 use crate::file::formula::Formula;
+use crate::file::language;
 use crate::file::random::Range;
 use crate::file::reader::{BadScenario, Located, Names, Reader};
 use model::manager::{PowerManagement, Unanswered};
 use std::collections::BTreeSet;
 
 type Read<T> = Result<T, BadScenario>;
-
-/// The maximum length of the name of a machine, in bytes.
-const VM_NAME_MAX: usize = 47;
 
 /// A storage domain, which is one disk.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -56,7 +54,7 @@ pub enum StorageKind {
 }
 
 macro_rules! settings {
-    ($( $(#[$doc:meta])* $field:ident: $unit:ident $name:literal = $usual:literal; )*) => {
+    ($( $(#[$doc:meta])* $field:ident: $unit:ident $name:literal; )*) => {
         /// The settings of oVirt's manager that matter here, with the names of `engine-config`. Durations are in
         /// microseconds.
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -64,10 +62,7 @@ macro_rules! settings {
 
         /// Reads each setting from `[manager]`, and converts durations to microseconds.
         fn read_settings(table: &mut Reader<'_>) -> Read<Settings> {
-            let mut read = |name, usual| {
-                Ok(table.number(name, Range::new(1, 1_000_000))?.map_or(usual, |found| found.value))
-            };
-            Ok(Settings { $( $field: read($name, $usual)? * $unit, )* })
+            Ok(Settings { $( $field: table.number_or_default($name)? * $unit, )* })
         }
     };
 }
@@ -79,37 +74,37 @@ const MINUTES: u64 = 60 * SECONDS;
 
 settings! {
     /// The pause between two polls of a host.
-    poll: SECONDS "VdsRefreshRate" = 3;
+    poll: SECONDS "VdsRefreshRate";
     /// How long a poll waits if the host does not respond.
-    unheard: SECONDS "vdsConnectionTimeout" = 20;
+    unheard: SECONDS "vdsConnectionTimeout";
     /// How long a host may be silent. Each machine on the host adds half a second.
-    grace: SECONDS "TimeoutToResetVdsInSeconds" = 60;
+    grace: SECONDS "TimeoutToResetVdsInSeconds";
     /// How many polls may fail before the manager considers a host silent.
-    attempts: TIMES "VDSAttemptsToResetCount" = 2;
+    attempts: TIMES "VDSAttemptsToResetCount";
     /// After how many failed polls the manager starts the machines with a lease elsewhere. The poll that made the host
     /// silent is the first of them.
-    first_try: TIMES "NumberVdsRefreshesBeforeTryToStartUnknownVms" = 10;
+    first_try: TIMES "NumberVdsRefreshesBeforeTryToStartUnknownVms";
     /// How many hosts in a row the manager tries before it pauses.
-    hosts_in_a_row: TIMES "MaxRerunVmOnVdsCount" = 3;
+    hosts_in_a_row: TIMES "MaxRerunVmOnVdsCount";
     /// The pause after each of the first failed attempts to start a machine.
-    short_pause: SECONDS "RetryToRunAutoStartVmShortIntervalInSeconds" = 30;
+    short_pause: SECONDS "RetryToRunAutoStartVmShortIntervalInSeconds";
     /// From this attempt on, the pause is the long one.
-    short_tries: TIMES "NumOfTriesToRunFailedAutoStartVmInShortIntervals" = 10;
+    short_tries: TIMES "NumOfTriesToRunFailedAutoStartVmInShortIntervals";
     /// The pause after all later attempts.
-    long_pause: SECONDS "RetryToRunAutoStartVmLongIntervalInSeconds" = 1800;
+    long_pause: SECONDS "RetryToRunAutoStartVmLongIntervalInSeconds";
     /// How often the manager checks a machine that waits for those of higher priority.
-    round: SECONDS "AutoStartVmsRunnerIntervalInSeconds" = 1;
+    round: SECONDS "AutoStartVmsRunnerIntervalInSeconds";
     /// How long a machine waits for those of higher priority, in total.
-    blocked: SECONDS "MaxTimeAutoStartBlockedOnPriority" = 600;
+    blocked: SECONDS "MaxTimeAutoStartBlockedOnPriority";
     /// How long a host may be unable to read a storage domain that other hosts can read.
-    domain_failure: MINUTES "StorageDomainFailureTimeoutInMinutes" = 5;
+    domain_failure: MINUTES "StorageDomainFailureTimeoutInMinutes";
     /// How long after its own start the manager switches no host off.
-    quiet: SECONDS "DisableFenceAtStartupInSec" = 300;
+    quiet: SECONDS "DisableFenceAtStartupInSec";
     /// For how long after the manager has rebooted a host it does not consider that host silent.
-    reboot: SECONDS "ServerRebootTimeout" = 600;
+    reboot: SECONDS "ServerRebootTimeout";
     /// Power management does not switch off a host that has renewed its host id within this time, if the fencing policy
     /// says so.
-    renewed: SECONDS "HostStorageLeaseAliveCheckingInterval" = 90;
+    renewed: SECONDS "HostStorageLeaseAliveCheckingInterval";
 }
 
 /// The configuration of the manager.
@@ -259,22 +254,22 @@ impl VmCommand {
 /// Reads all `[[storage]]` tables, whose names must differ. Without any, there is one multipath storage, `SD1`.
 pub(crate) fn read_storages(reader: &mut Reader<'_>) -> Read<Vec<StoragePlan>> {
     let kinds = [("multipath", StorageKind::Multipath), ("nfs", StorageKind::Nfs), ("hard", StorageKind::Hard)];
+    let gives_up = language::row("storage", None, "fails_after").default_durations();
     let mut names = BTreeSet::new();
     let mut storages = reader.array("storage", |index, table| {
         let name = table.text("name")?.map_or_else(|| format!("SD{}", index + 1), |found| found.value);
         if !names.insert(name.clone()) {
             return Err(table.error(table.at(), "name", "a name of its own", format!("{name:?} again")));
         }
-        let kind = table.word("kind", &kinds)?.map_or(StorageKind::Multipath, |found| found.value);
+        let kind = table.word_or_default("kind", &kinds)?;
         let usual_gives_up = match kind {
             StorageKind::Nfs => Range::exactly(60_000_000),
-            StorageKind::Multipath | StorageKind::Hard => Range::secs(80, 90),
+            StorageKind::Multipath | StorageKind::Hard => gives_up,
         };
         let gives_up = table.durations("fails_after")?.map_or(usual_gives_up, |found| found.value);
         Ok(StoragePlan { name, kind, gives_up })
     })?;
     if storages.is_empty() {
-        let gives_up = Range::secs(80, 90);
         storages.push(StoragePlan { name: "SD1".to_owned(), kind: StorageKind::Multipath, gives_up });
     }
     Ok(storages)
@@ -291,19 +286,15 @@ pub(crate) fn read_manager(table: &mut Reader<'_>) -> Read<ManagerPlan> {
         [("none", PowerManagement::None), ("honest", PowerManagement::Honest), ("lies", PowerManagement::Lies)];
     let unanswered = [("unknown", Unanswered::Unknown), ("failed", Unanswered::Failed)];
     Ok(ManagerPlan {
-        power_management: table
-            .word("power_management", &power_management)?
-            .map_or(PowerManagement::None, |found| found.value),
-        takes: table.durations("takes")?.map_or(Range::secs(5, 30), |found| found.value),
+        power_management: table.word_or_default("power_management", &power_management)?,
+        takes: table.durations_or_default("takes")?,
         poll_fails: table.durations("poll_fails")?.map(|found| found.value),
-        skips_renewing: table.flag("skip_fencing_if_sd_active", false)?,
-        skips_if_broken: table
-            .number("hosts_with_broken_connectivity_threshold", Range::new(1, 100))?
-            .map(|found| found.value),
-        unanswered_start: table.word("unanswered_start", &unanswered)?.map_or(Unanswered::Unknown, |found| found.value),
+        skips_renewing: table.flag("skip_fencing_if_sd_active")?,
+        skips_if_broken: table.number("hosts_with_broken_connectivity_threshold")?.map(|found| found.value),
+        unanswered_start: table.word_or_default("unanswered_start", &unanswered)?,
         settings: read_settings(table)?,
-        detects_dumps: table.flag("kdump", false)?,
-        starts: table.flag("starts", true)?,
+        detects_dumps: table.flag("kdump")?,
+        starts: table.flag("starts")?,
     })
 }
 
@@ -321,24 +312,23 @@ pub(crate) fn read_vms(
     let mut names = BTreeSet::new();
     reader.array("vm", |index, table| {
         let at = table.at();
-        let name =
-            table.name("name", VM_NAME_MAX)?.unwrap_or_else(|| Located { value: format!("vm{}", index + 1), at });
+        let name = table.name("name")?.unwrap_or_else(|| Located { value: format!("vm{}", index + 1), at });
         if !names.insert(name.value.clone()) {
             return Err(table.error(name.at, "name", "a name of its own", format!("{:?} again", name.value)));
         }
         let lease = table.named("lease", leases)?.map(|found| found.value as u16);
-        let resume = table.word("resume", &resumes)?;
+        let resume = table.word_or_default("resume", &resumes)?;
         let (back, formula) = read_downtime(table, "restart_within")?;
         Ok(VmPlan {
             name: name.value,
             on: table.named("on", &labels)?.map_or(0, |found| found.value as u8),
             storage: read_storage_index(table, &storages)?.unwrap_or(0),
             lease,
-            priority: table.number("priority", Range::new(1, 100))?.map_or(1, |found| found.value as u8),
+            priority: table.number_or_default("priority")? as u8,
             back,
             formula,
-            is_external: table.flag("external", false)?,
-            resume: resume.map_or(Resume::Auto, |found| found.value),
+            is_external: table.flag("external")?,
+            resume,
         })
     })
 }
@@ -392,16 +382,16 @@ pub(crate) fn read_vm_command(
         "kill-agent" => VmCommand::KillAgent,
         "step-manager-clock" => {
             let by = table.durations("by")?.ok_or_else(|| table.error(table.at(), "by", "a duration", "nothing"))?;
-            VmCommand::StepManagerClock { by: by.value, back: table.flag("backwards", false)? }
+            VmCommand::StepManagerClock { by: by.value, back: table.flag("backwards")? }
         }
         "deactivate-domain" => {
             let lockspace = table.named("lockspace", lockspaces)?.map_or(0, |found| found.value as u8);
-            VmCommand::DeactivateDomain { lockspace, force: table.flag("force", false)? }
+            VmCommand::DeactivateDomain { lockspace, force: table.flag("force")? }
         }
         "migrate-vm" => {
             let vm = vm()?;
             let Some(to) = to else { return Err(table.error(table.at(), "to", "the other host", "nothing")) };
-            let (answer_lost, post_copy) = (table.flag("answer_lost", false)?, table.flag("post_copy", false)?);
+            let (answer_lost, post_copy) = (table.flag("answer_lost")?, table.flag("post_copy")?);
             VmCommand::Migrate { vm, to, answer_lost, post_copy }
         }
         _ => unreachable!("{word} is none of these commands"),

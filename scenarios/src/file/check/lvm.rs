@@ -3,7 +3,6 @@
 
 use super::CheckPlan;
 use crate::file::lvm::LvmPlan as Groups;
-use crate::file::random::Range;
 use crate::file::reader::{BadScenario, Reader};
 use model::checker::plan::{LvmPlan, Plan};
 use model::setup::Host;
@@ -29,7 +28,7 @@ const COMMANDS: &[Choice] = &[
 /// Reads the keys for `world = "lvm"`. Disks that forget their keys are an error without `beyond`.
 pub(super) fn read(table: &mut Reader<'_>, beyond: bool) -> Result<LvmPlan, BadScenario> {
     let mut plan = LvmPlan::default();
-    plan.faults = table.number("faults", Range::new(0, 8))?.map_or(1, |found| found.value as u8);
+    plan.faults = table.number_or_default("faults")? as u8;
     for (key, choices) in [("fault_kinds", FAULTS), ("commands", COMMANDS)] {
         for word in table.texts(key)?.unwrap_or_default() {
             let Some((.., flag)) = choices.iter().find(|(name, ..)| *name == word.value) else {

@@ -13,10 +13,6 @@ use model::checker::plan::{BallotPlan, BrokenDisk, ClusterPlan, Plan, PoolPlan, 
 
 type Read<T> = Result<T, BadScenario>;
 
-/// The allowed range of each number of acquires or faults. With larger numbers, the state space would be too large to
-/// search.
-const MANY: Range = Range { low: 0, high: 8 };
-
 /// The value of the key `world`: the kind of the state space, named as the variants of `Plan`.
 #[derive(Clone, Copy, PartialEq)]
 enum Kind {
@@ -61,28 +57,28 @@ impl CheckPlan {
         };
         // Only a state space with time has a tick.
         let tick = match kind.value {
-            Kind::Ballots | Kind::Cluster | Kind::Pool | Kind::Lvm => None,
-            Kind::HostIds | Kind::Leases | Kind::Machines => table.number("tick", Range::new(1, 60))?,
+            Kind::Ballots | Kind::Cluster | Kind::Pool | Kind::Lvm => 1,
+            Kind::HostIds | Kind::Leases | Kind::Machines => table.number_or_default("tick")?,
         };
-        let states = table.number("states", Range::new(1, 1_000_000_000_000))?.map(|found| found.value);
-        let long = table.flag("long", false)?;
-        let followed = table.flag("followed", true)?;
+        let states = table.number("states")?.map(|found| found.value);
+        let long = table.flag("long")?;
+        let followed = table.flag("followed")?;
         // The number of states, for each profile under which this state space can be searched.
         let (unique, unique_5_1) = table.table("unique", |unique| {
             let mut counts = [None; ProfileName::ALL.len()];
             let all = counts.iter_mut().zip(ProfileName::ALL);
             for (count, profile) in all.filter(|(_, profile)| profiles_of(&plan).contains(profile)) {
-                *count = unique.number(profile.id(), Range::new(1, u64::MAX))?.map(|found| found.value);
+                *count = unique.number_within(profile.id(), Range::new(1, u64::MAX))?.map(|found| found.value);
             }
             let key = ProfileName::Sanlock51.id();
-            let of_5_1 = if unique.has(key) { unique.number(key, Range::new(1, u64::MAX))? } else { None };
+            let of_5_1 = if unique.has(key) { unique.number_within(key, Range::new(1, u64::MAX))? } else { None };
             Ok((counts, of_5_1.map(|found| found.value)))
         })?;
         let plan = match table.texts("without")? {
             None => plan,
             Some(names) => without_reductions(plan, table, &names)?,
         };
-        Ok(CheckPlan { plan, states, long, followed, tick: tick.map_or(1, |found| found.value), unique, unique_5_1 })
+        Ok(CheckPlan { plan, states, long, followed, tick, unique, unique_5_1 })
     }
 }
 
@@ -100,16 +96,11 @@ fn without_reductions(mut plan: Plan, table: &Reader<'_>, names: &[Located<Strin
 /// Reads the keys for `world = "ballots"`. The key `broken`, for a disk that breaks its promises, is an error without
 /// `beyond`.
 fn read_ballot_plan(table: &mut Reader<'_>, beyond: bool) -> Read<BallotPlan> {
-    // Reads a count. `None` means "unlimited", also as the default `usual`.
-    let mut count = |key, bounds, usual: Option<u8>| {
-        let found = table.number_or_unlimited(key, bounds)?;
-        Ok::<_, BadScenario>(found.map_or(usual, |found| found.value.map(|number| number as u8)))
-    };
-    let acquires = count("acquires", Range::new(1, MANY.high), None)?;
-    let crashes = count("crashes", MANY, Some(0))?;
-    let late_writes = count("late_writes", MANY, Some(0))?;
-    let errors = count("errors", MANY, Some(0))?;
-    let torn_blocks = table.flag("torn_blocks", false)?;
+    // `None` means "unlimited".
+    let mut count = |key| table.number_or_unlimited(key).map(|count| count.map(|count| count as u8));
+    let (acquires, crashes) = (count("acquires")?, count("crashes")?);
+    let (late_writes, errors) = (count("late_writes")?, count("errors")?);
+    let torn_blocks = table.flag("torn_blocks")?;
     if torn_blocks && late_writes == Some(0) {
         return Err(table.error(table.at(), "torn_blocks", "late_writes, for only these land torn", "none"));
     }
@@ -129,10 +120,10 @@ fn read_ballot_plan(table: &mut Reader<'_>, beyond: bool) -> Read<BallotPlan> {
         late_writes,
         torn_blocks,
         errors,
-        shared: table.flag("shared", false)?,
-        conversions: table.flag("conversions", false)?,
-        silent_hosts: table.flag("silent_hosts", false)?,
-        residue: table.flag("residue", false)?,
+        shared: table.flag("shared")?,
+        conversions: table.flag("conversions")?,
+        silent_hosts: table.flag("silent_hosts")?,
+        residue: table.flag("residue")?,
         broken,
         reductions: Reductions::ALL,
     })
@@ -143,31 +134,31 @@ fn read_cluster_plan(table: &mut Reader<'_>, manager: &ManagerPlan) -> Read<Clus
     Ok(ClusterPlan {
         power_management: manager.power_management,
         unanswered_start: manager.unanswered_start,
-        false_confirmations: table.flag("false_confirmations", false)?,
-        old_database: table.flag("old_database", false)?,
-        migrations: table.flag("migrations", false)?,
+        false_confirmations: table.flag("false_confirmations")?,
+        old_database: table.flag("old_database")?,
+        migrations: table.flag("migrations")?,
     })
 }
 
 /// Reads the keys for `world = "pool"`.
 fn read_pool_plan(table: &mut Reader<'_>) -> Read<PoolPlan> {
     let words = [("never", Starts::Never), ("guarded", Starts::Guarded), ("always", Starts::Always)];
-    let starts = table.word("starts", &words)?.map_or(Starts::Never, |found| found.value);
-    Ok(PoolPlan { starts, false_confirmations: table.flag("false_confirmations", false)? })
+    let starts = table.word_or_default("starts", &words)?;
+    Ok(PoolPlan { starts, false_confirmations: table.flag("false_confirmations")? })
 }
 
 /// Reads the keys for a state space with time. A fault outside the fault model is an error without `beyond`.
 fn read_timed_plan(table: &mut Reader<'_>, beyond: bool) -> Read<TimedPlan> {
     let plan = TimedPlan {
-        role: table.flag("role", false)?,
-        jitter: table.flag("jitter", false)?,
-        stalls: table.flag("stalls", false)?,
-        late_renewals: table.flag("late_renewals", false)?,
-        slow_io: table.flag("slow_io", true)?,
-        daemon_kills: table.flag("daemon_kills", false)?,
-        pauses_with_clock: table.flag("pauses_with_clock", false)?,
-        late_for_ever: table.flag("late_for_ever", false)?,
-        lost_ticks: table.number("lost_ticks", MANY)?.map_or(0, |found| found.value as u8),
+        role: table.flag("role")?,
+        jitter: table.flag("jitter")?,
+        stalls: table.flag("stalls")?,
+        late_renewals: table.flag("late_renewals")?,
+        slow_io: table.flag("slow_io")?,
+        daemon_kills: table.flag("daemon_kills")?,
+        pauses_with_clock: table.flag("pauses_with_clock")?,
+        late_for_ever: table.flag("late_for_ever")?,
+        lost_ticks: table.number_or_default("lost_ticks")? as u8,
         reductions: Reductions::ALL,
     };
     let beyond_fault_model = [

@@ -6,7 +6,9 @@ use super::Kind::{
 };
 use super::Missing::{Follows, Is, Means, Required};
 use super::{FAULT, Kind, Missing, OPEN, Row, Section};
-use crate::file::lvm::{GROUPS_MAX, VOLUMES_MAX};
+use crate::file::cluster::HOST_NAME_MAX;
+use crate::file::lvm::{GROUPS_MAX, LOCKSPACE_PREFIX, VOLUMES_MAX};
+use lease_core::format;
 use model::setup::{DISKS_MAX, HOSTS_MAX, LOCKSPACES_MAX, RESOURCES_MAX, VMS_MAX};
 
 /// Builds sections. Each has its name, the paths of its tables, and its rows.
@@ -26,6 +28,7 @@ pub(super) const NO: Missing = Is("false");
 pub(super) const FIRST_LOCKSPACE: Missing = Follows("the first lockspace", "\"LS\"");
 pub(super) const GROUP: Kind = Text("name of a volume group");
 pub(super) const FIRST_GROUP: Missing = Follows("the first group", "\"vg0\"");
+const AREA_NAME: Kind = Name(format::Name::LENGTH);
 const FIRST_HOST: Missing = Follows("the first host", "\"A\"");
 const FIRST_STORAGE: Missing = Follows("the first storage", "\"SD1\"");
 const NONE: Missing = Means("none");
@@ -147,7 +150,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// The lockspaces in which the host has another host id than `id`, as in `{ "vgb" = 30 }`.
         "ids": Map("host ids by lockspace"), Is("{}");
         /// The host name, which sanlock writes to the disk.
-        "name": Name(47), Follows("`hostA`, `hostB` and so on", "\"hostA\"");
+        "name": Name(HOST_NAME_MAX), Follows("`hostA`, `hostB` and so on", "\"hostA\"");
         /// How often the host has joined before the run.
         "generation": Number(0, 1 << 60), Is("0");
         /// The engine of this host, if it differs from the engine under test. Use it for a cluster of mixed versions.
@@ -175,7 +178,7 @@ pub static SECTIONS: &[Section] = sections! {
     }
     "lockspace" in ["lockspace"] {
         /// The name of the lockspace.
-        "name": Name(48), Follows("`LS`, `LS2` and so on", "\"LS\"");
+        "name": AREA_NAME, Follows("`LS`, `LS2` and so on", "\"LS\"");
         /// The disk that has the lockspace and its resources.
         "storage": STORAGE, FIRST_STORAGE;
         /// The kind of lease of the lockspace and its resources.
@@ -187,7 +190,7 @@ pub static SECTIONS: &[Section] = sections! {
     }
     "resource" in ["resource"] {
         /// The name of the resource.
-        "name": Name(48), Follows("`R1`, `R2` and so on", "\"R1\"");
+        "name": AREA_NAME, Follows("`R1`, `R2` and so on", "\"R1\"");
         /// The lockspace to which the resource belongs.
         "lockspace": LOCKSPACE, FIRST_LOCKSPACE;
         /// The highest host id that may take part in a ballot. 0 means as many as the area has space for. A number
@@ -222,7 +225,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// For a delta lease: its lockspace.
         "lockspace": LOCKSPACE, FIRST_LOCKSPACE;
         /// For a delta lease: the host name of its owner.
-        "name": Name(47), Is("\"earlier-host\"");
+        "name": Name(HOST_NAME_MAX), Is("\"earlier-host\"");
         /// For a delta lease: the io_timeout of its owner, in seconds. 0 means that the record states none.
         "io_timeout": Number(0, 255), Is("10");
         /// For a delta lease: the last event that its owner has sent.
@@ -402,7 +405,7 @@ pub static SECTIONS: &[Section] = sections! {
     }
     "volume-group" in ["volume_group"] {
         /// The name of the group. Its lockspace is `lvm_` and this name.
-        "name": Name(44), Follows("`vg0`, `vg1` and so on", "\"vg0\"");
+        "name": Name(format::Name::LENGTH - LOCKSPACE_PREFIX.len()), Follows("`vg0`, `vg1` and so on", "\"vg0\"");
         /// The storage that has the group's locks and its metadata.
         "storage": STORAGE, FIRST_STORAGE;
         /// The choices of `vgchange --setlockargs`, with commas between them. `persist`: hosts fence each other by
@@ -426,7 +429,7 @@ pub static SECTIONS: &[Section] = sections! {
     }
     "volume" in ["volume"] {
         /// The name of the volume.
-        "name": Name(48), Follows("`lv0`, `lv1` and so on", "\"lv0\"");
+        "name": AREA_NAME, Follows("`lv0`, `lv1` and so on", "\"lv0\"");
         /// Its group.
         "group": GROUP, FIRST_GROUP;
         /// The storage that has its data.
@@ -601,6 +604,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// `symmetry` or `memory`. A reduction makes the search smaller and changes no verdict.
         "without": List("reductions"), Is("[]");
     }
+    // With more than 8 acquires or faults, a state space would be too large to search.
     "check-ballots" in ["check"] {
         /// How often each host may ask for the lease.
         "acquires": NumberOrUnlimited(1, 8), Is("\"unlimited\"");

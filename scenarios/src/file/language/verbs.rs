@@ -219,6 +219,7 @@ const VERBS: &[Verb] = verbs! {
             "effect": Duration, Means("required without `outcome`");
             /// How long after its issue the I/O is answered.
             "answer": Duration, Means("required without `outcome`");
+            // The largest areas have 2,048 sectors.
             /// The sector of the area at which a read is cut in two pieces. `effect` is then the time at which the
             /// sectors before the cut are read. The event waits for a read that has sectors on both sides.
             "cut": Number(1, 2_047), Means("the read is served in one piece");

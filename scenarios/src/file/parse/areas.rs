@@ -5,10 +5,9 @@
 
 use super::Read;
 use crate::file::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
-use crate::file::random::Range;
 use crate::file::reader::{Located, Names, Reader};
 use crate::file::vms::{StoragePlan, read_storage_index};
-use lease_core::format::{Geometry, LeaseFormat, Name};
+use lease_core::format::{Geometry, LeaseFormat};
 use std::collections::{BTreeMap, BTreeSet};
 
 const MIB: u64 = 1 << 20;
@@ -46,7 +45,7 @@ fn read_geometry(table: &mut Reader<'_>, disk: Option<Geometry>) -> Read<Geometr
 /// Reads the byte offset of an area of `align` bytes. The default is the first multiple of `align` from `next` on.
 /// `next` is the end of all areas so far, and is updated to include the new area.
 fn read_offset(table: &mut Reader<'_>, align: u64, next: &mut u64) -> Read<u64> {
-    let Some(found) = table.number("offset", Range::new(0, 1 << 40))? else {
+    let Some(found) = table.number("offset")? else {
         let offset = next.next_multiple_of(align);
         *next = offset + align;
         return Ok(offset);
@@ -78,7 +77,7 @@ impl Areas {
 
 /// Reads the name of an area, or returns `usual` if the table has none.
 fn read_area_name(table: &mut Reader<'_>, usual: String) -> Read<String> {
-    Ok(table.name("name", Name::LENGTH)?.map_or(usual, |found| found.value))
+    Ok(table.name("name")?.map_or(usual, |found| found.value))
 }
 
 /// Reads the lockspaces. Their names must differ, and their areas must not overlap, even if they are on different
@@ -116,8 +115,8 @@ pub(super) fn read_lockspaces(
 
 /// Reads the kind of lease with which an area is formatted. The format is that of sanlock 3 if it has such leases.
 pub(super) fn read_format(table: &mut Reader<'_>) -> Read<LeaseFormat> {
-    let caw = table.word("leases", &[("classic", false), ("caw", true)])?.is_some_and(|found| found.value);
-    let timeout = table.flag("timeout", true)?;
+    let caw = table.word_or_default("leases", &[("classic", false), ("caw", true)])?;
+    let timeout = table.flag("timeout")?;
     let needs_sanlock_5 = caw || !timeout;
     let is_new = match table.word("format", &[("sanlock-3", false), ("sanlock-5", true)])? {
         Some(Located { value: false, at }) if needs_sanlock_5 => {
@@ -165,21 +164,19 @@ pub(super) fn read_resources(
     let spaces = lockspace_names(lockspaces);
     let largest_id_in = |lockspace| hosts.iter().map(|host| host.host_id_in(lockspace)).max().unwrap_or(0);
     let largest_ids = (0..lockspaces.len()).map(largest_id_in).collect::<Vec<_>>();
-    // The largest areas have space for 2,000 hosts. Zero means as many as fit.
-    let max_hosts = Range::new(0, 2000);
     let mut resources = reader.array("resource", |index, table| {
         let name = read_area_name(table, format!("R{}", index + 1))?;
         let lockspace = read_lockspace_index(table, &spaces)?;
         let geometry = read_geometry(table, Some(disk))?;
-        let at = table.at();
-        let num_hosts = table.number("num_hosts", max_hosts)?.unwrap_or(Located { value: 0, at });
+        let at = table.position("num_hosts").unwrap_or(table.at());
+        let num_hosts = table.number_or_default("num_hosts")?;
         let largest_id = largest_ids[usize::from(lockspace)];
-        if num_hosts.value != 0 && num_hosts.value < largest_id && !beyond {
+        if num_hosts != 0 && num_hosts < largest_id && !beyond {
             let expected = format!("room for host id {largest_id}, or [expect] beyond = true");
-            return Err(table.error(num_hosts.at, "num_hosts", expected, num_hosts.value));
+            return Err(table.error(at, "num_hosts", expected, num_hosts));
         }
-        let (num_hosts, offset) = (num_hosts.value, read_offset(table, geometry.align(), &mut next)?);
-        let version = table.number("version", Range::new(0, 1 << 60))?.map_or(0, |found| found.value);
+        let offset = read_offset(table, geometry.align(), &mut next)?;
+        let version = table.number_or_default("version")?;
         if !names.insert((lockspace, name.clone())) {
             return Err(table.error(table.at(), "name", "a name of its own", format!("{name:?} again")));
         }
@@ -207,7 +204,7 @@ pub(super) fn read_indices(
     let lockspaces = lockspace_names(lockspaces);
     reader.array("index", |_, table| {
         let lockspace = read_lockspace_index(table, &lockspaces)?;
-        let max = table.number("max_resources", Range::new(1, 64))?.map_or(8, |found| found.value);
+        let max = table.number_or_default("max_resources")?;
         let plan = IndexPlan { lockspace, offset: next, max_resources: max as u32 };
         // One area for the index, one for its private lease, and one for each resource.
         next += (2 + max) * align;

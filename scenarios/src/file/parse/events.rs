@@ -24,13 +24,12 @@ impl Cast<'_> {
             ("block", Area::Block),
             ("index", Area::Index),
         ];
-        let area = table.word("area", &areas)?.map_or(Area::Any, |found| found.value);
+        let area = table.word_or_default("area", &areas)?;
         // How many matching I/Os pass before the outcome applies.
-        let skip = table.number("skip", Range::new(0, 1_000_000))?.map_or(0, |found| found.value as u32);
+        let skip = table.number_or_default("skip")? as u32;
         let io_faults = Fault::ALL.iter().filter(|fault| fault.trigger() == Trigger::Io);
         let io_faults = io_faults.map(|fault| (fault.id(), *fault)).collect::<Vec<_>>();
-        // The largest areas have 2,048 sectors.
-        let cut = table.number("cut", Range::new(1, 2_047))?.map(|found| found.value);
+        let cut = table.number("cut")?.map(|found| found.value);
         let tail = table.durations("tail")?.map(|found| found.value);
         if cut.is_some() || tail.is_some() {
             return Ok(Command::Io {

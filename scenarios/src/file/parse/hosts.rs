@@ -7,47 +7,47 @@
 //! the model checker (`has_check`).
 
 use super::{Allowances, Read};
-use crate::file::cluster::{HostPlan, LockspacePlan, default_label};
+use crate::file::cluster::{HOST_NAME_MAX, HostPlan, LockspacePlan, default_label};
+use crate::file::language;
 use crate::file::profile::ProfileName;
 use crate::file::random::{Range, Signed};
 use crate::file::reader::{Located, Names, Reader};
-use lease_core::format::Name;
-use model::setup::{Device, HOSTS_MAX, LABEL, is_label};
+use model::setup::{Device, LABEL, is_label};
 use std::collections::{BTreeMap, BTreeSet};
 use toml::de::{DeTable, DeValue};
 
 /// The keys of other tables whose values refer to hosts.
 const HOST_KEYS: [&str; 6] = ["host", "hosts", "of", "to", "on", "dead"];
 
-/// The maximum length of a host name. sanlock writes so many bytes of it into a lease, followed by a zero.
-const HOST_NAME: usize = Name::LENGTH - 1;
-
-/// Returns the default configuration of the host with this index.
-fn default_host(index: usize, label: String) -> HostPlan {
-    // The hosts have booted at different times. So a run reveals any code that compares the clocks of two hosts.
-    let uptime_secs = 100_000 * (index as u64 + 1);
+/// Returns the configuration that a host has if the file states nothing. `cluster` is the table `[cluster]`.
+fn default_host(cluster: &Reader<'_>) -> HostPlan {
+    let number = |key| cluster.row(key).default_number();
+    let drift_ppm = number("drift_ppm") as i32;
     HostPlan {
-        host_name: default_host_name(index, &label),
-        label,
-        host_id: index as u64 + 1,
+        // These six are stand-ins: each host gets values of its own.
+        host_name: String::new(),
+        label: String::new(),
+        host_id: 0,
         ids: Vec::new(),
         generation: 0,
-        io_timeout: Range::exactly(10),
-        watchdog: None,
+        clock: Range::exactly(0),
+        io_timeout: Range::exactly(number("io_timeout")),
+        // Each host assumes that the watchdogs of all other hosts fire after the same time as its watchdog. So the
+        // default is a common value for all hosts.
+        watchdog: Some(Range::exactly(number("watchdog"))),
         device: Device::Exact,
-        use_watchdog: true,
+        use_watchdog: cluster.row("use_watchdog").default_flag(),
         join_watchdog: true,
-        test_interval: 10,
-        renewal_interval: 2,
-        failure_age: 8,
+        test_interval: number("test_interval"),
+        renewal_interval: number("renewal_interval"),
+        failure_age: number("failure_age"),
         profile: None,
         release: None,
-        kill_grace: 40,
-        drift_ppm: Signed { low: 0, high: 0 },
-        clock: Range::secs(uptime_secs, uptime_secs + 50_000),
-        workers: 8,
+        kill_grace: number("kill_grace"),
+        drift_ppm: Signed { low: drift_ppm, high: drift_ppm },
+        workers: number("workers") as u8,
         read_extend: None,
-        starts: Range::secs(0, 20),
+        starts: cluster.row("starts").default_durations(),
     }
 }
 
@@ -55,11 +55,11 @@ fn default_host(index: usize, label: String) -> HostPlan {
 /// host, which keeps the name unique.
 fn default_host_name(index: usize, label: &str) -> String {
     let name = format!("host{label}");
-    if name.len() <= HOST_NAME {
+    if name.len() <= HOST_NAME_MAX {
         return name;
     }
     let number = format!("-{}", index + 1);
-    let kept_length = (0..=HOST_NAME - number.len()).rfind(|length| name.is_char_boundary(*length));
+    let kept_length = (0..=HOST_NAME_MAX - number.len()).rfind(|length| name.is_char_boundary(*length));
     format!("{}{number}", &name[..kept_length.unwrap_or(0)])
 }
 
@@ -103,12 +103,13 @@ pub(super) fn read_hosts(
     let (count, cluster) = reader.table("cluster", |table| read_cluster(table, allowed, lockspaces))?;
     // A host keeps its own name, label, host id and clock, and takes all other values from `[cluster]`.
     let with_defaults = |index: usize, label: String| {
-        let own = default_host(index, label);
+        // The hosts have booted at different times. So a run reveals any code that compares the clocks of two hosts.
+        let uptime_secs = 100_000 * (index as u64 + 1);
         HostPlan {
-            host_name: own.host_name,
-            label: own.label,
-            host_id: own.host_id,
-            clock: own.clock,
+            host_name: default_host_name(index, &label),
+            label,
+            host_id: index as u64 + 1,
+            clock: Range::secs(uptime_secs, uptime_secs + 50_000),
             ..cluster.clone()
         }
     };
@@ -125,12 +126,12 @@ pub(super) fn read_hosts(
             return Err(host.error(label.at, "label", LABEL, format!("{:?}", label.value)));
         }
         let mut plan = with_defaults(index, label.value);
-        if let Some(id) = host.number("id", Range::new(1, max_hosts))? {
+        if let Some(id) = host.number_within("id", Range::new(1, max_hosts))? {
             plan.host_id = id.value;
         }
         plan.ids = host.table("ids", |ids| read_host_ids(ids, lockspaces))?;
-        plan.generation = host.number("generation", Range::new(0, 1 << 60))?.map_or(0, |found| found.value);
-        if let Some(name) = host.name("name", HOST_NAME)? {
+        plan.generation = host.number_or_default("generation")?;
+        if let Some(name) = host.name("name")? {
             plan.host_name = name.value;
         }
         let profiles = [ProfileName::Sanlock385, ProfileName::Sanlock51, ProfileName::Hardened].map(|it| (it.id(), it));
@@ -153,7 +154,8 @@ pub(super) fn read_hosts(
         }
         _ if !listed.is_empty() => Ok(listed),
         count => {
-            let count = count.map_or(3, |found| found.value) as usize;
+            let count =
+                count.map_or(language::row("cluster", None, "hosts").default_number(), |found| found.value) as usize;
             Ok((0..count).map(|index| with_defaults(index, default_label(index))).collect())
         }
     }
@@ -165,19 +167,15 @@ fn read_cluster(
     allowed: Allowances,
     lockspaces: &[LockspacePlan],
 ) -> Read<(Option<Located<u64>>, HostPlan)> {
-    let count = table.number("hosts", Range::new(1, HOSTS_MAX as u64))?;
-    // Index and label are stand-ins: `read_hosts` replaces all values that follow from them.
-    let mut usual = default_host(0, String::new());
+    let count = table.number("hosts")?;
+    let mut usual = default_host(table);
     if allowed.has_check {
         // With a single worker, the states of a busy daemon do not also differ by which worker is busy.
         usual.workers = 1;
-        overwrite(&mut usual.renewal_interval, table.number("renewal_interval", Range::new(1, 16))?);
-        overwrite(&mut usual.failure_age, table.number("failure_age", Range::new(2, 64))?);
+        overwrite(&mut usual.renewal_interval, table.number("renewal_interval")?);
+        overwrite(&mut usual.failure_age, table.number("failure_age")?);
     }
     read_host_keys(table, &mut usual, allowed, lockspaces)?;
-    // Each host assumes that the watchdogs of all other hosts fire after the same time as its watchdog. So the default
-    // is a common value for all hosts.
-    usual.watchdog = Some(usual.watchdog.unwrap_or(Range::exactly(60)));
     Ok((count, usual))
 }
 
@@ -261,24 +259,27 @@ fn read_host_keys(
     lockspaces: &[LockspacePlan],
 ) -> Read<()> {
     let beyond = allowed.beyond;
-    let io_timeouts = if beyond || allowed.has_check { Range::new(1, 255) } else { Range::new(3, 255) };
+    let mut io_timeouts = table.row("io_timeout").bounds();
+    if beyond || allowed.has_check {
+        io_timeouts.low = 1;
+    }
     // If a state space is searched, these times are plain numbers of ticks, its unit of time.
-    let seconds = |table: &mut Reader<'_>, key, low, high| match allowed.has_check {
-        true => table.range_of_numbers(key, Range::new(low, high)),
-        false => table.seconds(key, Range::new(low, high)),
+    let seconds = |table: &mut Reader<'_>, key, bounds| match allowed.has_check {
+        true => table.range_within(key, bounds),
+        false => table.seconds_within(key, bounds),
     };
-    overwrite(&mut plan.io_timeout, seconds(table, "io_timeout", io_timeouts.low, io_timeouts.high)?);
+    overwrite(&mut plan.io_timeout, seconds(table, "io_timeout", io_timeouts)?);
     let releases = [("3.8.5", ProfileName::Sanlock385), ("5.1.1", ProfileName::Sanlock51)];
     plan.release = table.word("release", &releases)?.map(|found| found.value).or(plan.release);
     let watchdog_at = table.position("watchdog").unwrap_or(table.at());
     if table.holds_false("watchdog") {
-        plan.join_watchdog = table.flag("watchdog", true)?;
+        plan.join_watchdog = table.flag_or("watchdog", true)?;
         // Other hosts take an expired lease only because the watchdog has reset its owner by then.
         if !beyond && lockspaces.iter().any(|lockspace| lockspace.format.has_timeout()) {
             let expected = "seconds, or timeout = false in each [[lockspace]], or [expect] beyond = true";
             return Err(table.error(watchdog_at, "watchdog", expected, "false"));
         }
-    } else if let Some(found) = seconds(table, "watchdog", 2, 600)? {
+    } else if let Some(found) = seconds(table, "watchdog", table.row("watchdog").bounds())? {
         (plan.watchdog, plan.join_watchdog) = (Some(found.value), true);
     }
     if !plan.join_watchdog && plan.profile.or(plan.release) == Some(ProfileName::Sanlock385) {
@@ -296,17 +297,16 @@ fn read_host_keys(
         }
         plan.device = found.value;
     }
-    let use_watchdog = table.flag("use_watchdog", plan.use_watchdog)?;
+    let use_watchdog = table.flag_or("use_watchdog", plan.use_watchdog)?;
     if !use_watchdog && !beyond {
         return Err(table.error(table.at(), "use_watchdog", "true, or [expect] beyond = true", "false"));
     }
     plan.use_watchdog = use_watchdog;
-    overwrite(&mut plan.test_interval, table.second("test_interval", Range::new(1, 600))?);
-    overwrite(&mut plan.kill_grace, table.second("kill_grace", Range::new(0, 600))?);
-    let drift_ppm_max = if beyond { 500_000 } else { 200 };
-    overwrite(&mut plan.drift_ppm, table.signed("drift_ppm", Signed { low: -drift_ppm_max, high: drift_ppm_max })?);
-    plan.workers = table.number("workers", Range::new(1, 64))?.map_or(plan.workers, |found| found.value as u8);
-    plan.read_extend = table.second("read_extend", Range::new(0, 600))?.map(|found| found.value).or(plan.read_extend);
+    overwrite(&mut plan.test_interval, table.second("test_interval")?);
+    overwrite(&mut plan.kill_grace, table.second("kill_grace")?);
+    overwrite(&mut plan.drift_ppm, table.ppm("drift_ppm", beyond)?);
+    plan.workers = table.number("workers")?.map_or(plan.workers, |found| found.value as u8);
+    plan.read_extend = table.second("read_extend")?.map(|found| found.value).or(plan.read_extend);
     overwrite(&mut plan.starts, table.durations("starts")?);
     if let Some(found) = table.durations("clock")? {
         // 1,000 s, in microseconds. The error states the reason.

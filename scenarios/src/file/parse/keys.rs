@@ -5,8 +5,8 @@
 //! `Cast` has the hosts, areas and machines of the scenario, with their names. A `Reader` is one TOML table of the
 //! file. Reading a key uses it up, and a key that stays unread is an error.
 
+use super::Read;
 use super::cast::Cast;
-use super::{ANY, Read};
 use crate::file::commands::ClientCommand;
 use crate::file::language::{Group, Verb};
 use crate::file::random::Range;
@@ -36,7 +36,7 @@ impl Cast<'_> {
         // A line cannot express `as_known`, because only the run knows which version the daemon last reported to the
         // client.
         if let Command::Client(_, ClientCommand::Acquire { as_known, .. }) = &mut command {
-            *as_known = table.flag("as_known", false)?;
+            *as_known = table.flag("as_known")?;
         }
         Ok(command)
     }
@@ -47,12 +47,12 @@ impl Cast<'_> {
         let lease = format!("{} {}", self.lockspace_word(resource.lockspace), escaped(&resource.name));
         Ok(match verb {
             "acquire-on" => {
-                let mode = read_word(table, "mode", &[("exclusive", ""), ("shared", "shared")])?;
-                let orphan =
-                    read_word(table, "orphan", &[("refused", ""), ("adopted", "adopt"), ("only", "adopt-only")])?;
+                let mode = table.word_or_default("mode", &[("exclusive", ""), ("shared", "shared")])?;
+                let orphan = table
+                    .word_or_default("orphan", &[("refused", ""), ("adopted", "adopt"), ("only", "adopt-only")])?;
                 let flags = read_flags(table, &["nowait", "lvb", "persistent"])?;
                 // Version 0 accepts any version, and 0 hosts changes nothing.
-                let (lver, hosts) = (read_number(table, "lver", 0)?, read_number(table, "num_hosts", 0)?);
+                let (lver, hosts) = (table.number_or_default("lver")?, table.number_or_default("num_hosts")?);
                 format!("acquire {lease} {mode} {orphan}{flags} lver={lver} num_hosts={hosts}")
             }
             "release" | "get-lvb" => format!("{verb} {lease}"),
@@ -64,7 +64,7 @@ impl Cast<'_> {
                 format!("rename {lease} {}", EscapedName(read_new_name(table, "the new name of the resource")?))
             }
             // A line lists the bytes of the value in order, and the lowest byte comes first.
-            "set-lvb" => format!("set-lvb {lease} {:016x}", read_number(table, "value", 0)?.swap_bytes()),
+            "set-lvb" => format!("set-lvb {lease} {:016x}", table.number_or_default("value")?.swap_bytes()),
             "inquire" => verb.to_owned(),
             "restrict" => format!("restrict{}", read_flags(table, &["kill", "term"])?),
             "listen" => format!("reg-event {space}"),
@@ -78,7 +78,7 @@ impl Cast<'_> {
             "request" => {
                 // What the owner does to its client. Version 0 asks for the version after the one that is held.
                 let forces = [("kill", RequestRecord::FORCE), ("ask", RequestRecord::GRACEFUL), ("none", 0)];
-                let (lver, force) = (read_number(table, "lver", 0)?, read_word(table, "force", &forces)?);
+                let (lver, force) = (table.number_or_default("lver")?, table.word_or_default("force", &forces)?);
                 format!("request {lease} {lver} {force} {}", if lver == 0 { "next" } else { "" })
             }
             // `%` is the empty name, which stands for all resources.
@@ -88,9 +88,9 @@ impl Cast<'_> {
                     .read_host(table, "to")?
                     .ok_or_else(|| table.error(table.at(), "to", "the host that receives it", "nothing"))?;
                 let to = self.plans.hosts[usize::from(to)].host_id_in(lockspace.into());
-                let (generation, event) = (read_number(table, "generation", 0)?, read_number(table, "event", 1)?);
+                let (generation, event) = (table.number_or_default("generation")?, table.number_or_default("event")?);
                 let (data, flags) =
-                    (read_number(table, "data", 0)?, read_flags(table, &["current", "replace", "all"])?);
+                    (table.number_or_default("data")?, read_flags(table, &["current", "replace", "all"])?);
                 format!("set-event {space} {to} {generation} {event} {data}{flags}")
             }
             "index" => self.index_line(table)?,
@@ -107,13 +107,14 @@ impl Cast<'_> {
             return Err(table.error(at, "do", "an [[index]] for this", "none"));
         }
         // The file counts its indices from 1.
-        let index = table.number("index", Range::new(1, indices.len() as u64))?.map_or(1, |found| found.value);
+        let index = table.number_within("index", Range::new(1, indices.len() as u64))?;
+        let index = index.map_or(table.row("index").default_number(), |found| found.value);
         let index = &indices[index as usize - 1];
         let text = table.text("name")?.unwrap_or(Located { value: String::new(), at });
         let Some(name) = Name::from_text(&text.value).map(EscapedName) else {
             return Err(table.error(text.at, "name", "at most 48 bytes", text.value.len()));
         };
-        let offset = read_number(table, "offset", 0)?;
+        let offset = table.number_or_default("offset")?;
         let operation = match read_required_word(
             table,
             "operation",
@@ -141,24 +142,13 @@ fn escaped(name: &str) -> EscapedName {
 
 /// Reads the required key `name`. `what` describes it in the error if it is missing.
 pub(super) fn read_new_name(table: &mut Reader<'_>, what: &str) -> Read<Name> {
-    let found =
-        table.name("name", Name::LENGTH - 1)?.ok_or_else(|| table.error(table.at(), "name", what, "nothing"))?;
+    let found = table.name("name")?.ok_or_else(|| table.error(table.at(), "name", what, "nothing"))?;
     Ok(escaped(&found.value).0)
-}
-
-/// Reads any whole number, or returns `usual` if the key is missing.
-fn read_number(table: &mut Reader<'_>, key: &'static str, usual: u64) -> Read<u64> {
-    Ok(table.number(key, ANY)?.map_or(usual, |found| found.value))
 }
 
 /// Reads these keys as flags. Returns the names of those that are `true`, each after a blank, for the end of a line.
 fn read_flags(table: &mut Reader<'_>, keys: &[&'static str]) -> Read<String> {
-    keys.iter().map(|key| Ok(if table.flag(key, false)? { format!(" {key}") } else { String::new() })).collect()
-}
-
-/// Reads one of several words, and returns its value. The first word is the default.
-fn read_word<T: Copy>(table: &mut Reader<'_>, key: &'static str, words: &[(&str, T)]) -> Read<T> {
-    Ok(table.word(key, words)?.map_or(words[0].1, |found| found.value))
+    keys.iter().map(|key| Ok(if table.flag(key)? { format!(" {key}") } else { String::new() })).collect()
 }
 
 /// Reads one of several words. Returns an error if the key is missing.

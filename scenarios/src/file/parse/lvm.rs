@@ -5,17 +5,14 @@
 use super::Read;
 use super::cast::Cast;
 use crate::file::cluster::{HostPlan, LockspacePlan, ResourcePlan};
-use crate::file::lvm::{GroupPlan, LvmOrder, LvmPlan, VolumePlan};
+use crate::file::lvm::{GroupPlan, LOCKSPACE_PREFIX, LvmOrder, LvmPlan, VolumePlan};
 use crate::file::profile::ProfileName;
-use crate::file::random::Range;
 use crate::file::reader::{Located, Names, Reader};
 use crate::file::scenario::Command;
 use crate::file::vms::{StoragePlan, read_downtime, read_storage_index};
-use lease_core::format::{Geometry, LeaseFormat, Name};
+use lease_core::format::{Geometry, LeaseFormat};
 use model::lvm::LvmVerb;
 
-/// What LVM puts before the name of a group to name its lockspace.
-const PREFIX: &str = "lvm_";
 /// The area of the global lock in a lock volume. That of the metadata follows, and then those of the volumes.
 const GLOBAL_AREA: u64 = 65;
 /// The size of each lock volume, in areas.
@@ -35,7 +32,7 @@ pub(super) fn read_groups(
     let (mut groups, mut lockspaces) = (Vec::<GroupPlan>::new(), Vec::new());
     reader.array("volume_group", |index, table| {
         let usual = Located { value: format!("vg{index}"), at: table.at() };
-        let name = table.name("name", Name::LENGTH - PREFIX.len())?.unwrap_or(usual);
+        let name = table.name("name")?.unwrap_or(usual);
         if groups.iter().any(|group| group.name == name.value) {
             return Err(table.error(name.at, "name", "a name of its own", format!("{:?} again", name.value)));
         }
@@ -44,15 +41,15 @@ pub(super) fn read_groups(
         if groups.first().is_some_and(|first| first.has_watchdog != has_watchdog) {
             return Err(table.error(at, "lock_args", "nowatchdog in all groups or in none", "both"));
         }
-        let takes = table.durations("kill_command_takes")?.map_or(Range::secs(1, 5), |found| found.value);
-        let has_global_lock = table.flag("global_lock", index == 0)?;
+        let takes = table.durations_or_default("kill_command_takes")?;
+        let has_global_lock = table.flag_or("global_lock", index == 0)?;
         if let Some(other) = groups.iter().find(|group| has_global_lock && group.has_global_lock) {
             let expected = format!("false, for {:?} has the global lock", other.name);
             return Err(table.error(table.at(), "global_lock", expected, "true"));
         }
         let is_new = persist || caw || !timeout;
         lockspaces.push(LockspacePlan {
-            name: format!("{PREFIX}{}", name.value),
+            name: format!("{LOCKSPACE_PREFIX}{}", name.value),
             storage: read_storage_index(table, &storages)?.unwrap_or(0),
             offset: index as u64 * AREAS * geometry.align(),
             geometry,
@@ -62,8 +59,8 @@ pub(super) fn read_groups(
             name: name.value,
             persist,
             has_watchdog,
-            kill_command: table.flag("kill_command", false)?.then_some(takes),
-            adopt: table.flag("adopt", false)?,
+            kill_command: table.flag("kill_command")?.then_some(takes),
+            adopt: table.flag("adopt")?,
             has_global_lock,
             commands: table.durations("commands")?.map(|found| found.value),
         });
@@ -132,7 +129,7 @@ pub(super) fn read_volumes(
     let mut volumes = Vec::<VolumePlan>::new();
     reader.array("volume", |index, table| {
         let usual = Located { value: format!("lv{index}"), at: table.at() };
-        let name = table.name("name", Name::LENGTH)?.unwrap_or(usual);
+        let name = table.name("name")?.unwrap_or(usual);
         let group = table.named("group", &group_names)?.map_or(0, |found| found.value as u8);
         let is_taken = volumes.iter().any(|other| (other.group, &other.name) == (group, &name.value));
         if is_taken || OWN_LEASES.contains(&name.value.as_str()) {
@@ -151,7 +148,7 @@ pub(super) fn read_volumes(
             storage: read_storage_index(table, &storage_names)?.unwrap_or(lockspaces[usize::from(group)].storage),
             on: table.named("on", &labels)?.map(|found| found.value as u8),
             standby,
-            exists: table.flag("exists", true)?,
+            exists: table.flag("exists")?,
             back,
             formula,
         });

@@ -14,10 +14,10 @@ use crate::file::pool::{HostedCommand, HostedPlan, PoolCommand, PoolPlan, storab
 use crate::file::random::Range;
 use crate::file::reader::Reader;
 use crate::file::scenario::Command;
-use crate::file::timers::{BASE_SCORE, SECOND};
+use crate::file::timers::SECOND;
 use crate::file::vms::VmPlan;
 use lease_core::format::{Geometry, XleasesIndex};
-use model::pool::{GENERATIONS, PoolTask};
+use model::pool::PoolTask;
 use model::setup::ResourceIx;
 use std::collections::BTreeSet;
 
@@ -70,12 +70,12 @@ impl Cast<'_> {
                 format!("others at {name:?}"),
             ));
         }
-        // The volume also has space for leases that the script adds: 8, unless the table states another number.
+        // The volume also has space for leases that the script adds.
         let Some(room) = XleasesIndex::RECORDS.checked_sub(leases.len()) else {
             return Err(table.error(table.at(), "", format!("at most {} leases", XleasesIndex::RECORDS), leases.len()));
         };
-        let free_slots =
-            table.number("free_slots", Range::new(0, room as u64))?.map_or(room.min(8), |found| found.value as usize);
+        let free_slots = table.number_within("free_slots", Range::new(0, room as u64))?.map(|found| found.value);
+        let free_slots = room.min(free_slots.unwrap_or(table.row("free_slots").default_number()) as usize);
 
         // The volume begins where the last area ends. A resource index has two areas before those of its resources.
         let ends = plans.lockspaces.iter().map(|area| area.offset + area.geometry.align());
@@ -83,13 +83,14 @@ impl Cast<'_> {
         let ends = ends.chain(
             plans.indices.iter().map(|index| index.offset + (2 + u64::from(index.max_resources)) * disk.align()),
         );
+        let on = self.read_host(table, "on")?.unwrap_or(0);
+        let interval = table.second("watchdog_interval")?.map(|found| found.value);
         Ok(PoolPlan {
             lease,
-            on: self.read_host(table, "on")?.unwrap_or(0),
+            on,
             offset: ends.max().unwrap_or(0).next_multiple_of(disk.align()),
             size: XleasesIndex::lease_offset(disk, leases.len() + free_slots),
-            watchdog_interval: SECOND
-                * table.second("watchdog_interval", Range::new(1, 3_600))?.map_or(20, |found| found.value),
+            watchdog_interval: SECOND * interval.unwrap_or(table.row("watchdog_interval").default_number()),
         })
     }
 
@@ -97,7 +98,7 @@ impl Cast<'_> {
     pub(super) fn read_hosted_engine(&self, table: &mut Reader<'_>) -> Read<HostedPlan> {
         let vm = table.named("vm", &self.vms)?;
         let vm = vm.ok_or_else(|| table.error(table.at(), "vm", "the [[vm]] in which the manager runs", "nothing"))?;
-        let boot = table.durations("boot")?.map_or(Range::secs(60, 120), |found| found.value);
+        let boot = table.durations_or_default("boot")?;
         Ok(HostedPlan { vm: vm.value as u16, lockspace: self.read_lockspace(table)?, boot })
     }
 
@@ -122,8 +123,7 @@ impl Cast<'_> {
             "tear-spm-write" => PoolCommand::Tear,
             _ => {
                 // `storage-job`: a job on the volume with this lease, which must have this generation.
-                let generation =
-                    table.number("generation", Range::new(0, GENERATIONS - 1))?.map_or(0, |found| found.value);
+                let generation = table.number_or_default("generation")?;
                 PoolCommand::Job(PoolTask::Job { volume: ResourceIx(self.read_resource(table)?), generation })
             }
         }))
@@ -140,7 +140,7 @@ impl Cast<'_> {
             "local-maintenance" => HostedCommand::LocalMaintenance,
             _ => {
                 // `lower-score`.
-                let by = table.number("by", Range::new(1, BASE_SCORE))?;
+                let by = table.number("by")?;
                 HostedCommand::Penalty(
                     by.ok_or_else(|| table.error(table.at(), "by", "a number of points", "nothing"))?.value,
                 )

@@ -7,13 +7,13 @@
 
 use super::cast::Cast;
 use super::requests::is_request_line;
-use super::{ANY, EIO, Read};
+use super::{EIO, Read};
 use super::{areas, keys};
 use crate::file::commands::AdminCommand;
 use crate::file::commands::{ClientCommand, Program};
 use crate::file::faults::Fault;
 use crate::file::language::{Group, HostKey, Verb, verbs};
-use crate::file::random::{Range, Signed};
+use crate::file::random::Range;
 use crate::file::reader::{Located, Reader};
 use crate::file::scenario::{Anchor, Command, Moment, ScriptedEvent};
 use crate::file::vms::{self, VmCommand};
@@ -58,7 +58,7 @@ impl Cast<'_> {
             Some(dead) => dead,
             None => return Err(table.error(at, "dead", "the host that is marked dead", "nothing")),
         };
-        let generation = table.number("generation", Range::new(1, 1 << 60))?.map(|found| found.value);
+        let generation = table.number("generation")?.map(|found| found.value);
         Ok(Command::Admin(AdminCommand::MarkDead { lockspace, dead, generation }))
     }
 
@@ -174,11 +174,11 @@ impl Cast<'_> {
             Some(what) => Anchor::After {
                 what: what.value,
                 of: self.read_host(table, "of")?,
-                nth: table.number("nth", Range::new(1, 1_000_000))?.map_or(1, |found| found.value as u32),
+                nth: table.number_or_default("nth")? as u32,
             },
         };
         // Without `at`, the event happens at the moment itself.
-        Ok((anchor, at.map_or(Range::exactly(0), |found| found.value)))
+        Ok((anchor, at.map_or_else(|| table.row("at").default_durations(), |found| found.value)))
     }
 
     /// Checks that a command fits the machines and the pool: a fault of machines needs a machine, and a client must not
@@ -218,8 +218,6 @@ impl Cast<'_> {
     fn read_rare_command(&self, table: &mut Reader<'_>, word: &str) -> Read<Command> {
         let (process, lockspace, resource) =
             (self.read_process(table)?, self.read_lockspace(table)?, self.read_resource(table)?);
-        let mut number =
-            |key, low, high| -> Read<_> { Ok(table.number(key, Range::new(low, high))?.map(|found| found.value)) };
         Ok(match word {
             "stop-process" => Command::Client(process, ClientCommand::Stop),
             "resume-process" => Command::Client(process, ClientCommand::GoOn),
@@ -231,16 +229,16 @@ impl Cast<'_> {
                 }
             },
             "join-as" => {
-                let (host_id, offset) = (number("id", 1, 2_000)?, number("offset", 0, u64::MAX)?);
+                let host_id = table.number("id")?.map(|found| found.value);
+                let offset = table.number("offset")?.map(|found| found.value);
                 Command::Admin(AdminCommand::JoinAs { lockspace, host_id, offset })
             }
             "reinstall" => {
                 Command::Admin(AdminCommand::Reinstall(keys::read_new_name(table, "the new name of the host")?))
             }
             _ => {
-                // By default, the leader has the version of the format that sanlock writes: 6.4.
-                let major = number("major", 0, u16::MAX.into())?.unwrap_or(6) as u16;
-                let minor = number("minor", 0, u16::MAX.into())?.unwrap_or(4) as u16;
+                let major = table.number_or_default("major")? as u16;
+                let minor = table.number_or_default("minor")? as u16;
                 Command::Admin(AdminCommand::InitAs { resource, major, minor })
             }
         })
@@ -249,7 +247,7 @@ impl Cast<'_> {
     /// Reads the keys of `do = "edit"`: the offset of a sector, and its new bytes. Without `bytes`, the sector is
     /// filled with zeros.
     fn read_edit_command(&self, table: &mut Reader<'_>) -> Read<Command> {
-        let offset = match table.number("offset", ANY)? {
+        let offset = match table.number("offset")? {
             Some(found) if found.value % u64::from(self.sector) == 0 => found.value,
             Some(found) => {
                 let expected = format!("a multiple of {}", self.sector);
@@ -290,21 +288,17 @@ impl Cast<'_> {
             "cut" => {
                 let states =
                     [("hung", PathState::Hung), ("failing", PathState::Failing(EIO)), ("gone", PathState::Gone)];
-                let state = table.word("state", &states)?.map_or(PathState::Hung, |found| found.value);
+                let state = table.word_or_default("state", &states)?;
                 Command::Cut(state, table.named("storage", &self.storages)?.map(|found| found.value as u8))
             }
             "jump-clock" => match table.durations("by")? {
                 Some(found) => Command::JumpClock(found.value),
                 None => return Err(table.error(table.at(), "by", "a duration", "nothing")),
             },
-            "drift" => {
-                // The key `drift_ppm` of a host has these limits, too.
-                let ppm_max = if self.beyond { 500_000 } else { 200 };
-                match table.signed("ppm", Signed { low: -ppm_max, high: ppm_max })? {
-                    Some(found) => Command::Drift(found.value),
-                    None => return Err(table.error(table.at(), "ppm", "parts per million", "nothing")),
-                }
-            }
+            "drift" => match table.ppm("ppm", self.beyond)? {
+                Some(found) => Command::Drift(found.value),
+                None => return Err(table.error(table.at(), "ppm", "parts per million", "nothing")),
+            },
             "edit" => self.read_edit_command(table)?,
             "spawn" => Command::Spawn(self.read_process(table)?),
             "acquire" => Command::Acquire(self.read_process(table)?, self.read_resource(table)?),
