@@ -4,190 +4,73 @@
 //! Most tests are about two hosts that want the same host id. One of them stands still at an unfortunate moment. Each
 //! of these tests runs with the behaviour that prevents the problem, and without it.
 
+use crate::bench::{Bench, EIO, Io, Keeps, Reply, Wdmd, at, join, name, own_bench};
+use lease_core::Refusal;
 use lease_core::api::*;
-use lease_core::format::{self, Geometry, Name};
-use lease_core::numbers::{HostId, Time};
-use lease_core::profile::{Config, Parameters, Profile};
-use lease_core::{Engine, Refusal};
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use lease_core::format::{self, Geometry, LeaseFormat};
+use lease_core::numbers::{HostId, Span};
+use lease_core::profile::{Parameters, Profile};
 
 const A: usize = 0;
 const B: usize = 1;
-const FIRE_TIMEOUT: u32 = 60;
 /// The only host id, and the offset of its record.
 const HOST_ID: HostId = HostId(1);
 const RECORD: u64 = 0;
 
-struct Daemon {
-    engine: Engine,
-    /// The I/O in flight, the oldest first.
-    ios: Vec<Output>,
-    /// The inputs that a stopped daemon will receive when it continues.
-    inbox: Vec<Input>,
-    stopped: bool,
-    /// The answer that wdmd still has to give to an Arm message, and whether wdmd always answers at once.
-    armed: Option<WatchdogAnswer>,
-    answers_at_once: bool,
-    /// Whether wdmd refuses connections.
-    refused: bool,
-    wakes: BTreeMap<Task, Time>,
-    /// The answer to the last request.
-    joined: Option<Result<Answer, Refusal>>,
-    coverage: Vec<Coverage>,
-    /// How many renewals the daemon has reported to wdmd.
-    fed: u32,
-}
-
-impl Daemon {
-    fn is_joined(&self) -> bool {
-        matches!(self.joined, Some(Ok(Answer::Joined { .. })))
-    }
-}
-
-struct Story {
-    now: u64,
-    disk: BTreeMap<u64, Arc<[u8]>>,
-    daemons: Vec<Daemon>,
-}
-
-fn name(text: &str) -> Name {
-    Name::from_text(text).expect("a short name")
-}
+own_bench!(Story);
 
 impl Story {
     fn new(profile: Profile) -> Story {
-        let (area, first) = format::init::lockspace(Geometry::S512A1M, name("LS"), 10);
-        let mut disk = BTreeMap::new();
-        let mut at = 0;
-        for (count, bytes) in &area {
-            for _ in 0..*count {
-                disk.insert(at, bytes.clone());
-                at += 512;
-            }
-        }
-        disk.insert(RECORD, first);
-        let daemon = |text| {
-            let config = Config { host_name: name(text), profile, parameters: Parameters::default() };
-            Daemon {
-                engine: Engine::boot(config, PreviousRun::Gone, Time::from_secs(1_000), &mut Outputs::new()),
-                ios: Vec::new(),
-                inbox: Vec::new(),
-                stopped: false,
-                armed: None,
-                answers_at_once: true,
-                refused: false,
-                wakes: BTreeMap::new(),
-                joined: None,
-                coverage: Vec::new(),
-                fed: 0,
-            }
-        };
-        Story { now: 1_000, disk, daemons: vec![daemon("hostA"), daemon("hostB")] }
+        let mut bench = Bench::new(2, profile, Parameters::default(), LeaseFormat::Sanlock3);
+        bench.hosts.iter_mut().for_each(|host| host.keeps = Keeps::All);
+        Story(bench)
     }
 
-    fn feed(&mut self, host: usize, input: Input) {
-        let daemon = &mut self.daemons[host];
-        if daemon.stopped {
-            return daemon.inbox.push(input);
-        }
-        let mut outputs = Outputs::new();
-        daemon.engine.handle(Time::from_secs(self.now), input, &mut outputs);
-        let mut answers = Vec::new();
-        for output in outputs {
-            let daemon = &mut self.daemons[host];
-            match output {
-                Output::Read { .. } | Output::Write { .. } => daemon.ios.push(output),
-                Output::WakeWithin { task, earliest, .. } => _ = daemon.wakes.insert(task, earliest),
-                Output::NoWake { task } => _ = daemon.wakes.remove(&task),
-                Output::Reply { id: RequestId(0), result } => daemon.joined = Some(result),
-                Output::Event(EngineEvent::Coverage(coverage)) => daemon.coverage.push(coverage),
-                Output::Watchdog { lockspace, message } => {
-                    let ready = WatchdogAnswer::Ready { fire_timeout: FIRE_TIMEOUT };
-                    match message {
-                        WatchdogMessage::Arm { .. } if !daemon.answers_at_once => daemon.armed = Some(ready),
-                        WatchdogMessage::Connect if daemon.refused => {
-                            answers.push(Input::Watchdog { lockspace, answer: WatchdogAnswer::Refused });
-                        }
-                        WatchdogMessage::Connect | WatchdogMessage::Arm { .. } => {
-                            answers.push(Input::Watchdog { lockspace, answer: ready });
-                        }
-                        WatchdogMessage::TestLive { .. } => daemon.fed += 1,
-                        WatchdogMessage::Disarm => {}
-                    }
-                }
-                Output::Reply { .. }
-                | Output::Signal { .. }
-                | Output::SignalSelf { .. }
-                | Output::Notify { .. }
-                | Output::RunKillpath { .. }
-                | Output::Exit
-                | Output::Event(_) => {}
-            }
-        }
-        for answer in answers {
-            self.feed(host, answer);
-        }
+    fn last_reply(&self, host: usize) -> Option<Reply> {
+        self.hosts[host].replies.last().cloned()
+    }
+
+    fn is_joined(&self, host: usize) -> bool {
+        matches!(self.last_reply(host), Some(Ok(Answer::Joined { .. })))
     }
 
     fn boot(&mut self, host: usize) {
-        let place = Place { disk: DiskId(0), offset: 0 };
-        let request = Request::AddLockspace { name: name("LS"), host_id: HOST_ID, place, io_timeout: 10 };
-        self.feed(host, Input::Request { id: RequestId(0), client: ClientId::ADMIN, request });
+        self.send(host, ClientId::ADMIN.0, join(HOST_ID.0));
     }
 
     fn leave(&mut self, host: usize) {
-        let request = Request::RemLockspace { name: name("LS"), unused: false };
-        self.feed(host, Input::Request { id: RequestId(1), client: ClientId::ADMIN, request });
-    }
-
-    /// The oldest I/O takes effect and is answered.
-    fn answer(&mut self, host: usize) {
-        let input = match self.daemons[host].ios.remove(0) {
-            Output::Read { slot, offset, length, .. } => {
-                let sectors = (offset / 512..(offset + length) / 512).map(|sector| sector * 512);
-                let runs = sectors.map(|at| (1, self.disk.get(&at).cloned().unwrap_or_default())).collect();
-                Input::IoDone { slot, result: IoResult::Read(ReadData { unit: 512, runs }) }
-            }
-            Output::Write { slot, offset, bytes, .. } => {
-                self.disk.insert(offset, bytes);
-                Input::IoDone { slot, result: IoResult::Written }
-            }
-            other => unreachable!("{other:?} is no I/O"),
-        };
-        self.feed(host, input);
+        self.send(host, ClientId::ADMIN.0, Request::RemLockspace { name: name("LS"), unused: false });
     }
 
     fn wdmd_answers(&mut self, host: usize) {
-        let answer = self.daemons[host].armed.take().expect("it was asked");
-        self.feed(host, Input::Watchdog { lockspace: LsId(0), answer });
+        let answer = self.hosts[host].armed.take().expect("it was asked");
+        self.input(host, Input::Watchdog { lockspace: LsId(0), answer });
     }
 
     fn stop(&mut self, host: usize) {
-        self.daemons[host].stopped = true;
+        self.hosts[host].inbox = Some(Vec::new());
     }
 
     fn go_on(&mut self, host: usize) {
-        self.daemons[host].stopped = false;
-        for input in std::mem::take(&mut self.daemons[host].inbox) {
-            self.feed(host, input);
+        for input in self.hosts[host].inbox.take().expect("it is stopped") {
+            self.input(host, input);
         }
     }
 
-    /// Advances the time by some seconds. Daemons that are not stopped execute their due tasks.
+    /// Advances the time second by second. After each, daemons that are not stopped execute their due tasks.
     fn pass(&mut self, seconds: u64) {
         for _ in 0..seconds {
-            self.now += 1;
-            let now = Time::from_secs(self.now);
+            let now = self.now.after(Span::from_secs(1));
+            self.now = now;
             for host in [A, B] {
                 let mut due: Vec<Task> =
-                    self.daemons[host].wakes.iter().filter(|it| *it.1 <= now).map(|it| *it.0).collect();
-                if self.daemons[host].stopped {
+                    self.hosts[host].wakes.iter().filter(|it| *it.1 <= now).map(|it| *it.0).collect();
+                if self.hosts[host].inbox.is_some() {
                     due.clear();
                 }
                 for task in due {
-                    self.daemons[host].wakes.remove(&task);
-                    self.feed(host, Input::Wake { task });
+                    self.hosts[host].wakes.remove(&task);
+                    self.input(host, Input::Wake { task });
                 }
             }
         }
@@ -207,14 +90,14 @@ impl Story {
         self.pass(20);
         self.answer(host);
         self.pass(1);
-        assert!(self.daemons[host].is_joined());
+        assert!(self.is_joined(host));
     }
 
     /// Advances the time by some seconds, and answers all I/O meanwhile.
     fn pass_answering(&mut self, host: usize, seconds: u64) {
         for _ in 0..seconds {
             self.pass(1);
-            while !self.daemons[host].ios.is_empty() {
+            while !self.hosts[host].ios.is_empty() {
                 self.answer(host);
             }
         }
@@ -226,7 +109,7 @@ impl Story {
     }
 
     fn both_joined(&self) -> bool {
-        self.daemons.iter().all(|daemon| daemon.is_joined())
+        self.is_joined(A) && self.is_joined(B)
     }
 }
 
@@ -253,10 +136,10 @@ fn a_look_from_before_a_stall_does_not_count() {
         story.join(B);
         story.go_on(A);
         if closed {
-            assert!(story.daemons[A].ios.is_empty(), "it writes nothing");
+            assert!(story.hosts[A].ios.is_empty(), "it writes nothing");
             story.pass(1);
-            assert_eq!(story.daemons[A].joined, Some(Err(Refusal::AioTimeout)));
-            assert_eq!(story.daemons[A].coverage, [Coverage::AnsweredLate]);
+            assert_eq!(story.last_reply(A), Some(Err(Refusal::AioTimeout)));
+            assert_eq!(story.hosts[A].coverage, [Coverage::AnsweredLate]);
             return;
         }
         story.answer(A);
@@ -276,7 +159,7 @@ fn a_write_of_which_it_hears_late_counts_as_timed_out() {
         story.pass(10);
         story.go_on(A);
         story.pass_answering(A, 21);
-        assert_eq!(story.daemons[A].joined.as_ref().is_some_and(|it| it.is_err()), closed);
+        assert_eq!(story.last_reply(A).is_some_and(|it| it.is_err()), closed);
         assert_eq!(story.record_is_free(), closed, "what is undone in time is free again");
     });
 }
@@ -288,16 +171,16 @@ fn a_write_of_which_it_hears_late_counts_as_timed_out() {
 #[test]
 fn a_confirmation_after_the_failure_age_is_none() {
     with_and_without("late_confirmation", |mut story, closed| {
-        story.daemons[A].answers_at_once = false;
+        story.hosts[A].wdmd = Wdmd::Slow;
         story.boot_and_look(A);
         story.answer(A);
         story.pass(20);
         story.answer(A);
         story.pass(60);
         story.wdmd_answers(A);
-        assert_eq!(story.daemons[A].coverage.contains(&Coverage::JoinTooOld), closed);
+        assert_eq!(story.hosts[A].coverage.contains(&Coverage::JoinTooOld), closed);
         story.pass(1);
-        assert_eq!(story.daemons[A].joined.as_ref().is_some_and(|it| it.is_err()), closed);
+        assert_eq!(story.last_reply(A).is_some_and(|it| it.is_err()), closed);
     });
 }
 
@@ -317,7 +200,7 @@ fn a_look_at_ones_own_record_after_the_failure_age_confirms_nothing() {
         story.pass(1);
         story.answer(A);
         story.pass(1);
-        assert_eq!(story.daemons[A].coverage.contains(&Coverage::JoinTooOld), closed);
+        assert_eq!(story.hosts[A].coverage.contains(&Coverage::JoinTooOld), closed);
         assert!(!story.record_is_free(), "it may be B's by now");
     });
 }
@@ -334,17 +217,17 @@ fn a_host_that_leaves_late_sets_nothing_free() {
         story.leave(A);
         // The main loop finds twice that there are no users. The lockspace thread has not noticed yet that it must end.
         for _ in 0..2 {
-            story.daemons[A].wakes.remove(&Task::Main).expect("it is to look");
-            story.feed(A, Input::Wake { task: Task::Main });
+            story.hosts[A].wakes.remove(&Task::Main).expect("it is to look");
+            story.input(A, Input::Wake { task: Task::Main });
         }
         story.stop(A);
         story.boot_and_look(B);
         story.pass_answering(B, 260);
-        assert!(story.daemons[B].is_joined());
+        assert!(story.is_joined(B));
         story.go_on(A);
         story.pass_answering(A, 3);
         assert_eq!(story.record_is_free(), !closed);
-        assert_eq!(story.daemons[A].coverage.contains(&Coverage::FreeWithheld), closed);
+        assert_eq!(story.hosts[A].coverage.contains(&Coverage::FreeWithheld), closed);
     });
 }
 
@@ -355,16 +238,16 @@ fn a_host_that_leaves_late_sets_nothing_free() {
 #[test]
 fn a_join_that_is_undone_late_sets_nothing_free() {
     with_and_without("late_free", |mut story, closed| {
-        story.daemons[A].answers_at_once = false;
+        story.hosts[A].wdmd = Wdmd::Slow;
         story.boot_and_look(A);
         story.answer(A);
         story.pass(20);
         story.answer(A);
-        story.daemons[A].armed = Some(WatchdogAnswer::Refused);
+        story.hosts[A].armed = Some(WatchdogAnswer::Refused);
         story.pass(200);
         story.wdmd_answers(A);
         story.pass_answering(A, 2);
-        assert_eq!(story.daemons[A].joined, Some(Err(Refusal::WatchdogError)));
+        assert_eq!(story.last_reply(A), Some(Err(Refusal::WatchdogError)));
         assert_eq!(story.record_is_free(), !closed);
     });
 }
@@ -373,10 +256,10 @@ fn a_join_that_is_undone_late_sets_nothing_free() {
 fn a_join_without_a_watchdog_fails_before_it_writes() {
     for profile in [Profile::HARDENED, Profile::SANLOCK_3_8_5] {
         let mut story = Story::new(profile);
-        story.daemons[A].refused = true;
+        story.hosts[A].wdmd = Wdmd::RefusesConnections;
         story.boot(A);
         story.pass_answering(A, 3);
-        assert_eq!(story.daemons[A].joined, Some(Err(Refusal::WatchdogError)));
+        assert_eq!(story.last_reply(A), Some(Err(Refusal::WatchdogError)));
         assert!(story.record_is_free());
     }
 }
@@ -386,39 +269,31 @@ fn a_join_without_a_watchdog_fails_before_it_writes() {
 fn a_question_to_a_path_that_hangs_ends_after_io_timeout() {
     for profile in [Profile::HARDENED, Profile::SANLOCK_3_8_5] {
         let mut story = Story::new(profile);
-        let (lockspace, host_id, place) = (name("LS"), HOST_ID, Place { disk: DiskId(0), offset: 0 });
+        let (lockspace, host_id, place) = (name("LS"), HOST_ID, at(0));
         let request = Request::ReadLockspace { lockspace, host_id, place };
-        story.feed(A, Input::Request { id: RequestId(0), client: ClientId(1), request });
+        story.send(A, 1, request);
         story.pass(9);
-        assert_eq!(story.daemons[A].joined, None);
+        assert_eq!(story.last_reply(A), None);
         story.pass(2);
-        assert_eq!(story.daemons[A].joined, Some(Err(Refusal::AioTimeout)));
+        assert_eq!(story.last_reply(A), Some(Err(Refusal::AioTimeout)));
     }
 }
 
 /// Returns a host that has joined, with resources R1, R2 and so on. Each resource is at the MiB of its number.
 fn joined(profile: Profile, resources: u64) -> Story {
     let mut story = Story::new(profile);
-    for number in 1..=resources {
-        let mut at = number << 20;
-        for (count, bytes) in format::init::resource(Geometry::S512A1M, name("LS"), name(&format!("R{number}")), 0) {
-            for _ in 0..count {
-                story.disk.insert(at, bytes.clone());
-                at += 512;
-            }
-        }
-    }
+    (1..=resources).for_each(|number| story.add_resource(number));
     story.boot(A);
     story.pass_answering(A, 25);
-    assert!(story.daemons[A].is_joined());
+    assert!(story.is_joined(A));
     story
 }
 
 impl Story {
     fn acquire(&mut self, number: u64) {
-        let (resource, place) = (name(&format!("R{number}")), Place { disk: DiskId(0), offset: number << 20 });
+        let (resource, place) = (name(&format!("R{number}")), at(number << 20));
         let request = Request::Acquire { lockspace: name("LS"), resource, place, terms: Terms::default() };
-        self.feed(A, Input::Request { id: RequestId(0), client: ClientId(number as u16), request });
+        self.send(A, number as u16, request);
     }
 }
 
@@ -430,7 +305,7 @@ fn as_many_commands_run_as_there_are_workers() {
         for number in 1..=workers as u64 + 2 {
             story.acquire(number);
         }
-        assert_eq!(story.daemons[A].ios.len(), workers);
+        assert_eq!(story.hosts[A].ios.len(), workers);
     }
 }
 
@@ -443,12 +318,11 @@ fn a_conversion_to_shared_that_meets_an_error_is_done_again() {
         story.pass_answering(A, 1);
         let (lockspace, resource) = (name("LS"), name("R1"));
         let request = Request::Convert { lockspace, resource, mode: Mode::Shared, nowait: false };
-        story.daemons[A].joined = None;
-        story.feed(A, Input::Request { id: RequestId(0), client: ClientId(1), request });
-        let Output::Write { slot, .. } = story.daemons[A].ios.remove(0) else { panic!("it writes its block") };
-        story.feed(A, Input::IoDone { slot, result: IoResult::Failed(5) });
+        story.hosts[A].replies.clear();
+        story.send(A, 1, request);
+        story.fail_write(A);
         story.pass_answering(A, 12);
-        assert_eq!(story.daemons[A].joined.as_ref().map(Result::is_ok), Some(done));
+        assert_eq!(story.last_reply(A).map(|it| it.is_ok()), Some(done));
     }
 }
 
@@ -462,13 +336,13 @@ fn a_conversion_to_shared_that_meets_another_owner_is_not_done_again_by_3_8_5() 
     leader.owner_id = HostId(7);
     story.disk.insert(1 << 20, leader.sector());
     let (lockspace, resource) = (name("LS"), name("R1"));
-    story.daemons[A].joined = None;
+    story.hosts[A].replies.clear();
     let request = Request::Convert { lockspace, resource, mode: Mode::Shared, nowait: false };
-    story.feed(A, Input::Request { id: RequestId(0), client: ClientId(1), request });
-    while !story.daemons[A].ios.is_empty() {
+    story.send(A, 1, request);
+    while !story.hosts[A].ios.is_empty() {
         story.answer(A);
     }
-    assert!(matches!(story.daemons[A].joined, Some(Err(_))), "it is told at once: {:?}", story.daemons[A].joined);
+    assert!(matches!(story.last_reply(A), Some(Err(_))), "it is told at once: {:?}", story.last_reply(A));
 }
 
 /// wdmd no longer monitors this lockspace. A report about the renewal would make it do so again.
@@ -476,18 +350,18 @@ fn a_conversion_to_shared_that_meets_another_owner_is_not_done_again_by_3_8_5() 
 fn a_renewal_that_ends_after_its_lockspace_was_left_does_not_feed_the_watchdog() {
     for profile in [Profile::HARDENED, Profile::SANLOCK_3_8_5] {
         let mut story = joined(profile, 0);
-        while !matches!(story.daemons[A].ios.first(), Some(Output::Write { .. })) {
-            if story.daemons[A].ios.is_empty() {
+        while !story.hosts[A].ios.first().is_some_and(Io::is_write) {
+            if story.hosts[A].ios.is_empty() {
                 story.pass(1);
             } else {
                 story.answer(A);
             }
         }
-        let fed = story.daemons[A].fed;
+        let fed = story.hosts[A].fed;
         story.leave(A);
         story.pass(5);
         story.answer(A);
-        assert_eq!(story.daemons[A].fed, fed);
+        assert_eq!(story.hosts[A].fed, fed);
     }
 }
 
@@ -495,10 +369,10 @@ const INDEX: u64 = 8 << 20;
 
 impl Story {
     fn index(&mut self, operation: IndexOperation) {
-        let place = Place { disk: DiskId(0), offset: INDEX };
+        let place = at(INDEX);
         let request = Request::Index { lockspace: name("LS"), place, direct: false, operation };
-        self.daemons[A].joined = None;
-        self.feed(A, Input::Request { id: RequestId(0), client: ClientId(1), request });
+        self.hosts[A].replies.clear();
+        self.send(A, 1, request);
     }
 
     fn with_index(profile: Profile) -> Story {
@@ -517,24 +391,21 @@ fn the_lease_of_an_index_that_goes_back_in_the_background_is_asked_for_again() {
     let leader = INDEX + (1 << 20);
     let mut leader_writes = 0;
     story.index(IndexOperation::Create { name: name("V1"), num_hosts: 0 });
-    while story.daemons[A].joined.is_none() {
-        match story.daemons[A].ios[0] {
-            Output::Write { slot, offset, .. } if offset == leader && leader_writes == 1 => {
-                story.daemons[A].ios.remove(0);
-                story.feed(A, Input::IoDone { slot, result: IoResult::Failed(5) });
-            }
-            Output::Write { offset, .. } => {
-                leader_writes += u32::from(offset == leader);
-                story.answer(A);
-            }
-            _ => story.answer(A),
+    while story.last_reply(A).is_none() {
+        let io = &story.hosts[A].ios[0];
+        let writes_leader = io.is_write() && io.offset == leader;
+        if writes_leader && leader_writes == 1 {
+            story.fail_write(A);
+        } else {
+            leader_writes += u32::from(writes_leader);
+            story.answer(A);
         }
     }
-    assert!(matches!(story.daemons[A].joined, Some(Ok(Answer::Indexed { .. }))));
-    let (resource, place) = (name("rindex_lease"), Place { disk: DiskId(0), offset: leader });
+    assert!(matches!(story.last_reply(A), Some(Ok(Answer::Indexed { .. }))));
+    let (resource, place) = (name("rindex_lease"), at(leader));
     let request = Request::Acquire { lockspace: name("LS"), resource, place, terms: Terms::default() };
-    story.feed(A, Input::Request { id: RequestId(0), client: ClientId(1), request });
-    assert_eq!(story.daemons[A].joined, Some(Err(Refusal::Again)));
+    story.send(A, 1, request);
+    assert_eq!(story.last_reply(A), Some(Err(Refusal::Again)));
 }
 
 /// The storage no longer responds. Two reads are stuck, so a third operation waits for a free slot. When there is one,
@@ -546,16 +417,15 @@ fn an_operation_on_an_index_does_not_begin_after_its_lockspace_failed() {
         let mut stuck = None;
         for _ in 0..2 {
             story.index(IndexOperation::Rebuild);
-            let Some(Output::Read { slot, .. }) = story.daemons[A].ios.pop() else { panic!("it reads the header") };
-            stuck = Some(slot);
+            stuck = Some(story.hosts[A].ios.pop().filter(|io| !io.is_write()).expect("it reads the header").slot);
             story.pass(35);
-            assert_eq!(story.daemons[A].joined, Some(Err(Refusal::AioTimeout)));
+            assert_eq!(story.last_reply(A), Some(Err(Refusal::AioTimeout)));
         }
         story.index(IndexOperation::Rebuild);
         story.pass(9);
-        assert_eq!(story.daemons[A].joined, None, "it waits for a place");
-        story.daemons[A].ios.clear();
-        story.feed(A, Input::IoDone { slot: stuck.expect("two are"), result: IoResult::Failed(5) });
-        assert!(story.daemons[A].ios.is_empty(), "{:?}", story.daemons[A].ios);
+        assert_eq!(story.last_reply(A), None, "it waits for a place");
+        story.hosts[A].ios.clear();
+        story.input(A, Input::IoDone { slot: stuck.expect("two are"), result: EIO });
+        assert!(story.hosts[A].ios.is_empty(), "{:?}", story.hosts[A].ios);
     }
 }

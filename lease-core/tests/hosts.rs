@@ -2,68 +2,28 @@
 //! on one file, io_timeout 1). The tests also state where the hardened profile differs. This file is about requests to
 //! other hosts, host events and the bitmap.
 
+use crate::bench::{Bench, MIB, Reply, acquire, at, join, name, own_bench, release};
+use lease_core::Refusal;
 use lease_core::api::*;
-use lease_core::format::{self, Bitmap, DeltaLease, Geometry, HostEvent, Leader, Name, RequestRecord};
-use lease_core::numbers::{Generation, HostId, Lver, Stamp, Time};
-use lease_core::profile::{Config, Parameters, Profile};
-use lease_core::{Engine, Refusal};
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use lease_core::format::{Bitmap, DeltaLease, Geometry, HostEvent, Leader, LeaseFormat, Name, RequestRecord};
+use lease_core::numbers::{Generation, HostId, Lver, Stamp};
+use lease_core::profile::{Parameters, Profile};
 
-const MIB: u64 = 1 << 20;
 /// The host ids. 8 and 9 are neighbours, but their bits are in different bytes of the bitmap.
 const IDS: [u64; 3] = [1, 8, 9];
 const FIRST: usize = 0;
 const EIGHTH: usize = 1;
 const NINTH: usize = 2;
 
-struct Host {
-    engine: Engine,
-    wakes: BTreeMap<Task, Time>,
-    replies: Vec<Result<Answer, Refusal>>,
-    /// Signals, events, and the effects of requests.
-    log: Vec<String>,
-}
+own_bench!(Cluster);
 
-struct Bench {
-    hosts: Vec<Host>,
-    disk: BTreeMap<u64, Arc<[u8]>>,
-    now: Time,
-    /// All reads and writes in the area of the resource, in order: the first sector and the length.
-    io: Vec<String>,
-}
-
-fn name(text: &str) -> Name {
-    Name::from_text(text).expect("a short name")
-}
-
-fn at(offset: u64) -> Place {
-    Place { disk: DiskId(0), offset }
-}
-
-impl Bench {
+impl Cluster {
     /// All hosts have joined, and have renewed often enough to know each other.
-    fn joined(profile: Profile) -> Bench {
-        let mut disk = BTreeMap::new();
-        let (area, first) = format::init::lockspace(Geometry::S512A1M, name("LS"), 10);
-        put(&mut disk, 0, &area);
-        disk.insert(0, first);
-        put(&mut disk, MIB, &format::init::resource(Geometry::S512A1M, name("LS"), name("R1"), 0));
-        let now = Time::from_secs(1_000);
+    fn joined(profile: Profile) -> Cluster {
         let parameters = Parameters { use_watchdog: false, ..Parameters::default() };
-        let hosts = IDS.iter().map(|id| {
-            let config = Config { host_name: name(&format!("host{id}")), profile, parameters };
-            let engine = Engine::boot(config, PreviousRun::Gone, now, &mut Vec::new());
-            Host { engine, wakes: BTreeMap::new(), replies: Vec::new(), log: Vec::new() }
-        });
-        let mut bench = Bench { hosts: hosts.collect(), disk, now, io: Vec::new() };
-        for (host, id) in IDS.iter().enumerate() {
-            let host_id = HostId(*id);
-            bench.ask(
-                host,
-                ClientId::ADMIN.0,
-                Request::AddLockspace { name: name("LS"), host_id, place: at(0), io_timeout: 10 },
-            );
+        let mut bench = Cluster(Bench::new(IDS.len(), profile, parameters, LeaseFormat::Sanlock3));
+        for (host, id) in IDS.into_iter().enumerate() {
+            bench.send(host, ClientId::ADMIN.0, join(id));
         }
         bench.run(100);
         for host in &mut bench.hosts {
@@ -72,81 +32,17 @@ impl Bench {
         bench
     }
 
-    fn ask(&mut self, host: usize, client: u16, request: Request) {
-        self.input(host, Input::Request { id: RequestId(client), client: ClientId(client), request });
-    }
-
     /// Returns the answer to a request that takes no time.
-    fn answer_to(&mut self, host: usize, client: u16, request: Request) -> Result<Answer, Refusal> {
-        self.ask(host, client, request);
+    fn answer_to(&mut self, host: usize, client: u16, request: Request) -> Reply {
+        self.send(host, client, request);
         self.hosts[host].replies.pop().expect("an answer")
     }
 
-    fn input(&mut self, host: usize, input: Input) {
-        let mut out = Vec::new();
-        self.hosts[host].engine.handle(self.now, input, &mut out);
-        for output in out {
-            let state = &mut self.hosts[host];
-            match output {
-                Output::Read { slot, offset, length, .. } => {
-                    if offset / MIB == 1 {
-                        self.io.push(format!("R {} {length}", offset % MIB / 512));
-                    }
-                    let sectors = offset / 512..(offset + length) / 512;
-                    let runs = sectors.map(|at| (1, self.disk.get(&(at * 512)).cloned().unwrap_or_default()));
-                    let data = ReadData { unit: 512, runs: runs.collect() };
-                    self.input(host, Input::IoDone { slot, result: IoResult::Read(data) });
-                }
-                Output::Write { slot, offset, length, bytes, .. } => {
-                    if offset / MIB == 1 {
-                        self.io.push(format!("W {} {length}", offset % MIB / 512));
-                    }
-                    self.disk.insert(offset, bytes);
-                    self.input(host, Input::IoDone { slot, result: IoResult::Written });
-                }
-                Output::WakeWithin { task, earliest, .. } => drop(state.wakes.insert(task, earliest)),
-                Output::NoWake { task } => drop(state.wakes.remove(&task)),
-                Output::Reply { result, .. } => state.replies.push(result),
-                Output::Signal { client, signal } => state.log.push(format!("{signal:?} {}", client.0)),
-                Output::SignalSelf { signal } => state.log.push(format!("{signal:?} own group")),
-                Output::Notify { client, told } => {
-                    let ReceivedEvent { host_id, event: HostEvent { generation, event, data }, from, .. } = told;
-                    state.log.push(format!("{} hears {event}/{data} for {host_id}.{generation} from {from}", client.0));
-                }
-                Output::RunKillpath { client, killpath } => {
-                    let words = killpath.words().into_iter().map(|word| String::from_utf8(word).expect("text"));
-                    let pid = if killpath.with_pid { " and the pid" } else { "" };
-                    state.log.push(format!("{}{pid} for {}", words.collect::<Vec<_>>().join(" "), client.0));
-                }
-                Output::Watchdog { .. } | Output::Event(_) | Output::Exit => {}
-            }
-        }
+    fn acquire(&mut self, host: usize, client: u16, mode: Mode) -> Reply {
+        self.answer_to(host, client, acquire(Terms { mode, ..Terms::default() }))
     }
 
-    /// Advances the time by some seconds.
-    fn run(&mut self, seconds: u64) {
-        let end = self.now.after(lease_core::numbers::Span::from_secs(seconds));
-        loop {
-            let wakes = self
-                .hosts
-                .iter()
-                .enumerate()
-                .flat_map(|(host, state)| state.wakes.iter().map(move |(task, due)| (*due, host, *task)));
-            let Some((due, host, task)) = wakes.min().filter(|(due, ..)| *due <= end) else { break };
-            self.now = self.now.max(due);
-            self.hosts[host].wakes.remove(&task);
-            self.input(host, Input::Wake { task });
-        }
-        self.now = end;
-    }
-
-    fn acquire(&mut self, host: usize, client: u16, mode: Mode) -> Result<Answer, Refusal> {
-        let terms = Terms { mode, ..Terms::default() };
-        let (lockspace, resource, place) = (name("LS"), name("R1"), at(MIB));
-        self.answer_to(host, client, Request::Acquire { lockspace, resource, place, terms })
-    }
-
-    fn call(&mut self, host: usize, lver: u64, force_mode: u32) -> Result<Answer, Refusal> {
+    fn call(&mut self, host: usize, lver: u64, force_mode: u32) -> Reply {
         let (lockspace, resource, place, lver) = (name("LS"), name("R1"), at(MIB), Lver(lver));
         self.answer_to(
             host,
@@ -155,14 +51,7 @@ impl Bench {
         )
     }
 
-    fn set_event(
-        &mut self,
-        host: usize,
-        to: u64,
-        generation: u64,
-        event: u64,
-        terms: EventTerms,
-    ) -> Result<Answer, Refusal> {
+    fn set_event(&mut self, host: usize, to: u64, generation: u64, event: u64, terms: EventTerms) -> Reply {
         let event = HostEvent { generation, event, data: 10 * event };
         self.answer_to(
             host,
@@ -179,7 +68,7 @@ impl Bench {
 
     /// Returns what has happened on a host since the last call, without repetitions.
     fn log(&mut self, host: usize) -> Vec<String> {
-        let mut log = std::mem::take(&mut self.hosts[host].log);
+        let mut log = self.hosts[host].notices.drain(..).map(describe).collect::<Vec<_>>();
         log.dedup();
         log
     }
@@ -193,13 +82,20 @@ impl Bench {
     }
 }
 
-fn put(disk: &mut BTreeMap<u64, Arc<[u8]>>, offset: u64, runs: &[(u32, Arc<[u8]>)]) {
-    let mut at = offset;
-    for (count, bytes) in runs {
-        for _ in 0..*count {
-            disk.insert(at, bytes.clone());
-            at += 512;
+fn describe(notice: Output) -> String {
+    match notice {
+        Output::Signal { client, signal } => format!("{signal:?} {}", client.0),
+        Output::SignalSelf { signal } => format!("{signal:?} own group"),
+        Output::Notify { client, told } => {
+            let ReceivedEvent { host_id, event: HostEvent { generation, event, data }, from, .. } = told;
+            format!("{} hears {event}/{data} for {host_id}.{generation} from {from}", client.0)
         }
+        Output::RunKillpath { client, killpath } => {
+            let words = killpath.words().into_iter().map(|word| String::from_utf8(word).expect("text"));
+            let pid = if killpath.with_pid { " and the pid" } else { "" };
+            format!("{}{pid} for {}", words.collect::<Vec<_>>().join(" "), client.0)
+        }
+        other => panic!("{other:?} is no notice"),
     }
 }
 
@@ -208,15 +104,15 @@ const PROFILES: [Profile; 2] = [Profile::SANLOCK_3_8_5, Profile::HARDENED];
 #[test]
 fn a_request_is_answered_as_the_real_daemon_answers_it() {
     for profile in PROFILES {
-        let mut bench = Bench::joined(profile);
+        let mut bench = Cluster::joined(profile);
         assert_eq!(bench.call(FIRST, 1, 1), Ok(Answer::Done), "nobody holds it: done, and nothing written");
         assert_eq!(bench.request(), RequestRecord::FRESH);
         assert_eq!(bench.acquire(EIGHTH, 0, Mode::Exclusive), Ok(Answer::Acquired { lver: Lver(1) }));
-        bench.io.clear();
+        bench.issued.clear();
         assert_eq!(bench.call(FIRST, 1, 1), Err(Refusal::RequestOld));
-        assert_eq!(bench.io, ["R 0 512"]);
+        assert_eq!(bench.taken_resource_io(), "R 0+1");
         assert_eq!(bench.call(FIRST, 5, 3), Ok(Answer::Done));
-        assert_eq!(bench.io[1..], ["R 0 512", "R 1 512", "W 1 512"]);
+        assert_eq!(bench.taken_resource_io(), "R 0+1, R 1+1, W 1+1");
         assert_eq!(bench.call(FIRST, 4, 1), Err(Refusal::RequestLver));
         assert_eq!((bench.request().lver, bench.request().force_mode), (Lver(5), 3));
         assert_eq!(bench.call(FIRST, 0, 0), Ok(Answer::Done), "taken back");
@@ -239,7 +135,7 @@ fn a_request_is_answered_as_the_real_daemon_answers_it() {
 fn a_holder_is_killed_or_asked_to_go() {
     for (force_mode, signal) in [(RequestRecord::FORCE, "Kill 0"), (RequestRecord::GRACEFUL, "Term 0")] {
         for profile in PROFILES {
-            let mut bench = Bench::joined(profile);
+            let mut bench = Cluster::joined(profile);
             bench.acquire(EIGHTH, 0, Mode::Exclusive).expect("free");
             bench.call(FIRST, 2, force_mode).expect("held");
             bench.run(60);
@@ -266,7 +162,7 @@ fn a_holder_is_asked_as_it_has_declared() {
     ] {
         for (force_mode, expected) in [(RequestRecord::FORCE, by_force), (RequestRecord::GRACEFUL, gracefully)] {
             for profile in PROFILES {
-                let mut bench = Bench::joined(profile);
+                let mut bench = Cluster::joined(profile);
                 for request in declared {
                     assert_eq!(bench.answer_to(EIGHTH, 0, request.clone()), Ok(Answer::Done));
                 }
@@ -289,7 +185,7 @@ fn a_holder_is_asked_as_it_has_declared() {
 #[test]
 fn a_request_that_was_heeded_kills_the_next_holder_unless_it_is_wiped_out() {
     for profile in PROFILES {
-        let mut bench = Bench::joined(profile);
+        let mut bench = Cluster::joined(profile);
         bench.acquire(EIGHTH, 0, Mode::Exclusive).expect("free");
         bench.call(NINTH, 100, RequestRecord::FORCE).expect("held");
         bench.run(60);
@@ -307,11 +203,10 @@ fn a_request_that_was_heeded_kills_the_next_holder_unless_it_is_wiped_out() {
 #[test]
 fn a_request_for_what_is_shared_kills_the_daemon_or_asks_each_sharer() {
     for profile in PROFILES {
-        let mut bench = Bench::joined(profile);
+        let mut bench = Cluster::joined(profile);
         bench.acquire(NINTH, 0, Mode::Exclusive).expect("free");
         bench.call(FIRST, 100, RequestRecord::FORCE).expect("held");
-        let gives = Request::Release { lockspace: name("LS"), resource: name("R1") };
-        bench.answer_to(NINTH, 0, gives).expect("held");
+        bench.answer_to(NINTH, 0, release()).expect("held");
         bench.acquire(EIGHTH, 3, Mode::Shared).expect("free");
         bench.acquire(EIGHTH, 4, Mode::Shared).expect("shared");
         let looks = Request::Examine { lockspace: name("LS"), resource: name("R1") };
@@ -324,7 +219,7 @@ fn a_request_for_what_is_shared_kills_the_daemon_or_asks_each_sharer() {
 #[test]
 fn a_request_for_what_ones_own_host_holds_is_noticed_by_the_hardened_profile() {
     for profile in PROFILES {
-        let mut bench = Bench::joined(profile);
+        let mut bench = Cluster::joined(profile);
         bench.acquire(EIGHTH, 0, Mode::Exclusive).expect("free");
         bench.call(EIGHTH, 2, RequestRecord::FORCE).expect("held");
         bench.run(100);
@@ -336,7 +231,7 @@ fn a_request_for_what_ones_own_host_holds_is_noticed_by_the_hardened_profile() {
 #[test]
 fn an_event_reaches_the_host_it_is_for_and_its_bit_ends() {
     for profile in PROFILES {
-        let mut bench = Bench::joined(profile);
+        let mut bench = Cluster::joined(profile);
         bench.listen();
         assert_eq!(bench.set_event(FIRST, 8, 1, 7, EventTerms::default()), Ok(Answer::Done));
         bench.run(25);
@@ -345,7 +240,7 @@ fn an_event_reaches_the_host_it_is_for_and_its_bit_ends() {
         assert_eq!(lease.event, HostEvent { generation: 1, event: 7, data: 70 });
         bench.run(100);
         assert_eq!(bench.bitmap(FIRST), [] as [u64; 0]);
-        assert!(matches!(bench.hosts[EIGHTH].log.len(), 2..=4), "{:?}", bench.hosts[EIGHTH].log);
+        assert!(matches!(bench.hosts[EIGHTH].notices.len(), 2..=4), "{:?}", bench.hosts[EIGHTH].notices);
         assert_eq!(bench.log(EIGHTH), ["7 hears 7/70 for 8.1 from 1"]);
         assert_eq!((bench.log(FIRST), bench.log(NINTH)), (Vec::new(), Vec::new()));
         let lease = DeltaLease::read(&bench.disk[&0], &name("LS")).expect("is intact");
@@ -364,7 +259,7 @@ fn an_event_reaches_the_host_it_is_for_and_its_bit_ends() {
 #[test]
 fn setting_an_event_is_refused_as_the_real_daemon_refuses_it() {
     for profile in PROFILES {
-        let mut bench = Bench::joined(profile);
+        let mut bench = Cluster::joined(profile);
         let once = EventTerms::default();
         assert_eq!(bench.set_event(FIRST, 0, 1, 1, once), Err(Refusal::Invalid));
         assert_eq!(bench.set_event(FIRST, 2001, 1, 1, once), Err(Refusal::Invalid));
@@ -392,7 +287,7 @@ fn an_event_reaches_nobody_else_under_the_hardened_profile() {
         let hardened = profile == Profile::HARDENED;
         let wrong = |line: &str| if hardened { Vec::new() } else { vec![line.to_string()] };
         // The second event replaces the first, but the bit of the first is still set.
-        let mut bench = Bench::joined(profile);
+        let mut bench = Cluster::joined(profile);
         bench.listen();
         bench.set_event(FIRST, 9, 1, 9, EventTerms::default()).expect("none before");
         bench.set_event(FIRST, 8, 1, 10, EventTerms { replace: true, ..EventTerms::default() }).expect("replaced");
@@ -400,7 +295,7 @@ fn an_event_reaches_nobody_else_under_the_hardened_profile() {
         assert_eq!(bench.log(EIGHTH), ["7 hears 10/100 for 8.1 from 1"]);
         assert_eq!(bench.log(NINTH), wrong("7 hears 10/100 for 9.1 from 1"));
         // The event is for another instance than the current one.
-        let mut bench = Bench::joined(profile);
+        let mut bench = Cluster::joined(profile);
         bench.listen();
         bench.set_event(FIRST, 9, 5, 11, EventTerms::default()).expect("none before");
         bench.run(100);
@@ -423,7 +318,7 @@ fn an_event_reaches_nobody_else_under_the_hardened_profile() {
 
 #[test]
 fn a_request_waits_for_the_end_of_an_event() {
-    let mut bench = Bench::joined(Profile::HARDENED);
+    let mut bench = Cluster::joined(Profile::HARDENED);
     bench.acquire(EIGHTH, 0, Mode::Exclusive).expect("free");
     bench.set_event(FIRST, 9, 1, 3, EventTerms::default()).expect("none before");
     bench.call(FIRST, 2, RequestRecord::FORCE).expect("held");
@@ -438,7 +333,7 @@ fn a_request_waits_for_the_end_of_an_event() {
 #[test]
 fn a_second_request_may_be_overlooked_by_a_host_that_has_just_looked() {
     for profile in PROFILES {
-        let mut bench = Bench::joined(profile);
+        let mut bench = Cluster::joined(profile);
         bench.acquire(EIGHTH, 0, Mode::Exclusive).expect("free");
         bench.call(FIRST, 2, 3).expect("held");
         bench.run(25);
@@ -452,7 +347,7 @@ fn a_second_request_may_be_overlooked_by_a_host_that_has_just_looked() {
 #[test]
 fn a_resource_is_renamed_on_its_way_back() {
     for profile in PROFILES {
-        let mut bench = Bench::joined(profile);
+        let mut bench = Cluster::joined(profile);
         bench.acquire(EIGHTH, 0, Mode::Exclusive).expect("free");
         let renames = Request::Rename { lockspace: name("LS"), resource: name("R1"), renamed: name("R2") };
         assert_eq!(bench.answer_to(EIGHTH, 0, renames.clone()), Ok(Answer::Done));
@@ -471,8 +366,8 @@ fn a_resource_is_renamed_on_its_way_back() {
 
 #[test]
 fn owners_are_read_with_the_right_sizes_or_not_at_all() {
-    let mut bench = Bench::joined(Profile::HARDENED);
-    let ask = |bench: &mut Bench, resource: &str, geometry| {
+    let mut bench = Cluster::joined(Profile::HARDENED);
+    let ask = |bench: &mut Cluster, resource: &str, geometry| {
         let (lockspace, resource) = (name("LS"), name(resource));
         bench.answer_to(FIRST, ClientId::ADMIN.0, Request::ReadOwners { lockspace, resource, place: at(MIB), geometry })
     };
@@ -484,7 +379,7 @@ fn owners_are_read_with_the_right_sizes_or_not_at_all() {
     assert_eq!(ask(&mut bench, "R1", Some(Geometry::S4096A8M)), Err(Refusal::Invalid));
     assert_eq!(ask(&mut bench, "R1", Some(Geometry::S4096A1M)), Err(Refusal::Invalid));
     assert_eq!(ask(&mut bench, "R9", Some(Geometry::S512A1M)), Err(Refusal::LeaderResource));
-    bench.answer_to(EIGHTH, 0, Request::Release { lockspace: name("LS"), resource: name("R1") }).expect("held");
+    bench.answer_to(EIGHTH, 0, release()).expect("held");
     bench.acquire(EIGHTH, 0, Mode::Shared).expect("free");
     bench.acquire(FIRST, 0, Mode::Shared).expect("shared");
     let shares = |id| Owner { host_id: HostId(id), generation: Generation(1), timestamp: Stamp::FREE };
@@ -494,8 +389,8 @@ fn owners_are_read_with_the_right_sizes_or_not_at_all() {
 
 #[test]
 fn a_lockspace_is_read_by_its_first_record_or_by_another() {
-    let mut bench = Bench::joined(Profile::HARDENED);
-    let ask = |bench: &mut Bench, space: &str, id, offset| {
+    let mut bench = Cluster::joined(Profile::HARDENED);
+    let ask = |bench: &mut Cluster, space: &str, id, offset| {
         let lockspace = if space.is_empty() { Name::EMPTY } else { name(space) };
         bench.answer_to(
             FIRST,
@@ -517,16 +412,14 @@ fn a_lockspace_is_read_by_its_first_record_or_by_another() {
 #[test]
 fn an_acquire_outlives_the_removal_of_its_lockspace_only_in_3_8_5() {
     for profile in PROFILES {
-        let mut bench = Bench::joined(profile);
+        let mut bench = Cluster::joined(profile);
         bench.acquire(FIRST, 0, Mode::Exclusive).expect("free");
         bench.hosts[FIRST].wakes.clear();
         bench.run(30);
-        let (lockspace, resource, place) = (name("LS"), name("R1"), at(MIB));
-        bench.ask(EIGHTH, 0, Request::Acquire { lockspace, resource, place, terms: Terms::default() });
-        bench.ask(EIGHTH, ClientId::ADMIN.0, Request::RemLockspace { name: lockspace, unused: false });
+        bench.send(EIGHTH, 0, acquire(Terms::default()));
+        bench.send(EIGHTH, ClientId::ADMIN.0, Request::RemLockspace { name: name("LS"), unused: false });
         bench.run(5);
-        let (host_id, place) = (HostId(8), at(0));
-        bench.ask(EIGHTH, ClientId::ADMIN.0, Request::AddLockspace { name: lockspace, host_id, place, io_timeout: 10 });
+        bench.send(EIGHTH, ClientId::ADMIN.0, join(8));
         bench.run(150);
         let answers = std::mem::take(&mut bench.hosts[EIGHTH].replies);
         let outlives = profile == Profile::SANLOCK_3_8_5;
@@ -541,11 +434,11 @@ fn an_acquire_outlives_the_removal_of_its_lockspace_only_in_3_8_5() {
 /// times are 8 times its io_timeout, and 60 s more for its watchdog (delta-lease §5).
 #[test]
 fn a_silent_host_is_told_as_failing_and_then_as_dead() {
-    let mut bench = Bench::joined(Profile::SANLOCK_3_8_5);
+    let mut bench = Cluster::joined(Profile::SANLOCK_3_8_5);
     bench.hosts[FIRST].wakes.clear();
     // The other hosts read the records every 20 s, and see that nothing has changed.
     bench.run(25);
-    let state = |bench: &mut Bench| match bench.answer_to(
+    let state = |bench: &mut Cluster| match bench.answer_to(
         EIGHTH,
         ClientId::ADMIN.0,
         Request::GetHosts { lockspace: name("LS") },

@@ -1,6 +1,7 @@
 //! Tests the engine and the format on disk through the public items of the crate.
 
 mod answered_late;
+mod bench;
 mod format;
 mod hosts;
 mod sanlock_5;

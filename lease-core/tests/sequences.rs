@@ -1,147 +1,68 @@
 //! Checks the order of I/O in each operation against the real daemon (measured with strace on sanlock 3.8.5, with
 //! 512-byte sectors and 1 MiB areas). There is one host. I/O takes no time, so time passes only while the engine waits.
 
+use crate::bench::{Bench, Io, MIB, Reply, acquire, at, join, name, own_bench, release};
+use lease_core::Refusal;
 use lease_core::api::*;
-use lease_core::format::{self, Geometry, Name};
+use lease_core::format::{self, Geometry, LeaseFormat, Name};
 use lease_core::numbers::{Generation, HostId, Lver, Time};
-use lease_core::profile::{Config, Parameters, Profile};
-use lease_core::{Engine, Refusal};
-use std::collections::BTreeMap;
+use lease_core::profile::{Parameters, Profile};
 use std::sync::Arc;
 
 mod odd_records;
 
-const MIB: u64 = 1 << 20;
+/// The index of the only host.
+const A: usize = 0;
 
-/// A host with a disk of its own, which answers at once.
-struct Bench {
-    engine: Engine,
-    now: Time,
-    disk: BTreeMap<u64, Arc<[u8]>>,
-    wakes: BTreeMap<Task, (Time, Time)>,
-    /// What has happened, each in one or two words.
-    log: Vec<String>,
-    replies: Vec<Result<Answer, Refusal>>,
-    /// What another host writes directly after this one has written its block.
-    plant: Option<(u64, Arc<[u8]>)>,
-}
+own_bench!(LoneHost);
 
-impl Bench {
-    fn new(profile: Profile) -> Bench {
-        Bench::with(profile, Parameters::default())
+impl LoneHost {
+    fn new(profile: Profile) -> LoneHost {
+        LoneHost::with(profile, Parameters::default())
     }
 
-    fn with(profile: Profile, parameters: Parameters) -> Bench {
-        let mut disk = BTreeMap::new();
-        let (area, first) = format::init::lockspace(Geometry::S512A1M, name("LS"), 10);
-        put(&mut disk, 0, &area);
-        disk.insert(0, first);
-        put(&mut disk, MIB, &format::init::resource(Geometry::S512A1M, name("LS"), name("R1"), 0));
-        let parameters = Parameters { use_watchdog: false, ..parameters };
-        let config = Config { host_name: name("host1"), profile, parameters };
-        let now = Time::from_secs(1000);
-        let engine = Engine::boot(config, PreviousRun::Gone, now, &mut Vec::new());
-        Bench { engine, now, disk, wakes: BTreeMap::new(), log: Vec::new(), replies: Vec::new(), plant: None }
+    fn with(profile: Profile, parameters: Parameters) -> LoneHost {
+        LoneHost(Bench::new(1, profile, Parameters { use_watchdog: false, ..parameters }, LeaseFormat::Sanlock3))
     }
 
     fn ask(&mut self, request: Request) {
-        self.input(Input::Request { id: RequestId(0), client: ClientId(1), request });
+        self.send(A, 1, request);
     }
 
-    fn input(&mut self, input: Input) {
-        let mut out = Vec::new();
-        self.engine.handle(self.now, input, &mut out);
-        for output in out {
-            match output {
-                Output::Read { slot, offset, length, .. } => {
-                    self.log.push(format!("R {}", place(offset, length)));
-                    let runs = (offset / 512..(offset + length) / 512)
-                        .map(|sector| (1, self.disk.get(&(sector * 512)).cloned().unwrap_or_default()));
-                    let data = ReadData { unit: 512, runs: runs.collect() };
-                    self.input(Input::IoDone { slot, result: IoResult::Read(data) });
-                }
-                Output::Write { slot, offset, length, bytes, .. } => {
-                    self.log.push(format!("W {}", place(offset, length)));
-                    for index in 0..length / 512 {
-                        let piece = bytes.get(index as usize * 512..).unwrap_or_default();
-                        let piece = format::trimmed(&piece[..piece.len().min(512)]);
-                        self.disk.insert(offset + index * 512, piece);
-                    }
-                    if offset > MIB
-                        && let Some((offset, bytes)) = self.plant.take()
-                    {
-                        self.disk.insert(offset, bytes);
-                    }
-                    self.input(Input::IoDone { slot, result: IoResult::Written });
-                }
-                Output::WakeWithin { task, earliest, latest } => {
-                    assert!(earliest <= latest, "a range");
-                    self.wakes.insert(task, (earliest, latest));
-                }
-                Output::NoWake { task } => {
-                    self.wakes.remove(&task);
-                }
-                Output::Reply { result, .. } => self.replies.push(result),
-                Output::Watchdog { .. }
-                | Output::Signal { .. }
-                | Output::SignalSelf { .. }
-                | Output::Notify { .. }
-                | Output::RunKillpath { .. }
-                | Output::Exit
-                | Output::Event(_) => {}
-            }
-        }
-    }
-
-    /// Wakes the task that is due first.
-    fn wake(&mut self) {
-        let (task, (earliest, _)) =
-            self.wakes.iter().min_by_key(|(_, (earliest, _))| *earliest).map(|(t, r)| (*t, *r)).expect("a wake");
-        self.wakes.remove(&task);
-        self.now = self.now.max(earliest);
-        self.input(Input::Wake { task });
-    }
-
-    fn until_reply(&mut self) -> Result<Answer, Refusal> {
-        while self.replies.is_empty() {
+    fn until_reply(&mut self) -> Reply {
+        while self.hosts[A].replies.is_empty() {
             self.wake();
         }
-        self.replies.remove(0)
+        self.hosts[A].replies.remove(0)
     }
 
+    /// Describes all I/O since the last call.
     fn taken_log(&mut self) -> String {
-        std::mem::take(&mut self.log).join(", ")
+        let describe = |io: Io| format!("{} {}", io.letter(), place(io.offset, io.length));
+        self.issued.drain(..).map(describe).collect::<Vec<_>>().join(", ")
     }
 
-    fn join(&mut self) -> Result<Answer, Refusal> {
-        let place = Place { disk: DiskId(0), offset: 0 };
-        self.ask(Request::AddLockspace { name: name("LS"), host_id: HostId(2), place, io_timeout: 10 });
+    fn join(&mut self) -> Reply {
+        self.ask(join(2));
         self.until_reply()
     }
 
-    fn acquire(&mut self) -> Result<Answer, Refusal> {
-        let place = Place { disk: DiskId(0), offset: MIB };
-        self.ask(Request::Acquire { lockspace: name("LS"), resource: name("R1"), place, terms: Terms::default() });
+    fn acquire(&mut self) -> Reply {
+        self.acquire_as(1, Terms::default())
+    }
+
+    fn acquire_as(&mut self, client: u16, terms: Terms) -> Reply {
+        self.send(A, client, acquire(terms));
         self.until_reply()
     }
 
-    fn release(&mut self) -> Result<Answer, Refusal> {
-        self.ask(Request::Release { lockspace: name("LS"), resource: name("R1") });
-        self.until_reply()
+    fn release(&mut self) -> Reply {
+        self.release_as(1)
     }
-}
 
-fn name(text: &str) -> Name {
-    Name::from_text(text).expect("a short name")
-}
-
-fn put(disk: &mut BTreeMap<u64, Arc<[u8]>>, offset: u64, runs: &[(u32, Arc<[u8]>)]) {
-    let mut at = offset;
-    for (count, bytes) in runs {
-        for _ in 0..*count {
-            disk.insert(at, bytes.clone());
-            at += 512;
-        }
+    fn release_as(&mut self, client: u16) -> Reply {
+        self.send(A, client, release());
+        self.until_reply()
     }
 }
 
@@ -163,9 +84,9 @@ fn place(offset: u64, length: u64) -> String {
     }
 }
 
-fn both(check: impl Fn(Bench)) {
-    check(Bench::new(Profile::SANLOCK_3_8_5));
-    check(Bench::new(Profile::HARDENED));
+fn both(check: impl Fn(LoneHost)) {
+    check(LoneHost::new(Profile::SANLOCK_3_8_5));
+    check(LoneHost::new(Profile::HARDENED));
 }
 
 #[test]
@@ -215,7 +136,7 @@ fn a_leader_of_the_past_keeps_nobody_from_releasing() {
     for (profile, told) in
         [(Profile::SANLOCK_3_8_5, Err(lease_core::Refusal::ReleaseLver)), (Profile::HARDENED, Ok(Answer::Done))]
     {
-        let mut host = Bench::new(profile);
+        let mut host = LoneHost::new(profile);
         host.join().expect("joined");
         host.acquire().expect("held");
         let first = host.disk[&MIB].clone();
@@ -256,21 +177,8 @@ mod shared {
     const ACQUIRE: &str = "R area, W block 2, R area, W block 2, R area, W leader";
     const FREE: &str = "R leader, W leader";
 
-    impl Bench {
-        fn acquire_as(&mut self, client: u16, terms: Terms) -> Result<Answer, Refusal> {
-            let place = Place { disk: DiskId(0), offset: MIB };
-            let request = Request::Acquire { lockspace: name("LS"), resource: name("R1"), place, terms };
-            self.input(Input::Request { id: RequestId(0), client: ClientId(client), request });
-            self.until_reply()
-        }
-
-        fn release_as(&mut self, client: u16) -> Result<Answer, Refusal> {
-            let request = Request::Release { lockspace: name("LS"), resource: name("R1") };
-            self.input(Input::Request { id: RequestId(0), client: ClientId(client), request });
-            self.until_reply()
-        }
-
-        fn convert(&mut self, mode: Mode) -> Result<Answer, Refusal> {
+    impl LoneHost {
+        fn convert(&mut self, mode: Mode) -> Reply {
             self.ask(Request::Convert { lockspace: name("LS"), resource: name("R1"), mode, nowait: false });
             self.until_reply()
         }
@@ -342,14 +250,14 @@ mod shared {
 
     #[test]
     fn a_live_shared_holder_is_in_the_way_of_exclusive() {
-        let mut host = Bench::new(Profile::SANLOCK_3_8_5);
+        let mut host = LoneHost::new(Profile::SANLOCK_3_8_5);
         host.shared_by(5, 77);
         host.join().expect("joined");
         host.taken_log();
         assert_eq!(host.acquire(), Err(Refusal::Again));
         assert_eq!(host.taken_log(), format!("{ACQUIRE}, R block 5, W block 2, {FREE}"));
         // The hardened engine reads the delta lease as well.
-        let mut host = Bench::new(Profile::HARDENED);
+        let mut host = LoneHost::new(Profile::HARDENED);
         host.shared_by(5, 77);
         host.join().expect("joined");
         host.taken_log();
@@ -373,7 +281,7 @@ mod shared {
     /// "The host is free": 3.8.5 erases that host's whole block, with its vote. The hardened engine ignores the block.
     #[test]
     fn a_shared_holder_that_left_is_passed_over() {
-        let mut host = Bench::new(Profile::SANLOCK_3_8_5);
+        let mut host = LoneHost::new(Profile::SANLOCK_3_8_5);
         host.shared_by(5, 0);
         host.join().expect("joined");
         // After a renewal, the host's table contains the other host.
@@ -383,7 +291,7 @@ mod shared {
         host.taken_log();
         assert_eq!(host.acquire(), Ok(Answer::Acquired { lver: Lver(1) }));
         assert_eq!(host.taken_log(), format!("{ACQUIRE}, R block 5, W block 5"));
-        let mut host = Bench::new(Profile::HARDENED);
+        let mut host = LoneHost::new(Profile::HARDENED);
         host.shared_by(5, 0);
         host.join().expect("joined");
         host.taken_log();
@@ -395,7 +303,7 @@ mod shared {
     #[test]
     fn one_of_several_local_holders_may_not_convert() {
         let told = |profile| {
-            let mut host = Bench::new(profile);
+            let mut host = LoneHost::new(profile);
             host.join().expect("joined");
             host.acquire_as(1, SHARED).expect("shared");
             host.acquire_as(2, SHARED).expect("shared");
@@ -441,7 +349,7 @@ mod shared {
             host.join().expect("joined");
             host.acquire_as(1, Terms { persistent: true, ..Terms::default() }).expect("held");
             host.taken_log();
-            host.input(Input::Exited { client: ClientId(1) });
+            host.input(A, Input::Exited { client: ClientId(1) });
             assert_eq!(host.taken_log(), "", "nothing is released");
             assert_eq!(host.acquire_as(2, Terms::default()), Err(Refusal::OrphanExists));
             let wrong = Terms { orphan: Orphan::Adopted, ..SHARED };
@@ -452,7 +360,7 @@ mod shared {
             assert_eq!(host.release_as(2), Ok(Answer::Done));
         });
         let told = |profile| {
-            let mut host = Bench::new(profile);
+            let mut host = LoneHost::new(profile);
             host.join().expect("joined");
             host.acquire_as(1, Terms { orphan: Orphan::Only, ..Terms::default() })
         };
@@ -477,7 +385,7 @@ mod shared {
     #[test]
     fn a_refused_shared_acquire_leaves_the_own_block_alone() {
         let block = |profile| {
-            let mut host = Bench::new(profile);
+            let mut host = LoneHost::new(profile);
             host.join().expect("joined");
             host.acquire().expect("held");
             host.release().expect("released");
@@ -511,13 +419,12 @@ mod shared {
     }
 }
 
-// The offset of the resource index.
-
+/// The offset of the resource index.
 const INDEX: u64 = 8 * MIB;
 
-impl Bench {
-    fn with_index(profile: Profile) -> Bench {
-        let mut host = Bench::new(profile);
+impl LoneHost {
+    fn with_index(profile: Profile) -> LoneHost {
+        let mut host = LoneHost::new(profile);
         host.join().expect("joined");
         host.taken_log();
         let geometry = Geometry::S512A1M;
@@ -526,13 +433,13 @@ impl Bench {
         host
     }
 
-    fn index_of(&mut self, lockspace: &str, offset: u64, operation: IndexOperation) -> Result<Answer, Refusal> {
-        let place = Place { disk: DiskId(0), offset };
+    fn index_of(&mut self, lockspace: &str, offset: u64, operation: IndexOperation) -> Reply {
+        let place = at(offset);
         self.ask(Request::Index { lockspace: name(lockspace), place, direct: false, operation });
         self.until_reply()
     }
 
-    fn index(&mut self, operation: IndexOperation) -> Result<Answer, Refusal> {
+    fn index(&mut self, operation: IndexOperation) -> Reply {
         self.index_of("LS", INDEX, operation)
     }
 }
@@ -545,7 +452,7 @@ fn lookup(text: &str, offset: u64) -> IndexOperation {
     IndexOperation::Lookup { name: Name::from_text(text).expect("is short"), offset }
 }
 
-fn indexed(text: &str, area: u64) -> Result<Answer, Refusal> {
+fn indexed(text: &str, area: u64) -> Reply {
     Ok(Answer::Indexed { name: Name::from_text(text).expect("is short"), offset: area * MIB })
 }
 
@@ -553,7 +460,7 @@ fn indexed(text: &str, area: u64) -> Result<Answer, Refusal> {
 fn create_is_twelve_ios_and_delete_too() {
     let profiles = [(Profile::SANLOCK_3_8_5, "", ""), (Profile::HARDENED, "W index block 2, ", ", R area")];
     for (profile, flag, look) in profiles {
-        let mut host = Bench::with_index(profile);
+        let mut host = LoneHost::with_index(profile);
         let lease = "R header, R area, W index block 2, R area, W index block 2, R area, W index leader";
         let back = format!("{flag}R index leader, W index leader");
         for (text, area) in [("V1", 10), ("V2", 11)] {
@@ -582,9 +489,9 @@ fn create_is_twelve_ios_and_delete_too() {
 fn what_is_held_is_deleted_from_an_index_by_3_8_5_only() {
     for (profile, deleted) in [(Profile::SANLOCK_3_8_5, Ok(Answer::Done)), (Profile::HARDENED, Err(Refusal::Busy))] {
         for mode in [Mode::Exclusive, Mode::Shared] {
-            let mut host = Bench::with_index(profile);
+            let mut host = LoneHost::with_index(profile);
             assert_eq!(host.index(create("V1")), indexed("V1", 10));
-            let place = Place { disk: DiskId(0), offset: 10 * MIB };
+            let place = at(10 * MIB);
             let (lockspace, resource) = (name("LS"), name("V1"));
             let terms = Terms { mode, ..Terms::default() };
             host.ask(Request::Acquire { lockspace, resource, place, terms });
@@ -606,31 +513,29 @@ fn what_is_held_is_deleted_from_an_index_by_3_8_5_only() {
 /// "On spaces 0; on add/rem -115 (WAIT: poll until it changes); else -2."
 #[test]
 fn a_lockspace_is_asked_after_while_it_comes_and_goes() {
-    let mut host = Bench::new(Profile::HARDENED);
-    let asked = |host: &mut Bench, wait| {
+    let mut host = LoneHost::new(Profile::HARDENED);
+    let asked = |host: &mut LoneHost, wait| {
         host.ask(Request::InquireLockspace { name: name("LS"), wait });
-        host.replies.pop()
+        host.hosts[A].replies.pop()
     };
     assert_eq!(asked(&mut host, true), Some(Err(Refusal::NotFound)));
-    let place = Place { disk: DiskId(0), offset: 0 };
-    let join = Request::AddLockspace { name: name("LS"), host_id: HostId(2), place, io_timeout: 10 };
-    host.ask(join.clone());
-    host.ask(join.clone());
-    assert_eq!(host.replies.pop(), Some(Err(Refusal::InProgress)), "it is being added");
+    host.ask(join(2));
+    host.ask(join(2));
+    assert_eq!(host.hosts[A].replies.pop(), Some(Err(Refusal::InProgress)), "it is being added");
     assert_eq!(asked(&mut host, false), Some(Err(Refusal::InProgress)));
     assert_eq!(asked(&mut host, true), None, "it waits");
     assert!(matches!(host.until_reply(), Ok(Answer::Joined { .. })));
     assert_eq!(host.until_reply(), Ok(Answer::Done), "it is there");
-    host.ask(join.clone());
-    assert_eq!(host.replies.pop(), Some(Err(Refusal::Exists)));
+    host.ask(join(2));
+    assert_eq!(host.hosts[A].replies.pop(), Some(Err(Refusal::Exists)));
     host.ask(Request::RemLockspace { name: name("LS"), unused: true });
     host.ask(Request::RemLockspace { name: name("LS"), unused: false });
-    assert_eq!(host.replies.pop(), Some(Err(Refusal::InProgress)), "it is being removed");
+    assert_eq!(host.hosts[A].replies.pop(), Some(Err(Refusal::InProgress)), "it is being removed");
     host.wake();
     host.wake();
     assert_eq!(asked(&mut host, false), Some(Err(Refusal::InProgress)), "it is being left");
-    host.ask(join);
-    assert_eq!(host.replies.pop(), Some(Err(Refusal::Again)));
+    host.ask(join(2));
+    assert_eq!(host.hosts[A].replies.pop(), Some(Err(Refusal::Again)));
     assert_eq!(asked(&mut host, true), None);
     let mut both = [host.until_reply(), host.until_reply()];
     both.sort();
@@ -640,7 +545,7 @@ fn a_lockspace_is_asked_after_while_it_comes_and_goes() {
 #[test]
 fn index_refusals() {
     for profile in [Profile::SANLOCK_3_8_5, Profile::HARDENED] {
-        let mut host = Bench::with_index(profile);
+        let mut host = LoneHost::with_index(profile);
         assert_eq!(host.index(create("V1")), indexed("V1", 10));
         let again = host.index(create("V1"));
         match profile == Profile::HARDENED {
@@ -674,7 +579,7 @@ fn index_refusals() {
 fn offsets_in_32_bits() {
     let far = IndexOperation::Update { name: name("FAR"), offset: (10 + 2_048) * MIB, change: IndexChange::Add };
     let offset = |profile| {
-        let mut host = Bench::with_index(profile);
+        let mut host = LoneHost::with_index(profile);
         assert_eq!(host.index(far), Ok(Answer::Done));
         host.index(lookup("FAR", 0))
     };

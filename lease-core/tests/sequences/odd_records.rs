@@ -2,6 +2,7 @@
 //! them or continues. It never fails an assertion, because the end of the daemon leads to a reset of its host.
 
 use super::*;
+use crate::bench::Keeps;
 use lease_core::format::{Bitmap, DeltaLease, HostBlock, Leader, ModeBlock, RequestRecord};
 use lease_core::numbers::{Mbal, Stamp};
 use proptest::prelude::*;
@@ -10,12 +11,12 @@ use proptest::prelude::*;
 /// second.
 const WAKES: u32 = 600;
 
-impl Bench {
+impl LoneHost {
     /// Returns the answer to a command, if there is one within [`WAKES`] wake-ups.
-    fn reply(&mut self) -> Option<Result<Answer, Refusal>> {
+    fn reply(&mut self) -> Option<Reply> {
         for _ in 0..WAKES {
-            if !self.replies.is_empty() {
-                return Some(self.replies.remove(0));
+            if !self.hosts[A].replies.is_empty() {
+                return Some(self.hosts[A].replies.remove(0));
             }
             self.wake();
         }
@@ -42,7 +43,7 @@ fn block_of(host: u64) -> u64 {
 }
 
 /// Host 3 owns R1 in version 5, and has not renewed for a long time.
-fn owned_by_silent_host(host: &mut Bench) {
+fn owned_by_silent_host(host: &mut LoneHost) {
     host.put_leader(|leader| {
         (leader.owner_id, leader.owner_generation, leader.timestamp) = (HostId(3), Generation(1), Stamp(77));
         (leader.write_id, leader.lver) = (HostId(3), Lver(5));
@@ -75,11 +76,8 @@ fn leaders_that_no_host_writes_are_refused() {
 
 #[test]
 fn a_stated_number_of_hosts_only_grows() {
-    let stating = |host: &mut Bench, num_hosts: u64| {
-        let place = Place { disk: DiskId(0), offset: MIB };
-        let terms = Terms { num_hosts, ..Terms::default() };
-        host.ask(Request::Acquire { lockspace: name("LS"), resource: name("R1"), place, terms });
-        let result = host.until_reply();
+    let stating = |host: &mut LoneHost, num_hosts: u64| {
+        let result = host.acquire_as(1, Terms { num_hosts, ..Terms::default() });
         if result.is_ok() {
             host.release().expect("released");
         }
@@ -89,7 +87,7 @@ fn a_stated_number_of_hosts_only_grows() {
         (Profile::SANLOCK_3_8_5, [(Ok(()), 8), (Ok(()), 4), (Ok(()), 5_000)]),
         (Profile::HARDENED, [(Ok(()), 8), (Ok(()), 8), (Err(Refusal::Invalid), 8)]),
     ] {
-        let mut host = Bench::new(profile);
+        let mut host = LoneHost::new(profile);
         host.join().expect("joined");
         host.put_leader(|leader| leader.num_hosts = 4);
         assert_eq!([8, 4, 5_000].map(|number| stating(&mut host, number)), outcomes);
@@ -104,7 +102,7 @@ fn the_vote_of_a_host_counts_that_a_late_leader_does_not_know() {
         (Profile::SANLOCK_3_8_5, Ok(Answer::Acquired { lver: Lver(2) })),
         (Profile::HARDENED, Err(Refusal::AcquireOther)),
     ] {
-        let mut host = Bench::new(profile);
+        let mut host = LoneHost::new(profile);
         host.join().expect("joined");
         host.put_leader(|leader| (leader.num_hosts, leader.lver, leader.owner_id) = (2, Lver(1), HostId(1)));
         let (inp, inp2, inp3) = (HostId(9), Generation(1), Stamp(9));
@@ -119,26 +117,29 @@ fn the_vote_of_a_host_counts_that_a_late_leader_does_not_know() {
 /// While this host ballots for version 1, host 3 begins a ballot for version 2 and dies. The leader does not change.
 #[test]
 fn a_version_that_is_over_is_not_balloted_for_for_ever() {
-    let mut host = Bench::new(Profile::HARDENED);
+    let mut host = LoneHost::new(Profile::HARDENED);
     host.join().expect("joined");
-    let block = HostBlock { mbal: Mbal(3), lver: Lver(2), ..HostBlock::default() };
-    host.plant = Some((block_of(3), block.sector()));
-    assert_eq!(host.acquire(), Ok(Answer::Acquired { lver: Lver(2) }));
+    // Host 3 writes while this host writes its block.
+    host.hosts[A].keeps = Keeps::Next("W 3+1");
+    host.ask(acquire(Terms::default()));
+    host.put_block(3, HostBlock { mbal: Mbal(3), lver: Lver(2), ..HostBlock::default() });
+    host.answer(A);
+    assert_eq!(host.until_reply(), Ok(Answer::Acquired { lver: Lver(2) }));
 }
 
 #[test]
 fn a_free_lease_does_not_wait_for_a_dead_owner_of_another() {
     for (profile, waits) in [(Profile::SANLOCK_3_8_5, true), (Profile::HARDENED, false)] {
-        let mut host = Bench::with(profile, Parameters { workers: 1, ..Parameters::default() });
+        let mut host = LoneHost::with(profile, Parameters { workers: 1, ..Parameters::default() });
         host.join().expect("joined");
         owned_by_silent_host(&mut host);
-        put(&mut host.disk, 2 * MIB, &format::init::resource(Geometry::S512A1M, name("LS"), name("R2"), 0));
+        host.add_resource(2);
         let begun = host.now;
         for (client, resource, offset) in [(1, "R1", MIB), (2, "R2", 2 * MIB)] {
-            let place = Place { disk: DiskId(0), offset };
+            let place = at(offset);
             let (lockspace, resource) = (name("LS"), name(resource));
             let request = Request::Acquire { lockspace, resource, place, terms: Terms::default() };
-            host.input(Input::Request { id: RequestId(0), client: ClientId(client), request });
+            host.send(A, client, request);
         }
         let first = host.until_reply();
         assert_eq!(first == Ok(Answer::Acquired { lver: Lver(6) }), waits, "{first:?}");
@@ -167,7 +168,7 @@ proptest! {
         shared in any::<bool>(),
     ) {
         both(|mut host| {
-            let spoil = |host: &mut Bench| {
+            let spoil = |host: &mut LoneHost| {
                 host.put_leader(|found| {
                     let [num_hosts, max_hosts, owner, generation, lver, stamp, writer, their_generation, written] = leader;
                     // There must also be usual values. With six odd numbers, the engine would refuse every record at
@@ -199,8 +200,8 @@ proptest! {
                 spoil(&mut host);
             }
             let (lockspace, resource) = (name("LS"), name("R1"));
-            let (space, place) = (Place { disk: DiskId(0), offset: 0 }, Place { disk: DiskId(0), offset: MIB });
-            host.ask(Request::AddLockspace { name: lockspace, host_id: HostId(2), place: space, io_timeout: 10 });
+            let (space, place) = (at(0), at(MIB));
+            host.ask(join(2));
             host.reply();
             spoil(&mut host);
             let mode = if shared { Mode::Shared } else { Mode::Exclusive };
