@@ -10,7 +10,7 @@ use super::{Cluster, HOSTS};
 use crate::action::{Action, HostReport};
 use crate::checker::driver::Driver;
 use crate::checker::plan::ClusterPlan;
-use crate::checker::{FollowError, Space};
+use crate::checker::{FollowError, small};
 use crate::event::Sink;
 use crate::manager::Unanswered;
 use crate::setup::{Host, Process};
@@ -25,7 +25,7 @@ const APART: u64 = 1_000_000;
 const SILENCE: u64 = 60 * APART;
 
 impl Cluster {
-    /// Repeats a path in the simulator's world, step by step. See [`Space::follow`].
+    /// Repeats a path in the simulator's world, step by step. See [`Space::follow`](crate::checker::Space::follow).
     pub(super) fn follow_path(
         &self,
         start: &State,
@@ -34,15 +34,7 @@ impl Cluster {
         sink: &mut dyn Sink,
     ) -> Result<(), FollowError> {
         let mut walk = Walk { plan: self.plan, driver: Driver::new(world, sink) };
-        walk.begin(start).map_err(|why| FollowError { step: 0, why })?;
-        let mut state = *start;
-        for (step, action) in path.iter().enumerate() {
-            let fail = |why| FollowError { step, why };
-            let next = self.next(&state, *action).ok_or_else(|| fail("the space does not go this way".to_owned()))?;
-            walk.step(&state, *action, &next).map_err(fail)?;
-            state = next;
-        }
-        Ok(())
+        small::follow(self, start, path, walk.begin(start), |state, action, next| walk.step(state, action, next))
     }
 }
 

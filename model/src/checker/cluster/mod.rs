@@ -9,8 +9,7 @@
 //! time.
 //!
 //! A *link* connects a host with the manager, and a host's *path* connects it with the disk. A *copy* is the machine's
-//! process on one host. A *situation* is something that the search must reach in order not to be vacuous, and its
-//! *mark* is its bit in a word.
+//! process on one host.
 
 mod describe;
 mod follow;
@@ -22,6 +21,7 @@ pub use self::state::{Action, State};
 
 use self::state::{ClusterStep, Fault};
 use super::plan::ClusterPlan;
+use super::small::{self, Reached};
 use super::{Bound, Finding, FollowError, Space};
 use crate::checker::intern::content_hash;
 use crate::event::Sink;
@@ -30,12 +30,11 @@ use crate::manager::PowerManagement;
 use crate::setup::Setup;
 use crate::world::World;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
 
 /// The number of hosts in such a space.
 pub const HOSTS: usize = 2;
 
-/// The situations that the space has reached, one bit each.
+/// The marks of the situations.
 mod marks {
     /// A new copy starts, other than by a migration.
     pub(super) const RESTARTED: u32 = 1;
@@ -60,27 +59,18 @@ mod marks {
 pub struct Cluster {
     setup: Arc<Setup>,
     plan: ClusterPlan,
-    /// The [`marks`] of all steps so far.
-    reached: AtomicU32,
+    /// Each action that a state may have, in the order in which a search tries them.
+    candidates: Vec<Action>,
+    reached: Reached,
 }
 
 impl Cluster {
     /// Creates the space for the two hosts and the first virtual machine of the setup.
     pub fn new(setup: Arc<Setup>, plan: ClusterPlan) -> Cluster {
         assert!(setup.hosts.len() == HOSTS && !setup.vms.is_empty(), "such a world has {HOSTS} hosts and a VM");
-        Cluster { setup, plan, reached: AtomicU32::new(0) }
-    }
-
-    /// Notes that the search has reached these situations. Writes the shared word only if one of them is new.
-    fn mark(&self, marks: u32) {
-        if marks & !self.reached.load(Ordering::Relaxed) != 0 {
-            self.reached.fetch_or(marks, Ordering::Relaxed);
-        }
-    }
-
-    /// Whether any step so far has reached the situation with this mark.
-    fn has_reached(&self, mark: u32) -> bool {
-        self.reached.load(Ordering::Relaxed) & mark != 0
+        let of_host = |host| ClusterStep::ALL.map(|what| Action { host, what });
+        let candidates = (0..HOSTS as u8).rev().flat_map(of_host).collect();
+        Cluster { setup, plan, candidates, reached: Reached::default() }
     }
 }
 
@@ -101,22 +91,14 @@ impl Space for Cluster {
     /// possible or changes nothing.
     fn next(&self, state: &State, action: Action) -> Option<State> {
         let (next, marks) = state.after(&self.plan, action)?;
-        self.mark(marks);
+        self.reached.note(marks);
         Some(next)
     }
 
     fn room(&self) {}
 
-    /// Tries every step on every host, and calls `each` with those that are possible.
     fn each_next(&self, state: &State, (): &mut (), each: &mut impl FnMut(Action, Option<State>)) {
-        for host in (0..HOSTS as u8).rev() {
-            for what in ClusterStep::ALL {
-                let action = Action { host, what };
-                if let Some(next) = self.next(state, action) {
-                    each(action, Some(next));
-                }
-            }
-        }
+        small::each_possible(self, state, &self.candidates, each);
     }
 
     fn fingerprint(&self, state: &State) -> u64 {
@@ -164,7 +146,7 @@ impl Space for Cluster {
 
     /// Returns the two simplifications of this space, and whether a step has used each.
     fn bounds(&self) -> Vec<Bound> {
-        let bound = |what: &str, mark| Bound { what: what.to_owned(), reached: self.has_reached(mark) };
+        let bound = |what: &str, mark| Bound { what: what.to_owned(), reached: self.reached.has(mark) };
         vec![
             bound(
                 "writes of a host that goes down are over before anything else happens",
@@ -177,15 +159,13 @@ impl Space for Cluster {
     /// Returns the situations that the plan makes possible, and whether the search has reached each.
     fn reached(&self) -> Vec<(&'static str, bool)> {
         let fences = self.plan.power_management == PowerManagement::Honest;
-        let names = [
-            ("the machine is started again", marks::RESTARTED, true),
-            ("it runs on a silent host", marks::RUNS_UNSEEN, true),
-            ("the answer to a start is lost", marks::ANSWER_LOST, true),
-            ("it goes on after an I/O error", marks::WENT_ON, true),
-            ("a running host is switched off", marks::FENCED, fences),
-            ("it is moved", marks::MOVED, self.plan.migrations),
-        ];
-        let possible = names.into_iter().filter(|(.., possible)| *possible);
-        possible.map(|(name, mark, _)| (name, self.has_reached(mark))).collect()
+        self.reached.list(&[
+            (marks::RESTARTED, "the machine is started again", true),
+            (marks::RUNS_UNSEEN, "it runs on a silent host", true),
+            (marks::ANSWER_LOST, "the answer to a start is lost", true),
+            (marks::WENT_ON, "it goes on after an I/O error", true),
+            (marks::FENCED, "a running host is switched off", fences),
+            (marks::MOVED, "it is moved", self.plan.migrations),
+        ])
     }
 }

@@ -6,8 +6,8 @@ use super::parts::{EIO, Reply, path_of};
 use super::state::{Action as Chosen, State, Step};
 use super::{GROUP, Lvm};
 use crate::action::Action;
-use crate::checker::FollowError;
 use crate::checker::driver::Driver;
+use crate::checker::{FollowError, small};
 use crate::event::{Event, Sink};
 use crate::instant::Instant;
 use crate::lvm::{Call, LvmStep, WriteStage};
@@ -33,12 +33,7 @@ pub(super) fn follow_path(
     let heard = Heard::default();
     let mut listener = Listener { heard: &heard, sink };
     let mut walk = Walk { space, heard: &heard, driver: Driver::new(world, &mut listener) };
-    walk.begin().map_err(|why| FollowError { step: 0, why })?;
-    let mut state = *start;
-    for (step, action) in path.iter().enumerate() {
-        state = walk.step(&state, *action).map_err(|why| FollowError { step, why })?;
-    }
-    Ok(())
+    small::follow(space, start, path, walk.begin(), |state, action, _| walk.step(state, action))
 }
 
 /// What a walk needs from the events of the world.
@@ -84,11 +79,11 @@ impl Walk<'_> {
         self.wait(self.time_to_notice())
     }
 
-    /// Does in the world what one action of the path does, and returns the state after it.
-    fn step(&mut self, state: &State, action @ Chosen { host, step }: Chosen) -> Result<State, String> {
+    /// Does in the world what one action of the path does.
+    fn step(&mut self, state: &State, action @ Chosen { host, step }: Chosen) -> Result<(), String> {
         let (space, mut calls) = (self.space, Vec::new());
-        let next = state.after(space, action, &mut |_, call, reply| calls.push((call.clone(), reply.clone())));
-        let next = next.ok_or("the space does not go this way")?;
+        // The step is taken once more, to learn its calls.
+        state.after(space, action, &mut |_, call, reply| calls.push((call.clone(), reply.clone())));
         let (config, io_timeout) = (&space.setup.hosts[usize::from(host.0)].config, space.setup.longest_io_timeout());
         match step {
             Step::Run { .. } | Step::StartLvmlockd => {}
@@ -121,7 +116,7 @@ impl Walk<'_> {
             let fails = !space.is_silent(&call) && std::mem::take(&mut fails);
             self.call(host, call, &reply, fails)?;
         }
-        self.wait(1).map(|()| next)
+        self.wait(1)
     }
 
     /// Makes a call that has received this reply in the space. `fails`: whether the path fails during the call.

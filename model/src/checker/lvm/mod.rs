@@ -21,6 +21,7 @@ pub use state::{Action, State};
 
 use super::intern::content_hash;
 use super::plan::LvmPlan;
+use super::small::{self, Reached};
 use super::{Finding, FollowError, Space};
 use crate::event::Sink;
 use crate::history::Property;
@@ -32,7 +33,6 @@ use lease_core::numbers::HostId;
 use parts::Parts;
 use state::Step;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU16, Ordering};
 
 const HOSTS_MAX: usize = 3;
 const DISKS_MAX: usize = 2;
@@ -57,6 +57,12 @@ enum Situation {
     Rejoined,
 }
 
+impl Situation {
+    fn mark(self) -> u32 {
+        1 << self as u32
+    }
+}
+
 /// A state space of a volume group.
 pub struct Lvm {
     setup: Arc<Setup>,
@@ -66,8 +72,7 @@ pub struct Lvm {
     parts: Parts,
     /// Each action that a state may have, in the order in which a search tries them.
     candidates: Vec<Action>,
-    /// The situations that any step has reached, one bit each.
-    reached: AtomicU16,
+    reached: Reached,
 }
 
 impl Lvm {
@@ -86,7 +91,7 @@ impl Lvm {
             );
         }
         let parts = Parts::new(Arc::clone(&setup));
-        let mut space = Lvm { setup, plan, volumes, parts, candidates: Vec::new(), reached: AtomicU16::new(0) };
+        let mut space = Lvm { setup, plan, volumes, parts, candidates: Vec::new(), reached: Reached::default() };
         space.candidates = space.all_actions();
         Ok(space)
     }
@@ -124,7 +129,7 @@ impl Lvm {
     }
 
     fn note(&self, situation: Situation) {
-        self.reached.fetch_or(1 << situation as u16, Ordering::Relaxed);
+        self.reached.note(situation.mark());
     }
 
     /// Returns the initial state, and the calls that lead to it: all hosts boot and start the group, and each volume is
@@ -163,9 +168,7 @@ impl Space for Lvm {
     fn room(&self) {}
 
     fn each_next(&self, state: &State, (): &mut (), each: &mut impl FnMut(Action, Option<State>)) {
-        for action in &self.candidates {
-            self.next(state, *action).into_iter().for_each(|next| each(*action, Some(next)));
-        }
+        small::each_possible(self, state, &self.candidates, each);
     }
 
     /// Hashes the state with the values of its parts in place of their ids.
@@ -245,8 +248,6 @@ impl Space for Lvm {
             (StoppedByKey, "only the missing key stops a write", one && fences),
             (Rejoined, "a host joins with a new generation", one && plan.power_losses),
         ];
-        let reached = self.reached.load(Ordering::Relaxed);
-        let possible = all.into_iter().filter(|(.., is_possible)| *is_possible);
-        possible.map(|(situation, name, _)| (name, reached >> situation as u16 & 1 != 0)).collect()
+        self.reached.list(&all.map(|(situation, name, is_possible)| (situation.mark(), name, is_possible)))
     }
 }

@@ -8,7 +8,7 @@ use super::Pool;
 use super::state::{Action as Chosen, State, Step};
 use crate::action::{Action, HostReport};
 use crate::checker::driver::Driver;
-use crate::checker::{FollowError, Space as _};
+use crate::checker::{FollowError, small};
 use crate::event::Sink;
 use crate::pool::PoolStep;
 use crate::setup::{Host, Process, ResourceIx};
@@ -27,16 +27,11 @@ pub(super) fn follow_path(
     world: &mut World,
     sink: &mut dyn Sink,
 ) -> Result<(), FollowError> {
-    let (mut driver, mut state) = (Driver::new(world, sink), *start);
-    join_all_hosts(space, &mut driver).map_err(|why| FollowError { step: 0, why })?;
-    for (step, action) in path.iter().enumerate() {
-        let fail = |why| FollowError { step, why };
-        let next = space.next(&state, *action).ok_or_else(|| fail("the space does not go this way".to_owned()))?;
-        apply_action(space, &mut driver, *action, state.has_role != next.has_role).map_err(fail)?;
-        settle(&mut driver).map_err(fail)?;
-        state = next;
-    }
-    Ok(())
+    let mut driver = Driver::new(world, sink);
+    small::follow(space, start, path, join_all_hosts(space, &mut driver), |state, action, next| {
+        apply_action(space, &mut driver, action, state.has_role != next.has_role)?;
+        settle(&mut driver)
+    })
 }
 
 /// Boots all hosts, and waits until they have joined the lockspace of the pool.

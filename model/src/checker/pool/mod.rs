@@ -5,8 +5,7 @@
 //! The tasks and their bytes are those of the simulator ([`crate::pool`]). The leases are ideal: each has one owner at
 //! most. The other spaces check that.
 //!
-//! A *store* is the large part of a state, which many states share. A *situation* is something that the search must
-//! reach in order not to be vacuous.
+//! A *store* is the large part of a state, which many states share.
 
 mod follow;
 mod state;
@@ -15,6 +14,7 @@ pub use state::{Action, State};
 
 use super::intern::content_hash;
 use super::plan::{PoolPlan, Starts};
+use super::small::{self, Reached};
 use super::{Finding, FollowError, Space};
 use crate::event::Sink;
 use crate::history::Property;
@@ -24,13 +24,13 @@ use crate::world::World;
 use crate::xleases::invariant::Lease;
 use lease_core::format::Name;
 use state::{Step, Store};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-// The situations.
-const INTERRUPTED: &str = "a pool manager ends within a task";
-const HANDED_ON: &str = "another host becomes the pool manager";
-const WRITES_BESIDE_MACHINE: &str = "a task writes while the machine runs";
+// The marks of the situations.
+const INTERRUPTED: u32 = 1;
+const HANDED_ON: u32 = 1 << 1;
+const WRITES_BESIDE_MACHINE: u32 = 1 << 2;
 
 /// A state space of a pool.
 #[derive(Debug)]
@@ -42,7 +42,10 @@ pub struct Pool {
     lease: Lease,
     /// The tasks that a pool manager may begin: to add or remove either lease, and to rebuild the index.
     tasks: [PoolTask; 5],
+    /// Each action that a state may have, in the order in which a search tries them.
+    candidates: Vec<Action>,
     known: Mutex<Known>,
+    reached: Reached,
 }
 
 /// What the threads of a search have computed so far.
@@ -52,8 +55,6 @@ struct Known {
     stores: BTreeMap<u64, Arc<Store>>,
     /// For the key of a store and an action: the key of the store after it. `None`: the action is impossible.
     next: BTreeMap<(u64, Action), Option<u64>>,
-    /// The situations that any step has reached.
-    reached: BTreeSet<&'static str>,
 }
 
 impl Pool {
@@ -72,10 +73,13 @@ impl Pool {
         let other_name = names.into_iter().find(|name| *name != lease.0).expect("one of two differs");
         let (add, remove) = (PoolTask::AddLease, PoolTask::RemoveLease);
         let tasks = [add(other_name), remove(other_name), add(lease.0), remove(lease.0), PoolTask::Rebuild];
-        Ok(Pool { setup, pool, plan, lease, tasks, known: Mutex::default() })
+        let steps = || Step::OTHERS.into_iter().chain((0..tasks.len()).map(Step::Begin));
+        let of_host = |host| steps().map(move |step| Action { host, step });
+        let candidates = (0..setup.hosts.len() as u8).map(Host).flat_map(of_host).collect();
+        Ok(Pool { setup, pool, plan, lease, tasks, candidates, known: Mutex::default(), reached: Reached::default() })
     }
 
-    /// Locks what the threads of a search share: the stores, the computed steps and the situations reached.
+    /// Locks what the threads of a search share: the stores and the computed steps.
     fn cache(&self) -> MutexGuard<'_, Known> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -117,12 +121,8 @@ impl Space for Pool {
 
     fn room(&self) {}
 
-    /// Tries every step on every host, and calls `each` with those that are possible and change the state.
     fn each_next(&self, state: &State, (): &mut (), each: &mut impl FnMut(Action, Option<State>)) {
-        let steps = || Step::OTHERS.into_iter().chain((0..self.tasks.len()).map(Step::Begin));
-        for action in self.hosts().flat_map(|host| steps().map(move |step| Action { host, step })) {
-            self.next(state, action).into_iter().for_each(|next| each(action, Some(next)));
-        }
+        small::each_possible(self, state, &self.candidates, each);
     }
 
     fn fingerprint(&self, state: &State) -> u64 {
@@ -196,9 +196,10 @@ impl Space for Pool {
     /// Returns the situations that plan and setup make possible, and whether the search has reached each.
     fn reached(&self) -> Vec<(&'static str, bool)> {
         let machine_may_start = self.plan.starts != Starts::Never && self.pool.uses_leases;
-        let all =
-            [(INTERRUPTED, true), (HANDED_ON, self.setup.hosts.len() == 2), (WRITES_BESIDE_MACHINE, machine_may_start)];
-        let possible = all.into_iter().filter(|(_, is_possible)| *is_possible);
-        possible.map(|(name, _)| (name, self.cache().reached.contains(name))).collect()
+        self.reached.list(&[
+            (INTERRUPTED, "a pool manager ends within a task", true),
+            (HANDED_ON, "another host becomes the pool manager", self.setup.hosts.len() == 2),
+            (WRITES_BESIDE_MACHINE, "a task writes while the machine runs", machine_may_start),
+        ])
     }
 }

@@ -98,7 +98,7 @@ impl State {
                     self.has_role[me] = true;
                     let previous = self.last.replace(host);
                     if previous.is_some_and(|previous| previous != host) {
-                        space.cache().reached.insert(HANDED_ON);
+                        space.reached.note(HANDED_ON);
                     }
                 }
             }
@@ -146,7 +146,7 @@ impl Store {
         let me = usize::from(host.0);
         match step {
             // The remaining writes of an unfinished task are dropped.
-            Step::End => space.cache().reached.extend(self.work[me].take().map(|_| INTERRUPTED)),
+            Step::End => space.reached.note(self.work[me].take().map_or(0, |_| INTERRUPTED)),
             Step::Begin(task) if self.work[me].is_none() => {
                 self.work[me] = Some(Work::begin(space.tasks[task], &self.volume, &space.pool, &space.setup));
             }
@@ -160,7 +160,7 @@ impl Store {
                 }
                 let running = self.runs.then_some(space.lease);
                 self.violates = self.promises.violation(&self.volume, running.as_slice()).is_some();
-                space.cache().reached.extend(running.map(|_| WRITES_BESIDE_MACHINE));
+                space.reached.note(running.map_or(0, |_| WRITES_BESIDE_MACHINE));
             }
             Step::Start if self.may_start(space) => self.set_running(space, true)?,
             // The machine ends even if its lease is gone.
