@@ -53,7 +53,7 @@ pub(crate) struct Stored(pub(crate) BTreeMap<String, Vec<u8>>);
 impl Stored {
     pub(crate) fn read() -> Stored {
         let mut stored = Stored(BTreeMap::new());
-        for kind in ["images", "logs", "parts", "stories", "traces"] {
+        for kind in ["estimates", "gate", "images", "logs", "parts", "stories", "traces"] {
             stored.add(&kept().join("stored").join(kind), "");
         }
         stored

@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Returns the default that a help text states for a flag.
 fn default(help: &str, flag: &str) -> Option<String> {
     let name = flag.split(", ").last()?;
-    let is_named = |line: &str| line.trim_start().starts_with('-') && line.split([' ', ',']).any(|word| word == name);
+    let is_named =
+        |line: &str| line.trim_start().starts_with(['-', '[']) && line.split([' ', ',']).any(|word| word == name);
     let mut own = help.lines().skip_while(|line| !is_named(line));
     let first = own.next()?;
     let rest = own.take_while(|line| !line.trim_start().starts_with('-') || line.trim_start().starts_with("- "));
@@ -40,6 +41,50 @@ fn every_call_still_works() {
         vec![format!("{verb} {flag} (leaselab {words}): expected exit status {expected}, {found}")]
     });
     assert!(broken.is_empty(), "{} of {} calls broke:\n{}", broken.len(), rows.len(), broken.join("\n"));
+}
+
+/// Returns the name of a flag or an argument without its short form and the name of its value.
+fn name(spelling: &str) -> &str {
+    let words = || spelling.split(' ').map(|word| word.trim_end_matches(','));
+    let flag = words().take_while(|word| word.starts_with('-')).last();
+    flag.unwrap_or(spelling)
+}
+
+/// So the table is complete at each release. The promise does not cover what only the feature `mutants` offers.
+#[test]
+fn every_command_flag_value_and_default_has_a_row() {
+    let (rows, reference) = (table("flags.tsv"), call("list --markdown commands", &folder("released-rows")).out);
+    let (mut verb, mut offered, mut missing) = ("", 0, Vec::new());
+    for line in reference.lines() {
+        if let Some(heading) = line.strip_prefix("## ").or(line.strip_prefix("### ")) {
+            verb = if heading == "Overview" { "" } else { heading };
+            missing.extend(rows.iter().all(|row| row[0] != verb).then(|| format!("the command {verb}")));
+        }
+        let Some((spelling, meaning)) = line.strip_prefix("| `").and_then(|row| row.split_once("` |")) else {
+            continue;
+        };
+        let flag = name(spelling).replace('\\', "");
+        if verb == "mutants" || flag == "--mutant" {
+            continue;
+        }
+        offered += 1;
+        let own = rows.iter().filter(|row| row[0] == verb && name(&row[1]) == flag).collect::<Vec<_>>();
+        missing.extend(own.is_empty().then(|| format!("{verb} {flag}")));
+
+        // The reference lists values after "One of", or each on a line with its meaning.
+        let listed = meaning.split_once("One of ").map_or("", |(_, rest)| rest.split("`.").next().unwrap_or(rest));
+        let described = meaning.split("<br>").skip(1).filter_map(|line| line.split('`').nth(1));
+        for value in listed.split('`').skip(1).step_by(2).chain(described) {
+            let is_called = own.iter().any(|row| row[6].split(' ').any(|word| word == value));
+            missing.extend((!is_called).then(|| format!("{verb} {flag} {value}")));
+        }
+        if let Some(default) = meaning.split_once("Default: `").and_then(|(_, rest)| rest.split('`').next()) {
+            let is_stated = own.iter().any(|row| row[3] == default);
+            missing.extend((!is_stated).then(|| format!("{verb} {flag}: the default {default}")));
+        }
+    }
+    assert!(offered > 200, "only {offered} flags were found in\n{reference}");
+    assert!(missing.is_empty(), "flags.tsv needs a row for:\n{}", missing.join("\n"));
 }
 
 #[test]

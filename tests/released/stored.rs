@@ -1,5 +1,5 @@
 //! Tests that files from earlier releases can still be opened, and have the same results: scenarios, state spaces,
-//! traces, parts of campaigns, and images of lease disks.
+//! traces, parts of campaigns, and images of lease disks. `flags.tsv` has a call with the files of a gate.
 
 use super::calls::{Stored, breaks, call, is_possible, kept};
 use crate::support::{SANLOCK, folder};
@@ -7,7 +7,7 @@ use serde_json::Value;
 use std::path::Path;
 
 /// For each scenario, the command, its exit status, and the result.
-const STORIES: [(&str, i32, &str); 18] = [
+const STORIES: [(&str, i32, &str); 31] = [
     ("simulate every-key.toml --seed 1", 3, "not exercised"),
     ("simulate daemon-killed.toml", 0, "holds"),
     ("simulate daemon-killed.toml --profile sanlock_3_8_5", 0, "violated I-EX"),
@@ -26,6 +26,19 @@ const STORIES: [(&str, i32, &str); 18] = [
     ("simulate incident.toml --seeds 0..3", 0, "holds"),
     ("check world-pool.toml", 0, "holds"),
     ("check world-pool.toml --profile without_leases", 0, "violated I-SPM"),
+    ("simulate new-lease.toml --seeds 2", 0, "holds"),
+    ("simulate new-vm.toml --seeds 2", 0, "holds"),
+    ("simulate new-cluster.toml --seeds 2", 0, "holds"),
+    ("simulate new-lvm.toml --seeds 2", 0, "holds"),
+    ("simulate caw.toml --seeds 2", 0, "holds"),
+    ("simulate upgrade.toml --seeds 2", 0, "holds"),
+    ("simulate dead-mark.toml --seeds 2", 0, "holds"),
+    ("simulate lvm-fenced.toml --seeds 2", 0, "holds"),
+    ("simulate incident-outage.toml --seeds 2", 0, "holds"),
+    ("simulate drawn.toml --seeds 2", 3, "not exercised"),
+    ("simulate drawn-5.toml --seeds 2", 3, "not exercised"),
+    ("simulate drawn-shrunk.toml", 0, "violated I-EX"),
+    ("check world-lvm.toml", 0, "holds"),
 ];
 
 fn json(path: &Path) -> Value {
@@ -108,7 +121,7 @@ fn differences(before: &Value, now: &Value, path: &str, found: &mut Vec<String>)
 #[test]
 fn parts_of_campaigns_are_merged_to_the_same_sums() {
     let (stored, all) = (Stored::read(), folder("released-parts"));
-    for kind in ["", "storm-", "pool-"] {
+    for kind in ["", "storm-", "pool-", "generated-", "guided-", "lvm-"] {
         let words = format!("merge {kind}part1.json {kind}part2.json --json result.json");
         stored.give(&words, &all);
         let done = call(&words, &all);
@@ -135,6 +148,10 @@ fn images_show_the_same_leases() {
     for (words, status) in [
         ("doctor used.img", 0),
         ("doctor domain", 0),
+        ("doctor caw.img", 0),
+        ("doctor no-timeout.img", 0),
+        ("doctor upgraded.img", 0),
+        ("scenario import --from-image caw.img", 0),
         ("doctor damaged.img", 1),
         ("scenario import --from-image used.img", 0),
     ] {

@@ -8,7 +8,7 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 /// The commits that count as releases.
-const VERSIONS: [&str; 3] = ["e72b336", "bed21dc", "58a7f08"];
+const VERSIONS: [&str; 4] = ["e72b336", "bed21dc", "58a7f08", "4e482ce"];
 
 /// Unpacks an archive as `git archive` writes it. It consists of blocks of 512 bytes: for each file a header, then the
 /// content.
