@@ -8,6 +8,9 @@ use std::error::Error as _;
 use std::ffi::OsString;
 use std::num::{IntErrorKind, ParseFloatError, ParseIntError};
 
+/// The options of earlier releases that the help does not show, each with its present name.
+const HIDDEN_SPELLINGS: [(&str, &str); 2] = [("--threads", "--jobs"), ("--except", "--without")];
+
 /// Describes an error in a command line. `words` are its arguments, and `program` is its definition.
 pub(crate) fn misuse(error: &Error, words: &[OsString], program: &Command) -> Misuse {
     let (path, command) = command_of(words, program);
@@ -50,9 +53,15 @@ pub(crate) fn misuse(error: &Error, words: &[OsString], program: &Command) -> Mi
     };
     // clap lists the most similar word last.
     let similar = [ContextKind::SuggestedSubcommand, ContextKind::SuggestedArg, ContextKind::SuggestedValue];
-    let similar = similar.into_iter().find_map(|kind| all(kind).pop()).map(|word| format!(" (did you mean {word}?)"));
+    let similar = similar.into_iter().find_map(|kind| all(kind).pop());
     let elsewhere =
         (error.kind() == ErrorKind::UnknownArgument).then(|| place_of(&argument, command, program)).flatten();
+    // clap also suggests the hidden spellings. Their present names are no help with an option of another command.
+    let present = |word: String| match HIDDEN_SPELLINGS.iter().find(|(hidden, _)| *hidden == word) {
+        Some((_, name)) => elsewhere.is_none().then(|| (*name).to_owned()),
+        None => Some(word),
+    };
+    let similar = similar.and_then(present).map(|word| format!(" (did you mean {word}?)"));
     let hint = similar.into_iter().chain(elsewhere).collect::<String>();
     Misuse::new(format_args!("{what}{hint}. See: leaselab help{path}"))
 }
