@@ -1,4 +1,4 @@
-//! Prints the answers of `simulate` and `merge`: what was found, with which engine, its cause, and how to see it again.
+//! Prints the answers of `simulate`: what was found, with which engine, its cause, and how to see it again.
 //!
 //! Each scenario gets one answer. Its headline, steps, trace, page and commands all tell of the same run.
 //!
@@ -14,7 +14,6 @@ use crate::misuse::Misuse;
 use crate::run_files::{RunFiles, again, write_run_files};
 use crate::screen::Screen;
 use crate::selection::{is_own, word};
-use model::history::Property;
 use reports::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
 use reports::{outcome, table};
 use scenarios::{Case, ProfileName, Run as _, SEARCHED, Scenario};
@@ -198,16 +197,6 @@ pub(crate) const CATALOGUE: &str = "scenarios/catalog";
 /// Returns the path of a scenario of the catalogue, from the root of the repository.
 pub(crate) fn catalogue_file(name: &str) -> String {
     format!("{CATALOGUE}/{name}.toml")
-}
-
-/// Returns the text for a campaign whose scenario is not at hand: its headline, its recovery times, and its
-/// explanation.
-pub(crate) fn text_without_run(judged: &CheckResult, only: Option<Property>) -> String {
-    let recovery = outcome::recovery(judged).map_or(String::new(), |text| text + "\n");
-    let route = judged.seed.filter(|_| !judged.route().is_plain());
-    let route = route
-        .map_or(String::new(), |seed| format!("To see it, give --seed {seed} and this --route:\n{}\n", judged.route()));
-    format!("{}.\n{recovery}{}{route}", outcome::headline_about(judged, only), outcome::line(judged))
 }
 
 /// Prints the last lines: with `--verbose` the tables, and for several results how many are as expected.

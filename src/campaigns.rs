@@ -142,13 +142,16 @@ impl CampaignOptions {
     /// Whether the witnesses decide about scenarios that expect violations: the user has given no seeds and no
     /// property, and does not count violations.
     fn judges_by_witnesses(&self) -> bool {
-        matches!(self.seeds, Seeds::Usual(_) | Seeds::From(_)) && self.property.is_none() && !self.count && !self.guided
+        matches!(self.seeds, Seeds::Usual(_) | Seeds::Timed(_))
+            && self.property.is_none()
+            && !self.count
+            && !self.guided
     }
 
     /// Returns the wanted property if its witness is to be tried before other seeds. `None` if the user has given
     /// seeds, counts violations, or has switched the checks off.
     fn witness_to_try_first(&self) -> Option<Property> {
-        let may_choose_seeds = matches!(self.seeds, Seeds::Usual(_) | Seeds::From(_)) && !self.count && !self.blind;
+        let may_choose_seeds = matches!(self.seeds, Seeds::Usual(_) | Seeds::Timed(_)) && !self.count && !self.blind;
         self.property.filter(|_| may_choose_seeds && !self.guided)
     }
 }
@@ -163,17 +166,21 @@ pub(crate) enum Seeds {
     /// The user has given no seeds. A scenario that expects violations runs its witnesses, and any other scenario runs
     /// these seeds.
     Usual(Range<u64>),
-    /// This seed and the following ones, as many as fit into the budget.
-    From(u64),
+    /// The first of these seeds, as many as fit into the budget.
+    Timed(Range<u64>),
 }
 
 impl Seeds {
-    /// Returns the seeds as a range. [`Seeds::From`] has no practical end.
+    /// Returns this seed and the following ones, as many as fit into the budget.
+    pub(crate) fn timed_from(first: u64) -> Seeds {
+        Seeds::Timed(first..u64::MAX)
+    }
+
+    /// Returns the seeds as a range.
     pub(crate) fn range(&self) -> Range<u64> {
         match self {
             Seeds::One(seed) => *seed..seed.saturating_add(1),
-            Seeds::Range(range) | Seeds::Usual(range) => range.clone(),
-            Seeds::From(first) => *first..u64::MAX,
+            Seeds::Range(range) | Seeds::Usual(range) | Seeds::Timed(range) => range.clone(),
         }
     }
 }
@@ -191,7 +198,7 @@ pub(crate) fn run(subjects: &[Subject<'_>], options: &CampaignOptions) -> Vec<Ch
     let range = options.seeds.range();
     // With a budget, the number of seeds is not known in advance.
     let total = match (&options.seeds, options.budget) {
-        (Seeds::From(_), _) | (_, Some(_)) => None,
+        (Seeds::Timed(_), _) | (_, Some(_)) => None,
         _ => Some((range.end - range.start).saturating_mul(subjects.len() as u64)),
     };
     let progress = match (total, subjects) {
@@ -509,7 +516,7 @@ impl<'a> Series<'a> {
             _ if self.ran_witnesses && options.property.is_some() => Extent::OneSeed,
             _ if self.ran_witnesses && !interrupted => Extent::Witnesses,
             // No last seed is given, so the campaign is complete at the end of the budget if any seed was run.
-            Seeds::From(_) if !interrupted && self.counts.seeds > 0 => extent_if_done,
+            Seeds::Timed(_) if !interrupted && self.counts.seeds > 0 => extent_if_done,
             _ if self.stopped.is_none() && self.is_over(&options.seeds.range()) => extent_if_done,
             _ => Extent::Cut(if interrupted { "interrupted" } else { "the budget was spent" }),
         }

@@ -3,9 +3,10 @@
 use crate::arguments::ResultFiles;
 use crate::misuse::Misuse;
 use crate::screen::Destination;
+use reports::junit;
 use reports::parts::Header;
 use reports::results::CheckResult;
-use reports::{json, junit};
+use reports::scope::Scope;
 
 /// The files for the results.
 pub(crate) struct Outputs {
@@ -27,20 +28,30 @@ impl Outputs {
     }
 
     /// Writes the results to the JSON and the JUnit file, as far as the user has requested them.
-    pub(crate) fn write(&self, judged: &[CheckResult]) -> Result<(), Misuse> {
-        self.write_with(judged, &[])
+    pub(crate) fn write(&self, judged: &[CheckResult], scope: &Scope) -> Result<(), Misuse> {
+        self.write_with(judged, &[], scope)
     }
 
     /// Writes the results to the requested files, as [`Outputs::write`] does. `in_production` adds to the JSON the
     /// results of the user's own scenarios under `sanlock_3_8_5`, the engine of real hosts. They do not decide the exit
     /// status.
-    pub(crate) fn write_with(&self, judged: &[CheckResult], in_production: &[CheckResult]) -> Result<(), Misuse> {
-        self.write_files(judged, || json::results_with(judged, in_production, self.shard.as_ref()))
+    pub(crate) fn write_with(
+        &self,
+        judged: &[CheckResult],
+        in_production: &[CheckResult],
+        scope: &Scope,
+    ) -> Result<(), Misuse> {
+        self.write_files(judged, || scope.results_json(judged, in_production, self.shard.as_ref()))
     }
 
-    /// Writes the results of searches to the requested files. For `steps`, see [`json::searches`].
-    pub(crate) fn write_searches(&self, judged: &[CheckResult], steps: &[Option<u64>]) -> Result<(), Misuse> {
-        self.write_files(judged, || json::searches(judged, steps))
+    /// Writes the results of searches to the requested files. For `steps`, see [`reports::json::searches`].
+    pub(crate) fn write_searches(
+        &self,
+        judged: &[CheckResult],
+        steps: &[Option<u64>],
+        scope: &Scope,
+    ) -> Result<(), Misuse> {
+        self.write_files(judged, || scope.searches_json(judged, steps))
     }
 
     /// Writes the requested files. `json` returns the text of the JSON file.

@@ -219,7 +219,7 @@ pub(crate) fn again_of_file(case: &Case<'_>, file: &str) -> String {
 }
 
 /// Returns the command that reproduces the run of a case, whose scenario `words` select.
-fn command_for(case: &Case<'_>, words: &str) -> String {
+pub(crate) fn command_for(case: &Case<'_>, words: &str) -> String {
     let Case { scenario, profile, seed, route, .. } = case;
     let route = if route.is_plain() { String::new() } else { format!(" --route {route}") };
     let mutant = case.mutant.map_or(String::new(), |mutant| format!(" --mutant {}", mutant.name()));

@@ -3,12 +3,13 @@
 //! several commands share. A scenario's `external` holds the programs that it runs.
 
 use crate::misuse::Misuse;
-use crate::screen::Screen;
+use crate::scope;
 use crate::selection::{is_generated, quoted};
 use clap::Args;
 use lease_core::printable::shown;
 use model::external::External;
 use real::Sanlock;
+use reports::scope::Skipped;
 use scenarios::{Case, ProfileName, Scenario, Trace, Verdict, generated_like, seed_of_generated};
 use std::path::PathBuf;
 use std::sync::OnceLock;
@@ -106,9 +107,9 @@ pub(crate) fn can_run(trace: &Trace, sanlock: &Sanlock) -> Result<(), String> {
     Case { scenario: &scenario, ..trace.case() }.lacks().map_or(Ok(()), Err)
 }
 
-/// Gives the real programs to all scenarios that can have them. Returns these scenarios, and a sentence with the reason
-/// for each scenario that cannot. Fails if the programs can run no scenario.
-pub(crate) fn attach(scenarios: Vec<Scenario>, sanlock: &Sanlock) -> Result<(Vec<Scenario>, Vec<String>), Misuse> {
+/// Gives the real programs to all scenarios that can have them. Returns these scenarios, and the others.
+/// Fails if the programs can run no scenario.
+pub(crate) fn attach(scenarios: Vec<Scenario>, sanlock: &Sanlock) -> Result<(Vec<Scenario>, Vec<Skipped>), Misuse> {
     let (mut possible, mut others) = (Vec::new(), Vec::new());
     for scenario in scenarios {
         let mut scenario = Scenario { external: Some(sanlock.external()), ..scenario };
@@ -117,17 +118,12 @@ pub(crate) fn attach(scenarios: Vec<Scenario>, sanlock: &Sanlock) -> Result<(Vec
         }
         // Settings can be ranges, from which each seed draws. So try several seeds.
         match (0..20).find_map(|seed| Case::new(&scenario, scenario.sanlock_profile(), seed).lacks()) {
-            Some(why) => others.push(format!("{} cannot run on this sanlock: {why}", scenario.name)),
+            Some(why) => others.push(Skipped::new(&scenario, scenario.sanlock_profile(), why)),
             None => possible.push(scenario),
         }
     }
     match (&possible[..], &others[..]) {
-        ([], [first, ..]) => Err(Misuse::new(first)),
+        ([], [first, ..]) => Err(Misuse::new(scope::reason(first))),
         _ => Ok((possible, others)),
     }
-}
-
-/// Prints the sentences of [`attach`] about the scenarios that the real sanlock cannot run.
-pub(crate) fn print_impossible(impossible: &[String], screen: &mut Screen) -> Result<(), Misuse> {
-    impossible.iter().try_for_each(|line| screen.prose(&format!("Not tested: {line}.\n")))
 }

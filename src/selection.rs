@@ -11,6 +11,7 @@ use crate::misuse::{Misuse, plain};
 use crate::reads;
 use inputs::Source;
 use lease_core::printable::is_hidden;
+use reports::scope::Skipped;
 use scenarios::{
     Scenario, catalogue, generated_named, generated_template, generated_template_5, nearest, seed_of_generated, worlds,
 };
@@ -97,6 +98,30 @@ pub(crate) fn scenarios(words: &[String], kind: Kind) -> Result<Vec<Scenario>, M
         }
     }
     Ok(found)
+}
+
+/// Returns the [`scenarios`] for these words, apart from those of the catalogue and of folders that `skip` leaves out,
+/// which it returns second. A scenario that the user has named is never left out, and neither are all scenarios: the
+/// caller then says why it cannot run them.
+pub(crate) fn runnable(
+    words: &[String],
+    kind: Kind,
+    skip: impl Fn(&Scenario) -> Option<Skipped>,
+) -> Result<(Vec<Scenario>, Vec<Skipped>), Misuse> {
+    let mut all = Vec::new();
+    for words in words.chunks(1).chain(words.is_empty().then_some(words)) {
+        let is_group = words.iter().all(|word| Path::new(word).is_dir() && Scenario::named(word).is_none());
+        all.extend(scenarios(words, kind)?.into_iter().map(|it| (is_group.then(|| skip(&it)).flatten(), it)));
+    }
+    let has_runnable = all.iter().any(|(skipped, _)| skipped.is_none());
+    let (mut runnable, mut left_out) = (Vec::new(), Vec::new());
+    for (skipped, scenario) in all {
+        match skipped.filter(|_| has_runnable) {
+            Some(skipped) => left_out.push(skipped),
+            None => runnable.push(scenario),
+        }
+    }
+    Ok((runnable, left_out))
 }
 
 /// Suggests the name of the catalogue that was probably meant, as the end of an error. Empty if no name is similar.

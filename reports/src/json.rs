@@ -8,6 +8,7 @@
 use crate::parts::Header;
 use crate::released::WithOldKeys;
 use crate::results::CheckResult;
+use crate::scope::Scope;
 use serde::Serialize;
 
 /// The value of `format` in each document.
@@ -15,13 +16,15 @@ pub const FORMAT: &str = "leaselab-results";
 /// The value of `version` in each document.
 pub const VERSION: u32 = 3;
 
-/// The whole JSON document. The fields are those of [`results_with`].
+/// The whole JSON document. The fields are those of [`Scope::results_json`].
 #[derive(Serialize)]
 struct Document<'a, R> {
     format: &'static str,
     version: u32,
     #[serde(skip_serializing_if = "Option::is_none")]
     shard: Option<&'a Header>,
+    #[serde(flatten)]
+    scope: &'a Scope,
     results: Vec<R>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     in_production: &'a [CheckResult],
@@ -36,7 +39,7 @@ pub fn results(judged: &[CheckResult], shard: Option<&Header>) -> String {
 /// Writes all results as one document, as [`results`] does. `in_production` adds the results of the user's own
 /// scenarios under `sanlock_3_8_5`, the engine that hosts have today.
 pub fn results_with(judged: &[CheckResult], in_production: &[CheckResult], shard: Option<&Header>) -> String {
-    write(judged.iter().map(WithOldKeys::new).collect(), in_production, shard)
+    Scope::default().results_json(judged, in_production, shard)
 }
 
 /// The result of a search, with its extent in steps.
@@ -51,19 +54,36 @@ struct WithSteps<'a> {
 /// each. `steps` has its value for each result: the search was stopped without a violation, but has seen every order
 /// of up to so many steps. `None` for all other searches.
 pub fn searches(judged: &[CheckResult], steps: &[Option<u64>]) -> String {
-    let results = judged.iter().enumerate().map(|(index, judged)| WithSteps {
-        result: WithOldKeys::new(judged),
-        complete_up_to_steps: steps.get(index).copied().flatten(),
-    });
-    write(results.collect(), &[], None)
+    Scope::default().searches_json(judged, steps)
 }
 
-/// Returns the text of the document with these results.
-fn write<R: Serialize>(results: Vec<R>, in_production: &[CheckResult], shard: Option<&Header>) -> String {
-    let document = Document { format: FORMAT, version: VERSION, shard, results, in_production };
-    let mut text = serde_json::to_string_pretty(&document).expect("plain numbers and texts can be written as JSON");
-    text.push('\n');
-    text
+impl Scope {
+    /// Writes the document of [`results_with`], with the keys of this scope.
+    pub fn results_json(
+        &self,
+        judged: &[CheckResult],
+        in_production: &[CheckResult],
+        shard: Option<&Header>,
+    ) -> String {
+        self.write(judged.iter().map(WithOldKeys::new).collect(), in_production, shard)
+    }
+
+    /// Writes the document of [`searches`], with the keys of this scope.
+    pub fn searches_json(&self, judged: &[CheckResult], steps: &[Option<u64>]) -> String {
+        let results = judged.iter().enumerate().map(|(index, judged)| WithSteps {
+            result: WithOldKeys::new(judged),
+            complete_up_to_steps: steps.get(index).copied().flatten(),
+        });
+        self.write(results.collect(), &[], None)
+    }
+
+    /// Returns the text of the document with these results.
+    fn write<R: Serialize>(&self, results: Vec<R>, in_production: &[CheckResult], shard: Option<&Header>) -> String {
+        let document = Document { format: FORMAT, version: VERSION, shard, scope: self, results, in_production };
+        let mut text = serde_json::to_string_pretty(&document).expect("plain numbers and texts can be written as JSON");
+        text.push('\n');
+        text
+    }
 }
 
 #[cfg(test)]

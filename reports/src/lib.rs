@@ -59,6 +59,8 @@ pub mod libvirt;
 #[doc(hidden)]
 pub mod markdown;
 #[doc(hidden)]
+pub mod merged;
+#[doc(hidden)]
 pub mod messages;
 #[doc(hidden)]
 pub mod outcome;
@@ -67,6 +69,8 @@ mod released;
 pub mod results;
 #[doc(hidden)]
 pub mod scenario_format;
+#[doc(hidden)]
+pub mod scope;
 #[doc(hidden)]
 pub mod searched;
 #[doc(hidden)]

@@ -20,6 +20,7 @@ use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
 use crate::run_files::{RunFiles, write_run_files};
+use crate::scope;
 use crate::screen::Screen;
 use crate::selection::{self, Kind};
 use crate::stopwatch::Stopwatch;
@@ -29,6 +30,7 @@ use lease_core::printable::shown;
 use model::checker::plan::Reductions;
 use model::checker::search::Order;
 use reports::results::{CheckResult, worst};
+use reports::scope::{Scope, Skipped};
 use reports::{outcome, table};
 use scenarios::{Behaviours, CheckPlan, ProfileName, Scenario, UnknownBehaviour};
 use std::net::SocketAddr;
@@ -181,7 +183,8 @@ impl Changes {
 /// the exit status.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let changes = Changes::of(arguments)?;
-    let selected = select_scenarios(arguments, &changes)?;
+    let (worlds, skipped) = select_worlds(arguments)?;
+    let selected = plans_of(worlds, &changes)?;
     if let Some(address) = arguments.serve {
         return serve(&selected, arguments, address, screen);
     }
@@ -199,6 +202,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         shows_progress: true,
     };
     if arguments.root_causes.root_causes {
+        // The report is a file, also on standard output.
+        scope::count_of_skipped(&skipped).iter().for_each(|count| screen.warn(count));
         return root_causes::run(&selected, arguments, &search_options, screen);
     }
 
@@ -239,8 +244,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         screen,
     )?;
     explain_missing_files(&judged, arguments, screen)?;
+    scope::print_skipped(&skipped, arguments.detail.verbose, screen)?;
     screen.prose(&table::verdict_line(&judged))?;
-    if let Err(error) = outputs.write_searches(&judged, &steps) {
+    if let Err(error) = outputs.write_searches(&judged, &steps, &Scope::without(skipped)) {
         screen.report_write_error(&error);
     }
     Ok(screen.status(worst(&judged).exit_status()))
@@ -276,16 +282,24 @@ fn print_answer(answer: &Answer, again: &str, detail: Detail, screen: &mut Scree
     if is_violated { screen.say(&format!("Again: {again}\n")) } else { Ok(()) }
 }
 
-/// Returns the scenarios to search, each with its plan, after the `changes`.
-fn select_scenarios(arguments: &Arguments, changes: &Changes) -> Result<Vec<(Scenario, CheckPlan)>, Misuse> {
-    let scenarios = selection::scenarios(&arguments.scenarios, Kind::Worlds)?;
+/// Returns the scenarios to search, and those that are skipped because they do not fit the profile.
+fn select_worlds(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<Skipped>), Misuse> {
+    selection::runnable(&arguments.scenarios, Kind::Worlds, |world| {
+        let profile = arguments.profile_of(world);
+        // Of the catalogue, a world must also say what it expects under the profile.
+        let fits = match arguments.scenarios.is_empty() {
+            true => world.profiles().any(|possible| possible == profile),
+            false => world.can_run_under(profile),
+        };
+        let possible = || world.profiles().map(ProfileName::id).collect::<Vec<_>>().join(" or ");
+        (!fits).then(|| Skipped::new(world, profile, format!("the world is for {}", possible())))
+    })
+}
+
+/// Returns each scenario with its plan, after the `changes`.
+fn plans_of(worlds: Vec<Scenario>, changes: &Changes) -> Result<Vec<(Scenario, CheckPlan)>, Misuse> {
     let mut selected = Vec::new();
-    // From the catalogue, take only the scenarios that can be searched under this profile.
-    let is_whole_catalogue = arguments.scenarios.is_empty();
-    let is_searchable = |world: &Scenario| {
-        !is_whole_catalogue || world.profiles().any(|possible| possible == arguments.profile_of(world))
-    };
-    for scenario in scenarios.into_iter().filter(is_searchable) {
+    for scenario in worlds {
         let scenario = scenario.with_behaviours(&changes.behaviours).map_err(Misuse::new)?;
         let plan = scenario.check.as_ref().expect("only worlds are selected").without_reductions(&changes.reductions);
         let plan = plan.map_err(|what| Misuse::new(format_args!("--no-reduction: {what}")))?;

@@ -12,6 +12,7 @@ use crate::pages::{About, page_of};
 use crate::progress::Progress;
 use crate::run_files::refresh_story;
 use crate::sanlock::{self, RealPrograms};
+use crate::scope;
 use crate::screen::{Destination, Screen};
 use crate::selection::{self, Kind};
 use crate::{interrupt, traces};
@@ -19,6 +20,7 @@ use clap::Args;
 use lease_core::profile::Formats;
 use model::history::Property;
 use real::Sanlock;
+use reports::scope::Skipped;
 use scenarios::{
     Case, Claim, Conclusion, Confirmation, SEARCHED, Scenario, SideBySide, Trace, confirm, record, run_case,
 };
@@ -90,7 +92,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         arguments.real.expect_one("for --export")?;
     }
     let sanlock = arguments.real.open_or_installed()?;
-    let (real, originals) = (sanlock.external(), runs_to_confirm(arguments, &sanlock)?);
+    let mut skipped = Vec::new();
+    let (real, originals) = (sanlock.external(), runs_to_confirm(arguments, &sanlock, &mut skipped)?);
     if originals.is_empty() {
         return Err(Misuse::new("expected a scenario that expects such a violation, found none"));
     }
@@ -130,7 +133,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let has = |conclusion| findings.iter().any(|finding| finding.conclusion() == conclusion);
     screen.with_headline(crate::colour::severity_if(has(Conclusion::Refuted), has(Conclusion::NotReproduced)));
     text::print(&findings, &real, arguments.detail, screen)?;
-    json.map_or(Ok(()), |file| file.write_text(&text::json(&findings, &real)))?;
+    scope::print_skipped(&skipped, arguments.detail.verbose, screen)?;
+    json.map_or(Ok(()), |file| file.write_text(&text::json(&findings, &skipped, &real)))?;
 
     // Write the files about a single run. `runs[1]` is the run of the real sanlock.
     if let [Finding { result: Ok((confirmation, _)), .. }] = &findings[..] {
@@ -154,46 +158,45 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     Ok(if any(Conclusion::Refuted) { 1 } else { 3 * u8::from(is_open) })
 }
 
-/// Returns the runs to confirm, each with the argument that selects it.
-fn runs_to_confirm(arguments: &Arguments, sanlock: &Sanlock) -> Result<Vec<(String, Trace)>, Misuse> {
-    let run_of = |scenario: &Scenario, property| {
-        Ok((selection::word(scenario), violating_run(scenario, property, arguments.seed)?))
+/// Returns the runs to confirm, each with the argument that selects it. Adds to `skipped` the scenarios of the
+/// catalogue that would have had a run, but need a newer sanlock.
+fn runs_to_confirm(
+    arguments: &Arguments,
+    sanlock: &Sanlock,
+    skipped: &mut Vec<Skipped>,
+) -> Result<Vec<(String, Trace)>, Misuse> {
+    // The violations of a scenario to confirm. `None` stands for the first one that it expects.
+    let properties = |scenario: &Scenario| {
+        let expected = scenario.expected(scenario.sanlock_profile()).witnesses().iter().map(|one| Some(one.property));
+        match (arguments.all, arguments.subjects.is_empty()) {
+            (true, _) => expected.collect::<Vec<_>>(),
+            (false, true) => expected.filter(|it| *it == arguments.property.or(Some(Property::Exclusion))).collect(),
+            (false, false) => vec![arguments.property],
+        }
     };
-    // Unless they are named, scenarios for sanlock 5 are no business of an older build.
     let has_5 = sanlock.external().0.has_build_with(Formats::Sanlock5);
-    let is_meant = |scenario: &Scenario| has_5 || !arguments.subjects.is_empty() || !scenario.needs_sanlock_5();
-    // `--all`: each expected violation of each scenario.
-    if arguments.all {
-        let scenarios = selection::scenarios(&arguments.subjects, Kind::Stories)?;
-        let all = scenarios.iter().filter(|scenario| is_meant(scenario)).flat_map(|scenario| {
-            scenario
-                .expected(scenario.sanlock_profile())
-                .witnesses()
-                .iter()
-                .map(|one| run_of(scenario, Some(one.property)))
-        });
-        return all.collect();
-    }
-    // No arguments: all scenarios of the catalogue that expect the property, by default two owners.
-    if arguments.subjects.is_empty() {
-        let property = arguments.property.unwrap_or(Property::Exclusion);
-        let all = scenarios::catalogue()
-            .into_iter()
-            .filter(is_meant)
-            .filter(|scenario| scenario.expected(scenario.sanlock_profile()).names(property.id()));
-        return all.map(|scenario| run_of(&scenario, Some(property))).collect();
-    }
-    // Otherwise each argument is a trace, or selects scenarios.
-    let mut all = Vec::new();
-    for word in &arguments.subjects {
-        let path = Path::new(word);
-        let is_trace = word == "-" || word.ends_with(".trace") || path.is_file() && !word.ends_with(".toml");
-        if is_trace {
-            all.push((selection::quoted(word), traces::read_as_recorded(path, Some(sanlock))?));
+    let skip = |scenario: &Scenario| {
+        let is_too_new = !has_5 && scenario.needs_sanlock_5() && !selection::is_own(scenario);
+        (is_too_new && !properties(scenario).is_empty()).then(|| {
+            let scenario = Scenario { external: Some(sanlock.external()), ..scenario.clone() };
+            Skipped::new(&scenario, scenario.sanlock_profile(), "the scenario needs sanlock 5".to_owned())
+        })
+    };
+    let (mut all, subjects) = (Vec::new(), &arguments.subjects[..]);
+    for words in subjects.chunks(1).chain(subjects.is_empty().then_some(subjects)) {
+        let is_trace = |word: &&String| {
+            *word == "-" || word.ends_with(".trace") || Path::new(word).is_file() && !word.ends_with(".toml")
+        };
+        if let Some(word) = words.first().filter(is_trace).filter(|_| !arguments.all) {
+            all.push((selection::quoted(word), traces::read_as_recorded(Path::new(word), Some(sanlock))?));
             continue;
         }
-        for scenario in selection::scenarios(std::slice::from_ref(word), Kind::Stories)? {
-            all.push(run_of(&scenario, arguments.property)?);
+        let (scenarios, left_out) = selection::runnable(words, Kind::Stories, skip)?;
+        skipped.extend(left_out);
+        for scenario in &scenarios {
+            for property in properties(scenario) {
+                all.push((selection::word(scenario), violating_run(scenario, property, arguments.seed)?));
+            }
         }
     }
     Ok(all)

@@ -24,6 +24,7 @@ use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
 use crate::sanlock::{self, RealPrograms};
+use crate::scope;
 use crate::screen::{Destination, Screen, is_folder, make_folder};
 use crate::selection::{self, Kind};
 use crate::stopwatch::Stopwatch;
@@ -31,6 +32,7 @@ use clap::Args;
 use minimum::{Findings, GateOptions};
 use plan::{Depth, Selection};
 use reports::results::CheckResult;
+use reports::scope::Scope;
 use reports::table;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -179,14 +181,14 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     if let Some(real) = real.as_ref().filter(|real| real.is_complete(is_red)) {
         screen.prose(&real.not_exercised(&results, &checked))?;
-        sanlock::print_impossible(&impossible, screen)?;
+        scope::print_skipped(&impossible, arguments.detail.verbose || !arguments.scenarios.is_empty(), screen)?;
     }
     if arguments.detail.verbose {
         screen.table(&table::campaigns(&judged))?;
         screen.table(&table::worlds(&judged))?;
         screen.lines(&report::reasons(&checked, &judged))?;
     }
-    if let Err(error) = outputs.write(&judged) {
+    if let Err(error) = outputs.write(&judged, &Scope::without(impossible)) {
         screen.report_write_error(&error);
     }
     Ok(screen.status(if is_red {

@@ -4,14 +4,20 @@
 use crate::answers;
 use crate::arguments::{Detail, ResultFiles};
 use crate::colour;
+use crate::described::violating_case;
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
+use crate::run_files::command_for;
+use crate::scope;
 use crate::screen::Screen;
+use crate::selection::{is_generated, quoted, word};
 use clap::Args;
 use inputs::Source;
+use reports::merged::Merged;
 use reports::outcome;
-use reports::parts;
-use reports::results::worst;
+use reports::results::{CheckResult, worst};
+use reports::scope::PartOptions;
+use scenarios::{Case, ProfileName, Scenario, generated_like, seed_of_generated};
 use std::path::PathBuf;
 
 #[derive(Args, Debug)]
@@ -36,19 +42,48 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         Ok((source.name, text))
     };
     let files = arguments.parts.iter().map(read).collect::<Result<Vec<_>, Misuse>>()?;
-    let judged = parts::merge(&files).map_err(Misuse::new)?;
-    // Each result has a headline. Several results also get a common headline, and the worst comes first. `None`: the
-    // parts do not record a `--property`.
+    let Merged { results: judged, subjects, mut scope, .. } = Merged::of(&files).map_err(Misuse::new)?;
+    // Only a part has options in its JSON.
+    let options = scope.options.take().unwrap_or_default();
+
+    // Each result has a headline. Several results also get a common headline, and the worst comes first.
     screen.with_headline(colour::severity(&judged));
     if judged.len() != 1 {
-        screen.prose(&format!("{}.\n\n", outcome::headline_of_all(&judged, None)))?;
+        screen.prose(&format!("{}.\n\n", outcome::headline_of_all(&judged, options.wanted())))?;
     }
-    let mut sorted = judged.iter().collect::<Vec<_>>();
-    sorted.sort_by_key(|judged| outcome::worst_first(judged));
-    screen.prose(
-        &sorted.into_iter().map(|check| answers::text_without_run(check, None)).collect::<Vec<_>>().join("\n"),
-    )?;
+    let mut sorted = judged.iter().zip(&subjects).collect::<Vec<_>>();
+    sorted.sort_by_key(|(judged, _)| outcome::worst_first(judged));
+    let answers = sorted.into_iter().map(|(judged, (scenario, profile))| {
+        let headline = outcome::headline_about(judged, options.wanted());
+        let recovery = outcome::recovery(judged).map_or(String::new(), |text| text + "\n");
+        let again = again(judged, scenario, *profile, &options).map_or(String::new(), |it| format!("Again: {it}\n"));
+        format!("{headline}.\n{recovery}{}{again}", outcome::line(judged))
+    });
+    screen.prose(&answers.collect::<Vec<_>>().join("\n"))?;
+    scope::print_finished(&scope.finished, judged.iter().any(|it| it.guided.is_some()), screen)?;
+    scope::print_skipped(&scope.skipped, arguments.detail.verbose, screen)?;
     answers::print_conclusion(&judged, arguments.detail, screen)?;
-    outputs.write(&judged)?;
+    outputs.write(&judged, &scope)?;
     Ok(screen.status(worst(&judged).exit_status()))
+}
+
+/// Returns the command that repeats the violating run of a result. `None`: there is no violation.
+fn again(judged: &CheckResult, scenario: &Scenario, profile: ProfileName, options: &PartOptions) -> Option<String> {
+    // The scenario of `--generated` is only the template of those that have run.
+    let drawn = judged.seed.filter(|_| is_generated(scenario) && seed_of_generated(&scenario.name).is_none());
+    let drawn = drawn.map(|seed| generated_like(scenario, seed));
+    let case = violating_case(judged, drawn.as_ref().unwrap_or(scenario), profile, None)?;
+    let case = Case { wanted: options.wanted().or(case.wanted), ..case };
+
+    // `--with` and `--without` are part of the text of the scenario. Repeating one that its file has does no harm.
+    let known = Scenario::named(&scenario.name).filter(|known| known.file == scenario.file);
+    let mut words = word(known.as_ref().unwrap_or(case.scenario));
+    let (flag, names) = match profile {
+        ProfileName::Hardened => ("--without", &scenario.behaviours.without[..]),
+        _ if profile.is_sanlock() => ("--with", &scenario.behaviours.with[..]),
+        _ => ("", &[][..]),
+    };
+    words.extend(names.iter().map(|name| format!(" {flag} {name}")));
+    words.extend(options.mutant.iter().map(|name| format!(" --mutant {}", quoted(name))));
+    Some(command_for(&case, &words))
 }

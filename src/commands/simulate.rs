@@ -7,6 +7,7 @@ mod engines;
 mod estimate;
 mod generated;
 mod image;
+mod part;
 mod root_causes;
 
 use crate::answers::{self, Answers, Finished};
@@ -19,15 +20,17 @@ use crate::misuse::Misuse;
 use crate::result_files::Outputs;
 use crate::run_files::RunFiles;
 use crate::sanlock::{self, RealPrograms};
+use crate::scope;
 use crate::screen::{Destination, Screen};
 use crate::selection::{self, Kind};
-use clap::Args;
+use clap::{ArgGroup, Args};
 use engines::Trial;
 use lease_core::mutants::Mutant;
 use model::history::Property;
 use reports::outcome;
 use reports::parts::{Header, Shard};
 use reports::results::{Expectation, worst};
+use reports::scope::{Scope, Skipped};
 use scenarios::{ProfileName, Route, Scenario};
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -40,6 +43,7 @@ const USUAL_SEEDS: Range<u64> = 0..100;
 const USUAL_EXPEDITIONS: Range<u64> = 0..10;
 
 #[derive(Args, Debug)]
+#[command(group(ArgGroup::new("extent").args(["seeds", "budget"]).multiple(true)))]
 pub(crate) struct Arguments {
     /// Scenario files, folders or names of the catalogue; by default the whole catalogue
     #[arg(value_name = "SCENARIO")]
@@ -80,8 +84,8 @@ pub(crate) struct Arguments {
     ])]
     estimate: bool,
     /// Run only part I of N equal parts of the seeds, for one of N computers; `leaselab merge` joins the results.
-    /// Counts violations, as --count does
-    #[arg(long, value_name = "I/N", requires_all = ["seeds", "json"], conflicts_with_all = ["budget", "sanlock"])]
+    /// Needs --json, and --seeds or --budget. Counts violations, as --count does
+    #[arg(long, value_name = "I/N", requires_all = ["extent", "json"], conflicts_with = "sanlock")]
     shard: Option<Shard>,
     /// Search only for violations of this property (I-EX), and ignore those of others. Without --seeds, begin with the
     /// seed that the scenario names for it
@@ -139,12 +143,11 @@ impl Arguments {
 
     /// Returns the seeds and the options of the campaigns. With `--shard`, the seeds are only those of that part.
     fn campaign_options(&self) -> CampaignOptions {
+        let of_part = self.shard.map(|shard| shard.seeds(&part::all_seeds(shard, self.seeds.as_ref())));
         let seeds = match (self.seed, &self.seeds, self.budget) {
             (Some(seed), ..) => Seeds::One(seed),
-            (None, Some(range), _) => {
-                Seeds::Range(self.shard.map_or_else(|| range.clone(), |shard| shard.seeds(range)))
-            }
-            (None, None, Some(_)) => Seeds::From(USUAL_SEEDS.start),
+            (None, Some(range), _) => Seeds::Range(of_part.unwrap_or_else(|| range.clone())),
+            (None, None, Some(_)) => of_part.map_or(Seeds::timed_from(USUAL_SEEDS.start), Seeds::Timed),
             (None, None, None) if self.guided => Seeds::Range(USUAL_EXPEDITIONS),
             (None, None, None) if self.estimate => Seeds::Range(estimate::USUAL_SEEDS),
             (None, None, None) => Seeds::Usual(USUAL_SEEDS),
@@ -152,7 +155,7 @@ impl Arguments {
         CampaignOptions {
             budget: self.budget,
             property: self.property,
-            // Parts can only be merged if each has run all its seeds.
+            // Parts can only be merged if no violation has ended them.
             count: self.count || self.shard.is_some(),
             blind: self.blind,
             mutant: self.mutant(),
@@ -176,7 +179,11 @@ impl Arguments {
 /// Runs `leaselab simulate`: runs a campaign for each selected scenario, prints the results, and writes the requested
 /// files. Returns the exit status.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let (scenarios, impossible) = select_scenarios(arguments)?;
+    let (scenarios, skipped) = select_scenarios(arguments)?;
+    if arguments.root_causes.root_causes || arguments.estimate {
+        // The report about root causes is a file, also on standard output.
+        scope::count_of_skipped(&skipped).iter().for_each(|count| screen.warn(count));
+    }
     if arguments.root_causes.root_causes {
         let seeds = arguments.seeds.clone().unwrap_or(USUAL_SEEDS);
         return root_causes::run(&scenarios, seeds, arguments, screen);
@@ -189,9 +196,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let run_files = RunFiles::new(arguments.trace.as_deref(), arguments.report.as_deref(), scenarios.len())?;
     let image = arguments.keep_image.as_deref().map(Destination::new).transpose()?;
     let scenario_file = arguments.generated.file()?;
-    let header = arguments.shard.zip(arguments.seeds.as_ref());
-    let header = header.map(|(shard, seeds)| Header::new(shard, seeds, &scenarios));
-    let outputs = Outputs::new(&arguments.files, header)?;
+    let header = |shard| Header::new(shard, &part::all_seeds(shard, arguments.seeds.as_ref()), &scenarios);
+    let outputs = Outputs::new(&arguments.files, arguments.shard.map(header))?;
     if image.is_some() && scenarios.len() > 1 {
         return Err(Misuse::new("--keep-image: expected one scenario, found several"));
     }
@@ -206,6 +212,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let profiles = profiles.into_iter().filter(|_| arguments.seed.is_none()).collect::<Vec<_>>();
     let canaries = canary::run(&profiles, options.jobs, options.blind);
     let trials = engines::run(&scenarios, arguments, &options);
+    let mut scope = Scope::without(skipped);
+    if arguments.shard.is_some() {
+        part::note(&mut scope, arguments, &options, trials.iter().map(|trial| &trial.deciding.judged));
+    }
     let drawn = options.generated.then(|| generated::scenario_to_show(&trials[0].deciding)).flatten();
     let mut trials = trials;
     drawn.iter().for_each(|scenario| trials[0].deciding.subject.scenario = scenario);
@@ -238,14 +248,18 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             answers::print_tables(&in_production, screen)?;
         }
     }
-    sanlock::print_impossible(&impossible, screen)?;
+    scope::print_finished(&scope.finished, options.guided, screen)?;
+    let is_real = arguments.real.are_given();
+    let names_each = arguments.detail.verbose || is_real && !arguments.scenarios.is_empty();
+    scope::print_skipped(&scope.skipped, names_each, screen)?;
     answers::print_conclusion(&judged, arguments.detail, screen)?;
     screen.prose(&engines::whose_status(&scenarios, arguments, &options))?;
-    if let Err(error) = outputs.write_with(&judged, &in_production) {
+    if let Err(error) = outputs.write_with(&judged, &in_production, &scope) {
         screen.report_write_error(&error);
     }
     // A scenario that the real sanlock cannot run leaves the result undecided.
-    let best_possible = if impossible.is_empty() { Expectation::Expected } else { Expectation::Undecided };
+    let best_possible =
+        if is_real && !scope.skipped.is_empty() { Expectation::Undecided } else { Expectation::Expected };
     Ok(screen.status(worst(&judged).max(best_possible).exit_status()))
 }
 
@@ -280,20 +294,23 @@ fn keep_image(finished: &Finished<'_>, image: &Destination, screen: &mut Screen)
     Ok(())
 }
 
-/// Returns the scenarios to run, and a sentence for each scenario that is left out. With `--sanlock`, the scenarios get
-/// the real programs, and those that these programs cannot run are left out. Fails if other options do not fit
-/// `--sanlock`.
-fn select_scenarios(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<String>), Misuse> {
+/// Returns the scenarios to run, and those that the engine cannot run. With `--sanlock`, the scenarios get the real
+/// programs. Fails if a named scenario does not fit the profile, or if other options do not fit `--sanlock`.
+fn select_scenarios(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<Skipped>), Misuse> {
     if arguments.guided && arguments.scenarios.is_empty() && !arguments.generated.generated {
         return Err(Misuse::new("--guided: expected a scenario, such as swarm, or --generated, found neither"));
     }
-    let scenarios = match arguments.generated.generated {
-        true => vec![arguments.generated.template(arguments.profile)],
-        false => selection::scenarios(&arguments.scenarios, Kind::Stories)?,
+    let is_too_new = |it: &Scenario| arguments.profile_of(it) == ProfileName::Sanlock385 && it.needs_sanlock_5();
+    let skip = |it: &Scenario| {
+        is_too_new(it).then(|| Skipped::new(it, ProfileName::Sanlock385, "the scenario needs sanlock 5".to_owned()))
+    };
+    let (scenarios, skipped) = match arguments.generated.generated {
+        true => (vec![arguments.generated.template(arguments.profile)], Vec::new()),
+        false => selection::runnable(&arguments.scenarios, Kind::Stories, skip)?,
     };
     let with_behaviours = |scenario: Scenario| {
         let profile = arguments.profile_of(&scenario);
-        if profile == ProfileName::Sanlock385 && scenario.needs_sanlock_5() {
+        if is_too_new(&scenario) {
             let name = &scenario.name;
             return Err(Misuse::new(format_args!(
                 "--profile: expected sanlock_5_1 or hardened for {name}, which needs sanlock 5, found {profile}"
@@ -308,8 +325,9 @@ fn select_scenarios(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<String>
         }
         Some(real) => {
             sanlock::check_profile(arguments.profile)?;
-            sanlock::attach(scenarios, &real)
+            let (possible, impossible) = sanlock::attach(scenarios, &real)?;
+            Ok((possible, [impossible, skipped].concat()))
         }
-        None => Ok((scenarios, Vec::new())),
+        None => Ok((scenarios, skipped)),
     }
 }

@@ -60,7 +60,7 @@ fn the_parts_of_a_guided_search_merge_to_the_whole() {
         run(&folder, &format!("{RARE} --guided --seeds 0..2 --shard {shard} --json {file}.json"));
     }
     let (_, answer) = run(&folder, "merge second.json first.json --json merged.json");
-    assert!(answer.contains(" this --route:\n0:"), "{answer}");
+    assert!(answer.contains("\nAgain: leaselab simulate ") && answer.contains(" --route 0:"), "{answer}");
     let [merged, whole] = ["merged.json", "whole.json"].map(|name| read_json(&folder, name)["results"][0].take());
     for key in ["guided", "violations", "digest", "actions", "share"] {
         assert_eq!(merged[key], whole[key], "{key}");

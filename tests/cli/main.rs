@@ -40,6 +40,7 @@ mod snapshots;
 mod status;
 #[path = "../support/mod.rs"]
 mod support;
+mod timed_parts;
 mod tune;
 mod what_if;
 mod whole_way;

@@ -3,6 +3,7 @@
 //! earlier versions.
 
 mod calls;
+mod catalogue_runs;
 mod embedder;
 #[allow(deprecated)]
 mod first_library;

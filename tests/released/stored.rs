@@ -1,5 +1,5 @@
 //! Tests that files from earlier releases can still be opened, and have the same results: scenarios, state spaces,
-//! traces, parts of campaigns, and images of lease disks. `flags.tsv` has a call with the files of a gate.
+//! traces, parts of campaigns, estimates, and images of lease disks. `flags.tsv` has a call with the files of a gate.
 
 use super::calls::{Stored, breaks, call, is_possible, kept};
 use crate::support::{SANLOCK, folder};
@@ -131,6 +131,21 @@ fn parts_of_campaigns_are_merged_to_the_same_sums() {
         let mut found = Vec::new();
         differences(&json(&all.join(&whole)), &json(&all.join("result.json")), "", &mut found);
         assert!(found.is_empty(), "{words}:\n{}", found.join("\n"));
+    }
+}
+
+#[test]
+fn stored_commands_lead_to_their_violations() {
+    let (stored, all) = (Stored::read(), folder("released-again"));
+    stored.give("estimate.json guided-part1.json guided-part2.json", &all);
+    let estimate = json(&all.join("estimate.json"));
+    let merged = call("merge guided-part1.json guided-part2.json", &all).out;
+    for again in [estimate["estimates"][0]["again"].as_str(), merged.lines().find_map(|it| it.strip_prefix("Again: "))]
+    {
+        let words = again.and_then(|command| command.strip_prefix("leaselab ")).expect("there is a command");
+        let done = call(&format!("{words} --json result.json"), &all);
+        assert_eq!(done.status, 0, "{words}: {}", done.last_word());
+        assert_eq!(json(&all.join("result.json"))["results"][0]["property"], "I-EX", "{words}");
     }
 }
 

@@ -12,6 +12,7 @@ use crate::screen::Screen;
 use lease_core::printable::shown;
 use model::external::External;
 use reports::account::rule;
+use reports::scope::Skipped;
 use reports::table::columns;
 use scenarios::{Claim, Conclusion, Confirmation, Row, SideBySide};
 use serde_json::json;
@@ -149,7 +150,7 @@ fn side_by_side_table(title: &str, rows: &[&Row]) -> String {
 }
 
 /// Returns the conclusions as a JSON document of the format `leaselab-confirm`.
-pub(super) fn json(findings: &[Finding], real: &External) -> String {
+pub(super) fn json(findings: &[Finding], skipped: &[Skipped], real: &External) -> String {
     let as_json = |finding: &Finding| {
         let found = finding.result.as_ref().ok();
         let property =
@@ -164,8 +165,9 @@ pub(super) fn json(findings: &[Finding], real: &External) -> String {
         })
     };
     let findings: Vec<_> = findings.iter().map(as_json).collect();
-    format!(
-        "{:#}\n",
-        json!({"format": "leaselab-confirm", "version": 1, "sanlock": real.0.name(), "findings": findings})
-    )
+    let mut all = json!({"format": "leaselab-confirm", "version": 1, "sanlock": real.0.name(), "findings": findings});
+    if !skipped.is_empty() {
+        all["skipped"] = json!(skipped);
+    }
+    format!("{all:#}\n")
 }

@@ -90,12 +90,14 @@ pub(super) fn fixed<'a>(selection: &'a Selection, gate: GateOptions, progress: &
 /// runs, which try more of them. Those for sanlock 5 get as much as the others.
 pub(super) fn spend(selection: &Selection, gate: GateOptions, budget: Duration) -> Searched<'_> {
     let (mut searched, progress) = (Searched::default(), Progress::new("seeds", None));
-    let options =
-        |part: u32| CampaignOptions { budget: Some(budget / part), ..guided(gate, Seeds::From(MORE_EXPEDITIONS)) };
+    let options = |part: u32| CampaignOptions {
+        budget: Some(budget / part),
+        ..guided(gate, Seeds::timed_from(MORE_EXPEDITIONS))
+    };
     searched.search(&subjects(selection), options(if selection.generated.is_some() { 2 } else { 1 }), &progress);
     for generated in selection.generated.iter().chain(&selection.generated_5) {
         searched.search_generated(generated, options(8), &progress);
-        let plain = CampaignOptions { guided: false, seeds: Seeds::From(MORE_GENERATED), ..options(8) };
+        let plain = CampaignOptions { guided: false, seeds: Seeds::timed_from(MORE_GENERATED), ..options(8) };
         searched.search_generated(generated, plain, &progress);
     }
     for checked in &mut searched.wrong {

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 pub(crate) const SLOW_PAGE: &str = "docs/guides/gate-in-ci.md";
 
 /// The beginnings of commands that are not run, with the reason. Their options are still checked.
-const EXCEPTIONS: [(&str, &str); 9] = [
+const EXCEPTIONS: [(&str, &str); 11] = [
     ("compare-daemon --seeds 0..5000", "takes minutes; tests/interop runs a sample"),
     ("confirm --all", "takes minutes"),
     ("gate --sanlock src/", "needs sanlock's source"),
@@ -19,6 +19,8 @@ const EXCEPTIONS: [(&str, &str); 9] = [
     ("list --markdown", "tests/cli/documents.rs compares these pages"),
     ("mutants --campaigns", "takes minutes; .ci/run runs one campaign"),
     ("simulate swarm --seeds 0..100000", "needs a scheduler"),
+    ("simulate swarm --budget 1h", "needs a scheduler"),
+    ("merge part-*/", "needs the artifacts of a workflow"),
 ];
 
 /// Creates a folder with the files that the pages mention.

@@ -1,0 +1,94 @@
+//! What a command has covered: the scenarios that it has skipped, and the seeds that it has finished within its budget.
+//! JSON has these facts beside the results.
+
+use model::history::Property;
+use serde::{Deserialize, Serialize};
+use std::ops::Range;
+
+/// The facts about a whole command that its results do not show.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Scope {
+    /// The selected scenarios that have no result.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub skipped: Vec<Skipped>,
+    /// How a part of a campaign has searched. `None` for other results, and for parts of 0.3.0 and earlier.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub options: Option<PartOptions>,
+    /// One entry for each scenario, if a budget has decided how many seeds a part runs. Otherwise empty.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub finished: Vec<FinishedSeeds>,
+}
+
+impl Scope {
+    /// Returns the scope of a command that has skipped these scenarios.
+    pub fn without(skipped: Vec<Skipped>) -> Scope {
+        Scope { skipped, ..Scope::default() }
+    }
+}
+
+/// A scenario that was left out, because the chosen engine cannot run it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Skipped {
+    /// The name of the scenario.
+    pub scenario: String,
+    /// The name of the profile.
+    pub profile: String,
+    /// The version and the checksum of the real sanlock that was to run it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sanlock: Option<String>,
+    /// The reason, as a part of a sentence.
+    pub why: String,
+}
+
+impl Skipped {
+    /// Notes that a scenario cannot run under a profile, or on its real sanlock if it has one.
+    pub fn new(scenario: &scenarios::Scenario, profile: scenarios::ProfileName, why: String) -> Skipped {
+        let sanlock = scenario.external.as_ref().map(|real| real.0.name().to_owned());
+        Skipped { scenario: scenario.name.clone(), profile: profile.id().to_owned(), sanlock, why }
+    }
+}
+
+/// The options that all parts of a campaign must share, as far as their scenarios and results do not show them.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PartOptions {
+    /// The only property that was searched for.
+    pub property: Option<String>,
+    /// The name of the deliberate bug in every engine.
+    pub mutant: Option<String>,
+    /// Whether the user has asked for as many seeds as fit into a budget, and not for certain ones.
+    pub open_ended: bool,
+}
+
+impl PartOptions {
+    /// Returns the only property that was searched for. `None`: all were, or this release does not know it.
+    pub fn wanted(&self) -> Option<Property> {
+        self.property.as_deref().and_then(Property::from_id)
+    }
+}
+
+/// The seeds of one scenario that were run to their end. Of a guided search, its expeditions.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FinishedSeeds {
+    /// The name of the scenario.
+    pub scenario: String,
+    /// The first seed of each range, and the one after its last. The ranges ascend, and are neither empty nor adjacent.
+    pub ranges: Vec<(u64, u64)>,
+}
+
+impl FinishedSeeds {
+    /// Joins ranges that ascend and do not overlap.
+    pub fn new(scenario: &str, all: impl IntoIterator<Item = Range<u64>>) -> FinishedSeeds {
+        let mut ranges = Vec::<(u64, u64)>::new();
+        for range in all.into_iter().filter(|range| !range.is_empty()) {
+            match ranges.last_mut() {
+                Some((_, end)) if *end == range.start => *end = range.end,
+                _ => ranges.push((range.start, range.end)),
+            }
+        }
+        FinishedSeeds { scenario: scenario.to_owned(), ranges }
+    }
+}
