@@ -76,7 +76,8 @@ impl Fields<'_> {
     /// Returns the 16-bit number at byte `offset`.
     #[inline(always)]
     pub(super) fn u16(self, offset: usize) -> u16 {
-        self.u64(offset) as u16
+        let byte = |at: usize| if at < self.0.len() { self.0[at] } else { 0 };
+        u16::from_le_bytes([byte(offset), byte(offset + 1)])
     }
 
     /// Returns the 32-bit number at byte `offset`.
@@ -91,6 +92,7 @@ impl Fields<'_> {
         let rest = self.0.get(offset..).unwrap_or_default();
         match rest.first_chunk() {
             Some(all) => u64::from_le_bytes(*all),
+            None if rest.is_empty() => 0,
             None => short_number(rest),
         }
     }

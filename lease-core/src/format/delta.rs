@@ -131,8 +131,10 @@ impl DeltaLease {
     }
 
     /// Returns the magic number and the fields, without verification. Scans of other hosts' records use this.
+    // Inlined, a scan reads only the fields that it uses.
+    #[inline(always)]
     pub fn peek(bytes: &[u8]) -> (u32, DeltaLease) {
-        (record::magic(bytes), DeltaLease::from_record(record::parse(bytes)))
+        (record::magic(bytes), DeltaLease::from_record(record::parse_inlined(bytes)))
     }
 
     /// Returns the record, if magic, major version and checksum are correct.
@@ -185,6 +187,7 @@ impl DeltaLease {
 
     /// Converts a record that was parsed as a leader, whose layout is the same, to a delta lease. The resource name
     /// becomes the owner's name, and the three fields about the writer become the event.
+    #[inline(always)]
     fn from_record(record: Leader) -> DeltaLease {
         DeltaLease {
             version: record.version,
@@ -230,6 +233,11 @@ impl Bitmap {
     /// Reads the bitmap from the bytes of a delta lease's sector.
     pub fn of_sector(sector: &[u8]) -> Bitmap {
         Bitmap(padded(sector, BITMAP))
+    }
+
+    /// Whether the bitmap in a delta lease's sector contains `host`. This does not copy the bitmap.
+    pub(crate) fn sector_contains(sector: &[u8], host: HostId) -> bool {
+        Bitmap::position_of(host).is_some_and(|(byte, bit)| sector.get(BITMAP + byte).is_some_and(|it| it & bit != 0))
     }
 
     /// Adds `host`. Panics if the id has no bit.

@@ -70,7 +70,7 @@ impl Name {
     /// Whether all 48 bytes are equal. `==` gives the same result, but is slower because it calls the C library.
     #[inline]
     pub(crate) fn identical(&self, other: &Name) -> bool {
-        let [one, other] = [self, other].map(|name| name.0.as_chunks::<16>().0);
+        let (one, other) = (self.0.as_chunks::<16>().0, other.0.as_chunks::<16>().0);
         one[0] == other[0] && one[1] == other[1] && one[2] == other[2]
     }
 

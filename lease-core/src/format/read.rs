@@ -21,7 +21,7 @@ pub struct Sectors<'a> {
     next: u64,
     /// The index of the run in which the next sector begins.
     run: usize,
-    /// The offset at which that run begins, in bytes.
+    /// The offset at which that run begins, in bytes. Unused if each piece is a sector.
     run_start: u64,
 }
 
@@ -101,6 +101,7 @@ impl ReadData {
 }
 
 /// Returns `piece[start..start + size]`, cut off at the end of the piece, whose trailing zeros are not stored.
+#[inline]
 fn part(piece: &[u8], start: u64, size: u64) -> &[u8] {
     let length = piece.len() as u64;
     &piece[start.min(length) as usize..(start + size).min(length) as usize]
@@ -111,7 +112,26 @@ impl<'a> Iterator for Sectors<'a> {
 
     /// Returns the next sector, together with the following sectors that are known to be equal to it: their range, and
     /// the bytes of each.
+    #[inline(always)]
     fn next(&mut self) -> Option<Self::Item> {
+        if self.size != u64::from(self.data.unit) {
+            return self.next_of_other_size();
+        }
+        // The usual case: each piece is a sector, so a whole run is the answer.
+        loop {
+            let (count, bytes) = self.data.runs.get(self.run)?;
+            let range = self.next..self.next + u64::from(*count);
+            (self.run, self.next) = (self.run + 1, range.end);
+            if *count > 0 {
+                return Some((range, Cow::Borrowed(trim(part(bytes, 0, self.size)))));
+            }
+        }
+    }
+}
+
+impl<'a> Sectors<'a> {
+    /// Does what [`Iterator::next`] does, if the sectors are larger or smaller than the pieces.
+    fn next_of_other_size(&mut self) -> Option<(Range<u64>, Cow<'a, [u8]>)> {
         let start = self.next * self.size;
         // Advance to the run in which the next sector begins.
         let run_end = loop {
@@ -125,13 +145,6 @@ impl<'a> Iterator for Sectors<'a> {
             self.run += 1;
             self.run_start = run_end;
         };
-        // The usual case: each piece is a sector, so the whole run is the answer.
-        if self.size == u64::from(self.data.unit) {
-            let (count, bytes) = &self.data.runs[self.run];
-            let range = self.next..self.next + u64::from(*count);
-            self.next = range.end;
-            return Some((range, Cow::Borrowed(trim(part(bytes, 0, self.size)))));
-        }
         let (skip, left, unit) = (start - self.run_start, run_end - start, u64::from(self.data.unit));
         // If the run is zero, or if each sector consists of whole pieces, all sectors within the run are equal.
         let equal =

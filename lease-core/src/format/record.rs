@@ -54,16 +54,21 @@ pub(super) fn is_intact(bytes: &[u8]) -> bool {
 /// Returns all fields except magic and checksum, and verifies nothing. sanlock uses one struct for both kinds of
 /// record. [`super::DeltaLease`] gives some of the fields other names.
 pub(super) fn parse(bytes: &[u8]) -> Leader {
-    // Trailing zeros are missing. In an intact record, they begin after the checksum.
-    match bytes.first_chunk() {
-        Some(head) => parse_parts(head, &padded(bytes, CHECKSUM)),
-        None => parse_parts(&padded(bytes, 0), &[0; LENGTH - CHECKSUM]),
-    }
+    parse_inlined(bytes)
 }
 
-/// Returns the fields from the bytes before the checksum, and from the `tail` that begins with it.
+/// Does what [`parse`] does, for a caller that uses only some of the fields.
 #[inline(always)]
-fn parse_parts(bytes: &[u8; CHECKSUM], tail: &[u8; LENGTH - CHECKSUM]) -> Leader {
+pub(super) fn parse_inlined(bytes: &[u8]) -> Leader {
+    // Trailing zeros are missing. In an intact record, they begin after the checksum.
+    let filled_up;
+    let (bytes, tail): (&[u8; CHECKSUM], _) = match bytes.split_first_chunk() {
+        Some(parts) => parts,
+        None => {
+            filled_up = padded(bytes, 0);
+            (&filled_up, &[])
+        }
+    };
     let (fields, tail) = (Fields(bytes), Fields(tail));
     Leader {
         version: version(bytes),
