@@ -44,6 +44,7 @@ pub mod action;
 #[doc(hidden)]
 pub mod checker;
 pub mod clock;
+mod earliest;
 pub mod event;
 pub mod external;
 #[cfg(feature = "checker")]

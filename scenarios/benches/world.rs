@@ -1,4 +1,5 @@
-//! Measures how many actions a world carries out in a second on one core, for a quiet cluster and for the storm.
+//! Measures how many actions a world carries out in a second on one core, for a quiet cluster, for the storm, and for
+//! large clusters.
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use scenarios::{Case, Mix, ProfileName, Scenario, quiet, quiet_4k, run_case, simulate, stormy_scenario};
@@ -42,5 +43,25 @@ fn world(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, world);
+/// An action should cost little more with many hosts or volumes than with three.
+fn growth(criterion: &mut Criterion) {
+    let mut group = criterion.benchmark_group("growth");
+    group.sample_size(10);
+    let text_of = |name| Scenario::named(name).expect("it is in the catalogue").text;
+    let volume =
+        |number: usize| format!("[[volume]]\nname = \"v{number}\"\non = \"{}\"\n", ["A", "B", "C"][number % 3]);
+    let sizes = [
+        ("250 hosts", text_of("swarm").replace("hosts = 3", "hosts = 250")),
+        ("900 volumes", text_of("swarm-lvm") + &(3..900).map(volume).collect::<String>()),
+    ];
+    for (name, text) in sizes {
+        let scenario = Scenario::parse("large", "large.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+        let run = || simulate(&scenario, ProfileName::Hardened, 0, &mut ()).actions;
+        group.throughput(Throughput::Elements(run()));
+        group.bench_function(name, |bencher| bencher.iter(run));
+    }
+    group.finish();
+}
+
+criterion_group!(benches, world, growth);
 criterion_main!(benches);

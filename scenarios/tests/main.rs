@@ -9,6 +9,7 @@ mod divergence;
 mod false_alarms;
 mod files;
 mod generated;
+mod growth;
 mod language;
 mod manager;
 mod names;

@@ -12,6 +12,7 @@
 
 mod following;
 
+use super::by_host_id::ByHostId;
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};
 use crate::action::Part;
@@ -256,8 +257,6 @@ pub(super) struct Work {
 /// The delta lease of a host id as last seen on disk. Every change is a sign of life of its owner.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) struct LandedRecord {
-    pub(super) lockspace: LockspaceIx,
-    pub(super) host_id: HostId,
     pub(super) generation: Generation,
     pub(super) timestamp: Stamp,
     pub(super) io_timeout: u64,
@@ -399,8 +398,10 @@ pub(super) struct Ledger {
     hosts: Vec<HostLedger>,
     /// The new names that clients have asked to give to resources.
     renamed: Vec<(ResourceIx, Name)>,
-    /// The last delta lease on disk of each host id that was ever owned.
-    records: Vec<LandedRecord>,
+    /// By lockspace: the last delta lease on disk of each host id that was ever owned.
+    records: Vec<ByHostId<LandedRecord>>,
+    /// By lockspace: the hosts that have ever begun to join with each host id.
+    joiners: Vec<ByHostId<Vec<Host>>>,
     /// Whether a disk was damaged or edited, or a read returned stale data.
     pub(super) damaged: bool,
     /// Whether any host runs a real daemon.
@@ -428,7 +429,8 @@ impl Ledger {
         Ledger {
             hosts,
             renamed: Vec::new(),
-            records: Vec::new(),
+            records: vec![ByHostId::default(); setup.lockspaces.len()],
+            joiners: vec![ByHostId::default(); setup.lockspaces.len()],
             damaged: false,
             has_external: false,
             has_compared: false,
@@ -491,12 +493,12 @@ impl Ledger {
 
     /// Returns the delta lease of a host id as it last landed on disk. `None` if none has landed in this run.
     pub(super) fn last_record(&self, lockspace: LockspaceIx, host_id: HostId) -> Option<&LandedRecord> {
-        self.records.iter().find(|record| (record.lockspace, record.host_id) == (lockspace, host_id))
+        self.records[usize::from(lockspace.0)].get(host_id)
     }
 
     /// Returns the delta leases of a lockspace as they last landed on disk.
-    pub(super) fn last_records(&self, lockspace: LockspaceIx) -> impl Iterator<Item = &LandedRecord> {
-        self.records.iter().filter(move |record| record.lockspace == lockspace)
+    pub(super) fn last_records(&self, lockspace: LockspaceIx) -> impl Iterator<Item = &(HostId, LandedRecord)> {
+        self.records[usize::from(lockspace.0)].iter()
     }
 }
 

@@ -24,6 +24,7 @@
 mod agreement;
 mod answers;
 mod beliefs;
+mod by_host_id;
 mod calm;
 mod causes;
 mod copies;
@@ -56,6 +57,7 @@ mod residue;
 mod sectors;
 mod status;
 mod symptom;
+mod unclaimed;
 mod value;
 mod violation;
 mod vm_downtime;
@@ -76,11 +78,12 @@ pub use symptom::Symptom;
 pub use violation::{Subject, Violation};
 pub use volumes::Volumes;
 
+use crate::earliest::Earliest;
 use crate::event::Event;
 use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx, Setup};
 use kinds::{Kind, Kinds};
-use lease_core::api::{ClientId, Holding, errno};
+use lease_core::api::{ClientId, Holding, Task, errno};
 use lease_core::format::Name;
 use ledger::{Ended, Ledger};
 use sim_disk::{Completion, Ending};
@@ -102,6 +105,7 @@ pub struct History {
     indices: index::Indices,
     events: events::Events,
     damage: own_block::Damage,
+    unclaimed: unclaimed::Unclaimed,
     foreign_records: host_id::ForeignRecords,
     progress: progress::Progress,
     outbid: outbid::Outbid,
@@ -117,10 +121,10 @@ pub struct History {
     violations: Violations,
     /// Whether the history has stopped checking and counting: see [`History::stop_checking`].
     is_disabled: bool,
-    /// The next deadline, if no event changes it. `None` after an event that may have changed it.
-    due: Option<Instant>,
-    /// The next deadline of each host. `None` after an event that may have changed it.
-    dues: Vec<Option<Instant>>,
+    /// Whether it checks I-EX all the same: see [`History::check_only_exclusion`].
+    keeps_exclusion: bool,
+    /// The next deadline of each host. `None` after an event that may have changed it, and `None` is the earliest.
+    dues: Earliest<Option<Instant>>,
 }
 
 impl History {
@@ -133,12 +137,13 @@ impl History {
             calm: calm::Calm::new(setup),
             needless: needless::Needless::default(),
             watchdogs: watchdog::Watchdogs::new(setup),
-            status: status::Status::default(),
+            status: status::Status::new(setup),
             answers: answers::Answers::new(setup),
             value: value::Values::new(setup),
             indices: index::Indices::default(),
             events: events::Events::new(setup),
             damage: own_block::Damage::default(),
+            unclaimed: unclaimed::Unclaimed::new(setup),
             foreign_records: host_id::ForeignRecords::default(),
             progress: progress::Progress::default(),
             outbid: outbid::Outbid::default(),
@@ -153,15 +158,32 @@ impl History {
             counter: counts::Counter::new(setup),
             violations: Violations::default(),
             is_disabled: false,
-            due: Some(Instant::NEVER),
-            dues: vec![Some(Instant::NEVER); setup.hosts.len()],
+            keeps_exclusion: false,
+            dues: Earliest::new(setup.hosts.len(), Some(Instant::NEVER)),
         }
     }
 
     /// Stops checking and counting. Used to test that a run without checks is noticed, and to measure what the checks
     /// cost.
     pub fn stop_checking(&mut self) {
-        self.is_disabled = true;
+        (self.is_disabled, self.keeps_exclusion) = (true, false);
+    }
+
+    /// Stops counting, and checking anything but I-EX. That saves time if only this verdict is wanted.
+    pub(crate) fn check_only_exclusion(&mut self) {
+        self.keeps_exclusion |= !std::mem::replace(&mut self.is_disabled, true);
+    }
+
+    /// Passes an event to the ledger and to I-EX, which needs no other listener. I-EX does not ask which I/O is in
+    /// flight, so the ledger need not hear of an aborted one.
+    #[inline(never)]
+    fn follow_exclusion(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) {
+        self.ledger.on_event(at, event, facts);
+        // Of all writes, the ledger follows only those of lockspace threads.
+        if let Event::WriteIssued { task: Task::Lockspace(_), .. } = event {
+            DecodedWrite::of(event, facts).inspect(|written| self.ledger.on_write(written));
+        }
+        self.violations.note(exclusion::on_event(at, event, &self.ledger, facts));
     }
 
     /// The first violation of each invariant, in order of time.
@@ -179,7 +201,7 @@ impl History {
     #[inline]
     pub fn pass(&mut self, to: Instant, facts: &Facts<'_>) {
         // A build with assertions always goes on, to check the cached deadline.
-        if !self.is_disabled && (cfg!(debug_assertions) || self.due.is_none_or(|due| due <= to)) {
+        if !self.is_disabled && (cfg!(debug_assertions) || self.dues.first().is_none_or(|due| due <= to)) {
             self.pass_deadlines(to, facts);
         }
     }
@@ -188,22 +210,17 @@ impl History {
     /// deadline.
     fn pass_deadlines(&mut self, to: Instant, facts: &Facts<'_>) {
         loop {
-            let due = match self.due {
-                Some(due) => due,
-                None => self.next_deadline(facts),
-            };
+            let due = self.next_deadline(facts);
             debug_assert_eq!(
                 due,
                 self.deadlines(facts).min().unwrap_or(Instant::NEVER),
                 "MOVE_DEADLINES lacks an event"
             );
-            self.due = Some(due);
             if due > to {
                 return;
             }
             let violations_before = self.violations.all().len();
-            for host in (0..self.dues.len()).filter(|host| self.dues[*host] == Some(due)) {
-                let host = Host(host as u8);
+            for (host, _) in self.ledger.hosts().filter(|(host, _)| self.dues.of(*host) == Some(due)) {
                 self.violations.note(deadline::check_host(due, host, &self.ledger, facts));
                 self.violations.note(killing::check_deadlines(due, host, &self.ledger, facts));
             }
@@ -218,24 +235,29 @@ impl History {
 
     /// Drops the cached deadlines. Call this if a clock changes without an event.
     pub(crate) fn forget_deadlines(&mut self) {
-        self.due = None;
-        self.dues.fill(None);
+        self.ledger.hosts().for_each(|(host, _)| self.dues.set(host, None));
+    }
+
+    /// Drops what is cached about the contents of the disks. Call this if they change without an event.
+    pub(crate) fn forget_disks(&mut self) {
+        self.unclaimed.clear();
     }
 
     /// Returns the first deadline of all hosts. Computes and caches the deadlines that are not cached.
     /// [`Instant::NEVER`]: there is no deadline.
     fn next_deadline(&mut self, facts: &Facts<'_>) -> Instant {
-        for host in 0..self.dues.len() {
-            if self.dues[host].is_none() {
-                self.dues[host] = Some(self.deadline_of(Host(host as u8), facts));
+        loop {
+            if let Some(due) = self.dues.first() {
+                return due;
             }
+            let host = self.dues.first_host();
+            self.dues.set(host, Some(self.deadline_of(host, facts)));
         }
-        self.dues.iter().flatten().copied().min().unwrap_or(Instant::NEVER)
     }
 
     /// Computes the next deadline of each host without the cache, so that an assertion can check the cache.
     fn deadlines(&self, facts: &Facts<'_>) -> impl Iterator<Item = Instant> {
-        (0..self.dues.len()).map(|host| self.deadline_of(Host(host as u8), facts))
+        self.ledger.hosts().map(|(host, _)| self.deadline_of(host, facts))
     }
 
     /// Returns the host's next deadline of I-WD or I-KILL. An invariant that is already violated has no deadline.
@@ -259,6 +281,9 @@ impl History {
     #[inline(always)]
     pub fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) {
         if self.is_disabled {
+            if self.keeps_exclusion && const { ledger::EVENTS.or(exclusion::EVENTS) }.contains(Kind::of(event)) {
+                self.follow_exclusion(at, event, facts);
+            }
             return;
         }
         match Kind::of(event) {
@@ -330,10 +355,9 @@ impl History {
             self.assert_events_are_complete(context);
         }
         if MOVE_DEADLINES.contains(kind) {
-            self.due = None;
             match event.host() {
-                Some(host) => self.dues[usize::from(host.0)] = None,
-                None => self.dues.fill(None),
+                Some(host) => self.dues.set(host, None),
+                None => self.forget_deadlines(),
             }
         }
     }
@@ -380,7 +404,7 @@ impl History {
         if !self.is_disabled && !self.calm.is_damaged(&self.ledger) {
             let (ledger, agreement) = (&self.ledger, &self.agreement);
             let decided = |resource, lver| agreement.is_decided_for_another(resource, lver, host, ledger, facts);
-            let verdict = own_block::check_released(at, host, claims, decided, ledger, facts);
+            let verdict = own_block::check_released(at, host, claims, decided, &mut self.unclaimed, ledger, facts);
             self.violations.note(verdict);
         }
     }
@@ -460,6 +484,10 @@ listeners! { |h, e|
     },
     answers::CLIENT_GONE => {
         h.answers.on_client_gone(e.at, e.event, &h.ledger, e.facts);
+        Ok(())
+    },
+    unclaimed::EVENTS => {
+        h.unclaimed.on_event(e.event, &h.ledger, e.facts);
         Ok(())
     },
     ledger::EVENTS => {

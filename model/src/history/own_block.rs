@@ -21,8 +21,9 @@
 
 use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};
-use super::ledger::{Ledger, PendingIo, Phase};
+use super::ledger::{HostInstance, Ledger, PendingIo, Phase};
 use super::symptom::Symptom;
+use super::unclaimed::{Unclaimed, VERIFIED_MAX};
 use super::violation::{Verdict, Violation};
 use super::written::DecodedWrite;
 use crate::event::Event;
@@ -215,6 +216,7 @@ pub(super) fn check_released(
     host: Host,
     claims: impl Fn(&Name, &Name) -> bool,
     decided_for_another: impl Fn(ResourceIx, Lver) -> bool,
+    unclaimed: &mut Unclaimed,
     ledger: &Ledger,
     facts: &Facts<'_>,
 ) -> Verdict {
@@ -222,30 +224,39 @@ pub(super) fn check_released(
     if !retries_release(profile) {
         return Ok(());
     }
-    let joined = |instance: &&super::ledger::HostInstance| instance.phase == Phase::Joined && instance.leaves.is_none();
-    for instance in ledger.host(host).instances.iter().filter(joined) {
-        for index in 0..facts.setup.resources.len() {
-            let resource = ResourceIx(index as u16);
-            let area = facts.resource(resource);
+    let is_verified = facts.setup.resources.len() <= VERIFIED_MAX;
+    let joined = || ledger.host(host).instances.iter().filter(|instance| instance.phase == Phase::Joined);
+    for instance in joined().filter(|instance| instance.leaves.is_none()) {
+        // `unclaimed` knows hosts, not instances, and a faulty daemon may have joined a lockspace twice.
+        let is_only_instance = joined().filter(|other| other.lockspace == instance.lockspace).count() == 1;
+        let find_claim = |resource| find_claim(host, instance, resource, ledger, facts);
+        for (resource, area) in (0..=u16::MAX).map(ResourceIx).zip(&facts.setup.resources) {
+            if unclaimed.contains(resource, host) {
+                debug_assert!(
+                    !is_verified || area.lockspace != instance.lockspace || find_claim(resource).is_none(),
+                    "unclaimed::EVENTS lacks an event"
+                );
+                continue;
+            }
             if area.lockspace != instance.lockspace || claims(&facts.lockspace(area.lockspace).name, &area.name) {
                 continue;
             }
-            let Some(own) = facts.block(host, resource, instance.host_id) else { continue };
-            let me = (instance.host_id, instance.generation);
-            let votes_for_itself = own.bal.0 != 0 && (own.inp, own.inp2) == me && !own.released();
-            let is_owner = |leader: Leader| {
-                leader.is_caw() && !leader.timestamp.is_free() && (leader.owner_id, leader.owner_generation) == me
-            };
-            let resolves = profile.caw_unanswered == CawUnanswered::Resolved && ledger.has_compared;
-            let own_block = format_args!("its own block (host id {}, generation {})", me.0, me.1);
-            let why = if resolves && facts.leader(host, resource).is_some_and(is_owner) {
-                "the leader still names it".to_string()
-            } else if own.mode.shared() && own.mode.generation == instance.generation {
-                format!("{own_block} says SHARED")
-            } else if votes_for_itself && !decided_for_another(resource, own.lver) {
-                format!("{own_block} votes for it in version {} and does not say RELEASED", own.lver)
-            } else {
+            let Some(claim) = find_claim(resource) else {
+                // The block of a higher host id would lie outside the area.
+                if is_only_instance && instance.host_id.0 <= area.geometry.max_hosts() {
+                    unclaimed.insert(resource, host);
+                }
                 continue;
+            };
+            let own_block =
+                || format!("its own block (host id {}, generation {})", instance.host_id, instance.generation);
+            let why = match claim {
+                Claim::Leader => "the leader still names it".to_string(),
+                Claim::Shared => format!("{} says SHARED", own_block()),
+                Claim::Vote(lver) if decided_for_another(resource, lver) => continue,
+                Claim::Vote(lver) => {
+                    format!("{} votes for it in version {lver} and does not say RELEASED", own_block())
+                }
             };
             let (label, name) = (facts.label(host), facts.resource_name(resource));
             let what = format!("{label} has let go of {name}, but {why}");
@@ -253,4 +264,39 @@ pub(super) fn check_released(
         }
     }
     Ok(())
+}
+
+/// A record in a resource that claims it for an instance.
+enum Claim {
+    /// The leader of a compare-and-write lease names the instance.
+    Leader,
+    /// Its block says SHARED.
+    Shared,
+    /// Its block votes for it in this version, and does not say RELEASED.
+    Vote(Lver),
+}
+
+/// Returns the first claim of an instance on a resource. `None` if there is none, or if its block is damaged.
+/// [`Unclaimed`] lists what the result depends on.
+fn find_claim(
+    host: Host,
+    instance: &HostInstance,
+    resource: ResourceIx,
+    ledger: &Ledger,
+    facts: &Facts<'_>,
+) -> Option<Claim> {
+    let own = facts.block(host, resource, instance.host_id)?;
+    let me = (instance.host_id, instance.generation);
+    let is_owner = |leader: Leader| {
+        leader.is_caw() && !leader.timestamp.is_free() && (leader.owner_id, leader.owner_generation) == me
+    };
+    let profile = &facts.setup.hosts[usize::from(host.0)].config.profile;
+    let resolves = profile.caw_unanswered == CawUnanswered::Resolved && ledger.has_compared;
+    if resolves && facts.leader(host, resource).is_some_and(is_owner) {
+        Some(Claim::Leader)
+    } else if own.mode.shared() && own.mode.generation == instance.generation {
+        Some(Claim::Shared)
+    } else {
+        (own.bal.0 != 0 && (own.inp, own.inp2) == me && !own.released()).then_some(Claim::Vote(own.lver))
+    }
 }

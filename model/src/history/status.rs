@@ -8,6 +8,7 @@
 //! checked until the host joins it again.
 
 use super::EventContext;
+use super::by_host_id::ByHostId;
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};
 use super::ledger::{Ledger, PendingIo};
@@ -15,7 +16,7 @@ use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use crate::event::Event;
 use crate::instant::Instant;
-use crate::setup::{Host, LockspaceIx};
+use crate::setup::{Host, LockspaceIx, Setup};
 use lease_core::api::{Answer, EngineEvent, HostState, HostStatus, Request, Task};
 use lease_core::format::{DeltaLease, magic};
 use lease_core::numbers::{Generation, HostId, Second, Stamp};
@@ -33,13 +34,10 @@ const NEARLY: u64 = 50_000;
 /// The parts of a record that the rules use.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 struct Record {
-    /// The host id in whose sector the record is.
-    slot: HostId,
     /// The host id that the record itself names.
     owner: HostId,
     generation: Generation,
     timestamp: Stamp,
-    io_timeout: u64,
 }
 
 /// The last known state of a record, and when the daemon saw it change.
@@ -61,10 +59,10 @@ struct DaemonView {
     certain: bool,
     /// The time of the first scan, on the daemon's clock. `Second::NEVER`: there was no scan yet.
     first_check: Second,
-    /// The table: each record as of the last scan, ordered by host id.
-    seen: Vec<TableEntry>,
+    /// The table: each record as of the last scan, by the host id in whose sector it is.
+    seen: ByHostId<TableEntry>,
     /// The records from the last read, until a scan moves them into the table.
-    image: Vec<Record>,
+    image: Vec<(HostId, Record)>,
     /// Whether a read has completed since the last scan.
     has_image: bool,
     /// When the last read of the area was issued, and when it completed.
@@ -72,7 +70,7 @@ struct DaemonView {
     /// The last scan, with the read that it used.
     last: Scan,
     /// For each host id: the time of its last sign of life, and the first scan that could see it.
-    noticed: Vec<(HostId, Instant, Scan)>,
+    noticed: ByHostId<(Instant, Scan)>,
 }
 
 /// A read of the records, and the scan that later used its data.
@@ -86,11 +84,15 @@ struct Scan {
     scanned: Instant,
 }
 
-/// The views of all daemons: one for each lockspace that a daemon has joined.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub(super) struct Status(Vec<DaemonView>);
+/// The views of all daemons, by host: one for each lockspace that the daemon has joined.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub(super) struct Status(Vec<Vec<DaemonView>>);
 
 impl Status {
+    pub(super) fn new(setup: &Setup) -> Status {
+        Status(vec![Vec::new(); setup.hosts.len()])
+    }
+
     /// Follows the reads and scans of each daemon, and checks its reports about other hosts against them. A daemon's
     /// view of a lockspace begins with its join, and ends with the daemon.
     #[inline(always)]
@@ -99,8 +101,9 @@ impl Status {
         match event {
             Event::Engine { host, event: EngineEvent::Joined { lockspace, host_id, .. } } => {
                 if let Some(instance) = ledger.instance_of(*host, *lockspace) {
-                    self.0.retain(|view| (view.host, view.lockspace) != (*host, instance.lockspace));
-                    self.0.push(DaemonView::new(*host, instance.lockspace, *host_id));
+                    let views = &mut self.0[usize::from(host.0)];
+                    views.retain(|view| view.lockspace != instance.lockspace);
+                    views.push(DaemonView::new(*host, instance.lockspace, *host_id));
                 }
             }
             Event::Engine { host, event: EngineEvent::Scanned { lockspace } } => {
@@ -148,9 +151,7 @@ impl Status {
                     return view.check_states(at, reported, ledger, facts);
                 }
             }
-            Event::DaemonDown { host } | Event::Down { host, .. } => {
-                self.0.retain(|view| view.host != *host);
-            }
+            Event::DaemonDown { host } | Event::Down { host, .. } => self.0[usize::from(host.0)].clear(),
             _ => {}
         }
         Ok(())
@@ -158,7 +159,7 @@ impl Status {
 
     /// Returns what a host's daemon knows about a lockspace. `None` if the daemon has not joined the lockspace.
     fn view_mut(&mut self, host: Host, lockspace: LockspaceIx) -> Option<&mut DaemonView> {
-        self.0.iter_mut().find(|view| (view.host, view.lockspace) == (host, lockspace))
+        self.0[usize::from(host.0)].iter_mut().find(|view| view.lockspace == lockspace)
     }
 }
 
@@ -174,11 +175,10 @@ impl DaemonView {
         let (issued, completed) = self.read;
         self.last = Scan { issued, completed, scanned: at };
         // A read surely sees only what had landed when it was issued.
-        for record in ledger.last_records(self.lockspace).filter(|record| record.at <= issued) {
-            match self.noticed.iter_mut().find(|(host_id, ..)| *host_id == record.host_id) {
-                Some((_, landed_at, _)) if *landed_at == record.at => {}
-                Some(entry) => *entry = (record.host_id, record.at, self.last),
-                None => self.noticed.push((record.host_id, record.at, self.last)),
+        for (host_id, record) in ledger.last_records(self.lockspace).filter(|(_, record)| record.at <= issued) {
+            let noticed = self.noticed.get_or_insert(*host_id, (record.at, self.last));
+            if noticed.0 != record.at {
+                *noticed = (record.at, self.last);
             }
         }
     }
@@ -201,9 +201,8 @@ impl DaemonView {
             // How long the host has really been silent, and how long the reporting host has observed that: zero if no
             // scan has seen the last record yet.
             let silent = at.micros_since(record.at);
-            let is_of_record =
-                |(id, landed_at, _): &&(HostId, Instant, Scan)| (*id, *landed_at) == (*host_id, record.at);
-            let seen_silent = self.noticed.iter().find(is_of_record).map_or(0, |(.., first)| match until_last_look {
+            let noticed = self.noticed.get(*host_id).filter(|(landed_at, _)| *landed_at == record.at);
+            let seen_silent = noticed.map_or(0, |(_, first)| match until_last_look {
                 true => self.last.issued.micros_since(first.completed),
                 false => self.last.scanned.micros_since(first.scanned),
             });
@@ -257,18 +256,13 @@ impl DaemonView {
                 self.certain = false;
                 continue;
             }
-            let record = |slot: HostId| Record {
-                slot,
-                owner: lease.owner_id,
-                generation: lease.owner_generation,
-                timestamp: lease.timestamp,
-                io_timeout: u64::from(lease.io_timeout),
-            };
-            if lease.owner_id == HostId::NONE && lease.timestamp.is_free() {
-                let inside = |entry: &&TableEntry| (from..to).contains(&entry.record.slot.0);
-                self.image.extend(self.seen.iter().filter(inside).map(|entry| record(entry.record.slot)));
+            let record =
+                Record { owner: lease.owner_id, generation: lease.owner_generation, timestamp: lease.timestamp };
+            if record.owner == HostId::NONE && record.timestamp.is_free() {
+                let known = self.seen.within(HostId(from)..HostId(to));
+                self.image.extend(known.iter().map(|(slot, _)| (*slot, record)));
             } else {
-                self.image.extend((from..to).map(|slot| record(HostId(slot))));
+                self.image.extend((from..to).map(|slot| (HostId(slot), record)));
             }
         }
     }
@@ -283,17 +277,11 @@ impl DaemonView {
         if self.first_check == Second::NEVER {
             self.first_check = now;
         }
-        for record in self.image.drain(..) {
-            match self.seen.binary_search_by_key(&record.slot, |entry| entry.record.slot) {
-                Ok(index) => {
-                    let known = &self.seen[index].record;
-                    if (known.owner, known.generation, known.timestamp)
-                        != (record.owner, record.generation, record.timestamp)
-                    {
-                        self.seen[index] = TableEntry { record, last_live: now };
-                    }
-                }
-                Err(index) => self.seen.insert(index, TableEntry { record, last_live: now }),
+        for (slot, record) in self.image.drain(..) {
+            let new = TableEntry { record, last_live: now };
+            let known = self.seen.get_or_insert(slot, new);
+            if known.record != record {
+                *known = new;
             }
         }
     }
@@ -306,18 +294,18 @@ impl DaemonView {
         }
         let now = facts.now(self.host, at).second();
         let mut reported_hosts = reported.iter();
-        let shown = self.seen.iter().filter(|seen| !seen.record.timestamp.is_free());
-        for seen in shown {
+        let shown = self.seen.iter().filter(|(_, seen)| !seen.record.timestamp.is_free());
+        for (slot, seen) in shown {
             let record = seen.record;
             let is_reported = reported_hosts.next().is_some_and(|reported| {
                 (reported.host_id, reported.generation, reported.timestamp)
-                    == (record.slot, record.generation, record.timestamp)
+                    == (*slot, record.generation, record.timestamp)
             });
             if !is_reported {
                 let (label, space) = (facts.label(self.host), facts.lockspace_name(self.lockspace));
                 let what = format!(
                     "{label} tells about the hosts of {space} what its reads do not say: host {} has generation {}, stamp {} and was last seen changed at {} (now {now})",
-                    record.slot, record.generation, record.timestamp, seen.last_live
+                    slot, record.generation, record.timestamp, seen.last_live
                 );
                 return Err(Violation::new(Symptom::WrongHostState, at, &[self.host], what).into());
             }

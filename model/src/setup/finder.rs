@@ -2,7 +2,7 @@
 //! lockspace or resource. A binary search in cached lists keeps this fast even if there are many areas.
 
 use super::{Area, LockspaceIx, ResourceIx, Setup};
-use lease_core::api::DiskId;
+use lease_core::api::{DiskId, Place};
 use lease_core::format::Name;
 use std::fmt;
 use std::sync::OnceLock;
@@ -72,6 +72,16 @@ impl Setup {
         let behind = places.partition_point(|(other, start, ..)| (*other, *start) <= (disk, offset));
         let (other, _, end, area) = places[..behind].last()?;
         (*other == disk && offset < *end).then_some(*area)
+    }
+
+    /// Returns the areas that contain any of the `length` bytes at this place.
+    pub(crate) fn areas_within(&self, Place { disk, offset }: Place, length: u64) -> impl Iterator<Item = Area> {
+        let places = &self.lists().places;
+        // Areas do not overlap, so their ends are sorted, too.
+        let first = places.partition_point(|(other, _, end, _)| (*other, *end) <= (disk, offset));
+        let within =
+            places[first..].iter().take_while(move |(other, start, ..)| *other == disk && *start < offset + length);
+        within.map(|(.., area)| *area)
     }
 
     /// Returns the lockspace with this name, if there is one.

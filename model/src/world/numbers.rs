@@ -49,7 +49,10 @@ impl World {
             let before = Sector::decode(kind, bytes, sector_size);
             let mut after = before.clone();
             after.visit_at(kind, numbers);
-            (after != before).then(|| after.encode())
+            (after != before).then(|| {
+                self.history.forget_disks();
+                after.encode()
+            })
         });
     }
 
@@ -77,6 +80,7 @@ impl World {
                 instants(&mut state.horizon.0);
             }
         }
+        self.hosts().for_each(|host| self.note_horizon(host));
     }
 }
 

@@ -176,6 +176,7 @@ impl World {
             ..HostState::off()
         };
         state.stalled.clear();
+        self.note_horizon(host);
         // The clock of a host without power has no effect. It continues so that it always shows a time.
         let clock = &mut self.clocks[usize::from(host.0)];
         *clock = HostClock { stopped: false, ..clock.rebased(self.now) };

@@ -359,6 +359,10 @@ impl Ledger {
         let io_timeout = if io_timeout == 0 { DEFAULT_IO_TIMEOUT } else { u64::from(io_timeout) };
 
         let pauses = self.pauses_of_join(host, lockspace, host_id, io_timeout, facts);
+        let joiners = self.joiners[usize::from(lockspace.0)].get_or_insert(host_id, Vec::new());
+        if !joiners.contains(&host) {
+            joiners.push(host);
+        }
         let HostLedger { holds, instances, .. } = &mut self.hosts[usize::from(host.0)];
         let is_held = |instance: &HostInstance| {
             let behind = (lockspace, instance.generation);
@@ -417,32 +421,17 @@ impl Ledger {
         let (has_timeout, marked) =
             (record.format().has_timeout(), if record.is_marked_dead() { at } else { Instant::NEVER });
         let (born, revived) = (at, at);
-        let new = LandedRecord {
-            lockspace,
-            host_id,
-            generation,
-            timestamp,
-            io_timeout,
-            born,
-            at,
-            revived,
-            has_timeout,
-            marked,
-        };
-        let is_same_host_id = |last: &&mut LandedRecord| (last.lockspace, last.host_id) == (lockspace, host_id);
-        match self.records.iter_mut().find(is_same_host_id) {
+        let new = LandedRecord { generation, timestamp, io_timeout, born, at, revived, has_timeout, marked };
+        let last = self.records[usize::from(lockspace.0)].get_or_insert(host_id, new);
+        if (last.generation, last.timestamp) == (generation, timestamp) {
             // A dead mark is no sign of life.
-            Some(last) if (last.generation, last.timestamp) == (generation, timestamp) => {
-                last.marked = if record.is_marked_dead() { last.marked.min(at) } else { Instant::NEVER };
-            }
-            Some(last) => {
-                let had_failed = last.timestamp.is_free()
-                    || last.marked <= at
-                    || at.micros_since(last.at) >= failure_age * last.io_timeout * 1_000_000;
-                let born = if last.generation == generation { last.born } else { at };
-                *last = LandedRecord { born, revived: if had_failed { at } else { last.revived }, ..new };
-            }
-            None => self.records.push(new),
+            last.marked = if record.is_marked_dead() { last.marked.min(at) } else { Instant::NEVER };
+        } else {
+            let had_failed = last.timestamp.is_free()
+                || last.marked <= at
+                || at.micros_since(last.at) >= failure_age * last.io_timeout * 1_000_000;
+            let born = if last.generation == generation { last.born } else { at };
+            *last = LandedRecord { born, revived: if had_failed { at } else { last.revived }, ..new };
         }
     }
 
@@ -462,13 +451,14 @@ impl Ledger {
             }
         }
         // Another host may be joining with this host id, and find this record instead of the one at its beginning.
-        for other in (0..self.hosts.len() as u8).map(Host).filter(|other| *other != host) {
+        let joiners = self.joiners[usize::from(lockspace.0)].get(id).map_or(&[][..], Vec::as_slice);
+        for &other in joiners.iter().filter(|other| **other != host) {
             let looks = |instance: &HostInstance| {
                 (instance.phase, instance.lockspace, instance.host_id) == (Phase::Joining, lockspace, id)
             };
             let Some(index) = self.host(other).instances.iter().position(looks) else { continue };
             let pauses = self.pauses_of_join(other, lockspace, id, self.host(other).instances[index].io_timeout, facts);
-            let instance = &mut self.host_mut(other).instances[index];
+            let instance = &mut self.hosts[usize::from(other.0)].instances[index];
             instance.pauses = instance.pauses.max(pauses);
         }
         let instances = &mut self.host_mut(host).instances;

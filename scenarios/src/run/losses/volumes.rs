@@ -12,7 +12,7 @@ use model::{Event, Instant};
 #[derive(Clone, Debug)]
 pub(super) struct VolumeLosses {
     service: Service,
-    /// Each volume's lock, the disk with its data, and its state.
+    /// Each volume's lock, the disk with its data, and its state. Ordered by lock.
     volumes: Vec<(ResourceIx, DiskId, State)>,
 }
 
@@ -52,7 +52,18 @@ impl VolumeLosses {
             _ => return,
         };
         self.service.on_event(at, event);
-        for (lock, disk, state) in &mut self.volumes {
+        // A step of LVM changes only its own volume, if its lock is that of a volume.
+        let concerned = match *event {
+            Event::Lvm {
+                step:
+                    LvmStep::Open { lock, .. }
+                    | LvmStep::Close { lock }
+                    | LvmStep::End { command: LvmCommand { lock, .. }, .. },
+                ..
+            } => self.volumes.binary_search_by_key(&lock, |(lock, ..)| *lock).map_or(0..0, |index| index..index + 1),
+            _ => 0..self.volumes.len(),
+        };
+        for (lock, disk, state) in &mut self.volumes[concerned] {
             *state = match (*state, self.service.is_served(*lock, *disk)) {
                 (State::Lost { since, .. }, true) => {
                     finished.push(Loss { which: lock.0, at: since, wait: Wait::Over(at.micros_since(since)) });

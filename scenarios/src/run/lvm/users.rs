@@ -279,6 +279,9 @@ pub(crate) fn heal(cx: &mut Context<'_, impl HasLvm>) {
 /// In the liveness phase, counts the locks as acquired that protect nothing: those of volumes and groups that do not
 /// exist, and the disabled global locks. While a group exists, there must be a global lock.
 fn skip_needless_locks(cx: &mut Context<'_, impl HasLvm>) {
+    if cx.phase == Phase::Safety {
+        return;
+    }
     let setup = &cx.case.setup.lvm;
     for lock in setup.all_locks() {
         let lvm = cx.actors.lvm();
