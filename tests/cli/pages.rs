@@ -2,6 +2,10 @@
 
 use crate::support::{LEASELAB, SANLOCK, command, folder, leaselab_in, output, read, root, sanlock_is_installed};
 use model::history::Property;
+use page::remedies::Remedies;
+use reports::account::Account;
+use scenarios::{Case, ProfileName, Scenario, record, run_while};
+use std::cell::Cell;
 use std::path::Path;
 use std::process::Command;
 
@@ -383,4 +387,32 @@ fn details_and_lists_fit_a_terminal_of_80_columns() {
         assert!(text.lines().count() > 4, "{command}: {text}");
         assert_eq!(text.lines().find(|line| line.chars().count() > 80), None, "{command}");
     }
+}
+
+#[test]
+fn remedies_take_hardly_more_runs_than_the_page_counts() {
+    // Each run asks whether to go on after a fixed number of actions, so the questions measure the work.
+    let questions = Cell::new(0);
+    let go_on = || {
+        questions.set(questions.get() + 1);
+        true
+    };
+    let (scenario, profile) =
+        (Scenario::named("daemon-crash").expect("it is in the catalogue"), ProfileName::Sanlock385);
+    let (_, run) = record(&Case::new(&scenario, profile, 0));
+    let remedies = Remedies::of(&run, &Account::of_run(&run, &|| true).expect("it has its lines"), &go_on);
+    let remedy = remedies.helpful.last().expect("a fix helps");
+    assert!(remedy.text.contains("\"rejoin\""), "{remedy:?}");
+    let (proof, spent) = (remedy.proof.as_ref().expect("it was measured"), questions.take());
+
+    let mut fixed = scenario.clone();
+    fixed.behaviours.with.push("rejoin".to_owned());
+    for (scenario, count) in [(&scenario, proof.without), (&fixed, proof.with)] {
+        let violates = |seed: &u64| {
+            let case = Case { wanted: Some(Property::Exclusion), ..Case::new(scenario, profile, *seed) };
+            !run_while(&case, &mut (), &mut |_| go_on()).verdict.holds()
+        };
+        assert_eq!((count.runs, count.found), (100, (0..100).filter(violates).count() as u64));
+    }
+    assert!(spent * 10 <= questions.get() * 11, "{spent} slices, where the counts take {}", questions.get());
 }

@@ -7,19 +7,20 @@
 //! A *profile* selects the engine: `sanlock_3_8_5`, `hardened`, or no leases. A *behaviour* is one difference between
 //! the first two, and 3.8.5's side of it is a *weak point*. A *mutant* is a deliberate bug in the engine.
 
+mod series;
+
 use model::history::Property;
-use reports::account::{Account, Advice, Observer, advice, rule};
+use reports::account::{Account, Advice, advice, rule};
 use reports::weak_points::{self, WeakPoint};
-use scenarios::{Behaviours, Case, Claim, Outcome, ProfileName, Run, Scenario, Trace, Verdict, replay_run, run_while};
+use scenarios::{Behaviours, Case, Claim, ProfileName, Run, Scenario, Trace, Verdict, replay_run};
+use series::{Measure, Series, count_runs};
 
 /// The largest number of runs with one change.
 const RUNS: u64 = 100;
 /// The number of runs in a first, cheap test of a behaviour.
 const FIRST_RUNS: u64 = 8;
-/// The runs with one change end after about this many actions, however few are done. That takes half a second.
-const ACTIONS: u64 = 600_000;
-/// The number of actions between two calls of the callback of [`run_while`].
-const SLICE: u64 = 1_024;
+/// The number of behaviours that get the full test, which takes many runs.
+const TESTED_MAX: usize = 4;
 /// A longer run is not replayed with each single behaviour.
 const REPLAYED_MAX: u64 = 20_000;
 
@@ -121,51 +122,6 @@ pub fn lost_leases(scenario_of: &dyn Fn(u64) -> Scenario, profile: ProfileName, 
     count_runs(cases, Measure::LostLeases, go_on)
 }
 
-/// The harm whose runs are counted.
-#[derive(Clone, Copy)]
-enum Measure {
-    /// This property is violated.
-    Violated(Property),
-    /// A host gives its leases up because it could not renew them.
-    LostLeases,
-    /// A virtual machine runs on two hosts at once.
-    TwoCopies,
-}
-
-/// Runs the cases, and counts those in which `measure` happens. Ends early after [`ACTIONS`] actions, or when `go_on`
-/// returns false. A run that was cut short does not count.
-fn count_runs<'a>(cases: impl Iterator<Item = Case<'a>>, measure: Measure, go_on: &dyn Fn() -> bool) -> Count {
-    let (mut count, mut actions) = (Count::default(), 0);
-    // All cases share one budget. `run_while` asks after each `SLICE` actions.
-    let mut has_budget = |_| {
-        actions += SLICE;
-        actions < ACTIONS && go_on()
-    };
-    for mut case in cases {
-        // Only a violation of this property ends the run.
-        case.wanted = Some(if let Measure::Violated(property) = measure { property } else { Property::Exclusion });
-        let mut observer = Observer::new(&case);
-        let Outcome { stopped, verdict, .. } = match measure {
-            // The verdict is enough for this measure, so no observer is needed.
-            Measure::Violated(_) => run_while(&case, &mut (), &mut has_budget),
-            _ => run_while(&case, &mut observer, &mut has_budget),
-        };
-        if stopped {
-            break;
-        }
-        let is_found = match measure {
-            Measure::Violated(property) => Claim::of(&verdict) == Claim::Violated(property),
-            Measure::LostLeases => observer.has_lost_leases(),
-            // A run with two owners ends just before the second copy begins to run.
-            Measure::TwoCopies => observer.has_two_copies() || !verdict.holds(),
-        };
-        count.runs += 1;
-        count.found += u64::from(is_found);
-        count.first_seed = count.first_seed.or(is_found.then_some(case.seed));
-    }
-    count
-}
-
 /// Runs variants of the scenario of one run, while `go_on` returns true.
 struct Trials<'a> {
     /// The scenario, profile, mutant and seed of that run.
@@ -173,17 +129,10 @@ struct Trials<'a> {
     go_on: &'a dyn Fn() -> bool,
 }
 
-impl Trials<'_> {
-    /// Returns the seeds for this many runs. They begin with the seed of the original run, so that a rare finding is
-    /// among them. A scenario that is searched completely has no seeds.
-    fn seeds(&self, runs: u64) -> impl Iterator<Item = u64> {
-        let runs = if self.head.scenario.check.is_some() { 0 } else { runs };
-        (0..runs).map(|number| self.head.seed.wrapping_add(number))
-    }
-
-    /// Runs up to `runs` seeds of a variant of the scenario, and counts those in which `measure` happens.
-    fn count_seeds(&self, scenario: &Scenario, profile: ProfileName, runs: u64, measure: Measure) -> Count {
-        count_runs(self.seeds(runs).map(|seed| Case::new(scenario, profile, seed)), measure, self.go_on)
+impl<'a> Trials<'a> {
+    /// Returns the runs of a variant of the scenario, of which none is made yet.
+    fn series(&self, scenario: Scenario, profile: ProfileName, measure: Measure) -> Series<'a> {
+        Series::new(scenario, profile, self.head.seed, measure, self.go_on)
     }
 
     /// Looks for a change that prevents the violation of `property` in a run, and measures its effect. If no change
@@ -191,17 +140,18 @@ impl Trials<'_> {
     fn remedies_for(&self, property: Property, hosts: &[model::setup::Host], run: &dyn Run) -> Remedies {
         let Trace { scenario, profile, mutant, .. } = self.head;
         let measure = Measure::Violated(property);
-        let cases = self.seeds(RUNS).map(|seed| Case::new(scenario, *profile, seed).with(*mutant));
-        let without = count_runs(cases, measure, self.go_on);
+        let series = |scenario: &Scenario, profile| self.series(scenario.clone(), profile, measure);
+        let without = series(scenario, *profile).with(*mutant).count(RUNS);
 
         // Runs the same seeds with a change, and returns it as a remedy if it helps.
-        let try_change = |title: &str, text: String, scenario: &Scenario, profile| {
-            let with = self.count_seeds(scenario, profile, without.runs, measure);
+        let try_change = |title: &str, text: String, mut changed: Series<'_>| {
+            // With more violations, the change does not help, whatever the other seeds do.
+            let with = changed.count_until_above(without.runs, without.found / 4);
             let proof =
                 (without.found > 0 && with.runs > 0).then_some(Proof { counted: rule(property).short, without, with });
             // A change must cut the share of violations to a quarter, because any change moves a few of them to other
             // seeds. Without counts, it helps unless the scenario expects the violation under its profile, too.
-            let helps = proof.as_ref().map_or(!scenario.expected(profile).names(property.id()), |_| {
+            let helps = proof.as_ref().map_or(!scenario.expected(changed.profile).names(property.id()), |_| {
                 4 * with.found * without.runs <= without.found * with.runs
             });
             let remaining = match with.first_seed {
@@ -214,12 +164,8 @@ impl Trials<'_> {
         let with_default_behaviours = Scenario { behaviours: Behaviours::default(), ..scenario.clone() };
         let try_hardened = || {
             let text = "It is the protocol of sanlock with all known weak points fixed.".to_owned();
-            try_change(
-                "In sanlock: the changes of the hardened engine",
-                text,
-                &with_default_behaviours,
-                ProfileName::Hardened,
-            )
+            let hardened = series(&with_default_behaviours, ProfileName::Hardened);
+            try_change("In sanlock: the changes of the hardened engine", text, hardened)
         };
 
         // Which change to try depends on the engine of the run.
@@ -228,28 +174,27 @@ impl Trials<'_> {
             // `try_change` runs its seeds without the mutant.
             (Some(mutant), _) => {
                 let text = format!("This engine has the deliberate bug {}: {}.", mutant.name(), mutant.change());
-                try_change("In the engine: take the bug out", text, scenario, *profile)
+                try_change("In the engine: take the bug out", text, series(scenario, *profile))
             }
             (None, ProfileName::WithoutLeases)
                 if matches!(property, Property::PoolManager | Property::Xlease | Property::Volume) =>
             {
                 let text = "A second pool manager or job cannot begin while the first one holds its lease.".to_owned();
-                try_change("In the pool: leases, as oVirt has them", text, scenario, ProfileName::Hardened)
+                try_change("In the pool: leases, as oVirt has them", text, series(scenario, ProfileName::Hardened))
             }
             (None, ProfileName::WithoutLeases) => {
                 let text = "A second copy cannot start while the first one holds the lease.".to_owned();
-                try_change("In operation: give the VM a lease", text, scenario, ProfileName::Hardened)
+                try_change("In operation: give the VM a lease", text, series(scenario, ProfileName::Hardened))
             }
             // The engine already has all known fixes.
             (None, ProfileName::Hardened) if scenario.behaviours.without.is_empty() => None,
             (None, ProfileName::Hardened) => try_hardened(),
             (None, ProfileName::Sanlock385 | ProfileName::Sanlock51) => {
                 // Prefer the fix of one weak point. It also gives the cause, and may have advice for operators.
-                let single = self.find_weak_point(property, run, without).and_then(|point| {
+                let single = self.find_weak_point(property, run, without).and_then(|(point, fixed)| {
                     let text =
                         format!("{}. The hardened engine calls this behaviour \"{}\".", point.fix, point.behaviour);
-                    let remedy =
-                        try_change("In the software", text, &with_behaviour_swapped(scenario, point), *profile)?;
+                    let remedy = try_change("In the software", text, fixed)?;
                     cause = Some(crate::cause::paragraph(point, &self.head.case().setup, hosts));
                     let advice =
                         Remedy { title: "In operation".to_owned(), text: point.advice.to_owned(), proof: None };
@@ -275,44 +220,71 @@ impl Trials<'_> {
         Remedy { title: title.to_owned(), text: format!("{text}{often}"), proof: None }
     }
 
-    /// Finds the one behaviour that prevents the violation of `property` in this run and in most other seeds. `without`
-    /// counts the violations without a change. `None` if there is no such behaviour, or if the run is too long to
-    /// replay with each behaviour.
-    fn find_weak_point(&self, property: Property, run: &dyn Run, without: Count) -> Option<WeakPoint> {
-        let (head, measure) = (self.head, Measure::Violated(property));
-        if head.actions > REPLAYED_MAX {
+    /// Finds the one behaviour that prevents the violation of `property` in this run and in most other seeds, and
+    /// returns it with the runs that have its fix. `without` counts the violations without a change. `None` if there is
+    /// no such behaviour, or if the run is too long to replay with each behaviour.
+    ///
+    /// The candidates are ranked by their violations in a few seeds. In a tie, a weak point whose example is this
+    /// scenario comes first. Mostly an early candidate is the cause, so each is run only as far as the next rank needs.
+    fn find_weak_point(&self, property: Property, run: &dyn Run, without: Count) -> Option<(WeakPoint, Series<'a>)> {
+        if self.head.actions > REPLAYED_MAX {
             return None;
         }
-        let still_violates = |scenario: &Scenario| {
+        let mut points = weak_points::all().collect::<Vec<_>>();
+        points.sort_by_key(|point| point.scenario != self.head.scenario.name);
+        let mut candidates = Vec::new();
+        let mut tested = 0;
+        for violations in 0..=FIRST_RUNS {
+            for (index, point) in points.iter().enumerate() {
+                if index == candidates.len() {
+                    candidates.push(self.runs_with_fix(*point, property, run));
+                }
+                let has_this_rank =
+                    |fixed: &mut Series<'_>| fixed.count_until_above(FIRST_RUNS, violations).found == violations;
+                let Some(mut fixed) = candidates[index].take_if(has_this_rank) else { continue };
+                if self.is_cause(&mut fixed, property, without) {
+                    return Some((*point, fixed));
+                }
+                tested += 1;
+                if tested == TESTED_MAX {
+                    return None;
+                }
+            }
+        }
+        None
+    }
+
+    /// Returns the runs with the fix of a weak point. `None`: a replay of `run` violates `property` with that fix, too.
+    fn runs_with_fix(&self, point: WeakPoint, property: Property, run: &dyn Run) -> Option<Series<'a>> {
+        let (head, scenario) = (self.head, with_behaviour_swapped(&self.head.scenario, point));
+        let still_violates = || {
             let case =
-                Case { wanted: Some(property), limits: head.limits, ..Case::new(scenario, head.profile, head.seed) };
+                Case { wanted: Some(property), limits: head.limits, ..Case::new(&scenario, head.profile, head.seed) };
             replay_run(run, &case, &mut ())
                 .is_ok_and(|replayed| Claim::of(&replayed.verdict) == Claim::Violated(property))
         };
         // libvirt's behaviours decide which actions are chosen, so a replay of the same actions cannot test them.
         let of_machines = matches!(property, Property::OneCopy | Property::Image);
-        let points = weak_points::all().map(|point| (point, with_behaviour_swapped(&head.scenario, point)));
-        let fixing = points.filter(|(_, scenario)| (self.go_on)() && (of_machines || !still_violates(scenario)));
-        // Rank the candidates by their violations in a few seeds. In a tie, prefer the weak point whose example is this
-        // scenario.
-        let counted = fixing.map(|(point, variant)| {
-            (self.count_seeds(&variant, head.profile, FIRST_RUNS, measure).found, point, variant)
-        });
-        let mut counted = counted.collect::<Vec<_>>();
-        counted.sort_by_key(|(found, point, _)| (*found, point.scenario != head.scenario.name));
-        // A behaviour may only change the course of a rare run. If at least ten seeds violate the property, it is a
-        // cause if it cuts them to a quarter, and from five on if it leaves none. Otherwise it is a cause if the
-        // hardened engine fails without it, too.
-        let is_cause = |scenario: &Scenario| {
-            let found = |profile| self.count_seeds(scenario, profile, without.runs, measure).found;
-            match without.found {
-                10.. => 4 * found(head.profile) <= without.found,
-                5.. if found(head.profile) == 0 => true,
-                _ => found(ProfileName::Hardened) > 0,
+        let may_help = (self.go_on)() && (of_machines || !still_violates());
+        may_help.then(|| self.series(scenario, head.profile, Measure::Violated(property)))
+    }
+
+    /// Whether a weak point causes the violations that `without` counts. `fixed` are the runs with its fix.
+    ///
+    /// A behaviour may only change the course of a rare run. If at least ten seeds violate the property, it is a cause
+    /// if its fix cuts them to a quarter, and from five on if it leaves none. Otherwise it is a cause if the hardened
+    /// engine fails without the fix, too.
+    fn is_cause(&self, fixed: &mut Series<'_>, property: Property, without: Count) -> bool {
+        let has_at_most = |series: &mut Series<'_>, most| series.count_until_above(without.runs, most).found <= most;
+        match without.found {
+            10.. => has_at_most(fixed, without.found / 4),
+            5.. if has_at_most(fixed, 0) => true,
+            _ => {
+                let mut weakened =
+                    self.series(fixed.scenario.clone(), ProfileName::Hardened, Measure::Violated(property));
+                !has_at_most(&mut weakened, 0)
             }
-        };
-        // This test takes many runs, so only the best four get it.
-        counted.into_iter().take(4).find(|(_, _, scenario)| is_cause(scenario)).map(|(_, point, _)| point)
+        }
     }
 
     /// Replays an incident with and without leases. Returns a text with both counts if only the runs without leases
@@ -321,8 +293,8 @@ impl Trials<'_> {
         let Trace { scenario, profile, .. } = self.head;
         // Without a machine, there can be no second copy.
         scenario.vms.first()?;
-        let without = self.count_seeds(scenario, ProfileName::WithoutLeases, RUNS, Measure::TwoCopies);
-        let with = self.count_seeds(scenario, *profile, without.runs, Measure::TwoCopies);
+        let without = self.series(scenario.clone(), ProfileName::WithoutLeases, Measure::TwoCopies).count(RUNS);
+        let with = self.series(scenario.clone(), *profile, Measure::TwoCopies).count(without.runs);
         (without.found > 0 && with.is_never()).then(|| Remedy {
             title: "Two copies of one VM".to_owned(),
             text: "A VM was started on a second host while it ran on the first. Its lease made the second copy wait."
