@@ -1,7 +1,17 @@
 //! The earliest of the deadlines of all hosts. Each step asks for it, and changes the deadline of one host at most. So
 //! a tournament tree keeps the answer, and a step does not have to look at every host.
 
-use crate::setup::Host;
+use crate::instant::Instant;
+use crate::setup::{Host, Setup};
+
+/// Whether a step at this time asserts that the kept deadlines are those of all hosts. A build with assertions does so
+/// at each step of a small cluster. A large cluster takes one step in as many as it has hosts, so that the cost of a
+/// step does not grow with it.
+#[inline(always)]
+pub(crate) fn checks_caches(setup: &Setup, at: Instant) -> bool {
+    const SMALL: usize = 32;
+    cfg!(debug_assertions) && (setup.hosts.len() <= SMALL || at.0.is_multiple_of(setup.hosts.len() as u64))
+}
 
 /// One deadline for each host.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

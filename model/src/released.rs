@@ -20,57 +20,6 @@ pub(crate) mod manager {
     pub use crate::manager::VmLocation as Whereabouts;
 }
 
-#[cfg(feature = "checker")]
-pub(crate) mod checker {
-    #[deprecated(since = "0.2.0", note = "use `FollowError`")]
-    pub type Lost = crate::checker::FollowError;
-
-    thread_local! {
-        /// The calls that `forward` has in progress on this thread: the type of the state space, and the method.
-        static FORWARDING: std::cell::RefCell<Vec<[&'static str; 2]>> = const { std::cell::RefCell::new(Vec::new()) };
-    }
-
-    /// Runs `call`, with which the default of an old method of the checker's trait `Space` forwards to the new `method`
-    /// of the type `S`. The default of the new method calls the old method, so that a space may implement either.
-    ///
-    /// # Panics
-    ///
-    /// If the space implements neither. Without this check, the stack would overflow.
-    pub(crate) fn forward<S: ?Sized>(method: &'static str, call: impl FnOnce() -> String) -> String {
-        // Removes the entry from `FORWARDING` again, even if the call panics.
-        struct Entry;
-        impl Drop for Entry {
-            fn drop(&mut self) {
-                FORWARDING.with_borrow_mut(Vec::pop);
-            }
-        }
-        let space = std::any::type_name::<S>();
-        assert!(
-            !FORWARDING.with_borrow(|all| all.contains(&[space, method])),
-            "{space} must implement Space::{method}"
-        );
-        FORWARDING.with_borrow_mut(|all| all.push([space, method]));
-        let _entry = Entry;
-        call()
-    }
-}
-
-#[cfg(feature = "checker")]
-pub(crate) mod intern {
-    #[deprecated(since = "0.2.0", note = "use `LocalCache`")]
-    pub type Lately<V> = crate::checker::intern::LocalCache<V>;
-}
-
-#[cfg(feature = "checker")]
-pub(crate) mod search {
-    #[deprecated(since = "0.2.0", note = "use `other_paths`")]
-    pub use crate::checker::search::other_paths as ways;
-    #[deprecated(since = "0.2.0", note = "use `OwnerCounts`")]
-    pub type Owning = crate::checker::search::OwnerCounts;
-    #[deprecated(since = "0.2.0", note = "use `OnProgress`")]
-    pub type Tell<'a> = crate::checker::search::OnProgress<'a>;
-}
-
 impl World {
     #[doc(hidden)]
     #[deprecated(since = "0.2.0", note = "use `stop_checking`")]
@@ -120,15 +69,6 @@ impl crate::Limits {
     #[doc(hidden)]
     #[deprecated(since = "0.2.0", note = "use `FAULT_MODEL`")]
     pub const TOLERANCE: Self = Self::FAULT_MODEL;
-}
-
-#[cfg(feature = "checker")]
-impl crate::checker::Bound {
-    #[doc(hidden)]
-    #[deprecated(since = "0.2.0", note = "use `describe`")]
-    pub fn told(&self, complete: bool) -> String {
-        self.describe(complete)
-    }
 }
 
 impl crate::outage::Outages {

@@ -1,18 +1,18 @@
 //! Tests that every scenario still runs as when its digest was recorded, with 25 seeds under each profile.
 //!
 //! A change that should not affect runs must not change a digest. If a change is meant to affect an engine or the
-//! world, record the digests again and state the reason: `cargo test -p scenarios --test main -- --ignored write`.
+//! world, record the digests again and state the reason: `cargo test --workspace --test scenarios -- --ignored write`.
 
-use scenarios::{catalogue, simulate};
+use crate::depth::sample;
+use scenarios::{Scenario, catalogue, simulate};
 use std::fmt::Write as _;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-const FILE: &str = "tests/data/digests.txt";
+const FILE: &str = "scenarios/tests/data/digests.txt";
 const SEEDS: u64 = 25;
 
-fn digests() -> String {
-    let stories = catalogue();
-    let digest = |story: &scenarios::Scenario| {
+fn digests(stories: &[Scenario]) -> String {
+    let digest = |story: &Scenario| {
         let mut line = story.name.clone();
         for profile in story.profiles() {
             let all = (0..SEEDS).map(|seed| simulate(story, profile, seed, &mut ()).digest);
@@ -42,7 +42,7 @@ fn digests() -> String {
 #[test]
 fn every_story_goes_as_before() {
     let known = std::fs::read_to_string(FILE).expect("is there");
-    let found = digests();
+    let found = digests(&Vec::from_iter(sample(catalogue(), 16)));
     let moved = found.lines().filter(|line| !known.lines().any(|known| known == *line)).collect::<Vec<_>>();
     assert!(moved.is_empty(), "moved:\n{}", moved.join("\n"));
     assert_eq!(known.lines().count(), catalogue().len(), "one line for each story");
@@ -51,5 +51,5 @@ fn every_story_goes_as_before() {
 #[test]
 #[ignore = "writes scenarios/tests/data/digests.txt"]
 fn write() {
-    std::fs::write(FILE, digests()).expect("can be written");
+    std::fs::write(FILE, digests(&catalogue())).expect("can be written");
 }

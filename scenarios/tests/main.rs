@@ -1,9 +1,9 @@
 //! Tests scenario files, runs and traces through the public items of the crate.
-//!
-//! A test that runs the simulator belongs here. As a unit test, it would make Cargo optimise the simulator twice.
 
 mod build_script;
 mod conversations;
+#[path = "../../tests/support/depth.rs"]
+mod depth;
 mod digests;
 mod divergence;
 mod false_alarms;
@@ -13,10 +13,13 @@ mod growth;
 mod language;
 mod manager;
 mod names;
+mod old_words;
 mod pool;
 mod request_lines;
 mod shrink;
 mod studies;
 mod traces;
+mod variants;
 mod vms;
+mod waits;
 mod windows;

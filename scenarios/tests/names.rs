@@ -1,5 +1,6 @@
 //! Tests that no name in a scenario changes what happens, or makes a trace unreadable.
 
+use crate::depth::sample;
 use lease_core::api::Answer;
 use model::setup::Setup;
 use model::{Event, Instant, Sink};
@@ -115,21 +116,22 @@ fn goes_as_usual(called: &Called) {
 #[test]
 fn labels_of_hosts_change_nothing() {
     let long = |letter: &str, length| letter.repeat(length);
-    for [a, b, c] in [
+    let labels = [
         ["d".to_owned(), "d0".to_owned(), "d1".to_owned()],
         ["Büro".to_owned(), "node1.example.org".to_owned(), "10.0.0.7:22".to_owned()],
         [long("x", 44), long("x", 45), long("ü", 120)],
         ["heal".to_owned(), "rest".to_owned(), "late LS:R1".to_owned()],
         ["#1".to_owned(), "%41".to_owned(), " two  words ".to_owned()],
         ["it's \"so\"".to_owned(), "a\\b".to_owned(), "$(id)".to_owned()],
-    ] {
+    ];
+    for [a, b, c] in sample(labels, 4) {
         goes_as_usual(&Called { hosts: [a, b, c], ..Called::usual() });
     }
 }
 
 #[test]
 fn names_on_disk_change_nothing() {
-    for name in [
+    let names = [
         "a\nb\n[x]",
         "a:b",
         "two  words ",
@@ -141,7 +143,8 @@ fn names_on_disk_change_nothing() {
         "it's \"so\" \\n # |",
         &"n".repeat(47),
         &"ü".repeat(23),
-    ] {
+    ];
+    for name in sample(names, 4) {
         let name = || name.to_owned();
         let called = Called {
             host: name(),

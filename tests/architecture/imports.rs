@@ -15,8 +15,7 @@ fn read(path: &Path, module: &Module, all: &mut BTreeMap<Module, String>) {
         let path = entry.expect("it can be listed").path();
         let name = path.file_stem().expect("it has a name").to_string_lossy().into_owned();
         let inner = match name.as_str() {
-            "tests" | "stories" => continue,
-            "released" if module.is_empty() => continue,
+            "tests" | "released" => continue,
             "mod" | "lib" => module.clone(),
             _ => [&module[..], &[name]].concat(),
         };

@@ -3,6 +3,11 @@
 // Each test program uses a part of this module.
 #![allow(dead_code)]
 
+mod depth;
+
+#[allow(unused_imports)]
+pub(crate) use depth::{depth, is_deep, sample};
+
 use expect_test::Expect;
 use serde_json::Value;
 use std::io::Write as _;

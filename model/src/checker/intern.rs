@@ -6,7 +6,7 @@
 //! in every run.
 
 #[doc(hidden)]
-pub use crate::released::intern::*;
+pub use crate::checker::released::intern::*;
 
 pub use super::hash::{content_hash, mix};
 

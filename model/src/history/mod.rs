@@ -66,9 +66,6 @@ mod watchdog;
 mod written;
 mod zombie;
 
-#[cfg(test)]
-mod tests;
-
 pub use counts::Counts;
 pub use facts::Facts;
 pub use property::Property;
@@ -78,7 +75,7 @@ pub use symptom::Symptom;
 pub use violation::{Subject, Violation};
 pub use volumes::Volumes;
 
-use crate::earliest::Earliest;
+use crate::earliest::{Earliest, checks_caches};
 use crate::event::Event;
 use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx, Setup};
@@ -123,6 +120,8 @@ pub struct History {
     is_disabled: bool,
     /// Whether it checks I-EX all the same: see [`History::check_only_exclusion`].
     keeps_exclusion: bool,
+    /// Whether it tests its own shortcuts: see [`History::verify_shortcuts`].
+    verifies_shortcuts: bool,
     /// The next deadline of each host. `None` after an event that may have changed it, and `None` is the earliest.
     dues: Earliest<Option<Instant>>,
 }
@@ -159,6 +158,7 @@ impl History {
             violations: Violations::default(),
             is_disabled: false,
             keeps_exclusion: false,
+            verifies_shortcuts: false,
             dues: Earliest::new(setup.hosts.len(), Some(Instant::NEVER)),
         }
     }
@@ -167,6 +167,18 @@ impl History {
     /// cost.
     pub fn stop_checking(&mut self) {
         (self.is_disabled, self.keeps_exclusion) = (true, false);
+    }
+
+    /// Makes a build with assertions panic if an invariant needs an event that its `EVENTS` lacks. That is slow, because
+    /// it copies the history for each event.
+    #[doc(hidden)]
+    pub fn verify_shortcuts(&mut self) {
+        self.verifies_shortcuts = true;
+    }
+
+    #[inline(always)]
+    fn is_verifying(&self) -> bool {
+        cfg!(debug_assertions) && self.verifies_shortcuts
     }
 
     /// Stops counting, and checking anything but I-EX. That saves time if only this verdict is wanted.
@@ -200,8 +212,7 @@ impl History {
     /// between.
     #[inline]
     pub fn pass(&mut self, to: Instant, facts: &Facts<'_>) {
-        // A build with assertions always goes on, to check the cached deadline.
-        if !self.is_disabled && (cfg!(debug_assertions) || self.dues.first().is_none_or(|due| due <= to)) {
+        if !self.is_disabled && (checks_caches(facts.setup, to) || self.dues.first().is_none_or(|due| due <= to)) {
             self.pass_deadlines(to, facts);
         }
     }
@@ -211,11 +222,10 @@ impl History {
     fn pass_deadlines(&mut self, to: Instant, facts: &Facts<'_>) {
         loop {
             let due = self.next_deadline(facts);
-            debug_assert_eq!(
-                due,
-                self.deadlines(facts).min().unwrap_or(Instant::NEVER),
-                "MOVE_DEADLINES lacks an event"
-            );
+            if checks_caches(facts.setup, to) {
+                let computed = self.deadlines(facts).min().unwrap_or(Instant::NEVER);
+                assert_eq!(due, computed, "MOVE_DEADLINES lacks an event");
+            }
             if due > to {
                 return;
             }
@@ -289,7 +299,7 @@ impl History {
         match Kind::of(event) {
             Kind::Aborted => self.on_aborted(at, event, facts),
             // No check needs this event. Tests dispatch it anyway, to verify that: see `assert_events_are_complete`.
-            kind if !LISTENED_KINDS.contains(kind) && self.nothing_can_be_overdue() && !cfg!(test) => {}
+            kind if !LISTENED_KINDS.contains(kind) && self.nothing_can_be_overdue() && !self.is_verifying() => {}
             // The frequent kinds have their own copy of `dispatch`, for speed.
             Kind::ReadIssued => self.dispatch_kind::<{ Kind::ReadIssued as u8 }>(at, event, facts),
             Kind::Completed => self.dispatch_kind::<{ Kind::Completed as u8 }>(at, event, facts),
@@ -334,7 +344,7 @@ impl History {
     #[inline(never)]
     fn dispatch_any(&mut self, kind: Kind, at: Instant, event: &Event, facts: &Facts<'_>) {
         // Tests never take this shortcut, so that `dispatch` can verify the lists of kinds.
-        if !LISTENED_KINDS.contains(kind) && !cfg!(test) {
+        if !LISTENED_KINDS.contains(kind) && !self.is_verifying() {
             let verdicts =
                 [self.events.check_overdue(at, &self.ledger, facts), self.vm_downtime.check_overdue(at, facts)];
             return self.violations.note_all(verdicts);
@@ -350,20 +360,23 @@ impl History {
         if kind == Kind::WriteIssued {
             context.written = DecodedWrite::of(event, facts);
         }
+        let violations_before = self.violations.all().len();
         call_listeners(self, &mut context, |kinds| kinds.contains(kind));
-        if cfg!(test) {
+        if self.is_verifying() {
             self.assert_events_are_complete(context);
         }
         if MOVE_DEADLINES.contains(kind) {
-            match event.host() {
+            // A violated invariant has no deadline any more, on any host.
+            match event.host().filter(|_| self.violations.all().len() == violations_before) {
                 Some(host) => self.dues.set(host, None),
                 None => self.forget_deadlines(),
             }
         }
     }
 
-    /// In tests only: passes the event to the listeners that do not list its kind, on a copy of the history. Panics if
+    /// Passes the event to the listeners that do not list its kind, on a copy of the history. Panics if
     /// one of them reports a violation or changes its state, because its `EVENTS` then lacks this kind.
+    #[inline(never)]
     fn assert_events_are_complete(&self, mut context: EventContext<'_>) {
         let (kind, mut history) = (Kind::of(context.event), self.clone());
         call_listeners(&mut history, &mut context, |kinds| !kinds.contains(kind));

@@ -11,8 +11,6 @@ mod event;
 mod lvm;
 mod reader;
 mod request;
-#[cfg(test)]
-mod tests;
 mod words;
 
 pub use request::{Places, parse_request};

@@ -163,20 +163,3 @@ pub(crate) fn with_first_engine(scenario: Scenario) -> Scenario {
     let without = ["first_look", "host_states", "num_hosts", "idle_waits"].map(str::to_owned).to_vec();
     scenario.with_behaviours(&Behaviours { with: Vec::new(), without }).unwrap_or(scenario)
 }
-
-#[cfg(test)]
-mod tests {
-    use super::translated;
-
-    #[test]
-    fn only_old_words_change_and_lines_stay() {
-        let text = "# A story.\n[faults.cut-one]  # one\nevery = \"5s\"\n[[event]]\ndo = \"daemon-kill\"\n[decisions]\n\
-                    unspared = true\nwith = [\"rejoin\", \"late_unused\"]\n";
-        let (new, remarks) = translated(text);
-        let expected = "# A story.\n[faults.cut]  # one\nevery = \"5s\"\n[[event]]\ndo = \"kill-daemon\"\n[behaviours]\n\
-                        \nwith = [\"rejoin\"]\n";
-        assert_eq!(new, expected);
-        assert_eq!(remarks.len(), 5, "{remarks:?}");
-        assert_eq!(translated(expected), (expected.into(), Vec::new()));
-    }
-}

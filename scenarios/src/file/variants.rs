@@ -118,19 +118,3 @@ fn hands_host_id_on(scenario: &Scenario) -> bool {
         || scenario.faults.iter().any(|(fault, wish)| fault == Fault::Reinstall && wish.is_some())
         || scenario.script.iter().any(|event| event.command.fault() == Some(Fault::Reinstall))
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use lease_core::format::LeaseFormat;
-
-    #[test]
-    fn a_variant_has_other_leases_and_is_found_by_its_name() {
-        let variant = Scenario::named("shared+caw-no-timeout").unwrap();
-        assert_eq!(variant.lockspaces[0].format, LeaseFormat::Sanlock5 { caw: true, timeout: false });
-        assert!(variant.is_in_catalogue() && variants().contains(&variant));
-        for name in ["sizes-differ+caw", "installed-anew+no-timeout", "swarm-caw+caw", "shared+caw+caw"] {
-            assert_eq!(Scenario::named(name), None);
-        }
-    }
-}

@@ -74,6 +74,7 @@ fn without_any_fault_3_8_5_grants_a_version_twice() {
     assert_eq!(path.actions.len(), 31);
 
     let mut world = World::new(setup(2, Profile::SANLOCK_3_8_5), Limits::FAULT_MODEL);
+    world.verify_shortcuts();
     space.follow(&path.start, &path.actions, &mut world, &mut ()).expect("the simulator's world goes the same way");
     assert_eq!(world.violation().map(|violation| violation.property), Some(Property::Agreement));
 }

@@ -66,6 +66,7 @@ fn each_wrong_belief_breaks_it_and_the_simulators_world_too() {
         let path = found.path.as_ref().expect("paths are kept");
         assert_eq!((found.finding, path.actions.len()), (Finding::Violated(property), steps), "{plan:?}");
         let mut world = World::new(setup, Limits::FAULT_MODEL);
+        world.verify_shortcuts();
         space.follow(&path.start, &path.actions, &mut world, &mut ()).expect("the world goes the same way");
         assert_eq!(world.violation().map(|violation| violation.property), Some(property), "{plan:?}");
     }

@@ -26,7 +26,7 @@ pub use stuck::{Stuck, stuck};
 pub use walk::{explore, explore_nearest_first};
 
 #[doc(hidden)]
-pub use crate::released::search::*;
+pub use crate::checker::released::search::*;
 
 pub(super) use outcome::panic_message;
 

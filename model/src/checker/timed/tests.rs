@@ -2,6 +2,8 @@
 
 mod bisimulation;
 mod canonical;
+#[path = "../../../../tests/support/depth.rs"]
+mod depth;
 mod follow;
 mod machines;
 mod symmetry;

@@ -67,6 +67,7 @@ fn each_weak_point_is_found_and_repeated_in_the_simulator() {
         assert_eq!(findings(&outcome), [Finding::Violated(property)], "{plan:?}");
         let path = outcome.findings[0].path.as_ref().expect("paths are kept");
         let mut world = World::new(setup(2, profile, plan), Limits::FAULT_MODEL);
+        world.verify_shortcuts();
         space.follow(&path.start, &path.actions, &mut world, &mut ()).expect("the simulator goes the same way");
         // The simulator has more properties, and one of them may be violated on the way.
         assert!(world.history().violations().iter().any(|violation| violation.property == property), "{plan:?}");
@@ -142,6 +143,7 @@ fn the_simulator_goes_wherever_two_hosts_go() {
             row = space.next(&row, action).expect("it may happen");
         }
         let mut world = World::new(setup(2, Profile::HARDENED, plan), Limits::FAULT_MODEL);
+        world.verify_shortcuts();
         space.follow(&start, &path, &mut world, &mut ()).unwrap_or_else(|why| panic!("seed {seed}: {why}\n{story:#?}"));
         assert_eq!(world.violation(), None, "seed {seed}");
         for part in space.hosts_of(&row.parts) {

@@ -81,6 +81,7 @@ fn compare_with_the_world(hosts: u8, plan: BallotPlan, seed: u64, far: usize) ->
         row = space.next(&row, **action).expect("it may happen");
     }
     let mut world = World::new(setup(hosts, Profile::HARDENED), Limits::FAULT_MODEL);
+    world.verify_shortcuts();
     let followed = space.follow(&start, &path, &mut world, &mut ());
     prop_assert!(followed.is_ok(), "{}", followed.unwrap_err());
     prop_assert!(world.violation().is_none());

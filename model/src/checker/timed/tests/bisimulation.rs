@@ -5,6 +5,7 @@
 //! class, first by its visible content, then again and again by the classes to which its actions lead, until no class
 //! is split any more. The two spaces are equivalent if they have the same classes.
 
+use super::depth::{depth, is_deep};
 use super::machines::{SAFE, machines};
 use super::{JITTER, PAIR, ROLE, impatient, setup};
 use crate::checker::Space;
@@ -136,10 +137,12 @@ fn neither_does_the_daemon_of_today_nor_one_that_is_killed() {
 #[test]
 fn neither_does_a_machine_that_remembers_its_version() {
     all_alike(JITTER, |plan| machines(plan, SAFE));
-    all_alike(PAIR, |plan| machines(plan, SAFE));
+    if is_deep() {
+        all_alike(PAIR, |plan| machines(plan, SAFE));
+    }
 }
 
 #[test]
 fn a_pair_with_jitter_forgets_nothing_that_matters() {
-    alike_for_ever(setup(2, (1, 3, 2)), TimedPlan { role: false, ..JITTER });
+    alike_for_ever(setup(2, (1, 3, depth(1, 2))), TimedPlan { role: false, ..JITTER });
 }

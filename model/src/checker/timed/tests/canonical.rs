@@ -5,6 +5,7 @@
 //! *Re-concretisation*: a canonical state represents many raw ones. The test draws one of them, and all its actions
 //! must lead where the space says. Each test finds mistakes that the other cannot see.
 
+use super::depth::depth;
 use super::machines::{SAFE, machines};
 use super::{ROLE, setup};
 use crate::checker::Space;
@@ -287,7 +288,7 @@ fn agree(name: &str, space: &Timed, raw: &Raw, before: &State, action: Action) -
 #[test]
 fn raw_walks_agree_with_canonical_ones() {
     for (name, space) in worlds() {
-        for seed in 0..12 {
+        for seed in 0..depth(3, 12) {
             let mut die = Die(seed);
             let mut state = space.initial()[0];
             let mut raw = Raw::of(&space, &state);
@@ -310,7 +311,7 @@ fn raw_walks_agree_with_canonical_ones() {
 #[test]
 fn whatever_a_canonical_state_stands_for_behaves_like_it() {
     for (name, space) in worlds() {
-        for seed in 0..10 {
+        for seed in 0..depth(2, 10) {
             let mut die = Die(1_000 + seed);
             let mut state = space.initial()[0];
             let mut actions = Vec::new();

@@ -1,6 +1,7 @@
 //! Checks that the simulator's world can follow these spaces everywhere, with the same result: the same grants, the
 //! same owners at the end, and the same records on disk.
 
+use super::depth::sample;
 use super::machines::{SAFE, machines};
 use super::{ROLE, setup};
 use crate::Limits;
@@ -100,6 +101,7 @@ fn compare(name: &str, space: &Timed, limits: Limits, seed: u64, far: u64) -> Re
     let walked = random_walk(space, seed, far);
     let start = space.initial()[0];
     let mut world = World::new(Arc::clone(&space.setting.setup), limits);
+    world.verify_shortcuts();
     let mut grants = Grants::default();
     let story = || {
         let mut state = start;
@@ -158,7 +160,7 @@ fn compare(name: &str, space: &Timed, limits: Limits, seed: u64, far: u64) -> Re
 /// The number of walks that the world could not follow because two clocks would have to change places. The test accepts
 /// no other reason.
 fn lost(name: &str, space: &Timed, limits: Limits) -> u64 {
-    (0..SEEDS)
+    sample(0..SEEDS, 8)
         .filter(|seed| match compare(name, space, limits, *seed, 10 + seed * FAR / SEEDS) {
             Ok(()) => false,
             Err(lost) if lost.contains("would have to change places") => true,
@@ -222,7 +224,8 @@ fn the_world_goes_where_clocks_out_of_step_go_unless_they_change_places() {
     ];
     for (name, space) in &worlds {
         let lost = lost(name, space, Limits::FAULT_MODEL);
-        assert!(lost < SEEDS / 2, "{name}: {lost} of {SEEDS}");
+        let walks = sample(0..SEEDS, 8).count() as u64;
+        assert!(2 * lost < walks, "{name}: {lost} of {walks}");
     }
 }
 
@@ -235,6 +238,7 @@ pub(super) fn breaks(name: &str, space: &Timed, wrong: Property) {
     let (mut found, mut lost) = (false, String::new());
     other_paths(space, Finding::Violated(wrong), 200_000, 60, &mut |path| {
         let mut world = World::new(Arc::clone(&space.setting.setup), Limits::BEYOND);
+        world.verify_shortcuts();
         match space.follow(&path.start, &path.actions, &mut world, &mut ()) {
             Ok(()) => found = world.violation().is_some_and(|violation| violation.property == wrong),
             Err(why) => lost = why.to_string(),

@@ -1,13 +1,5 @@
 //! Tests the form of the lines, and that the parser reads each action back unchanged.
 
-use crate::action::{Action, Part};
-use crate::clock::HostClock;
-use crate::event::{Event, Ping};
-use crate::instant::Instant;
-use crate::setup::{
-    Device, DiskSetup, Host, HostSetup, LockspaceIx, LockspaceSetup, Membership, Process, ResourceIx, ResourceSetup,
-    Setup, WdmdProfile, is_label,
-};
 use lease_core::Refusal;
 use lease_core::api::{
     Answer, DiskId, EngineEvent, EventChange, EventTerms, IndexChange, IndexOperation, LsId, Mode, Orphan, Place,
@@ -16,6 +8,14 @@ use lease_core::api::{
 use lease_core::format::{DeltaLease, Geometry, HostEvent, Name};
 use lease_core::numbers::{Generation, HostId, Lver, Second, Span, Stamp, Time};
 use lease_core::profile::{Config, Parameters, Profile};
+use model::action::{Action, Part};
+use model::clock::HostClock;
+use model::event::{Event, Ping};
+use model::instant::Instant;
+use model::setup::{
+    Device, DiskSetup, Host, HostSetup, LockspaceIx, LockspaceSetup, Membership, Process, ResourceIx, ResourceSetup,
+    Setup, WdmdProfile, is_label,
+};
 use proptest::prelude::*;
 use sim_disk::{Completion, Ending, IoId, Landing, PathState, Sampling, SnapshotId};
 

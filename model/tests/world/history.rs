@@ -5,15 +5,12 @@
 
 mod answers;
 mod events;
+mod index;
 mod own_block;
 mod residue;
 mod sanlock5;
 mod story;
 
-use super::Property;
-use crate::action::{Action, Part};
-use crate::event::Event;
-use crate::instant::Instant;
 use lease_core::Refusal;
 use lease_core::api::{
     Answer, ClientId, EngineEvent, HostState, HostStatus, LsId, PreviousRun, Request, Signal, Slot, Task, Terms,
@@ -21,6 +18,10 @@ use lease_core::api::{
 use lease_core::format::{Bitmap, DeltaLease, HostBlock, Leader};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal, Span, Stamp};
 use lease_core::profile::Profile;
+use model::action::{Action, Part};
+use model::event::Event;
+use model::history::Property;
+use model::instant::Instant;
 use sim_disk::{Completion, Ending, IoId, Run, Sampling, SnapshotId};
 use story::*;
 

@@ -1,14 +1,14 @@
 //! Each test tells the same events twice: with a right answer or step, and with a bent one.
 
 use super::story::*;
-use crate::event::{Event, Ping};
-use crate::history::Symptom;
-use crate::instant::Instant;
-use crate::setup::Process;
 use lease_core::Refusal;
 use lease_core::api::*;
 use lease_core::format::HostEvent;
 use lease_core::numbers::{HostId, Lver, Second, Stamp};
+use model::event::{Event, Ping};
+use model::history::Symptom;
+use model::instant::Instant;
+use model::setup::Process;
 
 type Reply = Result<Answer, Refusal>;
 
@@ -44,7 +44,7 @@ fn check(before: fn(&mut Story), request: Request, right: Reply, wrong: &[Reply]
     assert_eq!(judge(&right), None, "{request:?}: {right:?}");
     for reply in wrong {
         let property = judge(reply).map(Symptom::property);
-        assert_eq!(property, Some(crate::history::Property::Answers), "{request:?}: {reply:?}");
+        assert_eq!(property, Some(model::history::Property::Answers), "{request:?}: {reply:?}");
     }
 }
 

@@ -2,23 +2,23 @@
 
 mod ending;
 
-use super::{Due, Illegal, World};
-use crate::action::{Action, Part};
-use crate::event::{Event, Ping, Sink};
-use crate::history::Property;
-use crate::instant::Instant;
-use crate::limits::{Budget, Limits};
-use crate::notice::Notice;
-use crate::setup::{
-    Device, DiskSetup, Host, HostSetup, LockspaceIx, LockspaceSetup, Membership, Process, ResourceSetup, Setup,
-    VmSetup, WdmdProfile,
-};
 use lease_core::Refusal;
 use lease_core::api::{Answer, DiskId, EngineEvent, LsId, Place, Request, Task};
 use lease_core::format::{Geometry, Name};
 use lease_core::numbers::{HostId, Lver, Numbers, Second, Stamp, Time, Visit};
 use lease_core::profile::{Config, Parameters, Profile};
-use sim_disk::{Ending, IoId, Landing, PathState, Sampling};
+use model::action::{Action, Part};
+use model::event::{Event, Ping, Sink};
+use model::history::Property;
+use model::instant::Instant;
+use model::limits::{Budget, Limits};
+use model::notice::Notice;
+use model::setup::{
+    Device, DiskSetup, Host, HostSetup, LockspaceIx, LockspaceSetup, Membership, Process, ResourceSetup, Setup,
+    VmSetup, WdmdProfile,
+};
+use model::{Due, Illegal, World};
+use sim_disk::{Ending, IoId, Landing, PathId, PathState, Sampling};
 use std::sync::Arc;
 
 const A: Host = Host(0);
@@ -93,7 +93,9 @@ struct Story {
 
 impl Story {
     fn new(setup: Setup, limits: Limits) -> Story {
-        Story { world: World::new(Arc::new(setup), limits), tape: EventLog::default() }
+        let mut world = World::new(Arc::new(setup), limits);
+        world.verify_shortcuts();
+        Story { world, tape: EventLog::default() }
     }
 
     /// Creates a world in which both hosts are on, A has joined LS, and A's process 1 uses R1.
@@ -711,8 +713,8 @@ fn a_path_can_be_in_each_state() {
     let mut story = Story::new(two_hosts(), Limits::FAULT_MODEL);
     for (text, state) in [("hung", PathState::Hung), ("errno 5", PathState::Failing(5)), ("gone", PathState::Gone)] {
         story.now(&format!("A path d0 {text}"));
-        assert_eq!(story.world.disk(D).path(super::storage::path_of(A)), Ok(state));
-        assert_eq!(story.world.disk(D).path(super::storage::path_of(B)), Ok(PathState::Open));
+        assert_eq!(story.world.disk(D).path(PathId(A.0)), Ok(state));
+        assert_eq!(story.world.disk(D).path(PathId(B.0)), Ok(PathState::Open));
     }
 }
 

@@ -1,13 +1,13 @@
 //! Cases in which the disk may name an owner although it holds nothing, or in which nothing can be checked.
 
 use super::{A, AREA, B, DISK, Property, Story, THREAD, breaks, check_in, holds, name, place, two_hosts};
-use crate::event::Event;
-use crate::setup::{Host, LockspaceIx, LockspaceSetup, Membership};
 use lease_core::Refusal;
 use lease_core::api::{EngineEvent, LsId, Slot, Task};
 use lease_core::format::{Bitmap, HostBlock, Leader};
 use lease_core::numbers::{HostId, Stamp};
 use lease_core::profile::Profile;
+use model::event::Event;
+use model::setup::{Host, LockspaceIx, LockspaceSetup, Membership};
 use sim_disk::{Completion, Ending, IoId};
 
 #[test]

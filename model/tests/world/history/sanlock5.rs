@@ -2,11 +2,11 @@
 
 use super::story::{P, acquire_request, remove_request};
 use super::{A, AREA, B, DISK, Property, Story, THREAD, check_in, name, two_hosts};
-use crate::event::Event;
-use crate::setup::Setup;
 use lease_core::api::{Mode, Request, Task};
 use lease_core::format::{Bitmap, DeltaLease, Leader, LeaseFormat, flag};
 use lease_core::numbers::{Generation, HostId, Stamp};
+use model::event::Event;
+use model::setup::Setup;
 use sim_disk::{PathId, sector};
 
 const CAW: LeaseFormat = LeaseFormat::Sanlock5 { caw: true, timeout: true };

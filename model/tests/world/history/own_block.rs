@@ -1,12 +1,12 @@
 //! What binds a hardened host: the contents of its own block, and the record that it may renew.
 
 use super::{A, AREA, B, GEOMETRY, P, Story, WORKER, check_in, name, two_hosts};
-use crate::event::Event;
-use crate::history::Property;
-use crate::setup::Setup;
 use lease_core::format::{Bitmap, DeltaLease, HostBlock, ModeBlock};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal};
 use lease_core::profile::Profile;
+use model::event::Event;
+use model::history::Property;
+use model::setup::Setup;
 use sim_disk::sector;
 
 fn hardened() -> Setup {

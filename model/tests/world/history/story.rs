@@ -1,15 +1,6 @@
 //! A world whose events the tests write by hand: two hosts, their disk and clocks, and the events that a history would
 //! receive.
 
-use super::super::{Facts, History, Property, Violation};
-use crate::clock::HostClock;
-use crate::event::Event;
-use crate::instant::Instant;
-use crate::limits::Limits;
-use crate::setup::{
-    Device, DiskSetup, Host, HostSetup, LockspaceIx, LockspaceSetup, Membership, Process, ResourceIx, ResourceSetup,
-    Setup, WdmdProfile,
-};
 use lease_core::Refusal;
 use lease_core::api::{
     Answer, DiskId, EngineEvent, Holding, HostState, HostStatus, LsId, Mode, Place, PreviousRun, Request, Signal, Slot,
@@ -18,6 +9,15 @@ use lease_core::api::{
 use lease_core::format::{Bitmap, DeltaLease, Geometry, HostBlock, Leader, Name, init};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal, Second, Span, Stamp, Time};
 use lease_core::profile::{Config, Parameters, Profile};
+use model::clock::HostClock;
+use model::event::Event;
+use model::history::{Facts, History, Property, Violation};
+use model::instant::Instant;
+use model::limits::Limits;
+use model::setup::{
+    Device, DiskSetup, Host, HostSetup, LockspaceIx, LockspaceSetup, Membership, Process, ResourceIx, ResourceSetup,
+    Setup, WdmdProfile,
+};
 use sim_disk::{Completion, Disk, Ending, IoId, PathState, Platter, sector};
 use std::collections::BTreeMap;
 
@@ -125,7 +125,8 @@ impl Story {
             HostClock::starting(Instant::START, host.clock, host.drift_ppm)
         });
         let clocks: Vec<HostClock> = clocks.collect();
-        let history = History::new(&setup);
+        let mut history = History::new(&setup);
+        history.verify_shortcuts();
         let mut story = Story {
             setup,
             disks: vec![disk],

@@ -2,12 +2,12 @@
 //! used, shutdowns of the daemon, and processes that are stopped or leave a child behind.
 
 use super::{A, Illegal, Limits, P, Story, two_hosts};
-use crate::event::Event;
-use crate::instant::Instant;
-use crate::setup::WdmdProfile;
 use lease_core::Refusal;
 use lease_core::api::{Answer, Signal};
 use lease_core::profile::Profile;
+use model::event::Event;
+use model::instant::Instant;
+use model::setup::WdmdProfile;
 
 const KILLPATH: &str = "A.1 killpath 2f62696e2f65636f 706175736573 pid";
 
@@ -30,7 +30,7 @@ impl Story {
     }
 }
 
-fn the_past() -> crate::setup::Setup {
+fn the_past() -> model::setup::Setup {
     let mut setup = two_hosts();
     for host in &mut setup.hosts {
         (host.config.profile, host.wdmd) = (Profile::SANLOCK_3_8_5, WdmdProfile::SANLOCK_3_8_5);

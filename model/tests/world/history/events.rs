@@ -1,11 +1,11 @@
 //! I-EVT: sequences of events that violate it, and similar ones that do not.
 
 use super::{A, B, LsId, P, Property, Request, Story, THREAD, breaks, holds, name};
-use crate::event::Event;
 use lease_core::Refusal;
 use lease_core::api::{Answer, EngineEvent, EventTerms, Killpath, ReceivedEvent, Restricted, Task};
 use lease_core::format::{Bitmap, DeltaLease, HostEvent, RequestRecord};
 use lease_core::numbers::{Generation, HostId, Lver};
+use model::event::Event;
 
 const EVENT: HostEvent = HostEvent { generation: 1, event: 7, data: 70 };
 
