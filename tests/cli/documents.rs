@@ -1,6 +1,6 @@
 //! The generated parts of the manual are those that the program generates now, and the references are complete.
 
-use crate::support::{folder, leaselab, leaselab_in, read, root, stdout};
+use crate::support::{folder, is_deep, leaselab, leaselab_in, read, root, stdout};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -36,7 +36,8 @@ fn the_generated_parts_are_up_to_date() {
     let renews = cfg!(feature = "mutants") && std::env::var_os("UPDATE_EXPECT").is_some();
     for (name, parts) in GENERATED {
         let file = root().join("docs").join(name);
-        for part in parts {
+        // The table of VMs runs 100 seeds for each of its cells.
+        for part in parts.iter().filter(|part| **part != "vms" || renews || is_deep()) {
             let (page, generated) = (read(&file), stdout(&leaselab(&["list", "--markdown", part])));
             let [before, kept, after] = split_at_part(&page, part).unwrap_or_else(|| panic!("{name} lacks {part}"));
             if renews {

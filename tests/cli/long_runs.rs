@@ -2,7 +2,7 @@
 
 #![cfg(target_os = "linux")]
 
-use crate::support::{LEASELAB, command, folder, unwrapped};
+use crate::support::{LEASELAB, command, depth, folder, unwrapped};
 use std::path::Path;
 use std::process::{Child, Command, Output};
 
@@ -79,7 +79,7 @@ fn within(kib: u32, arguments: &[&str]) -> Output {
 #[test]
 fn a_long_run_needs_as_little_memory_as_a_short_one() {
     let folder = folder("little-memory");
-    let file = storm(&folder, 3, 40_000);
+    let file = storm(&folder, 3, depth(4_000, 40_000));
     let path = |name: &str| folder.join(name).to_str().expect("UTF-8").to_owned();
     let (trace, page, shown) = (path("storm.trace"), path("storm.html"), path("shown.html"));
     for arguments in [
@@ -93,7 +93,12 @@ fn a_long_run_needs_as_little_memory_as_a_short_one() {
         assert_eq!(output.status.code(), Some(0), "{arguments:?}: {}{}", text(&output.stdout), text(&output.stderr));
     }
     let size = |file: &str| std::fs::metadata(file).expect("it was written").len();
-    assert!(size(&trace) > 20_000_000 && size(&page) < 5_000_000, "{} and {} bytes", size(&trace), size(&page));
+    assert!(
+        size(&trace) > depth(2_000_000, 20_000_000) && size(&page) < 5_000_000,
+        "{} and {} bytes",
+        size(&trace),
+        size(&page)
+    );
     // Only the command that shows the run again differs.
     let read = |file: &str| {
         let text = std::fs::read_to_string(file).expect("it was written");

@@ -1,7 +1,7 @@
 //! Tests that `simulate` and `gate` give one answer about a user's scenario: the terminal, the trace, the page and the
 //! suggested commands tell of the same run, and that run is the worst one.
 
-use crate::support::{LEASELAB, folder, json, leaselab_in, output, printed, read, stdout, unwrapped};
+use crate::support::{LEASELAB, depth, folder, is_deep, json, leaselab_in, output, printed, read, stdout, unwrapped};
 use scenarios::{Claim, RandomStream, Trace};
 use std::path::Path;
 
@@ -88,7 +88,8 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
         let folder = folder(&format!("one-answer-{index}"));
         let scenario = generated(index);
         let mut tried = std::collections::BTreeSet::new();
-        for combination in 0..32 {
+        // The quick tests share the combinations out among the scenarios.
+        for combination in (0..32).filter(|it| is_deep() || (it + it / 4 + it / 16) % 4 == index) {
             let [seed, profile, property, trace, page] = [0, 1, 2, 3, 4].map(|bit| combination >> bit & 1 == 1);
             let _ = ["run.trace", "run.html"].map(|file| std::fs::remove_file(folder.join(file)));
             write(&folder, "my file.toml", &scenario);
@@ -155,7 +156,11 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
             }
         }
     }
-    assert!(with_violation >= 30 && without >= 30 && suggestions >= 30, "{with_violation} {without} {suggestions}");
+    let least = depth(5, 30);
+    assert!(
+        with_violation >= least && without >= least && suggestions >= least,
+        "{with_violation} {without} {suggestions}"
+    );
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Tests `explain` with what operators of sanlock, LVM and oVirt have in hand. All inputs are model-written, in the
 //! formats of these programs.
 
-use crate::support::{leaselab, leaselab_reading, read, root, stdout, unwrapped};
+use crate::support::{depth, leaselab, leaselab_reading, read, root, stdout, unwrapped};
 use explain::table::{Severity, entries};
 use explain::{Answer, Explainer};
 use inputs::Source;
@@ -274,7 +274,7 @@ fn the_path_of_a_locked_image_is_no_unknown_ending() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1_000))]
+    #![proptest_config(ProptestConfig::with_cases(depth(100, 1_000)))]
 
     #[test]
     fn unknown_codes_and_endings_give_no_all_clear_and_no_advice_to_write(

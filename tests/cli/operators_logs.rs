@@ -1,7 +1,7 @@
 //! Tests that `tune` and `scenario import` tell the story that a log tells. The texts in this file are model-written.
 //! `tests/data/operators/logs/README.md` says where the files come from.
 
-use crate::support::{assert_misuse, folder, leaselab_in, leaselab_reading, printed, root, stdout, unwrapped};
+use crate::support::{assert_misuse, depth, folder, leaselab_in, leaselab_reading, printed, root, stdout, unwrapped};
 use inputs::{Source, collect};
 use proptest::prelude::*;
 use std::process::Output;
@@ -262,7 +262,7 @@ fn logs() -> Vec<String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(600))]
+    #![proptest_config(ProptestConfig::with_cases(depth(100, 600)))]
 
     #[test]
     fn unknown_words_change_nothing_or_are_named(

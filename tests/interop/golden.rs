@@ -1,7 +1,7 @@
 //! Compares this program with images of the real sanlock 3.8.5 (`tests/data/README.md`), and with the real tool if that
 //! is installed.
 
-use crate::support::{SANLOCK, folder, output, root, sanlock_is_installed, stdout};
+use crate::support::{SANLOCK, folder, output, root, sample, sanlock_is_installed, stdout};
 use images::index::{Index, operate};
 use images::{Fresh, Make, Show, Target, make, show, show_file};
 use lease_core::api::IndexOperation;
@@ -271,7 +271,7 @@ fn make_writes_what_sanlock_writes() {
         return;
     }
     let folder = folder("make");
-    for geometry in Geometry::ALL {
+    for geometry in sample(Geometry::ALL, 5) {
         let (sector, align) = (geometry.sector(), geometry.align());
         let sizes = format!("-Z {sector} -A {}M", align >> 20);
         let at = |area: u64| area * align;

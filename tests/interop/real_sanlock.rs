@@ -9,7 +9,7 @@ mod reworded;
 mod sandbox;
 mod tools;
 
-use crate::support::{LEASELAB, SANLOCK, folder, json, output, read, root, sanlock_is_installed};
+use crate::support::{LEASELAB, SANLOCK, depth, folder, json, output, read, root, sample, sanlock_is_installed};
 use scenarios::conversations::{Subject, answers, broken_timelines_with};
 use scenarios::{Case, ProfileName, Scenario, run_case};
 use std::path::Path;
@@ -101,7 +101,9 @@ fn the_findings_of_the_readme_are_confirmed_as_it_says() {
         names.push(name);
     }
     if sanlock_is_installed() {
-        says(root, &format!("confirm --property I-EX {}", names.join(" ")), 0, "6 confirmed");
+        assert_eq!(names.len(), 6);
+        let names = Vec::from_iter(sample(names, 4));
+        says(root, &format!("confirm --property I-EX {}", names.join(" ")), 0, &format!("{} confirmed", names.len()));
     }
 }
 
@@ -118,7 +120,9 @@ fn each_expected_violation_was_put_to_the_real_daemon() {
 #[test]
 fn engine_and_daemon_agree_in_a_sample() {
     if sanlock_is_installed() {
-        says(&folder("real-compare"), "compare --seeds 10000..10100", 0, "agree in 100 conversations");
+        let count = depth(20, 100);
+        let compare = format!("compare --seeds 10000..{}", 10_000 + count);
+        says(&folder("real-compare"), &compare, 0, &format!("agree in {count} conversations"));
     }
 }
 

@@ -8,6 +8,7 @@
 //! Zero has a special meaning and is not shifted. A number that grows from zero gets the same value in both worlds. So
 //! a shift begins only after every lease was acquired once and every host id joined once.
 
+use crate::support::depth;
 use lease_core::api::DiskId;
 use lease_core::format::{DeltaLease, HostBlock, Leader};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal, Numbers, Second, Span, Stamp, Time};
@@ -206,7 +207,7 @@ fn check(scenario: &str, profile: ProfileName, seed: u64, shift: Shift) -> u64 {
 
 fn check_all(shift: impl Fn(u64) -> Shift) {
     let mut compared = 0;
-    for seed in 0..12 {
+    for seed in 0..depth(3, 12) {
         for (scenario, profile) in [
             ("swarm", ProfileName::Hardened),
             ("swarm", ProfileName::Sanlock385),
@@ -217,7 +218,7 @@ fn check_all(shift: impl Fn(u64) -> Shift) {
             compared += check(scenario, profile, seed, shift(seed));
         }
     }
-    assert!(compared > 1_000, "only {compared} comparisons were made");
+    assert!(compared > depth(250, 1_000), "only {compared} comparisons were made");
 }
 
 #[test]

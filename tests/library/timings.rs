@@ -6,6 +6,7 @@
 //! simulated minimum and maximum. These two are no further apart than the phases of two hosts can explain. The formula
 //! of the specification is between them, too.
 
+use crate::support::depth;
 use lease_core::Refusal;
 use lease_core::api::{Answer, HostState, Request};
 use lease_core::numbers::HostId;
@@ -14,7 +15,6 @@ use model::{Action, Event, Instant, Sink};
 use scenarios::{Case, ProfileName, Scenario, run_case};
 use std::fmt::Write;
 
-const SEEDS: u64 = 1_000;
 const A: Host = Host(0);
 const B: Host = Host(1);
 
@@ -213,8 +213,8 @@ fn success(joins: &[(f64, Result<(), Refusal>)], index: usize) -> Option<f64> {
 #[test]
 fn times_agree_with_the_real_daemon() {
     let mut table = String::from("cell                                      N   simulated s        measured s\n");
-    let mut wrong = Vec::new();
-    for io_timeout in [1, 2, 10] {
+    let (seeds, mut wrong) = (1_000, Vec::new());
+    for io_timeout in depth(&[2][..], &[1, 2, 10]).iter().copied() {
         let mut stories: Vec<(String, Vec<Seen>)> = Vec::new();
         for cell in CELLS {
             let text = (cell.story)(io_timeout);
@@ -226,8 +226,8 @@ fn times_agree_with_the_real_daemon() {
                     seen
                 };
                 let runs = std::thread::scope(|scope| {
-                    let others = scope.spawn(|| (SEEDS / 2..SEEDS).map(run).collect::<Vec<_>>());
-                    let mut runs = (0..SEEDS / 2).map(run).collect::<Vec<_>>();
+                    let others = scope.spawn(|| (seeds / 2..seeds).map(run).collect::<Vec<_>>());
+                    let mut runs = (0..seeds / 2).map(run).collect::<Vec<_>>();
                     runs.extend(others.join().expect("it ran"));
                     runs
                 });
@@ -237,7 +237,7 @@ fn times_agree_with_the_real_daemon() {
             let mut times: Vec<f64> = runs.iter().filter_map(cell.read).collect();
             times.sort_by(f64::total_cmp);
             assert!(
-                times.len() as u64 >= SEEDS * 9 / 10,
+                times.len() as u64 >= seeds * 9 / 10,
                 "{}, N = {io_timeout}: only {} runs show it",
                 cell.name,
                 times.len()

@@ -2,7 +2,7 @@
 //! each.
 
 use super::calls::{Stored, breaks, call, is_possible, table};
-use crate::support::folder;
+use crate::support::{folder, sample};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the default that a help text states for a flag.
@@ -24,6 +24,7 @@ fn every_call_still_works() {
     // Several flags share one call if that is slow.
     let mut calls = BTreeSet::new();
     rows.retain(|row| calls.insert(row[5..].to_vec()));
+    let rows = Vec::from_iter(sample(rows, 4));
     let broken = breaks(&rows, |index, row| {
         let [verb, flag, _, _, _, expected, words] = &row[..] else { panic!("expected seven columns, found {row:?}") };
         if !is_possible(words) {

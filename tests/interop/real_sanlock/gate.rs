@@ -1,7 +1,7 @@
 //! Daemons with a deliberate mistake.
 
 use super::says;
-use crate::support::{SANLOCK, folder, json, read, sanlock_is_installed};
+use crate::support::{SANLOCK, depth, folder, json, read, sample, sanlock_is_installed};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
@@ -20,11 +20,12 @@ fn the_gate_catches_each_mistake_and_passes_the_daemon_without_one() {
         return;
     }
     let here = &folder("real-gate");
-    let gate = |program: &str| format!("gate power-loss one-host-id-in-one-second --sanlock ./{program}");
+    let scenarios = depth("power-loss", "power-loss one-host-id-in-one-second");
+    let gate = |program: &str| format!("gate {scenarios} --sanlock ./{program}");
     with_mistake(here, "none");
     says(here, &gate("none"), 0, "GREEN");
     says(here, &gate("none --no-checks"), 1, "the self-test failed");
-    for (mistake, property) in [("write", "I-AGREE"), ("wait", "I-HOSTID"), ("answer", "I-EX")] {
+    for (mistake, property) in sample([("answer", "I-EX"), ("write", "I-AGREE"), ("wait", "I-HOSTID")], 3) {
         with_mistake(here, mistake);
         says(here, &gate(&format!("{mistake} --report pages --json gate.json")), 1, "RED");
         let results = json(&here.join("gate.json"));

@@ -1,7 +1,7 @@
 //! Shared LVM on the real sanlock and wdmd: the split brains of the guide, and the procedures that it calls safe.
 
 use super::says;
-use crate::support::{SANLOCK, folder, sanlock_5, sanlock_is_installed};
+use crate::support::{SANLOCK, folder, sample, sanlock_5, sanlock_is_installed};
 
 /// The safe procedures with classic leases.
 const SAFE: &str = "lvm-storage-lost lvm-storage-lost-kill-command lvm-storage-lost-deactivated lvm-reset-by-a-reboot \
@@ -15,8 +15,10 @@ fn classic_leases_have_the_split_brains_and_the_safe_procedures_of_the_guide() {
     let here = &folder("lvm");
     let splits = "lvm-reset-of-the-services lvm-sanlock-restarted lvm-daemon-killed-in-a-request \
         lvm-storage-lost-dropped lvm-storage-lost-no-watchdog";
-    says(here, &format!("confirm --property I-LV {splits}"), 0, "5 confirmed");
-    says(here, &format!("simulate {SAFE} --seeds 0..1 --sanlock {SANLOCK}"), 0, "7 of 7 verdicts as expected");
+    let [splits, safe] = [splits, SAFE].map(|names| Vec::from_iter(sample(names.split_whitespace(), 4)));
+    says(here, &format!("confirm --property I-LV {}", splits.join(" ")), 0, &format!("{} confirmed", splits.len()));
+    let expected = format!("{0} of {0} verdicts as expected", safe.len());
+    says(here, &format!("simulate {} --seeds 0..1 --sanlock {SANLOCK}", safe.join(" ")), 0, &expected);
     // With 3.8.5, an adoption also shows the harmless weak point `orphan_only`.
     let adopted = "simulate lvm-daemon-restart-adopted --seed 35";
     says(here, &format!("{adopted} --sanlock {SANLOCK}"), 0, "I-ANS is violated");

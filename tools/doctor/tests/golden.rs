@@ -1,5 +1,6 @@
 //! Tests the doctor with images that the real sanlock has written, with damaged images, and with contradictory disks.
 
+use crate::depth::depth;
 use doctor::{Disk, Finding, Weight, examine, findings, words};
 use lease_core::format::{DeltaLease, Geometry, HostBlock, Leader, Name, init};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal, Stamp};
@@ -116,7 +117,7 @@ fn no_damage_to_a_record_in_use_goes_unnamed() {
     let images = golden().into_iter().map(|(name, bytes, _)| (name, look(&bytes), bytes)).collect::<Vec<_>>();
     let images = images.iter().filter(|(_, disk, _)| !records_in_use(disk).is_empty()).collect::<Vec<_>>();
     let mut dice = RandomStream::new(17, "damage");
-    for round in 0..1_000 {
+    for round in 0..depth(100, 1_000) {
         let (name, healthy, bytes) = images[dice.below(images.len() as u64) as usize];
         let places = records_in_use(healthy);
         let (offset, length) = places[dice.below(places.len() as u64) as usize];
@@ -128,7 +129,7 @@ fn no_damage_to_a_record_in_use_goes_unnamed() {
         assert!(named, "round {round}: {name}, byte {at} ({} in its record): {found:?}", at as u64 - offset);
     }
     // The doctor must read a disk to its end, even if many records are damaged.
-    for _ in 0..200 {
+    for _ in 0..depth(20, 200) {
         let (_, _, bytes) = images[dice.below(images.len() as u64) as usize];
         let mut bytes = bytes.clone();
         for _ in 0..dice.within(Range::new(1, 40)) {

@@ -1,6 +1,7 @@
 //! The incident in `tests/data/samples` was recorded with real daemons. The imported scenario must repeat what they
 //! did.
 
+use crate::depth::depth;
 use import::{File, Imported, StatedOutage, import};
 use lease_core::api::{EngineEvent, LsId, Request, Signal};
 use lease_core::format::Name;
@@ -258,7 +259,7 @@ fn damage_is_refused_in_one_line_and_never_a_panic() {
     let (mut refused, mut imported) = (0, 0);
     let files = ["incident", "log", "virsh"].into_iter().flat_map(files_in).collect::<Vec<_>>();
     for file in &files {
-        for _ in 0..200 {
+        for _ in 0..depth(20, 200) {
             let mut bytes = file.text.clone().into_bytes();
             for _ in 0..dice.below(4) {
                 let at = dice.below(bytes.len() as u64) as usize;
@@ -291,7 +292,7 @@ fn damage_is_refused_in_one_line_and_never_a_panic() {
             }
         }
     }
-    assert!(refused > 500 && imported > 500, "{refused} refused, {imported} imported");
+    assert!(refused.min(imported) > depth(50, 500), "{refused} refused, {imported} imported");
 }
 
 #[test]
