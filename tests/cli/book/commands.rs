@@ -2,11 +2,14 @@
 
 use super::{Page, leaselab, scratch};
 use crate::documents::split_at_part;
-use crate::support::{SANLOCK, output, root, unwrapped};
+use crate::support::{SANLOCK, is_deep, output, root, unwrapped};
 use std::path::{Path, PathBuf};
 
 /// The page that runs the whole gate.
 pub(crate) const SLOW_PAGE: &str = "docs/guides/gate-in-ci.md";
+
+/// The pages that the quick tests follow. The deep ones follow all.
+const QUICK_PAGES: [&str; 3] = ["README.md", "docs/start/install.md", "docs/concepts/how-it-works.md"];
 
 /// The beginnings of commands that are not run, with the reason. Their options are still checked.
 const EXCEPTIONS: [(&str, &str); 11] = [
@@ -87,14 +90,14 @@ fn is_complete(arguments: &str) -> bool {
     arguments.trim_start_matches("scenario ").contains(' ') && !arguments.split([' ', '/', '.']).any(is_placeholder)
 }
 
-/// Runs each `$ leaselab` line. The output must have the lines below it, in their order. A `$ sed` line is run, too,
-/// because it makes a file for later commands.
+/// Runs each `$ leaselab` or `$ cargo run --` line. The output must have the lines below it, in their order. A `$ sed`
+/// line is run, too, because it makes a file for later commands.
 fn follow_console(folder: &Path, block: &str) {
     for entry in block.split("\n$ ") {
         if entry.starts_with("sed ") {
             assert!(output("sh", folder, &["-c", entry]).status.success(), "{entry}");
         }
-        let Some(entry) = entry.strip_prefix("leaselab ") else { continue };
+        let Some(entry) = entry.strip_prefix("leaselab ").or(entry.strip_prefix("cargo run -- ")) else { continue };
         let (arguments, quoted) = entry.split_once('\n').unwrap_or((entry, ""));
         if is_exception(arguments) {
             check_options(arguments);
@@ -177,7 +180,9 @@ pub(crate) fn follow(page: &Page) {
 
 #[test]
 fn the_commands_of_the_book_work() {
-    Page::all().iter().filter(|page| page.name != SLOW_PAGE).for_each(follow);
+    let is_followed =
+        |page: &&Page| if is_deep() { page.name != SLOW_PAGE } else { QUICK_PAGES.contains(&&*page.name) };
+    Page::all().iter().filter(is_followed).for_each(follow);
 }
 
 #[test]
