@@ -98,7 +98,7 @@ pub(crate) fn engine_of(run: &Trace) -> String {
 /// for other runs.
 pub(crate) fn advice(case: &Case<'_>, account: &Account) -> String {
     let paragraph = |advice: Advice| {
-        let command = advice.command().map(|command| format!("See it work: {command}\n"));
+        let command = advice.command().map(|command| format!("Simulate it: {command}\n"));
         format!("{}. {}\n{}\n", advice.title, advice.text, command.unwrap_or_default())
     };
     reports::account::advice(case, account).into_iter().map(paragraph).collect()

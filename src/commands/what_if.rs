@@ -179,7 +179,8 @@ fn stays_blocked(variant: &Scenario) -> bool {
 }
 
 /// Returns the paragraphs about the kinds of lease in the `variants`. Empty unless a choice names a kind, or the leases
-/// are those of sanlock 5. If hosts fence each other, the first paragraph says what that needs.
+/// are those of sanlock 5. If hosts fence each other, or a choice is about adoption, the first paragraph says what that
+/// needs.
 fn kinds_of_lease(choices: &[&Settings], variants: &[Scenario]) -> Vec<String> {
     let formats = variants.iter().flat_map(|variant| &variant.lockspaces).map(|it| it.format).collect::<Vec<_>>();
     let names_kind = choices.iter().any(|choice| choice.value("leases").or(choice.value("timeout")).is_some());
@@ -188,7 +189,9 @@ fn kinds_of_lease(choices: &[&Settings], variants: &[Scenario]) -> Vec<String> {
     let fences = variants.iter().flat_map(|variant| &variant.lvm.groups).any(|group| group.persist);
     let has_other_news = !fences || variants.iter().any(stays_blocked) || formats.iter().any(|format| format.is_caw());
     let of_kinds = ((names_kind || has_new_kind) && has_other_news).then(|| explain::weak_points::of_kinds(&formats));
-    fences.then(|| tune::lvm::FENCING_NEEDS.to_owned()).into_iter().chain(of_kinds.unwrap_or_default()).collect()
+    let adopts = choices.iter().any(|choice| choice.value("adopt").is_some());
+    let needs = fences.then_some(tune::lvm::FENCING_NEEDS).or(adopts.then_some(explain::lvm::ADOPTION));
+    needs.map(str::to_owned).into_iter().chain(of_kinds.unwrap_or_default()).collect()
 }
 
 /// Returns the table for a terminal. Each setting of a choice has a line of its own, which keeps the columns narrow.

@@ -11,7 +11,7 @@ use crate::support::{LEASELAB, folder, output, root};
 use std::path::{Path, PathBuf};
 
 /// All files below a folder whose names end like this, except what is built there.
-fn files(folder: &Path, extension: &str, found: &mut Vec<PathBuf>) {
+pub(crate) fn files(folder: &Path, extension: &str, found: &mut Vec<PathBuf>) {
     for entry in std::fs::read_dir(folder).expect("it is there") {
         let path = entry.expect("it can be listed").path();
         if path.is_dir() && !path.ends_with("target") && !path.ends_with(".git") {

@@ -58,11 +58,12 @@ fn each_page_names_group_volume_and_host_and_no_other_user_of_sanlock() {
 
 #[test]
 fn an_account_has_the_cause_the_writes_and_what_helps() {
-    let cases: [(&str, &[&str]); 8] = [
+    let cases: [(&str, &[&str]); 9] = [
+        ("lvm-daemon-killed-in-a-request", &["lvmlockd was killed", "The real lvmlockd differs"]),
         ("lvm-sanlock-restarted", &["started group vg0 again while", "until the watchdog reset host A", "Restart the"]),
         ("lvm-storage-lost-dropped", &["--drop vg0 gave up the locks of host A", "Drop the locks only"]),
         ("lvm-storage-lost-no-watchdog", &["Worse followed (I-LV)", "A write of host A reached", "with a watchdog"]),
-        ("lvm-fenced-wrong-generation", &["tried to fence host A, and removed nothing", "adopt its locks"]),
+        ("lvm-fenced-wrong-generation", &["tried to fence host A, and removed nothing", "Reboot a host whose"]),
         ("lvm-daemon-restart", &["vg0/db was out of use for at least", "as an orphan", "adopt its locks"]),
         ("lvm-global-lock-lost", &["The global lock was lost with group vg0", "Enable the global lock"]),
         ("lvm-storage-lost", &["Host B activated volume vg0/db 2 min", "watchdog reset host A", "Set a kill command"]),

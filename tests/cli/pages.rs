@@ -115,7 +115,7 @@ fn each_property_of_lvm_has_its_headline_and_advice() {
             run(&folder, &format!("simulate {scenario} --seed 0 --property {id} --report page.html"));
         assert!(terminal.replace('\n', " ").starts_with(headline) && page.contains(headline), "{terminal}");
         assert!(terminal.contains("\n  3. ") && !terminal.contains("\n  9. "), "{terminal}");
-        assert!(terminal.contains("See it work:") && page.contains(&format!("The property is {id}:")), "{page}");
+        assert!(terminal.contains("Simulate it:") && page.contains(&format!("The property is {id}:")), "{page}");
     }
 }
 

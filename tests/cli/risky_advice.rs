@@ -18,7 +18,7 @@ use std::path::Path;
 const WRITES: &str = "direct init|client init|init_host|set_host|--gl-disable|--gl-enable|--lockopt repair|\
     rebuild-xleases|format-xleases|create it again|created again|write it anew|take the lease away|clear the|wipefs|dd if";
 /// The words of advice that stops a service, a machine or a host.
-const STOPS: &str = "shut down|shut it|shut its|restart|reboot it|reboot the|reset the|deactivate|--drop|--lockstop|\
+const STOPS: &str = "shut down|shut it|shut its|restart|reboot it|reboot the|reset the|deactivate|dmsetup remove|--drop|--lockstop|\
     --lock-stop|systemctl stop|stop it|stop the|stop what|stop all|end the|end what|into maintenance|in maintenance|\
     release it by hand|switch it off|fence it";
 /// Words that have one of these, and advise nothing of the kind.
@@ -550,4 +550,52 @@ fn doctor_and_tune_give_risky_advice_only_with_its_evidence() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n\n"));
+}
+
+/// Returns the texts of the program, the paragraphs and table rows of the manual, and the catalogue's files.
+fn all_texts() -> Vec<String> {
+    let mut texts = Vec::new();
+    for path in
+        ["src", "reports/src", "reports/page/src", "host-data/explain/src", "tools/doctor/src", "tools/tune/src"]
+    {
+        literals(&root().join(path), &mut texts);
+    }
+    texts.extend(entries().map(|entry| entry.advice.to_owned()));
+    texts.extend(scenarios::catalogue().iter().map(|scenario| unwrapped(&scenario.text.replace("\n#", " "))));
+    let mut pages = vec![root().join("README.md")];
+    crate::book::files(&root().join("docs"), "md", &mut pages);
+    for page in pages.iter().map(|page| read(page)) {
+        texts.extend(page.split("\n\n").flat_map(|paragraph| paragraph.split("\n|")).map(unwrapped));
+    }
+    texts
+}
+
+#[test]
+fn adoption_is_named_only_with_the_releases_in_which_it_hangs() {
+    let mut texts = all_texts();
+    texts.retain(|text| text.contains("--adopt 1"));
+    assert!(texts.len() > 5, "{texts:#?}");
+    texts.retain(|text| !text.contains("2.03.25 to 2.03.40"));
+    assert!(texts.is_empty(), "{texts:#?}");
+}
+
+/// LVM's commands must read the group's metadata, so they fail without its disk.
+#[test]
+fn lost_storage_is_never_left_to_the_commands_of_lvm() {
+    let mut texts = all_texts();
+    let deactivates = |text: &str| has(text, "vgchange -an|lvchange -an|vgchange --activate n|deactivate");
+    texts.retain(|text| text.contains("--drop") && deactivates(text) && !text.contains("dmsetup remove"));
+    assert!(texts.is_empty(), "{texts:#?}");
+    for command in ["explain EVGKILLED", "simulate lvm-storage-lost-dropped"] {
+        let text = unwrapped(&printed(&leaselab_in(&folder("lost-storage"), command)));
+        let (_, after) = text.split_once("dmsetup remove").expect(&text);
+        assert!(after.contains("lvmlockctl --drop") && !text.contains("change -an"), "{text}");
+    }
+}
+
+#[test]
+fn a_finding_that_real_hosts_refute_says_so() {
+    let text = unwrapped(&printed(&leaselab_in(&folder("refuted"), "simulate lvm-daemon-killed-in-a-request")));
+    let (_, after) = text.split_once("5.1.1 confirmed.").expect(&text);
+    assert!(after.contains("only for a client that asks on a second connection"), "{text}");
 }

@@ -235,7 +235,8 @@ fn tune_recommends_from_an_assumption() {
             lockspace on all hosts first. oVirt: put the storage domain into maintenance.
             LVM and Incus: stop all that uses the volume group, then run vgchange -an and
             vgchange --lockstop on every host. Only if both succeed everywhere, restart
-            lvmlockd with the option, and run vgchange --lockstart.
+            lvmlockd with the option, and run vgchange --lockstart (tried on real hosts with
+            LVM 2.03.31).
 
             io_timeout  survives  lost per year      takeover  no_path_retry
                    5 s      28 s           0.87  101 to 110 s   13
@@ -290,7 +291,8 @@ fn tune_recommends_from_logs() {
             lockspace on all hosts first. oVirt: put the storage domain into maintenance.
             LVM and Incus: stop all that uses the volume group, then run vgchange -an and
             vgchange --lockstop on every host. Only if both succeed everywhere, restart
-            lvmlockd with the option, and run vgchange --lockstart.
+            lvmlockd with the option, and run vgchange --lockstart (tried on real hosts with
+            LVM 2.03.31).
 
             io_timeout  survives  of 2 seen      takeover  no_path_retry
                    5 s      28 s          0  101 to 110 s   13

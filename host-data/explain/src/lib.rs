@@ -16,6 +16,8 @@
 mod ending;
 mod explainer;
 mod line;
+#[doc(hidden)]
+pub mod lvm;
 mod nearest;
 mod pattern;
 mod question;

@@ -101,7 +101,7 @@ impl Remedies {
     pub fn of_lvm(head: &Trace, account: &Account) -> Vec<Remedy> {
         let advice = advice(&head.case(), account).into_iter();
         let remedy = |advice: Advice| {
-            let command = advice.command().map(|command| format!(" To see it work: {command}"));
+            let command = advice.command().map(|command| format!(" To simulate it: {command}"));
             Remedy { title: advice.title.to_owned(), text: advice.text + &command.unwrap_or_default(), proof: None }
         };
         advice.map(remedy).collect()

@@ -12,6 +12,7 @@ use crate::screen::Screen;
 use lease_core::printable::shown;
 use model::external::External;
 use reports::account::rule;
+use reports::confirmed;
 use reports::scope::Skipped;
 use reports::table::columns;
 use scenarios::{Claim, Conclusion, Confirmation, Row, SideBySide};
@@ -26,6 +27,7 @@ pub(super) fn print(findings: &[Finding], real: &External, detail: Detail, scree
     let name = sanlock::title(real);
     if let [finding @ Finding { result: Ok((confirmation, sides)), .. }] = findings {
         screen.prose(&format!("{}.\n{}.\n", headline(finding, &name), capitalised(&evidence(finding))))?;
+        print_limits(findings, screen)?;
         return print_sides(confirmation, sides, detail, screen);
     }
     if let [Finding { word, result: Err(why), .. }] = findings {
@@ -50,7 +52,16 @@ pub(super) fn print(findings: &[Finding], real: &External, detail: Detail, scree
             if finding.result.is_ok() { finding.conclusion().words() } else { "cannot run it" },
             evidence(finding)
         ))
-    })
+    })?;
+    print_limits(findings, screen)
+}
+
+/// Prints what the runs leave open about shared LVM.
+fn print_limits(findings: &[Finding], screen: &mut Screen) -> Result<(), Misuse> {
+    let tried = findings.iter().filter(|finding| finding.result.is_ok());
+    // The longest text includes the others.
+    let limits = tried.filter_map(|finding| confirmed::limits(&finding.original.scenario)).max_by_key(String::len);
+    limits.map_or(Ok(()), |limits| screen.prose(&format!("{limits}\n")))
 }
 
 /// Returns a text with its first letter in upper case. The text must begin with an ASCII character.

@@ -20,11 +20,15 @@ const FENCING: &str = "persist";
 const FENCING_ALONE: &str = "persist,notimeout,nowatchdog";
 
 /// What fencing needs to be safe.
-pub const FENCING_NEEDS: &str = "Fencing needs sanlock 4.2 or newer and an lvm2 with --setlockargs on all hosts, an array \
-    that keeps its persistent reservations over a power loss (lvm-fenced-keys-forgotten), and lvmlockd --adopt 1 \
-    (lvm-fenced-wrong-generation). With notimeout,nowatchdog, shared activations, as in a live migration, are not safe in \
-    sanlock 5.1.1 (lvm-sharer-not-fenced), and a fenced host keeps its volumes active without being able to write. The \
-    runs have none of these faults; the names in brackets are scenarios that do.";
+pub const FENCING_NEEDS: &str = "Fencing was read from LVM's source, and not tried on real hosts. It needs sanlock 4.2 and \
+    LVM 2.03.37 or newer on all hosts (nowatchdog: 2.03.42), --setpersist y, reservation_key file in multipath.conf, and an \
+    array that keeps its persistent reservations over a power loss (lvm-fenced-keys-forgotten). Set it while the group is \
+    stopped on all other hosts. A new or fenced host registers its key with --persist start. After a crash of lvmlockd, only \
+    a reboot helps: a plain start of the group defeats fencing (lvm-fenced-wrong-generation), and after an adoption LVM \
+    refuses all activations and changes on that host, which the simulation does not show. --adopt 1 also hangs in LVM \
+    2.03.25 to 2.03.40. With notimeout,nowatchdog, shared activations, as in a live migration, are not safe in sanlock 5.1.1 \
+    (lvm-sharer-not-fenced), and a fenced host keeps its volumes active without being able to write. The runs have none of \
+    these faults; the names in brackets are scenarios that do.";
 
 /// What the runs have shown for one choice.
 #[derive(Clone, PartialEq, Debug, Serialize)]

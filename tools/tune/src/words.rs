@@ -234,12 +234,13 @@ pub(crate) fn how_to_change(answer: &Answer) -> &'static str {
     if answer.is_for_lvm {
         return "While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all hosts first: stop \
                 all that uses the volume group, then run vgchange -an and vgchange --lockstop on every host. Only if both \
-                succeed everywhere, restart lvmlockd with the option, and run vgchange --lockstart.";
+                succeed everywhere, restart lvmlockd with the option, and run vgchange --lockstart (tried on real hosts \
+                with LVM 2.03.31).";
     }
     "While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all hosts first. oVirt: put the \
      storage domain into maintenance. LVM and Incus: stop all that uses the volume group, then run vgchange -an and \
      vgchange --lockstop on every host. Only if both succeed everywhere, restart lvmlockd with the option, and run vgchange \
-     --lockstart."
+     --lockstart (tried on real hosts with LVM 2.03.31)."
 }
 
 /// Whether the recommendation changes the io_timeout of a host.

@@ -4,6 +4,7 @@
 use super::Source::Sanlock;
 use super::codes::DECLARE_DEAD;
 use super::{Condition, Entry, NO_EXPIRY, See};
+use crate::lvm::removal;
 
 /// Creates the table's entry of a message of sanlock. `patterns` recognise it, and `means` explains it. It counts as
 /// harmless unless `problem` or `loss` marks it.
@@ -80,7 +81,11 @@ pub(super) static DAEMON: &[Entry] = &[
     .with_links(&[See::Tune]),
     log(
         "renewal-read-error",
-        &["delta_renew read rv {code#} offset {offset#} {path}", "delta_renew read rv {code#}", "delta_caw_renew read rv {code#} | offset {offset#} {path}"],
+        &[
+            "delta_renew read rv {code#} offset {offset#} {path}",
+            "delta_renew read rv {code#}",
+            "delta_caw_renew read rv {code#} | offset {offset#} {path}",
+        ],
         "The host could not read its lease in {space}: {code}.",
     )
     .problem()
@@ -112,7 +117,11 @@ pub(super) static DAEMON: &[Entry] = &[
     .with_links(&[See::Disk, See::Import]),
     log(
         "renewal-slow",
-        &["renewed {last#} delta_length {took#} too long", "delta_renew long write time {took#} sec", "delta_caw_renew long write time {took#} sec"],
+        &[
+            "renewed {last#} delta_length {took#} too long",
+            "delta_renew long write time {took#} sec",
+            "delta_caw_renew long write time {took#} sec",
+        ],
         "Renewing the lease in {space} took {took} s.",
     )
     .problem()
@@ -208,7 +217,7 @@ pub(super) static DAEMON: &[Entry] = &[
     )
     .loss()
     .next("If the process still uses a lease {8N+G} after the host's last renewal, it gets SIGKILL.")
-    .drastic("Let it end. For a volume group of LVM, deactivate its volumes; when none is in use, run `lvmlockctl --drop VG`.")
+    .drastic(concat!("Let it end. For a volume group of LVM, ", removal!(), " run `lvmlockctl --drop VG`."))
     .with_links(&[See::Import, See::Tune]),
     log(
         "process-gone",
@@ -238,8 +247,7 @@ pub(super) static DAEMON: &[Entry] = &[
         "sanlock waits. If the host has lost its leases, the watchdog resets it {8N+W-T..8N+W} after its last \
          renewal.",
     )
-    .drastic("If LVM has lost this storage, deactivate the volumes of the group; when none is in use, run \
-         `lvmlockctl --drop VG`.")
+    .drastic(concat!("If LVM has lost this storage, ", removal!(), " run `lvmlockctl --drop VG`."))
     .with_links(&[See::Status]),
     log(
         "leaves",
@@ -247,7 +255,8 @@ pub(super) static DAEMON: &[Entry] = &[
             "set killing_pids check {check#} remove {remove#}",
             "client_using_space pid {pid#}",
             "set thread_stop",
-            "delta_release {what*}", "delta_caw_release {what*}",
+            "delta_release {what*}",
+            "delta_caw_release {what*}",
         ],
         "The host leaves {space}.",
     ),
@@ -269,7 +278,11 @@ pub(super) static DAEMON: &[Entry] = &[
         ],
         "The host has joined {space}.",
     ),
-    log("join-steps", &["delta_acquire {what*}", "delta_caw_acquire {what*}"], "The host is joining {space}; this is one of the steps."),
+    log(
+        "join-steps",
+        &["delta_acquire {what*}", "delta_caw_acquire {what*}"],
+        "The host is joining {space}; this is one of the steps.",
+    ),
     log(
         "join-waits",
         &["delta_acquire delta_large_delay {took#} delay {wait#} | other_io_timeout {other#}"],
@@ -327,7 +340,10 @@ pub(super) static DAEMON: &[Entry] = &[
     .advice("Look at `systemctl status sanlock wdmd`, and check the path."),
     log(
         "join-no-lockspace",
-        &["failed to read device to find sector size error {code#} {path}", "failed to read device to find sector size for host_id {id#} error {code#} {path}"],
+        &[
+            "failed to read device to find sector size error {code#} {path}",
+            "failed to read device to find sector size for host_id {id#} error {code#} {path}",
+        ],
         "sanlock cannot read a lockspace at {path}: {code}.",
     )
     .problem(),

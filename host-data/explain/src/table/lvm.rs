@@ -5,6 +5,7 @@
 
 use super::Source::Lvm;
 use super::{Condition, Entry, Key, Role, See};
+use crate::lvm::{adoption, removal};
 
 /// Creates the entry of a result code of lvmlockd. `brief` is its short meaning.
 const fn code(number: i32, name: &'static str, brief: &'static str) -> Entry {
@@ -50,14 +51,17 @@ macro_rules! answers {
 }
 
 const READS_ONLY: &str = "LVM reads without a lock; it changes and activates nothing.";
-const START: &str = "Start the locks of the volume group on this host: `vgchange --lock-start {group}`. The group that \
-    has the global lock must be started, too; `lvmlockctl --info` shows which are.";
+const START: &str = "If `dmsetup ls` lists no volume of the group but lvmlock, start its locks on this host: \
+    `vgchange --lock-start {group}`. With an active volume, that can free its lock. The group that has the global lock \
+    must be started, too; `lvmlockctl --info` shows which are.";
 const STARTING: &str = "That takes {2N..5N}, and up to {14N+W} if this host went down without stopping them.";
 const LOST_NEXT: &str = "If logical volumes of the group stay active here, the watchdog resets the host within \
-    {W}[: deactivate them within {G}].";
-const LOST_ADVICE: &str = "Deactivate all logical volumes of the group at once (`vgchange -an {group}`). Only when \
-    none is in use any more, run `lvmlockctl --drop {group}`. Set lvmlockctl_kill_command in lvm.conf to have that \
-    done for you.";
+    {W}[: you have {G} to prevent that].";
+const LOST_ADVICE: &str = concat!(
+    "At once, ",
+    removal!(),
+    " run `lvmlockctl --drop {group}`. Set lvmlockctl_kill_command in lvm.conf to have that done for you."
+);
 const MAY_PASS: &str = "Only this request is affected, and the error may pass. Volumes that are active go on.";
 const STORAGE: &str = "Look at the storage (dmesg, multipath -ll) and at /var/log/sanlock.log, then try again.";
 const NO_MANAGER: &str = "Most often sanlock does not run: `systemctl status sanlock wdmd`. If it does, \
@@ -68,7 +72,7 @@ const REASON: &str = "/var/log/sanlock.log and `lvmlockctl --dump` have the reas
     example, the user sanlock needs the group `disk`.";
 const REPAIR: &str = "Look before you repair: a healthy lease that a newer sanlock has formatted gets this answer, \
     too. Compare `sanlock version` on all hosts, and run `leaselab doctor` on the volume lvmlock of the group.";
-const ADOPT: &str = "An earlier lvmlockd of this host has left it behind. Repeat the command with `--lockopt adopt`.";
+const ADOPT: &str = concat!("An earlier lvmlockd of this host has left it behind. ", adoption!());
 const WHO_HAS_IT: &str = "`lvmlockctl --info` on each host shows who holds it.";
 
 // The scenarios of the catalogue that show such cases.
@@ -205,7 +209,8 @@ pub(super) static LVM: &[Entry] = &[
     .next(READS_ONLY)
     .advice(
         "Only if no message gives a reason, the locks may not be started here. `lvmlockctl --info` shows that, and \
-         `vgchange --lock-start {group}` starts them.",
+         `vgchange --lock-start {group}` starts them. First check that `dmsetup ls` lists no volume of the group but \
+         lvmlock: a start can free the lock of an active one.",
     ),
     log(
         "lvm-dlm",
@@ -279,7 +284,10 @@ pub(super) static LVM: &[Entry] = &[
         "This host gives up the locks of volume group {vg}. Other hosts can then activate its volumes.",
     )
     .problem()
-    .advice("When the storage is back, start the locks again: `vgchange --lock-start {group}`.")
+    .advice(
+        "When the storage is back, and `dmsetup ls` lists no volume of the group but lvmlock, start the locks again: \
+         `vgchange --lock-start {group}`. A volume that is still there has no lock.",
+    )
     .simulated(DROPPED),
     log(
         "lvm-needs-repair",
@@ -368,11 +376,12 @@ pub(super) static LVM: &[Entry] = &[
     )
     .problem()
     .next(READS_ONLY)
-    .advice(
-        "If sanlock has died while a volume is active here, start nothing: that can free its lock. Otherwise \
-         `systemctl start wdmd sanlock lvmlockd`. If only lvmlockd crashed while volumes were active, its locks are \
-         left behind; `lvmlockd --adopt 1` takes them over.",
-    )
+    .advice(concat!(
+        "If sanlock has died while a volume is active here (`dmsetup ls`), start nothing: that can free its lock. \
+         Otherwise `systemctl start wdmd sanlock lvmlockd`. If only lvmlockd crashed while volumes were active, its \
+         locks are left behind. ",
+        adoption!()
+    ))
     .simulated(RESTARTED),
     log(
         "lvmlockd-off",

@@ -1,6 +1,7 @@
 //! The entries of the table of explanations for questions of people who have no message to explain.
 
 use super::{Entry, Key, Role, See, Source};
+use crate::lvm::removal;
 
 /// Creates the entry of a topic. `phrases` identify it (`question.rs`), and `means` is the answer.
 const fn question(
@@ -63,7 +64,8 @@ pub(super) static QUESTIONS: &[Entry] = &[
     )
     .drastic(
         "Shut down each VM that is not listed there, and start it again. Do not start it anywhere else \
-         before it is down here. Next time put the host into maintenance before you restart sanlock.",
+         before it is down here. Next time put the host into maintenance before you restart sanlock. Even a \
+         `systemctl restart` that the daemon ignores kills its helper, which runs the kill paths.",
     )
     .with_links(&[See::Status]),
     question(
@@ -169,12 +171,12 @@ pub(super) static QUESTIONS: &[Entry] = &[
         "A host that has lost its leases needs no reboot if nothing uses them any more in time: the watchdog fires \
          {8N+W-T..8N+W} after the last renewal. An outage of less than {6N} needs nothing.",
     )
-    .drastic(
-        "Only if sanlock.log has `check_our_lease failed`: end what uses that storage. With LVM, deactivate the \
-         volumes of the group, and when none is in use, run `lvmlockctl --drop VG`. When the storage is back, \
-         `vgchange --lock-start VG` joins again; oVirt does so by itself. Never kill sanlock or wdmd: the watchdog \
-         then fires.",
-    )
+    .drastic(concat!(
+        "Only if sanlock.log has `check_our_lease failed`: end what uses that storage. With LVM, ",
+        removal!(),
+        " run `lvmlockctl --drop VG`. After that, when the storage is back, `vgchange --lock-start VG` joins again; \
+         oVirt does so by itself. Never kill sanlock or wdmd: the watchdog then fires."
+    ))
     .with_links(&[See::Status, See::Settings]),
     question(
         "why-hosted-engine-stopped",

@@ -1,11 +1,13 @@
 //! Says what helps against the result of a run with shared LVM, in LVM's commands and settings. The advice follows from
 //! the steps of the run's account, and from the settings of its group.
 //!
-//! No advice may drop locks, restart a lock service or start a group while a volume is active.
+//! No advice may drop locks, restart a lock service or start a group while a volume is active. A procedure says with
+//! which releases it was tried on real hosts, or that it was not: its scenario shows only the simulation.
 
 use super::Hazard;
 use crate::account::facts::Kind;
 use crate::account::{Account, Names, State, Subject};
+use explain::lvm::{ADOPTION, REMOVAL};
 use lease_core::format::LeaseFormat;
 use lease_core::printable::shown;
 use model::history::Property;
@@ -21,7 +23,7 @@ pub struct Advice {
     pub title: &'static str,
     /// Its commands and its reason.
     pub text: String,
-    /// A scenario of the catalogue that follows the advice, and holds.
+    /// A scenario of the catalogue that follows the advice, and holds in the simulation.
     pub scenario: Option<&'static str>,
 }
 
@@ -96,48 +98,54 @@ impl Adviser<'_> {
                 format!(
                     "For each shared group, end what uses its volumes, then run vgchange -an {name} and vgchange \
                      --lockstop {name}. Only if both succeed, restart lvmlockd, sanlock or wdmd. If one hangs or fails, or \
-                     sanlock has died, reboot the host instead."
+                     sanlock has died, reboot the host instead. With an active volume, even a plain systemctl restart \
+                     kills sanlock's helper, and with it the kill command. The safe restart was tried on real hosts with \
+                     LVM 2.03.16 and 2.03.31."
                 ),
                 "lvm-reset-of-the-services-safely",
             ),
             Hazard::Dropped => Advice::new(
                 "Drop the locks only when no volume is active",
                 format!(
-                    "First end what uses the volumes, and run vgchange -an {name}. Only if that succeeds, run lvmlockctl \
-                     --drop {name}. Otherwise let the watchdog reset the host, or power it off."
+                    "After a loss of storage, {} run lvmlockctl --drop {name}. Otherwise let the watchdog reset the host, \
+                     or power it off.",
+                    REMOVAL.replace('`', "")
                 ),
                 "lvm-storage-lost-deactivated",
             ),
             Hazard::KeyReplaced | Hazard::KeyMissed => Advice::new(
-                "Let a new lvmlockd adopt its locks",
-                "Always run lvmlockd with --adopt 1. If one has ended without that, do not start the group again: that \
-                 replaces the key by which others fence the host. Deactivate the volumes, and reboot the host.",
-                "lvm-fenced-after-adoption",
+                "Reboot a host whose lvmlockd has died",
+                "In a group that fences, do not start the group again: that replaces the key by which others fence the \
+                 host. Deactivate the volumes, and reboot the host. Adoption is no way out: LVM then refuses all \
+                 activations and changes there. This is read from LVM's source, and was not tried on real hosts.",
+                None,
             ),
             Hazard::OrphanLeft => Advice::new(
                 "Let a new lvmlockd adopt its locks",
-                "Always run lvmlockd with --adopt 1, so that it knows the locks of active volumes after a crash. A reboot \
-                 of the host frees an orphan that is left.",
+                ADOPTION.replace('`', "") + " A reboot of the host also frees an orphan.",
                 "lvm-daemon-restart-adopted",
             ),
             Hazard::KeysForgotten => Advice::new(
                 "Have the storage keep its reservations",
                 format!(
-                    "vgchange --setpersist ptpl {name} asks it to keep them through a power loss. Power a fenced host off \
-                     before its storage returns: its volumes are still active."
+                    "vgchange --setpersist ptpl {name} asks it to keep them through a power loss, from each host's next start \
+                     on. Power a fenced host off before its storage returns: its volumes are still active. This is read \
+                     from LVM's source, and was not tried on real hosts."
                 ),
                 None,
             ),
             Hazard::SameHostId => Advice::new(
                 "Give each host its own host id",
-                "Compare host_id in /etc/lvm/lvmlocal.conf on all hosts before a new one starts a group. Classic leases, \
-                 without caw in --setlockargs, refuse the second host.",
+                "Compare host_id in /etc/lvm/lvmlocal.conf on all hosts before a new one starts a group. Only classic \
+                 leases refuse the second host, and with sanlock 5 a plain vgcreate --shared makes compare-and-write \
+                 leases (both seen on real hosts). For classic ones, give vgcreate --setlockargs nocaw (from LVM 2.03.39 \
+                 on), or first set use_compare_and_write = no in sanlock.conf. Neither was tried.",
                 "lvm-same-host-id-classic",
             ),
             Hazard::ConversionFailed => Advice::new(
                 "End a migration whose conversion fails",
                 "If lvchange -asy fails on the source, its lock may be shared on disk all the same. Activate the volume on \
-                 no other host until lvchange -an has succeeded on the source.",
+                 no other host until lvchange -an has succeeded on the source. This was not tried on real hosts.",
                 None,
             ),
         }
@@ -154,14 +162,22 @@ impl Adviser<'_> {
         });
         if has_shared && !self.has_timeout() && !plan.join_watchdog {
             let text = "A shared lock expires in spite of notimeout, and lvmlockd then removes no key. So leave nowatchdog \
-                out of --setlockargs for a group whose volumes are ever shared, as in a live migration.";
+                out of --setlockargs for a group whose volumes are ever shared, as in a live migration. This was not tried \
+                on real hosts.";
             return Some(Advice::new("Keep the watchdog where volumes are shared", text, None));
         }
         let text = "Only the watchdog stops a host whose volumes stay active when its locks expire. Give each host a \
             watchdog device, run wdmd, and start sanlock with -w 1, not -w 0. Change that with a reboot of the host.";
         let advice = Advice::new("Run sanlock with a watchdog", text, "lvm-storage-lost");
-        // sanlock releases all locks of an lvmlockd that is killed within a request.
-        let of_kill = || self.has_step(Kind::ServicesKilled).then(|| self.against(Hazard::Rejoined));
+        let of_kill = || {
+            let text = "If the simulated lvmlockd is killed while a request waits for the disk, sanlock releases its locks. \
+                That does not happen to the real one, which asks on its registered connection: on real hosts with LVM \
+                2.03.16 and 2.03.31, the locks stayed orphans. They are released only if sanlock has not yet read the \
+                request (seen with 2.03.31, while sanlock was stopped). So still kill no lock service while a volume is \
+                active. If a command hangs for good, reboot the host.";
+            let advice = Advice::new("The real lvmlockd differs from the simulated one", text, "lvm-reset-by-a-reboot");
+            self.has_step(Kind::ServicesKilled).then_some(advice)
+        };
         (!plan.use_watchdog).then_some(advice).or_else(of_kill)
     }
 
@@ -186,7 +202,8 @@ impl Adviser<'_> {
             |group: &LockspaceIx| self.account.facts.iter().all(|fact| fact.kind != Kind::GroupRemoved(*group));
         let other = lvm.all_groups().find(is_left).filter(|_| self.has_step(Kind::GroupRemoved(self.group)))?;
         let text = format!(
-            "Run lvmlockctl --gl-enable {} on one host. Choose a group that all hosts have started, and only one.",
+            "Run lvmlockctl --gl-enable {} on one host. Choose a group that all hosts have started, and only one. This \
+             was not tried on real hosts.",
             shown(&lvm.group(other).name)
         );
         Some(Advice::new("Enable the global lock in another group", text, "lvm-global-lock-moved"))
@@ -196,21 +213,26 @@ impl Adviser<'_> {
     fn for_takeover(&self, is_off_time: bool) -> Option<Advice> {
         let plan = &self.case.scenario.lvm.groups[usize::from(self.group.0)];
         Some(if self.has_step(Kind::CommandFailed(Outcome::FencingFailed)) {
-            let text = "A host can take a volume over only if it can remove the old key from all disks of the group. Repair \
-                its paths, and activate the volume again. Do not force the lock: the old host may still write.";
+            let text = "A host can take a volume over only if it can remove the old key from all disks of the group, and \
+                lvmlockd remembers a failure. From LVM 2.03.42 on, repair the paths and run lvchange -ay --lockopt force, \
+                which there only repeats the fencing. With older releases, activate the volume on another host, or reboot \
+                the silent one. This is read from LVM's source, and was not tried on real hosts.";
             Advice::new("Let each host reach all disks of the group", text, None)
         } else if self.has_step(Kind::Reset) && self.has_step(Kind::KillPath) && plan.kill_command.is_none() {
             let text = "Set lvmlockctl_kill_command in lvm.conf to a program that makes all volumes of the group unwritable, \
-                and fails if it cannot. Only after its success does lvmlockd drop the locks, which spares the host its reset.";
+                and fails if it cannot. Only after its success does lvmlockd drop the locks, which spares the host its reset. \
+                This was tried on real hosts with LVM 2.03.16 and 2.03.31, with dmsetup wipe_table and without multipath.";
             Advice::new("Set a kill command", text, "lvm-storage-lost-kill-command")
         } else if is_off_time && !self.has_timeout() && !plan.persist {
             let text = "With notimeout alone, the locks of a failed host never become free by themselves. With persist in \
-                --setlockargs, another host removes its key and takes them.";
+                --setlockargs, another host removes its key and takes them. That needs LVM 2.03.37 and further steps, \
+                which leaselab tune --lvm names. It was not tried on real hosts.";
             Advice::new("Let hosts fence each other", text, "lvm-fenced")
         } else if is_off_time && (self.has_step(Kind::StorageLost) || self.has_step(Kind::PowerLost)) {
             let text = "The locks of a failed host expire after 8 io_timeouts and the watchdog's timeout. With persist in \
                 --setlockargs, it can be fenced after the 8 io_timeouts. lvmlockd --sanlock-timeout sets the io_timeout; a \
-                shorter one also survives only shorter outages. leaselab what-if compares such settings.";
+                shorter one also survives only shorter outages. leaselab what-if compares such settings. Fencing needs LVM \
+                2.03.37, and was not tried on real hosts.";
             Advice::new("Choose the timeout, or fencing", text, None)
         } else {
             return None;

@@ -122,7 +122,8 @@ impl<'a> LvmNarrator<'a> {
                 self.uses_of(host).for_each(|used| used.is_orphan = true);
                 let mut fact = self.kill_fact(at, host, "lvmlockd");
                 if self.acquiring.contains(&host) && self.active(host, None).is_some() {
-                    fact.detail += " A command was waiting for a lock, and sanlock can then release all of them.";
+                    fact.detail += " A command was waiting for a lock. The simulated lvmlockd then loses all its \
+                        locks, unlike the real one.";
                 }
                 Some(fact)
             }

@@ -411,7 +411,8 @@ pub static SECTIONS: &[Section] = sections! {
         /// The choices of `vgchange --setlockargs`, with commas between them. `persist`: hosts fence each other by
         /// persistent reservations. `notimeout`: the locks of a failed host do not expire. `nowatchdog`, only with
         /// `notimeout`: a host that has lost its storage is not reset. `caw`: compare-and-write leases. Each of them
-        /// needs sanlock 5.
+        /// needs sanlock 5. Without `caw`, the simulated leases are classic, although a real group of sanlock 5 has
+        /// compare-and-write leases by default.
         "lock_args": Text("words with commas between them"), Is("\"\"");
         /// Whether `lvmlockctl_kill_command` is set. When sanlock runs the kill path, the command makes the volumes
         /// unwritable as soon as their writes have ended, and lvmlockd drops the locks. Without it, the volumes stay
@@ -420,6 +421,8 @@ pub static SECTIONS: &[Section] = sections! {
         /// How long the kill command takes, apart from its wait for writes.
         "kill_command_takes": Duration, Is("\"1s..5s\"");
         /// Whether lvmlockd runs with `--adopt 1`, so that it takes over the locks of an lvmlockd that was killed.
+        /// The real one then hangs in LVM 2.03.25 to 2.03.40, and cannot use a group with `persist`. The simulation
+        /// shows neither.
         "adopt": Flag, NO;
         /// Whether the group has the global lock. At most one group has it.
         "global_lock": Flag, Follows("true in the first group", "true");

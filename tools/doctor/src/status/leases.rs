@@ -82,7 +82,10 @@ pub(super) fn check(daemon: &str, on: &str, status: &Status) -> Vec<Finding> {
         let place = format!("{}{on}", names::lease(lease));
         if lease.orphan {
             let advice = match names::group(&lease.lockspace) {
-                Some(_) => "its volume may still be active. lvmlockd takes the lock over if it runs with --adopt 1",
+                Some(_) => {
+                    "its volume may still be active. `leaselab explain EORPHAN` says how lvmlockd takes the lock over: \
+                     --adopt 1 hangs in LVM 2.03.25 to 2.03.40"
+                }
                 None => "other hosts cannot get it until a program on this host adopts or releases it",
             };
             let what = format!("process {} has ended, and the host still holds it (an orphan)", lease.pid);

@@ -95,7 +95,12 @@ pub(super) fn write_groups(incident: &Incident, text: &mut String) {
         write_key("lock_args", &args, group.persist.is_some(), "all of them; see vgs -o vg_name,vg_lock_args");
         let look = "it; see lvmconfig global/lvmlockctl_kill_command";
         write_key("kill_command", &command.unwrap_or(false), command.is_some(), look);
-        write_key("adopt", &false, false, "it; true if lvmlockd runs with --adopt 1");
+        write_key(
+            "adopt",
+            &false,
+            false,
+            "it; true if lvmlockd runs with --adopt 1, which hangs in LVM 2.03.25 to 2.03.40",
+        );
         let has_it = global == Some(index);
         if group.has_global_lock == Some(true) && !has_it {
             *text += "# This group has a second global lock. A scenario has one, and so should the hosts.\n";
