@@ -51,6 +51,18 @@ fn a_disk_that_does_not_answer_is_told_in_time() {
 }
 
 #[test]
+fn a_long_text_gives_signs_of_life_while_it_is_tried_as_a_dump() {
+    let signs = |lines: usize| {
+        let log = folder("doctor-long-text").join("sanlock.log");
+        std::fs::write(&log, "a line\n".repeat(lines)).expect("it can be written");
+        let mut signs = 0;
+        assert!(::doctor::disks::read_among(&[log], &mut |_, _, _| Ok(true), &mut |_| signs += 1).is_ok());
+        signs
+    };
+    assert_eq!(signs(50_000), signs(5_000) + 5);
+}
+
+#[test]
 fn two_looks_are_proposed_only_after_one() {
     let image = folder("doctor-twice").join("leases.img");
     let packed = std::fs::read("tests/data/golden/s512-05-res1-held-h2-g1-lver1.img.xz").expect("it is there");

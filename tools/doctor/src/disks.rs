@@ -20,6 +20,8 @@ use std::path::{Path, PathBuf};
 
 /// The caller is notified each time that this many bytes have been read, because that shows that the disk answers.
 const NEWS: u64 = 64 << 20;
+/// The same for lines of a text. Without that, a long log would look like a disk that hangs.
+const NEWS_LINES: u64 = 10_000;
 /// At most this many bytes of a text are read. The output for one lease takes 130 bytes.
 pub(crate) const TEXT_MAX: usize = 64 << 20;
 
@@ -138,8 +140,8 @@ fn read_disk(path: &Path, others: &mut Others<'_>, news: &mut dyn FnMut(&str)) -
     let is_empty = reader.read(0, 4096).map_err(|error| unreadable(path, &error))?.is_empty();
     let has_only_other_data = disk.geometry.is_none() && !disk.unknown.is_empty();
     if is_empty || has_only_other_data {
-        let text = read_if_text(&mut reader).map_err(|error| unreadable(path, &error))?;
-        disk = match parse_text(&text) {
+        let text = read_if_text(&mut reader, &mut || news(&name)).map_err(|error| unreadable(path, &error))?;
+        disk = match parse_lines(&text, &mut || news(&name)) {
             Some(disk) => disk,
             None if others(path, &text, news)? => return Ok(Disk::default()),
             None => {
@@ -157,11 +159,12 @@ fn read_disk(path: &Path, others: &mut Others<'_>, news: &mut dyn FnMut(&str)) -
 }
 
 /// Reads all bytes from the start if they are text, up to [`TEXT_MAX`]. Otherwise, reads only the first MiB.
-fn read_if_text(reader: &mut Reader) -> io::Result<Vec<u8>> {
+fn read_if_text(reader: &mut Reader, news: &mut dyn FnMut()) -> io::Result<Vec<u8>> {
     const PART: usize = 1 << 20;
     let mut bytes = reader.read(0, PART)?.to_vec();
     // An incomplete part means that the file has ended.
     while bytes.len() % PART == 0 && !bytes.is_empty() && bytes.len() < TEXT_MAX && foreign::is_text(&bytes) {
+        news();
         let more = reader.read(bytes.len() as u64, PART)?;
         if more.is_empty() {
             break;
@@ -174,10 +177,18 @@ fn read_if_text(reader: &mut Reader) -> io::Result<Vec<u8>> {
 /// Returns the disk that a text describes, if the text has the output of `sanlock direct dump` or `read_leader`. Each
 /// of the two kinds becomes a volume.
 pub fn parse_text(bytes: &[u8]) -> Option<Disk> {
+    parse_lines(bytes, &mut || ())
+}
+
+fn parse_lines(bytes: &[u8], news: &mut dyn FnMut()) -> Option<Disk> {
     let source = Source::text("", None, bytes);
     let mut lines = source.lines().ok()?;
     let (mut dump, mut leaders, mut unread) = (Dump::default(), ReadLeader::default(), 0);
-    while let Ok(Some(line)) = lines.next() {
+    for number in 1_u64.. {
+        let Ok(Some(line)) = lines.next() else { break };
+        if number.is_multiple_of(NEWS_LINES) {
+            news();
+        }
         let line = bare(line);
         // People paste the command together with its output.
         if line.is_empty() || line.contains("sanlock direct") {
