@@ -44,6 +44,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let files = arguments.parts.iter().map(read).collect::<Result<Vec<_>, Misuse>>()?;
     let Merged { results: judged, subjects, mut scope, .. } = Merged::of(&files).map_err(Misuse::new)?;
     // Only a part has options in its JSON.
+    let has_options = scope.options.is_some();
     let options = scope.options.take().unwrap_or_default();
 
     // Each result has a headline. Several results also get a common headline, and the worst comes first.
@@ -60,6 +61,12 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         format!("{headline}.\n{recovery}{}{again}", outcome::line(judged))
     });
     screen.prose(&answers.collect::<Vec<_>>().join("\n"))?;
+    if !has_options {
+        screen.prose(
+            "These parts are of 0.3.0 or earlier, and do not record --property. If they were run with it, no other \
+             rule was checked.\n",
+        )?;
+    }
     scope::print_finished(&scope.finished, judged.iter().any(|it| it.guided.is_some()), screen)?;
     scope::print_skipped(&scope.skipped, arguments.detail.verbose, screen)?;
     answers::print_conclusion(&judged, arguments.detail, screen)?;

@@ -2,7 +2,7 @@
 //! traces, parts of campaigns, estimates, and images of lease disks. `flags.tsv` has a call with the files of a gate.
 
 use super::calls::{Stored, breaks, call, is_possible, kept};
-use crate::support::{SANLOCK, folder, sample};
+use crate::support::{SANLOCK, folder, sample, unwrapped};
 use serde_json::Value;
 use std::path::Path;
 
@@ -174,4 +174,17 @@ fn images_show_the_same_leases() {
         let done = call(words, &all);
         assert_eq!(done.status, status, "{words}: {}", done.last_word());
     }
+}
+
+#[test]
+fn merged_parts_without_their_options_say_what_is_unknown() {
+    let (own, merge) = (folder("released-unknown-options"), "merge part1.json part2.json");
+    let is_warned = || unwrapped(&call(merge, &own).out).contains("do not record --property");
+    Stored::read().give(merge, &own);
+    assert!(is_warned());
+    for part in 1..=2 {
+        let done = call(&format!("simulate power-loss --seeds 0..4 --shard {part}/2 --json part{part}.json"), &own);
+        assert_eq!(done.status, 0, "{}", done.last_word());
+    }
+    assert!(!is_warned());
 }
