@@ -20,6 +20,8 @@ mod line;
 pub mod lvm;
 mod nearest;
 mod pattern;
+#[doc(hidden)]
+pub mod procedures;
 mod question;
 #[cfg(feature = "reading")]
 mod reading;
