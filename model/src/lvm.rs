@@ -8,8 +8,10 @@
 //! [`Lvmlockd`] decides what a command asks of sanlock. The world only knows the [`LvmStep`]s that follow from it.
 
 mod lvmlockd;
+mod release;
 
 pub use lvmlockd::{Call, GroupState, Lvmlockd};
+pub use release::LvmRelease;
 
 use crate::setup::{ResourceIx, Setup};
 use lease_core::api::{DiskId, Mode};

@@ -84,6 +84,7 @@ fn places(key: &Key) -> Vec<Place> {
     match key.table {
         "" => vec![Place::new("", "", &[])],
         FAULT => vec![Place::new("", "[faults.cut]", &[]), Place::new("", "[faults.torn]", &[])],
+        "cluster" if key.key == "lvm" => vec![place(LVM, &[])],
         "cluster" => vec![place("", &[]), place("[check]\nworld = 'leases'", &[])],
         "event" => vec![place("", &[("after", "'grant'"), ("do", "'power-loss'")])],
         "record" => vec![place("", &[("id", "1")]), place("", &[("resource", "'R1'")])],

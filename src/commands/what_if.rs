@@ -34,8 +34,9 @@ pub(crate) struct Arguments {
     #[arg(value_name = "SCENARIO")]
     scenario: String,
     /// One choice of settings: io_timeout, watchdog, kill_grace, no_path_retry, leases (classic or caw), timeout (true or
-    /// false), or any key of the manager. For volume groups also sanlock-timeout (the io_timeout), lock_args (such as
-    /// persist,notimeout, or default), kill_command, kill_command_takes and adopt. Repeat the option for each choice. A single choice is compared with the scenario as it is
+    /// false), or any key of the manager. For volume groups also lvm (the release), sanlock-timeout (the io_timeout),
+    /// lock_args (such as persist,notimeout, or default), kill_command, kill_command_takes and adopt. Repeat the option
+    /// for each choice. A single choice is compared with the scenario as it is
     #[arg(long, value_name = "KEY=VALUE,...", required = true)]
     set: Vec<Settings>,
     /// Let each outage of the scenario last this long, such as 143s

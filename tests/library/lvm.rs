@@ -1,7 +1,7 @@
 //! Shared LVM: the requests of each command, what each story does to its hosts, and mistakes in scenario files.
 
 use lease_core::api::Request;
-use model::lvm::{LvmStep, Outcome};
+use model::lvm::{LvmRelease, LvmStep, Outcome};
 use model::setup::{Host, Setup};
 use model::{Action, Event, Instant, Sink};
 use scenarios::{Case, ProfileName, Scenario, run_case};
@@ -148,6 +148,23 @@ fn each_step_is_read_as_it_is_written() {
 }
 
 #[test]
+fn another_release_changes_nothing_else() {
+    let text = "# A title.\n#\n# More.\nvolume_group = [{ lock_args = 'nocaw' }]\nvolume = [{ active_within = '9s' }]
+        event = [{ at = '1s', host = 'A', do = 'cut' }, { at = '2s', do = 'deactivate', procedure = 'x' }]";
+    let scenario = Scenario::parse("x", "x.toml", text).unwrap();
+    assert_eq!((scenario.lvm.release, scenario.lvm.groups[0].caw), (LvmRelease::NEWEST, Some(false)));
+    assert_eq!(scenario.lvm.procedures, [(1, "x".to_owned())]);
+
+    let mut expected = scenario.lvm.clone();
+    expected.release = "2.03.39".parse().unwrap();
+    let changed = scenario.with_lvm_release(expected.release).unwrap();
+    assert_eq!((&changed.lvm, &changed.story), (&expected, &scenario.story));
+    assert_eq!(Scenario::parse("x", "x.toml", &changed.text).unwrap(), changed);
+    assert_eq!(scenario.with_settings(&"lvm=2.03.39".parse().unwrap()).unwrap().lvm.release, expected.release);
+    assert!(scenario.with_lvm_release(LvmRelease::OLDEST).unwrap_err().contains("2.03.39 or newer for nocaw"));
+}
+
+#[test]
 fn a_mistake_is_refused_with_its_cause() {
     let event = |keys: &str| format!("event = [{{ at = '1s', host = 'A', {keys} }}]");
     let in_group = |keys| format!("volume_group = [{{}}]; volume = [{{}}]; {}", event(keys));
@@ -155,7 +172,13 @@ fn a_mistake_is_refused_with_its_cause() {
         ("volume = [{}]", "a [[volume_group]] for it"),
         ("volume_group = [{}]; vm = [{}]", "none beside [[volume_group]]"),
         ("volume_group = [{}]; workload.processes = 1", "0 beside [[volume_group]]"),
-        ("volume_group = [{ lock_args = 'persistent' }]", "persist, notimeout, nowatchdog or caw"),
+        ("volume_group = [{ lock_args = 'persistent' }]", "persist, notimeout, nowatchdog, caw or nocaw"),
+        ("cluster.lvm = '2.03.31'", "a [[volume_group]] in the file"),
+        ("cluster.lvm = '2.3.31'; volume_group = [{}]", "from 2.03.16 to 2.03.42, found \"2.3.31\""),
+        ("cluster.lvm = '2.03.36'; volume_group = [{ lock_args = 'persist' }]", "2.03.37 or newer for persist"),
+        ("cluster.lvm = '2.03.31'; volume_group = [{ lock_args = 'persist,nocaw' }]", "2.03.39 or newer for nocaw"),
+        ("cluster.lvm = '2.03.41'; volume_group = [{ lock_args = 'notimeout,nowatchdog' }]", "2.03.42 or newer"),
+        (&event("do = 'cut', procedure = 'x'"), "a [[volume_group]] in the file"),
         ("volume_group = [{ lock_args = 'nowatchdog' }]", "notimeout beside nowatchdog"),
         ("volume_group = [{ lock_args = 'persist' }, {}]", "storage of its own"),
         ("volume_group = [{}, { global_lock = true }]", "\"vg0\" has the global lock"),

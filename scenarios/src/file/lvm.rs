@@ -6,7 +6,7 @@
 
 use crate::file::formula::Formula;
 use crate::file::random::Range;
-use model::lvm::LvmVerb;
+use model::lvm::{LvmRelease, LvmVerb};
 
 /// The maximum number of volume groups.
 pub(crate) const GROUPS_MAX: usize = 16;
@@ -21,6 +21,10 @@ pub(crate) const LOCKSPACE_PREFIX: &str = "lvm_";
 pub struct LvmPlan {
     pub groups: Vec<GroupPlan>,
     pub volumes: Vec<VolumePlan>,
+    /// The release of LVM on all hosts.
+    pub release: LvmRelease,
+    /// The events that stand for a procedure on real hosts: each with its index in the script, and the procedure's name.
+    pub procedures: Vec<(usize, String)>,
 }
 
 /// A shared volume group. The plan of its lockspace has its storage and its kind of lease.
@@ -30,6 +34,8 @@ pub struct GroupPlan {
     pub name: String,
     /// Whether hosts fence each other by persistent reservations.
     pub persist: bool,
+    /// Whether the file has chosen `caw` (true) or `nocaw`. `None`: it leaves the kind of lease to sanlock.
+    pub caw: Option<bool>,
     /// Whether hosts join with their watchdog.
     pub has_watchdog: bool,
     /// How long the kill command takes, in microseconds. `None`: there is no kill command.

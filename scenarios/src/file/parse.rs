@@ -156,11 +156,12 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     let storages = vms::read_storages(reader)?;
     let (groups, of_groups) = lvm::read_groups(reader, geometry, &storages)?;
     let lockspaces = if groups.is_empty() { areas::read_lockspaces(reader, geometry, &storages)? } else { of_groups };
-    let mut hosts =
+    let (mut hosts, release) =
         hosts::read_hosts(reader, allowed, geometry.max_hosts(), &lockspaces, hosts::are_called_by_name(text))?;
+    let release = lvm::check_release(reader, release, &groups, &lockspaces)?;
     let (lvm, mut resources) = match groups.is_empty() {
         true => (LvmPlan::default(), areas::read_resources(reader, geometry, &lockspaces, &hosts, beyond)?),
-        false => lvm::read_volumes(reader, groups, &lockspaces, &mut hosts, &storages)?,
+        false => lvm::read_volumes(reader, groups, release, &lockspaces, &mut hosts, &storages)?,
     };
     let indices = areas::read_indices(reader, geometry, &lockspaces, &resources)?;
     // No state space has a resource index, and only some have machines, volume groups or a second disk.
@@ -224,7 +225,8 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         hosted,
         lvm: &lvm,
     };
-    let script = Cast::new(plans, geometry.sector(), beyond).read_script(reader)?;
+    let mut procedures = Vec::new();
+    let script = Cast::new(plans, geometry.sector(), beyond).read_script(reader, &mut procedures)?;
 
     // The frame of a run.
     let is_incident = reader.has("incident");
@@ -272,7 +274,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         vms,
         pool,
         hosted,
-        lvm,
+        lvm: LvmPlan { procedures, ..lvm },
         workload,
         latency,
         mix,

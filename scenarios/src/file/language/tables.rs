@@ -102,6 +102,9 @@ pub static SECTIONS: &[Section] = sections! {
     "cluster" in ["cluster"] {
         /// The number of hosts. If the file has `[[host]]` tables, this must be their number.
         "hosts": Number(1, HOSTS_MAX as u64), Follows("3, or the number of `[[host]]` tables", "3");
+        /// The release of LVM on all hosts, from 2.03.16 to 2.03.42, in a file with a `[[volume_group]]`. Choices of
+        /// `lock_args` and verbs that this release lacks are refused.
+        "lvm": Text("a release of LVM"), Is("\"2.03.42\"");
     }
     "hosts" in ["cluster", "host"] {
         /// How long sanlock waits for one I/O (its option `-o`). Nearly all times of a lease follow from it. With
@@ -376,6 +379,10 @@ pub static SECTIONS: &[Section] = sections! {
         "nth": Number(1, 1_000_000), Is("1");
         /// How long the effect lasts, if the verb has an effect that can end.
         "lasts": Duration, Means("until another event ends it, unless the verb says otherwise");
+        /// The procedure that this event is a part of, in a file with a `[[volume_group]]`. The simulator ignores the
+        /// key. Real hosts run the procedure's commands once, at a host's first such event, in place of all its events
+        /// that name the procedure.
+        "procedure": Text("name of a procedure"), Means("real hosts repeat the event itself");
     }
 
     "vm" in ["vm"] {

@@ -6,12 +6,13 @@
 //! `Allowances` say whether the scenario may leave the fault model (`beyond`), and whether it defines a state space for
 //! the model checker (`has_check`).
 
-use super::{Allowances, Read};
+use super::{Allowances, Read, lvm};
 use crate::file::cluster::{HOST_NAME_MAX, HostPlan, LockspacePlan, default_label};
 use crate::file::language;
 use crate::file::profile::ProfileName;
 use crate::file::random::{Range, Signed};
 use crate::file::reader::{Located, Names, Reader};
+use model::lvm::LvmRelease;
 use model::setup::{Device, LABEL, is_label};
 use std::collections::{BTreeMap, BTreeSet};
 use toml::de::{DeTable, DeValue};
@@ -89,18 +90,20 @@ fn refers_to(key: &str, value: &DeValue<'_>, names: &BTreeSet<&str>) -> bool {
 }
 
 /// Reads all hosts: one for each `[[host]]`, or else as many as `[cluster]` states, by default three. `max_hosts` is
-/// the largest possible host id. With `names_are_labels`, a host without a label has its name as its label.
+/// the largest possible host id. With `names_are_labels`, a host without a label has its name as its label. Also
+/// returns the release of LVM, if `[cluster]` states one.
 pub(super) fn read_hosts(
     reader: &mut Reader<'_>,
     allowed: Allowances,
     max_hosts: u64,
     lockspaces: &[LockspacePlan],
     names_are_labels: bool,
-) -> Read<Vec<HostPlan>> {
+) -> Read<(Vec<HostPlan>, Option<Located<LvmRelease>>)> {
     let beyond = allowed.beyond;
 
     // `[cluster]` has the defaults for all hosts.
-    let (count, cluster) = reader.table("cluster", |table| read_cluster(table, allowed, lockspaces))?;
+    let ((count, cluster), release) =
+        reader.table("cluster", |table| Ok((read_cluster(table, allowed, lockspaces)?, lvm::read_release(table)?)))?;
     // A host keeps its own name, label, host id and clock, and takes all other values from `[cluster]`.
     let with_defaults = |index: usize, label: String| {
         // The hosts have booted at different times. So a run reveals any code that compares the clocks of two hosts.
@@ -152,11 +155,11 @@ pub(super) fn read_hosts(
             let expected = format!("{}, for there are so many [[host]] tables", listed.len());
             Err(reader.error(count.at, "[cluster] hosts", expected, count.value))
         }
-        _ if !listed.is_empty() => Ok(listed),
+        _ if !listed.is_empty() => Ok((listed, release)),
         count => {
             let count =
                 count.map_or(language::row("cluster", None, "hosts").default_number(), |found| found.value) as usize;
-            Ok((0..count).map(|index| with_defaults(index, default_label(index))).collect())
+            Ok(((0..count).map(|index| with_defaults(index, default_label(index))).collect(), release))
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::file::reader::{Located, Names, Reader};
 use crate::file::scenario::Command;
 use crate::file::vms::{StoragePlan, read_downtime, read_storage_index};
 use lease_core::format::{Geometry, LeaseFormat};
-use model::lvm::LvmVerb;
+use model::lvm::{LvmRelease, LvmVerb};
 
 /// The area of the global lock in a lock volume. That of the metadata follows, and then those of the volumes.
 const GLOBAL_AREA: u64 = 65;
@@ -47,17 +47,19 @@ pub(super) fn read_groups(
             let expected = format!("false, for {:?} has the global lock", other.name);
             return Err(table.error(table.at(), "global_lock", expected, "true"));
         }
-        let is_new = persist || caw || !timeout;
+        let is_caw = caw == Some(true);
+        let is_new = persist || is_caw || !timeout;
         lockspaces.push(LockspacePlan {
             name: format!("{LOCKSPACE_PREFIX}{}", name.value),
             storage: read_storage_index(table, &storages)?.unwrap_or(0),
             offset: index as u64 * AREAS * geometry.align(),
             geometry,
-            format: if is_new { LeaseFormat::Sanlock5 { caw, timeout } } else { LeaseFormat::Sanlock3 },
+            format: if is_new { LeaseFormat::Sanlock5 { caw: is_caw, timeout } } else { LeaseFormat::Sanlock3 },
         });
         groups.push(GroupPlan {
             name: name.value,
             persist,
+            caw,
             has_watchdog,
             kill_command: table.flag("kill_command")?.then_some(takes),
             adopt: table.flag("adopt")?,
@@ -81,12 +83,12 @@ struct LockArgs {
     persist: bool,
     timeout: bool,
     has_watchdog: bool,
-    caw: bool,
+    caw: Option<bool>,
 }
 
 /// Reads `lock_args`: words with commas between them, in any order.
 fn read_lock_args(table: &mut Reader<'_>) -> Read<LockArgs> {
-    let mut args = LockArgs { persist: false, timeout: true, has_watchdog: true, caw: false };
+    let mut args = LockArgs { persist: false, timeout: true, has_watchdog: true, caw: None };
     let Some(found) = table.text("lock_args")? else { return Ok(args) };
     for word in found.value.split(',').map(str::trim).filter(|word| !word.is_empty()) {
         let (choice, is_on) = word.strip_prefix("no").map_or((word, true), |choice| (choice, false));
@@ -94,9 +96,9 @@ fn read_lock_args(table: &mut Reader<'_>) -> Read<LockArgs> {
             "persist" => args.persist = is_on,
             "timeout" => args.timeout = is_on,
             "watchdog" => args.has_watchdog = is_on,
-            "caw" => args.caw = is_on,
+            "caw" => args.caw = Some(is_on),
             _ => {
-                let expected = "persist, notimeout, nowatchdog or caw, with commas between them";
+                let expected = "persist, notimeout, nowatchdog, caw or nocaw, with commas between them";
                 return Err(table.error(found.at, "lock_args", expected, format!("{word:?}")));
             }
         }
@@ -107,11 +109,47 @@ fn read_lock_args(table: &mut Reader<'_>) -> Read<LockArgs> {
     Ok(args)
 }
 
+/// Reads the key `lvm` of `[cluster]`. `None`: the table lacks it.
+pub(super) fn read_release(table: &mut Reader<'_>) -> Read<Option<Located<LvmRelease>>> {
+    let Some(Located { value, at }) = table.text("lvm")? else { return Ok(None) };
+    let value = value.parse().map_err(|what: String| table.error_from_text(at, "lvm", &what))?;
+    Ok(Some(Located { value, at }))
+}
+
+/// Returns the release that the file states, or else the default. Fails if that release lacks a choice of a group.
+pub(super) fn check_release(
+    reader: &Reader<'_>,
+    stated: Option<Located<LvmRelease>>,
+    groups: &[GroupPlan],
+    lockspaces: &[LockspacePlan],
+) -> Read<LvmRelease> {
+    let Some(Located { value: release, at }) = stated else { return Ok(LvmRelease::default()) };
+    if groups.is_empty() {
+        return Err(reader.error(at, "[cluster] lvm", "a [[volume_group]] in the file for this key", "none"));
+    }
+    let choices = groups.iter().zip(lockspaces).flat_map(|(group, lockspace)| {
+        [
+            (LvmRelease::LOCK_ARGS, "notimeout", !lockspace.format.has_timeout()),
+            (LvmRelease::LOCK_ARGS, "persist", group.persist),
+            (LvmRelease::CHOICE_OF_LEASES, "caw", group.caw == Some(true)),
+            (LvmRelease::CHOICE_OF_LEASES, "nocaw", group.caw == Some(false)),
+            (LvmRelease::NO_WATCHDOG, "nowatchdog", !group.has_watchdog),
+        ]
+    });
+    match choices.filter(|(.., is_chosen)| *is_chosen).max().filter(|(needed, ..)| release < *needed) {
+        Some((needed, word, _)) => {
+            Err(reader.error(at, "[cluster] lvm", format!("{needed} or newer for {word} in lock_args"), release))
+        }
+        None => Ok(release),
+    }
+}
+
 /// Reads the volumes, and returns all of LVM with the resources that are its locks. Turns the watchdog of all hosts off
 /// if the groups say so.
 pub(super) fn read_volumes(
     reader: &mut Reader<'_>,
     groups: Vec<GroupPlan>,
+    release: LvmRelease,
     lockspaces: &[LockspacePlan],
     hosts: &mut [HostPlan],
     storages: &[StoragePlan],
@@ -165,7 +203,7 @@ pub(super) fn read_volumes(
         let found = format!("another group on {:?}", storages[usize::from(*disk)].name);
         return Err(reader.error(at, "[[volume_group]]", expected, found));
     }
-    let plan = LvmPlan { groups, volumes };
+    let plan = LvmPlan { groups, volumes, release, procedures: Vec::new() };
     let locks = locks_of(&plan, lockspaces);
     Ok((plan, locks))
 }
@@ -188,6 +226,16 @@ fn locks_of(plan: &LvmPlan, lockspaces: &[LockspacePlan]) -> Vec<ResourcePlan> {
 }
 
 impl Cast<'_> {
+    /// Reads the key `procedure` of an event. `None`: the event lacks it.
+    pub(super) fn read_procedure(&self, table: &mut Reader<'_>) -> Read<Option<String>> {
+        match table.text("procedure")? {
+            Some(found) if self.plans.lvm.is_empty() => {
+                Err(table.error(found.at, "procedure", "a [[volume_group]] in the file for this key", "none"))
+            }
+            found => Ok(found.map(|found| found.value)),
+        }
+    }
+
     /// Reads the keys of an event whose `word` (the value of `do`) is about LVM. `host` is the index of its host.
     pub(super) fn read_lvm_command(&self, table: &mut Reader<'_>, word: &str, host: u8) -> Read<Command> {
         let lvm = self.plans.lvm;

@@ -1,6 +1,9 @@
 //! The settings of a scenario with volume groups. Each applies to all groups.
 
-use super::{OF_HOSTS, OF_LOCKSPACES, Settings, forget_sanlock_3, set_retries, tables_mut};
+use super::{OF_HOSTS, OF_LOCKSPACES, Settings, forget_sanlock_3, set_retries, table_mut, tables_mut};
+use crate::file::released::translated;
+use crate::file::scenario::Scenario;
+use model::lvm::LvmRelease;
 use toml::{Table, Value};
 
 /// The keys of `[[volume_group]]` that are settings.
@@ -8,10 +11,34 @@ const OF_GROUPS: [&str; 4] = ["lock_args", "kill_command", "kill_command_takes",
 /// The words of `lock_args` that need sanlock 5.
 const OF_SANLOCK_5: [&str; 3] = ["persist", "notimeout", "caw"];
 
+impl Scenario {
+    /// Returns the scenario with this release of LVM, also in its text. That text keeps only its opening comment.
+    ///
+    /// # Errors
+    ///
+    /// Returns one line if the scenario has no volume group, or uses an option that the release lacks.
+    pub fn with_lvm_release(&self, release: LvmRelease) -> Result<Scenario, String> {
+        let mut file = translated(&self.text).0.parse::<Table>().map_err(|error| error.message().to_owned())?;
+        set_release(&mut file, &release.to_string());
+        let comment = self.story.lines().map(|line| format!("# {line}").trim_end().to_owned() + "\n");
+        let text = format!("{}\n{file}", comment.collect::<String>());
+        let changed = Scenario::parse(&self.name, &self.file, &text).map_err(|bad| bad.what)?;
+        Ok(Scenario { external: self.external.clone(), ..changed })
+    }
+}
+
+fn set_release(file: &mut Table, release: &str) {
+    table_mut(file, "cluster").insert("lvm".to_owned(), release.into());
+}
+
 /// Applies a setting that is not one of the hosts. `text` is its `value` as the user wrote it.
 pub(super) fn set(file: &mut Table, key: &str, text: &str, value: Value) -> Result<(), String> {
     let value = match (key, text) {
         ("no_path_retry", _) => return set_retries(file, text),
+        ("lvm", _) => {
+            set_release(file, text);
+            return Ok(());
+        }
         // These change `lock_args`, so `finish` applies them after it.
         _ if OF_LOCKSPACES.contains(&key) => return Ok(()),
         ("lock_args", "default" | "none") => "".into(),
@@ -20,7 +47,7 @@ pub(super) fn set(file: &mut Table, key: &str, text: &str, value: Value) -> Resu
         ("adopt", "0" | "1") => (text == "1").into(),
         _ if OF_GROUPS.contains(&key) => value,
         _ => {
-            let known = [&["sanlock-timeout"][..], &OF_GROUPS, &OF_HOSTS, &OF_LOCKSPACES].concat().join(", ");
+            let known = [&["lvm", "sanlock-timeout"][..], &OF_GROUPS, &OF_HOSTS, &OF_LOCKSPACES].concat().join(", ");
             return Err(format!("expected one of {known}, no_path_retry for volume groups, found {key:?}"));
         }
     };
