@@ -48,7 +48,7 @@ pub(crate) fn remedies(scenario: &Scenario, profile: ProfileName) -> Vec<Remedy>
     let Some(advice) = for_incident(scenario) else { return Vec::new() };
     let text = explanation(&advice, scripted::setting(scenario).watchdog);
     if !advice.raises() {
-        return vec![Remedy { title: advice.title(), text, proof: None }];
+        return vec![Remedy::new(advice.title(), text, None)];
     }
     let (replays, Advice { current, io_timeout, .. }) = (Replays { scenario, profile }, &advice);
     let (without, with) = (replays.like_it(*current), replays.like_it(*io_timeout));
@@ -59,6 +59,7 @@ pub(crate) fn remedies(scenario: &Scenario, profile: ProfileName) -> Vec<Remedy>
         ),
         // If the replayed outage outlasts every io_timeout, its counts say nothing about the one that decides.
         proof: (without.found > 0 && with.is_never()).then_some(Proof { counted: COUNTED, without, with }),
+        procedures: Vec::new(),
     };
     [recommended].into_iter().chain(replays.lucky(&advice, without)).collect()
 }
@@ -107,6 +108,7 @@ impl Replays<'_> {
                 "No replay of this outage, at its logged time after a renewal, loses the leases with it. {but}"
             ),
             proof: (with.found > 0).then_some(Proof { counted: COUNTED, without, with }),
+            procedures: Vec::new(),
         })
     }
 }

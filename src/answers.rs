@@ -60,7 +60,7 @@ impl Answers<'_> {
                 // Only seeds that ran to their end are counted.
                 screen.say(if judged.counts.seeds == 0 { "Up to the interrupt:\n" } else { "" })?;
                 described::print(account, &engine, &run.head().story, self.detail, screen)?;
-                screen.prose(&described::advice(&run.head().case(), account))?;
+                described::print_advice(&run.head().case(), account, screen)?;
                 screen.lines(crash)?;
                 if let Some((sentence, command)) = reports::confirmed::of_run(run.head()) {
                     screen.prose(&format!("{sentence}\nConfirm: {command}\n"))?;

@@ -12,7 +12,7 @@ use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
 use model::history::Property;
 use model::{Event, Instant, Sink};
-use reports::account::{Account, Advice, Observer};
+use reports::account::{Account, Observer};
 use reports::outcome;
 use reports::results::CheckResult;
 use reports::story::Story;
@@ -94,14 +94,14 @@ pub(crate) fn engine_of(run: &Trace) -> String {
     outcome::engine_line(run.profile, run.scenario.external.as_ref().map(|real| real.0.name()))
 }
 
-/// Returns what helps against the result of a run with shared LVM, in paragraphs that each end with an empty line. Empty
-/// for other runs.
-pub(crate) fn advice(case: &Case<'_>, account: &Account) -> String {
-    let paragraph = |advice: Advice| {
+/// Prints what helps against the result of a run with shared LVM, in paragraphs that each end with an empty line.
+pub(crate) fn print_advice(case: &Case<'_>, account: &Account, screen: &mut Screen) -> Result<(), Misuse> {
+    for advice in reports::account::advice(case, account) {
         let command = advice.command().map(|command| format!("Simulate it: {command}\n"));
-        format!("{}. {}\n{}\n", advice.title, advice.text, command.unwrap_or_default())
-    };
-    reports::account::advice(case, account).into_iter().map(paragraph).collect()
+        screen.prose(&format!("{}. {}\n{}\n", advice.title, advice.text, command.unwrap_or_default()))?;
+        advice.procedures.iter().try_for_each(|procedure| screen.say(&(procedure.text() + "\n")))?;
+    }
+    Ok(())
 }
 
 /// Prints the account of a run and, with `--verbose`, its summary. `engine` has the lines that name the engine. Ends

@@ -3,9 +3,11 @@
 //!
 //! A *world* is a scenario whose states are searched. A *behaviour* is one difference between the profiles
 //! `sanlock_3_8_5` and `hardened`. A *mutant* is a deliberate bug that the checks must find. A *coverage mark* is a
-//! branch of the engine that only special schedules reach. A *term* is a word of the glossary.
+//! branch of the engine that only special schedules reach. A *procedure* is a list of steps for shared LVM. A *term* is
+//! a word of the glossary.
 
 use crate::arguments::is_same_name;
+use explain::procedures::{self, Procedure};
 use lease_core::api::Coverage;
 use lease_core::mutants::Mutant;
 use model::history::Property;
@@ -27,11 +29,12 @@ pub(crate) enum Kind {
     Behaviour,
     Mutant,
     CoverageMark,
+    Procedure,
     Term,
 }
 
 impl Kind {
-    pub(crate) const ALL: [Kind; 8] = [
+    pub(crate) const ALL: [Kind; 9] = [
         Kind::Scenario,
         Kind::World,
         Kind::Property,
@@ -39,6 +42,7 @@ impl Kind {
         Kind::Behaviour,
         Kind::Mutant,
         Kind::CoverageMark,
+        Kind::Procedure,
         Kind::Term,
     ];
 
@@ -52,6 +56,7 @@ impl Kind {
             Kind::Behaviour => &["behaviour", "behaviours", "behavior", "behaviors"],
             Kind::Mutant => &["mutant", "mutants"],
             Kind::CoverageMark => &["coverage mark", "coverage", "coverage marks", "marks"],
+            Kind::Procedure => &["procedure", "procedures"],
             Kind::Term => &["term", "terms", "glossary"],
         }
     }
@@ -98,6 +103,7 @@ pub(crate) fn all() -> Vec<Name> {
         .chain(weak_points::all().map(of_behaviour))
         .chain(Mutant::ALL.iter().copied().map(of_mutant))
         .chain(marks)
+        .chain(procedures::ALL.map(of_procedure))
         .chain(terms())
         .collect()
 }
@@ -170,6 +176,14 @@ fn of_behaviour(point: WeakPoint) -> Name {
             let profile = scenario.sanlock_profile();
             name.see(format!("leaselab {verb} {} --profile {profile}", point.scenario), "what can come of it")
         }
+        None => name,
+    }
+}
+
+fn of_procedure(procedure: &Procedure) -> Name {
+    let name = Name::new(Kind::Procedure, procedure.name, "Steps for shared LVM, which follow below.".to_owned());
+    match procedure.scenario {
+        Some(scenario) => name.see(format!("leaselab simulate {scenario} --seed 0"), "a simulation of it"),
         None => name,
     }
 }

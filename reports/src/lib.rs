@@ -65,6 +65,8 @@ pub mod messages;
 #[doc(hidden)]
 pub mod outcome;
 pub mod parts;
+#[doc(hidden)]
+pub mod procedures;
 mod released;
 pub mod results;
 #[doc(hidden)]

@@ -12,7 +12,7 @@ pub fn messages() -> String {
     let mut text = String::new();
     for (title, entries) in sections() {
         text += &format!("\n## {title}\n\n{}", heading(&["", "meaning "]));
-        for Described { number, names, means, next, advice } in &entries {
+        for Described { number, names, means, next, advice, procedures } in &entries {
             // Messages and codes are set as code. Questions are ordinary sentences.
             let shown =
                 names.iter().take(PATTERNS).map(|name| if title == "Questions" { with_code(name) } else { code(name) });
@@ -22,7 +22,8 @@ pub fn messages() -> String {
             let number = number.map_or_else(String::new, |number| format!("{number} "));
             let parts = [("", means), ("**Next:** ", next), ("**What to do:** ", advice)];
             let parts = parts.iter().filter(|(_, words)| !words.is_empty());
-            let parts = parts.map(|(label, words)| format!("{label}{}", with_code(words))).collect::<Vec<_>>();
+            let mut parts = parts.map(|(label, words)| format!("{label}{}", with_code(words))).collect::<Vec<_>>();
+            parts.extend(procedures.iter().map(|name| format!("**Steps:** [{name}](../guides/shared-lvm.md#{name})")));
             text += &row(&[&(number + &names), &parts.join("<br>")]);
         }
     }

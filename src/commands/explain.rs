@@ -5,6 +5,7 @@ use crate::arguments::seconds;
 use crate::misuse::Misuse;
 use crate::names::{self, Kind, Name};
 use crate::screen::Screen;
+use ::explain::procedures::{self, Names};
 use ::explain::table::{self, Severity};
 use ::explain::{Answer, Explainer, Explanation, Unknown, text};
 use clap::Args;
@@ -135,6 +136,7 @@ fn subject_of(question: &str) -> String {
 fn explanation(name: &Name, kind: &str, line: &str) -> Explanation {
     // An `Explanation` takes some texts only as constants. These few stay in memory until the command ends.
     let lasting = |text: &str| &*text.to_owned().leak();
+    let procedure = procedures::named(&name.name).filter(|_| name.kind == Kind::Procedure);
     Explanation {
         id: lasting(&format!("{kind}-{}", name.name).replace(' ', "-")),
         source: table::Source::Question,
@@ -151,6 +153,7 @@ fn explanation(name: &Name, kind: &str, line: &str) -> Explanation {
         means: format!("{} ({kind}): {}", name.name, name.meaning),
         next: None,
         advice: name.advice.clone(),
+        procedures: procedure.iter().map(|procedure| procedure.instructions(&Names::default())).collect(),
         see: name.commands.iter().map(|(command, shows)| (lasting(command), *shows)).collect(),
         io_timeout: None,
         watchdog: None,

@@ -8,6 +8,7 @@ use crate::misuse::Misuse;
 use crate::names::{self, Kind};
 use crate::screen::Screen;
 use clap::Args;
+use explain::procedures::{self, Instructions, Names};
 use lease_core::api::Coverage;
 use lease_core::mutants::{Mutant, Place};
 use lease_core::profile::Profile;
@@ -34,8 +35,8 @@ pub(crate) struct Arguments {
     markdown: Option<Table>,
 }
 
-const KINDS_AND_WORDS: &str = "List only one kind: scenarios, worlds, properties, faults, behaviours, mutants, coverage \
-    or terms. List only the entries that contain each word, in any column of --verbose";
+const KINDS_AND_WORDS: &str = "List only one kind: scenarios, worlds, properties, faults, behaviours, mutants, coverage, \
+    procedures or terms. List only the entries that contain each word, in any column of --verbose";
 
 /// Which entries of a kind are listed, and how.
 #[derive(Args, Debug)]
@@ -66,6 +67,10 @@ enum Table {
     WeakPoints,
     /// The findings that real daemons confirm
     Confirmed,
+    /// All procedures for shared LVM
+    Procedures,
+    /// The procedure that changes the io_timeout of shared LVM
+    NewTimeout,
     /// Every table, key, fault and event of scenario files
     ScenarioFormat,
     /// The scenarios without VMs and the worlds, with their expected verdicts
@@ -90,6 +95,7 @@ struct Listing {
     /// What `coverage` is called in the first release.
     rare: Vec<ListedMark>,
     mutants: Vec<ListedMutant>,
+    procedures: Vec<Instructions>,
     terms: Vec<ListedTerm>,
 }
 
@@ -276,6 +282,7 @@ fn listing() -> Listing {
                 place: mutant_place(*mutant),
             })
             .collect(),
+        procedures: procedures::ALL.iter().map(|procedure| procedure.instructions(&Names::default())).collect(),
         terms: names::terms()
             .map(|term| ListedTerm { name: term.name, synonyms: term.synonyms, title: term.meaning })
             .collect(),
@@ -293,6 +300,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             Table::Vms => documents::virtual_machines(&catalogue()),
             Table::WeakPoints => reports::weak_points::document(),
             Table::Confirmed => reports::confirmed::document(),
+            Table::Procedures => reports::procedures::document(),
+            Table::NewTimeout => reports::procedures::described(&procedures::NEW_TIMEOUT),
             Table::ScenarioFormat => reports::scenario_format::document(),
             Table::Scenarios => documents::scenarios(&catalogue(), &worlds()),
             Table::Commands => crate::reference(),
@@ -381,7 +390,7 @@ impl Section {
 
 impl Listing {
     /// Keeps the entries that are wanted by their kind and their row in a table. Returns the table of each kind.
-    fn retain(&mut self, is_wanted: &dyn Fn(Kind, &[String]) -> bool) -> [Section; 8] {
+    fn retain(&mut self, is_wanted: &dyn Fn(Kind, &[String]) -> bool) -> [Section; 9] {
         let cells = |cells: &[&str]| cells.iter().map(|cell| (*cell).to_owned()).collect::<Vec<_>>();
         let fault_model = |beyond: bool| if beyond { "beyond" } else { "within" };
         let scenario = |it: &ListedScenario| {
@@ -402,6 +411,7 @@ impl Listing {
         let behaviour = |it: &ListedBehaviour| cells(&[it.name, it.sanlock_3_8_5, it.hardened, &it.title]);
         let mutant = |it: &ListedMutant| cells(&[it.name, it.expected, &it.place, it.change]);
         let mark = |it: &ListedMark| cells(&[it.name, it.what]);
+        let procedure = |it: &Instructions| cells(&[it.name, &it.scope, it.purpose]);
         let term = |it: &ListedTerm| cells(&[&it.name, &it.synonyms.join(", "), &it.title]);
         let sections = [
             Section::of(Kind::Scenario, SCENARIOS, &mut self.scenarios, scenario, is_wanted),
@@ -411,6 +421,7 @@ impl Listing {
             Section::of(Kind::Behaviour, BEHAVIOURS, &mut self.behaviours, behaviour, is_wanted),
             Section::of(Kind::Mutant, MUTANTS, &mut self.mutants, mutant, is_wanted),
             Section::of(Kind::CoverageMark, &["COVERAGE MARK ", "WHAT HAPPENED "], &mut self.coverage, mark, is_wanted),
+            Section::of(Kind::Procedure, PROCEDURES, &mut self.procedures, procedure, is_wanted),
             Section::of(Kind::Term, &["TERM ", "ALSO ", "MEANING "], &mut self.terms, term, is_wanted),
         ];
         (self.decisions, self.rare) = (self.behaviours.clone(), self.coverage.clone());
@@ -425,4 +436,5 @@ const WORLDS: &[&str] =
 const PROPERTIES: &[&str] = &["PROPERTY ", "VIOLATION ", "WHAT MUST HOLD "];
 const FAULTS: &[&str] = &["FAULT ", "FAULT_MODEL ", "TRIGGER ", "WHAT HAPPENS "];
 const BEHAVIOURS: &[&str] = &["BEHAVIOUR ", "sanlock_3_8_5 ", "hardened ", "WEAK POINT "];
+const PROCEDURES: &[&str] = &["PROCEDURE ", "RELEASES ", "PURPOSE "];
 const MUTANTS: &[&str] = &["MUTANT ", "EXPECTED ", "PLACE ", "WHAT IS BROKEN "];

@@ -10,6 +10,7 @@ use crate::progress::Progress;
 use crate::screen::{Destination, Screen};
 use crate::selection::{self, Kind, command_line};
 use clap::Args;
+use explain::procedures::ENABLE_ADOPTION;
 use reports::account::{Harm, harm};
 use reports::table::columns;
 use reports::what_if::{Column, Comparison, Estimate, Recommendation};
@@ -186,13 +187,14 @@ fn kinds_of_lease(choices: &[&Settings], variants: &[Scenario]) -> Vec<String> {
     let formats = variants.iter().flat_map(|variant| &variant.lockspaces).map(|it| it.format).collect::<Vec<_>>();
     let names_kind = choices.iter().any(|choice| choice.value("leases").or(choice.value("timeout")).is_some());
     let has_new_kind = formats.iter().any(|format| format.is_caw() || !format.has_timeout());
-    // `FENCING_NEEDS` has the weak point of locks without a timeout, and with fencing these do not stay blocked.
+    // `fencing_needs` has the weak point of locks without a timeout, and with fencing these do not stay blocked.
     let fences = variants.iter().flat_map(|variant| &variant.lvm.groups).any(|group| group.persist);
     let has_other_news = !fences || variants.iter().any(stays_blocked) || formats.iter().any(|format| format.is_caw());
     let of_kinds = ((names_kind || has_new_kind) && has_other_news).then(|| explain::weak_points::of_kinds(&formats));
     let adopts = choices.iter().any(|choice| choice.value("adopt").is_some());
-    let needs = fences.then_some(tune::lvm::FENCING_NEEDS).or(adopts.then_some(explain::lvm::ADOPTION));
-    needs.map(str::to_owned).into_iter().chain(of_kinds.unwrap_or_default()).collect()
+    let adoption = || format!("{} {}", ENABLE_ADOPTION.reference(), ENABLE_ADOPTION.caution);
+    let needs = fences.then(tune::lvm::fencing_needs).or(adopts.then(adoption));
+    needs.into_iter().chain(of_kinds.unwrap_or_default()).collect()
 }
 
 /// Returns the table for a terminal. Each setting of a choice has a line of its own, which keeps the columns narrow.

@@ -6,8 +6,10 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The pages below `docs/` that have generated parts, and the arguments of `list --markdown` for these parts.
-const GENERATED: [(&str, &[&str]); 5] = [
+const GENERATED: [(&str, &[&str]); 7] = [
     ("concepts/weak-points.md", &["weak-points", "confirmed"]),
+    ("guides/choose-timeouts.md", &["new-timeout"]),
+    ("guides/shared-lvm.md", &["procedures"]),
     ("reference/catalogue.md", &["vms", "scenarios", "bugs", "capabilities"]),
     ("reference/commands.md", &["commands"]),
     ("reference/messages.md", &["messages"]),

@@ -154,7 +154,7 @@ fn strings_and_elements_are_taken_apart() {
 #[test]
 fn only_lost_storage_is_an_emergency_of_lvm() {
     check_file("c1-storage-errors.txt", &["may pass", "try again"], &["eactivate", "--drop", "watchdog"]);
-    let emergency = ["dmsetup remove", "Only when none is left, run `lvmlockctl --drop vg1`", "watchdog"];
+    let emergency = ["dmsetup remove", "grep -v 'No devices' lvmlockctl --drop vg1", "watchdog"];
     check_file("c7-lost-access.txt", &emergency, &[]);
     check("VG vg1 lock failed: storage failed for sanlock leases", &emergency, &[]);
     check("Mar  1 10:00:00 node1 lvmlockctl[950]: Immediately deactivate LVs in VG vg1.", &emergency, &[]);

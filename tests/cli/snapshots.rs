@@ -220,10 +220,8 @@ fn tune_recommends_from_an_assumption() {
             Set on every host:
               oVirt       io_timeout = 15         [sanlock] in vdsm.conf
               oVirt       watchdog_interval = 30  [spm] in vdsm.conf
-              LVM, Incus  --sanlock-timeout 15    option of lvmlockd: add it to ExecStart
-                                                  (systemctl edit --full lvmlockd). The
-                                                  lvmcluster pools of Incus use the host's
-                                                  lvmlockd
+              LVM, Incus  --sanlock-timeout 15    option of lvmlockd. The lvmcluster pools
+                                                  of Incus use the host's lvmlockd
               libvirt     io_timeout = 15         qemu-sanlock.conf
               multipath   no_path_retry 24        multipath.conf; never above 25, and only
                                                   with io_timeout 15. oVirt: in the section
@@ -233,10 +231,7 @@ fn tune_recommends_from_an_assumption() {
               NFS         timeo=150               mount option, in 0.1 s; or more
             While hosts have different io_timeouts, two can own one lease. So stop the
             lockspace on all hosts first. oVirt: put the storage domain into maintenance.
-            LVM and Incus: stop all that uses the volume group, then run vgchange -an and
-            vgchange --lockstop on every host. Only if both succeed everywhere, restart
-            lvmlockd with the option, and run vgchange --lockstart (tried on real hosts with
-            LVM 2.03.31).
+            LVM and Incus: leaselab explain new-timeout
 
             io_timeout  survives  lost per year      takeover  no_path_retry
                    5 s      28 s           0.87  101 to 110 s   13
@@ -276,10 +271,8 @@ fn tune_recommends_from_logs() {
             Set on every host:
               oVirt       io_timeout = 25         [sanlock] in vdsm.conf
               oVirt       watchdog_interval = 50  [spm] in vdsm.conf
-              LVM, Incus  --sanlock-timeout 25    option of lvmlockd: add it to ExecStart
-                                                  (systemctl edit --full lvmlockd). The
-                                                  lvmcluster pools of Incus use the host's
-                                                  lvmlockd
+              LVM, Incus  --sanlock-timeout 25    option of lvmlockd. The lvmcluster pools
+                                                  of Incus use the host's lvmlockd
               libvirt     io_timeout = 25         qemu-sanlock.conf
               multipath   no_path_retry 37        multipath.conf; never above 37, and only
                                                   with io_timeout 25. oVirt: in the section
@@ -289,10 +282,7 @@ fn tune_recommends_from_logs() {
               NFS         timeo=250               mount option, in 0.1 s; or more
             While hosts have different io_timeouts, two can own one lease. So stop the
             lockspace on all hosts first. oVirt: put the storage domain into maintenance.
-            LVM and Incus: stop all that uses the volume group, then run vgchange -an and
-            vgchange --lockstop on every host. Only if both succeed everywhere, restart
-            lvmlockd with the option, and run vgchange --lockstart (tried on real hosts with
-            LVM 2.03.31).
+            LVM and Incus: leaselab explain new-timeout
 
             io_timeout  survives  of 2 seen      takeover  no_path_retry
                    5 s      28 s          0  101 to 110 s   13

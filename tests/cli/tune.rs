@@ -163,7 +163,7 @@ fn the_current_io_timeout_can_be_stated() {
 #[test]
 fn each_product_gets_its_setting_and_a_limit_is_called_one() {
     let (_, text, page) = with_page("tune-products", "--outages 12 --length lognormal:8s:1");
-    for part in ["LVM, Incus", "--sanlock-timeout 15", "vgchange --lockstop", "no_path_retry 24", "never above 25"] {
+    for part in ["LVM, Incus", "--sanlock-timeout 15", "explain new-timeout", "no_path_retry 24", "never above 25"] {
         assert!(text.contains(part) && page.contains(part), "{part}: {text}");
     }
     assert!(text.contains("no_path_retry is a limit") && page.contains("Limit of no_path_retry"), "{text}");

@@ -8,6 +8,7 @@
 use crate::line::{Head, Line};
 use crate::nearest::nearest;
 use crate::pattern::NamedValues;
+use crate::procedures::{Instructions, Names, Procedure};
 use crate::recognise::{Doubt, Hit, Recogniser, find_code, find_lvm_code};
 use crate::subject::{self, Subjects};
 use crate::table::{Condition, Entry, Key, NO_EXPIRY, Role, See, Severity, Source, UNKNOWN_ENDING};
@@ -79,6 +80,9 @@ pub struct Explanation {
     pub next: Option<String>,
     /// What a person can do.
     pub advice: Option<String>,
+    /// The procedures to which the advice refers.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub procedures: Vec<Instructions>,
     /// Commands with more information, each with what it shows.
     pub see: Vec<(&'static str, &'static str)>,
     /// The io_timeout that was used to compute times. `None`: no time depends on it.
@@ -282,7 +286,7 @@ impl Explainer {
         let MessageGroup { count, text, head, hit, run, subjects, .. } = kind;
         let entry = self.entry_of(kind);
         let reason = Reason::of(hit);
-        let Texts { means, mut next, advice, see } = Texts::choose(entry, hit, reason.as_ref());
+        let Texts { means, mut next, advice, procedures, see } = Texts::choose(entry, hit, reason.as_ref());
         let simulation = entry.simulation.or(reason.as_ref().and_then(|reason| reason.entry?.simulation));
         if entry.severity != Severity::Loss && depends_on(next, &["8N"]) && self.timings.has_no_timeout(*run, hit) {
             next = NO_EXPIRY;
@@ -315,6 +319,8 @@ impl Explainer {
         };
         let is_for_one = !earlier.is_empty() && depends_on(advice, &["group", "volume"]);
         let likewise = if is_for_one { " Do the same for those of the earlier lines." } else { "" };
+        let group = values.named.iter().find(|(name, _)| *name == "group").filter(|_| depends_on(advice, &["group"]));
+        let names = group.and_then(|(_, group)| Names::default().group(group)).unwrap_or_default();
         let has_failed = hit.code.is_some_and(|code| code < 0) && entry.severity == Severity::Routine;
         Explanation {
             id: entry.id,
@@ -332,6 +338,7 @@ impl Explainer {
             means: fill(&means, &values) + &also,
             next: fill_unless_empty(next),
             advice: fill_unless_empty(advice).map(|advice| advice + likewise),
+            procedures: procedures.iter().map(|procedure| procedure.instructions(&names)).collect(),
             see: see.iter().copied().map(See::words).chain(simulation).collect(),
             io_timeout: uses(&["N"]).then_some(io_timeout),
             watchdog: uses(&["W", "G"]).then_some(watchdog),
@@ -386,6 +393,7 @@ struct Texts {
     means: String,
     next: &'static str,
     advice: &'static str,
+    procedures: &'static [&'static Procedure],
     see: &'static [See],
 }
 
@@ -402,6 +410,7 @@ impl Texts {
             means: entry.meaning(),
             next: code.filter(|_| entry.next.is_empty()).unwrap_or(entry).next,
             advice: adviser.advice,
+            procedures: adviser.procedures,
             see: code.filter(|_| entry.see.is_empty()).unwrap_or(entry).see,
         };
         if reason.is_some() && !names_reason {
@@ -424,12 +433,13 @@ impl Texts {
         let is_partly_unknown = hit.ending.is_some() || reason.is_some_and(|reason| !reason.is_known);
         if adviser.is_drastic && (is_partly_unknown || hit.doubt.is_some()) {
             texts.advice = if hit.doubt == Some(Doubt::Owner) { ASK_WHOSE } else { LOOK_IT_UP };
+            texts.procedures = &[];
         }
         // sanlock and LVM log fixed forms. Another form of a message may have other consequences.
         let has_fixed_forms = matches!(hit.source, Source::Sanlock | Source::Lvm);
         if is_partly_unknown && has_fixed_forms && (entry.severity == Severity::Loss || depends_on(texts.next, &["W"]))
         {
-            (texts.next, texts.advice) = ("", LOOK_IT_UP);
+            (texts.next, texts.advice, texts.procedures) = ("", LOOK_IT_UP, &[]);
         }
         texts
     }

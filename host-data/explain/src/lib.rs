@@ -16,8 +16,6 @@
 mod ending;
 mod explainer;
 mod line;
-#[doc(hidden)]
-pub mod lvm;
 mod nearest;
 mod pattern;
 #[doc(hidden)]

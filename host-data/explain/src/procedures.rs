@@ -8,6 +8,7 @@ mod table;
 #[cfg(test)]
 mod tests;
 
+pub use printed::Instructions;
 use std::ops::RangeInclusive;
 pub use table::*;
 
@@ -27,6 +28,8 @@ pub struct Procedure {
     pub tried: &'static [&'static str],
     /// Whether all hosts of the group run the steps together. Otherwise one host does.
     pub is_for_all_hosts: bool,
+    /// Whether it starts or restarts a service, and so concerns all shared groups of the host.
+    concerns_all_groups: bool,
     /// A scenario of the catalogue that follows the procedure in the simulation.
     pub scenario: Option<&'static str>,
     steps: fn(&Names) -> Vec<Step>,

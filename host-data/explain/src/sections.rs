@@ -21,6 +21,8 @@ pub struct Described {
     pub next: String,
     /// What a person can do.
     pub advice: String,
+    /// The names of the procedures to which the advice refers.
+    pub procedures: Vec<&'static str>,
 }
 
 /// Returns all entries of the table, grouped into sections: the title of each, and its entries.
@@ -81,5 +83,6 @@ fn describe(entry: &Entry) -> Described {
         means: general_text(&entry.meaning()),
         next: general_text(entry.next),
         advice: general_text(entry.advice),
+        procedures: entry.procedures.iter().map(|procedure| procedure.name).collect(),
     }
 }

@@ -59,8 +59,19 @@ pub fn answer(answer: &Answer) -> String {
     if let (false, Some(note)) = (timeouts_differ, timeouts_note(io_timeouts.pop(), watchdogs.pop())) {
         text.extend(["\n", &labelled("", &note)]);
     }
+    write_procedures(&mut text, answer);
     write_unrecognised(&mut text, answer);
     text
+}
+
+/// Writes the procedures to which the explanations refer, each once.
+fn write_procedures(text: &mut String, answer: &Answer) {
+    let mut written = BTreeSet::new();
+    for procedure in answer.explanations.iter().flat_map(|explanation| &explanation.procedures) {
+        if written.insert(&procedure.script) {
+            text.extend(["\n", &procedure.text()]);
+        }
+    }
 }
 
 /// Reports the lines that were not recognised. If no line was recognised, also names the most similar entries.

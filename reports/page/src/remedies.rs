@@ -9,6 +9,7 @@
 
 mod series;
 
+use explain::procedures::Instructions;
 use model::history::Property;
 use reports::account::{Account, Advice, advice, rule};
 use reports::weak_points::{self, WeakPoint};
@@ -62,6 +63,15 @@ pub struct Remedy {
     pub text: String,
     /// The counts that show the effect. `None`: it was not measured.
     pub proof: Option<Proof>,
+    /// The procedures that make the change.
+    pub procedures: Vec<Instructions>,
+}
+
+impl Remedy {
+    /// Creates a remedy without procedures.
+    pub fn new(title: impl Into<String>, text: impl Into<String>, proof: Option<Proof>) -> Remedy {
+        Remedy { title: title.into(), text: text.into(), proof, procedures: Vec::new() }
+    }
 }
 
 /// All that further runs say about a finding.
@@ -102,7 +112,8 @@ impl Remedies {
         let advice = advice(&head.case(), account).into_iter();
         let remedy = |advice: Advice| {
             let command = advice.command().map(|command| format!(" To simulate it: {command}"));
-            Remedy { title: advice.title.to_owned(), text: advice.text + &command.unwrap_or_default(), proof: None }
+            let text = advice.text + &command.unwrap_or_default();
+            Remedy { procedures: advice.procedures, ..Remedy::new(advice.title, text, None) }
         };
         advice.map(remedy).collect()
     }
@@ -159,7 +170,7 @@ impl<'a> Trials<'a> {
                 None => String::new(),
             };
             let text = text + &remaining;
-            helps.then(|| Remedy { title: title.to_owned(), text, proof })
+            helps.then(|| Remedy::new(title, text, proof))
         };
         let with_default_behaviours = Scenario { behaviours: Behaviours::default(), ..scenario.clone() };
         let try_hardened = || {
@@ -196,8 +207,7 @@ impl<'a> Trials<'a> {
                         format!("{}. The hardened engine calls this behaviour \"{}\".", point.fix, point.behaviour);
                     let remedy = try_change("In the software", text, fixed)?;
                     cause = Some(crate::cause::paragraph(point, &self.head.case().setup, hosts));
-                    let advice =
-                        Remedy { title: "In operation".to_owned(), text: point.advice.to_owned(), proof: None };
+                    let advice = Remedy::new("In operation", point.advice, None);
                     remedies.extend((!point.advice.is_empty() && scenario.lvm.is_empty()).then_some(advice));
                     Some(remedy)
                 });
@@ -217,7 +227,7 @@ impl<'a> Trials<'a> {
         };
         let often =
             if found > 0 { format!(" The property was violated in {found} of {runs} runs.") } else { String::new() };
-        Remedy { title: title.to_owned(), text: format!("{text}{often}"), proof: None }
+        Remedy::new(title, format!("{text}{often}"), None)
     }
 
     /// Finds the one behaviour that prevents the violation of `property` in this run and in most other seeds, and
@@ -300,6 +310,7 @@ impl<'a> Trials<'a> {
             text: "A VM was started on a second host while it ran on the first. Its lease made the second copy wait."
                 .to_owned(),
             proof: Some(Proof { counted: "two copies", without, with }),
+            procedures: Vec::new(),
         })
     }
 }

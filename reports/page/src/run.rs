@@ -331,7 +331,8 @@ fn remedy_item(remedy: &Remedy, change: &str) -> Html {
         }
         None => html!("Advice, not measured."),
     };
-    html!("<li><h3>{}</h3> <p>{}</p> <p class=proof>{}</p></li>\n", remedy.title, remedy.text, proof)
+    let steps = remedy.procedures.iter().map(|procedure| procedure.html()).collect::<Html>();
+    html!("<li><h3>{}</h3> <p>{}</p> {}<p class=proof>{}</p></li>\n", remedy.title, remedy.text, steps, proof)
 }
 
 /// Formats a count as "3 of 100", highlighted unless it is zero.

@@ -1,6 +1,7 @@
 //! The HTML page of `leaselab what-if`: a chart and a table of the harm that one scenario does under each of several
 //! settings, such as timeouts. Both mark the best setting.
 
+use explain::procedures::{NEW_TIMEOUT, Names};
 use lease_core::printable::shown;
 use reports::what_if::{Cell, Comparison, Figure};
 use text::html;
@@ -14,12 +15,15 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
     let chart = html!("<div class=panels>{}</div>\n", panels.collect::<Html>());
     let never = comparison.never().map(|text| html!("<p>{}</p>", text)).unwrap_or_default();
     let caption = html!("<p class=small>{}</p>", comparison.caption());
-    let ovirt = if comparison.has_volumes { "" } else { "in oVirt, put the storage domain into maintenance; " };
-    let warning = html!(
-        "<p class=caution>While hosts have different timeouts, two can own one lease. So stop the lockspace on all hosts \
-         first: {}with LVM, run vgchange --lockstop.</p>",
-        ovirt
-    );
+    let warning = match comparison.has_volumes {
+        true => NEW_TIMEOUT.instructions(&Names::default()).html(),
+        false => html!(
+            "<p class=caution>While hosts have different timeouts, two can own one lease. So stop the lockspace on all \
+             hosts first: in oVirt, put the storage domain into maintenance; with LVM, follow \
+             <code>leaselab explain {}</code>.</p>",
+            NEW_TIMEOUT.name
+        ),
+    };
     let kinds = comparison.kinds_of_lease.iter().map(|text| html!("<p>{}</p>", text)).collect::<Vec<_>>();
     let body = [
         section("The harm with each setting: shorter is better", html!("{}{}", chart, never)),

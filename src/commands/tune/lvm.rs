@@ -6,7 +6,7 @@ use serde::Serialize;
 use text::wrap::paragraph;
 use tune::answer::{Answer, Outages, Settings};
 use tune::kinds::{self, RUNS};
-use tune::lvm::{self, Choice, FENCING_NEEDS};
+use tune::lvm::{self, Choice};
 use tune::multipath::Retries;
 
 /// The comparison, which is also the key `lvm` of the JSON.
@@ -20,7 +20,7 @@ pub(super) struct Choices {
     choices: Vec<Choice>,
     /// Whether fencing is worth it.
     fencing: String,
-    fencing_needs: &'static str,
+    fencing_needs: String,
 }
 
 impl Choices {
@@ -43,7 +43,7 @@ impl Choices {
             outage_seconds,
             runs: RUNS,
             fencing: lvm::verdict(&choices),
-            fencing_needs: FENCING_NEEDS,
+            fencing_needs: lvm::fencing_needs(),
             choices,
         })
     }
@@ -68,7 +68,7 @@ impl Choices {
              {outage_seconds} s on that host, if another host keeps trying to activate it. The resets are those of the outage."
         );
         let table = columns(&heading, &self.choices.iter().map(row).collect::<Vec<_>>());
-        let notes = [self.fencing.as_str(), self.fencing_needs].map(|text| format!("\n{}", paragraph(text, "", "")));
+        let notes = [&self.fencing, &self.fencing_needs].map(|text| format!("\n{}", paragraph(text, "", "")));
         format!("\n{}{table}{}", paragraph(&caption, "", ""), notes.concat())
     }
 }

@@ -14,6 +14,7 @@ mod places;
 mod resource;
 mod xleases;
 
+use explain::procedures::Procedure;
 use images::disk::{Disk, Lockspace, Resource};
 use images::format;
 use lease_core::format::{DeltaLease, Name};
@@ -46,6 +47,9 @@ pub struct Finding {
     pub what: String,
     /// What the user should do.
     pub advice: Option<String>,
+    /// The names of the procedures that carry the advice out.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub procedures: Vec<&'static str>,
     /// A command that shows possible consequences in the simulator.
     pub simulate: Option<&'static str>,
 }
@@ -54,7 +58,7 @@ impl Finding {
     /// Creates a finding about something that is wrong.
     pub(crate) fn wrong(kind: &'static str, place: impl Into<String>, what: impl Into<String>) -> Finding {
         let (place, what) = (place.into(), what.into());
-        Finding { weight: Weight::Wrong, kind, place, what, advice: None, simulate: None }
+        Finding { weight: Weight::Wrong, kind, place, what, advice: None, procedures: Vec::new(), simulate: None }
     }
 
     /// Creates a finding about something that could not be read, so that it may be right or wrong.
@@ -70,6 +74,11 @@ impl Finding {
     /// Adds what the user should do.
     pub(crate) fn advise(self, advice: impl Into<String>) -> Finding {
         Finding { advice: Some(advice.into()), ..self }
+    }
+
+    /// Adds the procedures that carry the advice out.
+    pub(crate) fn by(self, procedures: &[&Procedure]) -> Finding {
+        Finding { procedures: procedures.iter().map(|procedure| procedure.name).collect(), ..self }
     }
 
     /// Adds a command that shows the possible consequences in the simulator.

@@ -4,6 +4,7 @@
 
 use crate::findings::Finding;
 use crate::status::names;
+use explain::procedures::{DISABLE_GLOBAL_LOCK, NEW_TIMEOUT};
 use lease_core::printable::shown;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -168,6 +169,7 @@ fn check_timeouts(peers: &[Peer]) -> Vec<Finding> {
         };
         let finding =
             Finding::wrong("mixed-io-timeouts", scope.place(), format!("hosts have different io_timeouts: {list}"));
+        let finding = if scope.is_lvm() { finding.by(&[&NEW_TIMEOUT]) } else { finding };
         found.push(finding.advise(advice).shown_by("leaselab simulate mixed-io-timeouts --profile sanlock_3_8_5"));
     }
     if let Some(list) = differences(&by_value(peers, |peer| peer.watchdog), seconds) {
@@ -226,7 +228,7 @@ fn check_global_locks(peers: &[Peer]) -> Option<Finding> {
     let list = groups.iter().map(|(group, hosts)| format!("{} (on {})", shown(group), both(hosts))).collect::<Vec<_>>();
     let what = format!("it is in the volume groups {}, so hosts may use different ones", list.join(" and "));
     let advice = "`leaselab doctor /dev/mapper/*-lvmlock` shows in which groups it is enabled. If in several, keep it in \
-                  one that all hosts see, and run `lvmlockctl --gl-disable GROUP` for each other one";
+                  one that all hosts see, and take it out of each other one";
     // lvmlockd goes on listing a global lock that was disabled, as unlocked beside the one that it uses.
     let used = by_value(peers, |peer| peer.global_locks.iter().filter(|lock| lock.is_used).map(|lock| &lock.group));
     let only_group = |peer: &Peer| {
@@ -235,5 +237,5 @@ fn check_global_locks(peers: &[Peer]) -> Option<Finding> {
     };
     let is_certain = used.len() > 1 || by_value(peers, only_group).len() > 1;
     let create = if is_certain { Finding::wrong } else { Finding::open };
-    Some(create("two-global-locks", "LVM's global lock", what).advise(advice))
+    Some(create("two-global-locks", "LVM's global lock", what).advise(advice).by(&[&DISABLE_GLOBAL_LOCK]))
 }

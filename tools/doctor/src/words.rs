@@ -8,6 +8,7 @@
 
 use crate::findings::{Finding, Weight};
 use crate::purpose::purpose;
+use explain::procedures::{self, Names};
 use images::disk::{Disk, Holders, Place, Resource, Xleases, holders};
 use images::format::{is_declared_dead, never_expires};
 use lease_core::format::{Name, XleasesRecord};
@@ -261,7 +262,7 @@ pub fn status(findings: &[Finding]) -> u8 {
 const ALIKE: usize = 10;
 
 /// Writes the findings, which must be sorted, as a numbered list, with a heading for each weight. Of each kind, shows
-/// only the first ten, and counts the rest.
+/// only the first ten, and counts the rest. The procedures follow the list, each once.
 pub fn list(findings: &[Finding]) -> String {
     let count = |weight| findings.iter().filter(|finding| finding.weight == weight).count();
     let mut text = match (count(Weight::Wrong), count(Weight::Open)) {
@@ -292,9 +293,16 @@ pub fn list(findings: &[Finding]) -> String {
         if let Some(advice) = &finding.advice {
             let _ = writeln!(text, "     {advice}.");
         }
+        if !finding.procedures.is_empty() {
+            let _ = writeln!(text, "     The steps are below: {}", finding.procedures.join(" or "));
+        }
         if let Some(command) = finding.simulate {
             let _ = writeln!(text, "     What can come of it: {command}");
         }
+    }
+    let is_advised = |name| findings.iter().any(|finding| finding.procedures.contains(name));
+    for procedure in procedures::ALL.iter().filter(|procedure| is_advised(&procedure.name)) {
+        text.extend(["\n", &procedure.instructions(&Names::default()).text()]);
     }
     text
 }

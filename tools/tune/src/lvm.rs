@@ -3,11 +3,12 @@
 //!
 //! Each choice runs two scenarios, in which host A has a volume active and B keeps trying to activate it. In one, A
 //! loses power for good. In the other, A loses its storage for a while. *Fencing* is the choice `persist`: B removes
-//! A's key from the disk. The runs have none of the faults that its weak points need, so [`FENCING_NEEDS`] names them.
+//! A's key from the disk. The runs have none of the faults that its weak points need, so [`fencing_needs`] names them.
 
 use crate::formulas::Setting;
 use crate::kinds::{Observed, RUNS, median_seconds, share};
 use crate::multipath::Retries;
+use explain::procedures::SET_UP_FENCING;
 use scenarios::{Loss, Scenario, Settings, Wait};
 use serde::Serialize;
 
@@ -19,16 +20,19 @@ const FENCING: &str = "persist";
 /// Fencing, with nothing behind it.
 const FENCING_ALONE: &str = "persist,notimeout,nowatchdog";
 
-/// What fencing needs to be safe.
-pub const FENCING_NEEDS: &str = "Fencing was read from LVM's source, and not tried on real hosts. It needs sanlock 4.2 and \
-    LVM 2.03.37 or newer on all hosts (nowatchdog: 2.03.42), --setpersist y, reservation_key file in multipath.conf, and an \
-    array that keeps its persistent reservations over a power loss (lvm-fenced-keys-forgotten). Set it while the group is \
-    stopped on all other hosts. A new or fenced host registers its key with --persist start. After a crash of lvmlockd, only \
-    a reboot helps: a plain start of the group defeats fencing (lvm-fenced-wrong-generation), and after an adoption LVM \
-    refuses all activations and changes on that host, which the simulation does not show. --adopt 1 also hangs in LVM \
-    2.03.25 to 2.03.40. With notimeout,nowatchdog, shared activations, as in a live migration, are not safe in sanlock 5.1.1 \
-    (lvm-sharer-not-fenced), and a fenced host keeps its volumes active without being able to write. The runs have none of \
-    these faults; the names in brackets are scenarios that do.";
+/// Says what fencing needs to be safe.
+pub fn fencing_needs() -> String {
+    format!(
+        "`leaselab explain {}` has the steps for fencing. {} It needs sanlock 4.2, and nowatchdog LVM 2.03.42. An \
+         array that forgets its reservations lets a fenced host write (lvm-fenced-keys-forgotten). After a crash of lvmlockd, only a \
+         reboot helps: a plain start of the group defeats fencing (lvm-fenced-wrong-generation), and after an adoption LVM \
+         refuses all activations and changes on that host. With notimeout,nowatchdog, shared activations, as in a live \
+         migration, are not safe in sanlock 5.1.1 (lvm-sharer-not-fenced), and a fenced host keeps its volumes active \
+         without being able to write. The runs have none of these faults; the names in brackets are scenarios that do.",
+        SET_UP_FENCING.name,
+        SET_UP_FENCING.scope()
+    )
+}
 
 /// What the runs have shown for one choice.
 #[derive(Clone, PartialEq, Debug, Serialize)]

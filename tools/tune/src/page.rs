@@ -243,8 +243,10 @@ impl Page<'_> {
         let places = words::places(self.answer).into_iter().map(|words::Place { of, setting, place }| {
             html!("<dt>{}</dt><dd><code>{}</code></dd><dd>{}</dd>\n", of, setting, place)
         });
-        let how =
-            words::changes(self.answer).then(|| html!("<p class=caution>{}</p>", words::how_to_change(self.answer)));
+        let how = words::changes(self.answer).then(|| match words::steps_for_lvm(self.answer) {
+            Some(steps) => steps.html(),
+            None => html!("<p class=caution>{}</p>", words::HOW_TO_CHANGE),
+        });
         let text = html!("<dl class=places>{}</dl>{}", places.collect::<Html>(), how.unwrap_or_default());
         if self.answer.recommended.is_some() { text } else { Html::default() }
     }

@@ -6,6 +6,7 @@
 use crate::advice::{Advice, survives};
 use crate::answer::{Answer, Outages, Settings, YEAR, poisson};
 use crate::evidence::{Clock, Outage};
+use explain::procedures::{Instructions, NEW_TIMEOUT, Names};
 use inputs::moment::date_words;
 use text::number::counted;
 use text::wrap::paragraph;
@@ -206,8 +207,7 @@ pub(crate) fn places(answer: &Answer) -> Vec<Place> {
     let lvm = place(
         "LVM, Incus",
         format!("--sanlock-timeout {io_timeout}"),
-        "option of lvmlockd: add it to ExecStart (systemctl edit --full lvmlockd). The lvmcluster pools of Incus use \
-             the host's lvmlockd",
+        "option of lvmlockd. The lvmcluster pools of Incus use the host's lvmlockd",
     );
     let multipath = format!("multipath.conf; never above {limit}, and only with io_timeout {io_timeout}");
     if answer.is_for_lvm {
@@ -229,18 +229,14 @@ pub(crate) fn places(answer: &Answer) -> Vec<Place> {
     ]
 }
 
-/// Says how to change the io_timeout without harm.
-pub(crate) fn how_to_change(answer: &Answer) -> &'static str {
-    if answer.is_for_lvm {
-        return "While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all hosts first: stop \
-                all that uses the volume group, then run vgchange -an and vgchange --lockstop on every host. Only if both \
-                succeed everywhere, restart lvmlockd with the option, and run vgchange --lockstart (tried on real hosts \
-                with LVM 2.03.31).";
-    }
-    "While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all hosts first. oVirt: put the \
-     storage domain into maintenance. LVM and Incus: stop all that uses the volume group, then run vgchange -an and \
-     vgchange --lockstop on every host. Only if both succeed everywhere, restart lvmlockd with the option, and run vgchange \
-     --lockstart (tried on real hosts with LVM 2.03.31)."
+/// How to change the io_timeout without harm, if the product is not known.
+pub(crate) const HOW_TO_CHANGE: &str = "While hosts have different io_timeouts, two can own one lease. So stop the lockspace \
+    on all hosts first. oVirt: put the storage domain into maintenance. LVM and Incus: leaselab explain new-timeout";
+
+/// Returns the steps that set the recommended io_timeout. `None`: the answer is not for LVM, or recommends none.
+pub(crate) fn steps_for_lvm(answer: &Answer) -> Option<Instructions> {
+    let seconds = answer.recommended.filter(|_| answer.is_for_lvm)?;
+    Some(NEW_TIMEOUT.instructions(&Names::default().timeout(seconds)))
 }
 
 /// Whether the recommendation changes the io_timeout of a host.
@@ -265,7 +261,8 @@ pub fn settings(answer: &Answer) -> String {
         text += &paragraph(&place, &start, &" ".repeat(start.len()));
     }
     if changes(answer) {
-        text += &paragraph(how_to_change(answer), "", "");
+        let steps = steps_for_lvm(answer).map(|steps| format!("\n{}", steps.text()));
+        text += &steps.unwrap_or_else(|| paragraph(HOW_TO_CHANGE, "", ""));
     }
     text
 }

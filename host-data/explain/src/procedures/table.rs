@@ -38,6 +38,7 @@ pub static START_LOCKS: Procedure = Procedure {
     releases: ANY_RELEASE,
     tried: &[],
     is_for_all_hosts: false,
+    concerns_all_groups: true,
     scenario: None,
     steps: |names| vec![no_active_volume(names), run(START_SERVICES), start_group(names)],
 };
@@ -52,6 +53,7 @@ pub static SAFE_RESTART: Procedure = Procedure {
     releases: ANY_RELEASE,
     tried: &["2.03.16", "2.03.31"],
     is_for_all_hosts: false,
+    concerns_all_groups: true,
     scenario: Some("lvm-reset-of-the-services-safely"),
     steps: |names| [stop_group(names), restart_services(), vec![start_group(names)]].concat(),
 };
@@ -65,6 +67,7 @@ pub static ENABLE_ADOPTION: Procedure = Procedure {
     releases: WITH_ADOPT_OPTION,
     tried: &["2.03.16"],
     is_for_all_hosts: false,
+    concerns_all_groups: true,
     scenario: Some("lvm-daemon-restart-adopted"),
     steps: |names| {
         let option = new_option("/etc/systemd/system/lvmlockd.service.d/adopt.conf", "ADOPT=--adopt 1");
@@ -81,6 +84,7 @@ pub static ADOPT_BY_OPTION: Procedure = Procedure {
     releases: WITH_ADOPT_OPTION,
     tried: &["2.03.16"],
     is_for_all_hosts: false,
+    concerns_all_groups: true,
     scenario: Some("lvm-daemon-restart-adopted"),
     steps: |names| {
         let answers = check("lvmlockd answers", "timeout 60 lvmlockctl --info");
@@ -98,6 +102,7 @@ pub static ADOPT_BY_COMMAND: Procedure = Procedure {
     releases: &[25..=u32::MAX],
     tried: &["2.03.31"],
     is_for_all_hosts: false,
+    concerns_all_groups: true,
     scenario: None,
     steps: |names| {
         let group = run(format!("vgchange --lockstart --lockopt adopt {}", names.group));
@@ -115,6 +120,7 @@ pub static KILL_COMMAND: Procedure = Procedure {
     releases: &[12..=u32::MAX],
     tried: &["2.03.16", "2.03.31"],
     is_for_all_hosts: false,
+    concerns_all_groups: false,
     scenario: Some("lvm-storage-lost-kill-command"),
     steps: |_| {
         const SCRIPT: &str = "/usr/local/sbin/kill-vg";
@@ -143,6 +149,7 @@ pub static REMOVE_AND_DROP: Procedure = Procedure {
     releases: ANY_RELEASE,
     tried: &["2.03.16", "2.03.31"],
     is_for_all_hosts: false,
+    concerns_all_groups: false,
     scenario: Some("lvm-storage-lost-deactivated"),
     steps: |names| {
         vec![
@@ -164,6 +171,7 @@ pub static NEW_TIMEOUT: Procedure = Procedure {
     releases: ANY_RELEASE,
     tried: &["2.03.31"],
     is_for_all_hosts: true,
+    concerns_all_groups: true,
     scenario: None,
     steps: |names| {
         let Names { group, timeout, .. } = names;
@@ -183,6 +191,7 @@ pub static ENABLE_GLOBAL_LOCK: Procedure = Procedure {
     releases: ANY_RELEASE,
     tried: &[],
     is_for_all_hosts: false,
+    concerns_all_groups: false,
     scenario: Some("lvm-global-lock-moved"),
     steps: |names| {
         let works = check("LVM gets the global lock", "! vgs 2>&1 | grep -i 'global lock'");
@@ -198,6 +207,7 @@ pub static DISABLE_GLOBAL_LOCK: Procedure = Procedure {
     releases: ANY_RELEASE,
     tried: &[],
     is_for_all_hosts: false,
+    concerns_all_groups: false,
     scenario: None,
     steps: |names| vec![run(format!("lvmlockctl --gl-disable {}", names.group))],
 };
@@ -212,6 +222,7 @@ pub static CLASSIC_LEASES: Procedure = Procedure {
     releases: ANY_RELEASE,
     tried: &[],
     is_for_all_hosts: false,
+    concerns_all_groups: false,
     scenario: Some("lvm-same-host-id-classic"),
     steps: |names| {
         let setting = run("echo 'use_compare_and_write = no' >> /etc/sanlock/sanlock.conf");
@@ -227,6 +238,7 @@ pub static CLASSIC_LEASES_BY_OPTION: Procedure = Procedure {
     releases: &[39..=u32::MAX],
     tried: &[],
     is_for_all_hosts: false,
+    concerns_all_groups: false,
     scenario: Some("lvm-same-host-id-classic"),
     steps: |names| create_classic(names, " --setlockargs nocaw"),
 };
@@ -240,6 +252,7 @@ pub static SET_UP_FENCING: Procedure = Procedure {
     releases: WITH_FENCING,
     tried: &[],
     is_for_all_hosts: true,
+    concerns_all_groups: false,
     scenario: Some("lvm-fenced"),
     steps: |names| {
         let content = "defaults {\n    reservation_key file\n}\n".to_owned();
@@ -261,6 +274,7 @@ pub static START_WITH_KEY: Procedure = Procedure {
     releases: WITH_FENCING,
     tried: &[],
     is_for_all_hosts: false,
+    concerns_all_groups: false,
     scenario: None,
     steps: |names| vec![no_active_volume(names), start_with_key(names)],
 };
@@ -274,6 +288,7 @@ pub static REPEAT_FENCING: Procedure = Procedure {
     releases: &[42..=u32::MAX],
     tried: &[],
     is_for_all_hosts: false,
+    concerns_all_groups: false,
     scenario: None,
     steps: |names| activate(names, "force"),
 };

@@ -4,7 +4,7 @@
 use super::Source::Sanlock;
 use super::codes::DECLARE_DEAD;
 use super::{Condition, Entry, NO_EXPIRY, See};
-use crate::lvm::removal;
+use crate::procedures::REMOVE_AND_DROP;
 
 /// Creates the table's entry of a message of sanlock. `patterns` recognise it, and `means` explains it. It counts as
 /// harmless unless `problem` or `loss` marks it.
@@ -217,7 +217,10 @@ pub(super) static DAEMON: &[Entry] = &[
     )
     .loss()
     .next("If the process still uses a lease {8N+G} after the host's last renewal, it gets SIGKILL.")
-    .drastic(concat!("Let it end. For a volume group of LVM, ", removal!(), " run `lvmlockctl --drop VG`."))
+    .drastic(
+        "Let it end. For a volume group of LVM, end what uses its volumes, remove them, and only then drop the locks.",
+    )
+    .by(&[&REMOVE_AND_DROP])
     .with_links(&[See::Import, See::Tune]),
     log(
         "process-gone",
@@ -247,7 +250,8 @@ pub(super) static DAEMON: &[Entry] = &[
         "sanlock waits. If the host has lost its leases, the watchdog resets it {8N+W-T..8N+W} after its last \
          renewal.",
     )
-    .drastic(concat!("If LVM has lost this storage, ", removal!(), " run `lvmlockctl --drop VG`."))
+    .drastic("If LVM has lost this storage, end what uses its volumes, remove them, and only then drop the locks.")
+    .by(&[&REMOVE_AND_DROP])
     .with_links(&[See::Status]),
     log(
         "leaves",

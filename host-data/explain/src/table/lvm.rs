@@ -5,7 +5,9 @@
 
 use super::Source::Lvm;
 use super::{Condition, Entry, Key, Role, See};
-use crate::lvm::{adoption, removal};
+use crate::procedures::{
+    ADOPT_BY_COMMAND, ADOPT_BY_OPTION, DISABLE_GLOBAL_LOCK, ENABLE_GLOBAL_LOCK, Procedure, REMOVE_AND_DROP, START_LOCKS,
+};
 
 /// Creates the entry of a result code of lvmlockd. `brief` is its short meaning.
 const fn code(number: i32, name: &'static str, brief: &'static str) -> Entry {
@@ -51,17 +53,13 @@ macro_rules! answers {
 }
 
 const READS_ONLY: &str = "LVM reads without a lock; it changes and activates nothing.";
-const START: &str = "If `dmsetup ls` lists no volume of the group but lvmlock, start its locks on this host: \
-    `vgchange --lock-start {group}`. With an active volume, that can free its lock. The group that has the global lock \
-    must be started, too; `lvmlockctl --info` shows which are.";
+const START: &str = "Start the locks of {group} on this host (start-locks). `lvmlockctl --info` shows which groups are \
+    started.";
 const STARTING: &str = "That takes {2N..5N}, and up to {14N+W} if this host went down without stopping them.";
 const LOST_NEXT: &str = "If logical volumes of the group stay active here, the watchdog resets the host within \
     {W}[: you have {G} to prevent that].";
-const LOST_ADVICE: &str = concat!(
-    "At once, ",
-    removal!(),
-    " run `lvmlockctl --drop {group}`. Set lvmlockctl_kill_command in lvm.conf to have that done for you."
-);
+const LOST_ADVICE: &str = "At once, end what uses the volumes of {group}, remove them, and only then drop the locks \
+    (remove-and-drop). `leaselab explain kill-command` shows how to have that done for you.";
 const MAY_PASS: &str = "Only this request is affected, and the error may pass. Volumes that are active go on.";
 const STORAGE: &str = "Look at the storage (dmesg, multipath -ll) and at /var/log/sanlock.log, then try again.";
 const NO_MANAGER: &str = "Most often sanlock does not run: `systemctl status sanlock wdmd`. If it does, \
@@ -72,7 +70,9 @@ const REASON: &str = "/var/log/sanlock.log and `lvmlockctl --dump` have the reas
     example, the user sanlock needs the group `disk`.";
 const REPAIR: &str = "Look before you repair: a healthy lease that a newer sanlock has formatted gets this answer, \
     too. Compare `sanlock version` on all hosts, and run `leaselab doctor` on the volume lvmlock of the group.";
-const ADOPT: &str = concat!("An earlier lvmlockd of this host has left it behind. ", adoption!());
+const ADOPT: &str = "An earlier lvmlockd of this host has left it behind. Let the new one adopt the locks of {group}, in \
+    the way that fits your release of LVM.";
+static ADOPTIONS: [&Procedure; 2] = [&ADOPT_BY_COMMAND, &ADOPT_BY_OPTION];
 const WHO_HAS_IT: &str = "`lvmlockctl --info` on each host shows who holds it.";
 
 // The scenarios of the catalogue that show such cases.
@@ -93,7 +93,7 @@ static STARTING_WITH_DLM: Entry = log("lvm-starting", &[], "The locks[ of volume
     .advice("Wait, then try again.");
 
 pub(super) static LVM: &[Entry] = &[
-    code(-210, "ENOLS", "the locks of the volume group are not started").next(READS_ONLY).advice(START),
+    code(-210, "ENOLS", "the locks of the volume group are not started").next(READS_ONLY).advice(START).by(&[&START_LOCKS]),
     code(-211, "ESTARTING", "the locks of the volume group are being started").next(STARTING).advice("Wait, then try again."),
     code(-212, "EARGS", "lvmlockd cannot use the arguments or the lock volume").advice(REASON),
     code(-213, "EHOSTID", "the host id is missing or invalid").advice(HOST_ID).simulated(SAME_ID),
@@ -103,7 +103,7 @@ pub(super) static LVM: &[Entry] = &[
     code(-217, "EVGKILLED", "sanlock has lost the storage of the volume group")
         .loss()
         .next(LOST_NEXT)
-        .drastic(LOST_ADVICE)
+        .drastic(LOST_ADVICE).by(&[&REMOVE_AND_DROP])
     .simulated(STORAGE_LOST),
     code(-218, "ELOCKIO", "one request for a lock met an I/O error").next(MAY_PASS).advice(STORAGE),
     code(-219, "EREMOVED", "the volume group was removed"),
@@ -112,7 +112,7 @@ pub(super) static LVM: &[Entry] = &[
     code(-221, "ELMERR", "sanlock refused the lock")
         .next("The command does nothing. Volumes that are active go on.")
         .advice("Try again after a minute. `lvmlockctl --dump` has sanlock's own code; explain that one."),
-    code(-222, "EORPHAN", "the lock is an orphan").advice(ADOPT).simulated(ORPHANED),
+    code(-222, "EORPHAN", "the lock is an orphan").advice(ADOPT).by(&ADOPTIONS).simulated(ORPHANED),
     code(-223, "EADOPT_NONE", "there is no orphan to adopt").advice("Repeat the command without `--lockopt adopt`."),
     code(-224, "EADOPT_RETRY", "the orphan has another mode")
         .advice("Adopt it in the mode in which it was held, exclusive or shared."),
@@ -199,7 +199,7 @@ pub(super) static LVM: &[Entry] = &[
     )
     .problem()
     .next(READS_ONLY)
-    .advice(START),
+    .advice(START).by(&[&START_LOCKS]),
     log(
         "lvm-no-lock",
         &["Reading VG {vg} without a lock", "Reading without shared global lock", "Cannot access VG {vg} due to failed lock"],
@@ -209,8 +209,7 @@ pub(super) static LVM: &[Entry] = &[
     .next(READS_ONLY)
     .advice(
         "Only if no message gives a reason, the locks may not be started here. `lvmlockctl --info` shows that, and \
-         `vgchange --lock-start {group}` starts them. First check that `dmsetup ls` lists no volume of the group but \
-         lvmlock: a start can free the lock of an active one.",
+         `leaselab explain start-locks` how to start them.",
     ),
     log(
         "lvm-dlm",
@@ -258,7 +257,7 @@ pub(super) static LVM: &[Entry] = &[
     )
     .loss()
     .next(LOST_NEXT)
-    .drastic(LOST_ADVICE)
+    .drastic(LOST_ADVICE).by(&[&REMOVE_AND_DROP])
     .simulated(STORAGE_LOST)
     .with_links(&[See::Tune]),
     log(
@@ -275,7 +274,7 @@ pub(super) static LVM: &[Entry] = &[
     )
     .loss()
     .next(LOST_NEXT)
-    .drastic(LOST_ADVICE)
+    .drastic(LOST_ADVICE).by(&[&REMOVE_AND_DROP])
     .simulated(STORAGE_LOST)
     .with_links(&[See::Tune]),
     log(
@@ -284,10 +283,8 @@ pub(super) static LVM: &[Entry] = &[
         "This host gives up the locks of volume group {vg}. Other hosts can then activate its volumes.",
     )
     .problem()
-    .advice(
-        "When the storage is back, and `dmsetup ls` lists no volume of the group but lvmlock, start the locks again: \
-         `vgchange --lock-start {group}`. A volume that is still there has no lock.",
-    )
+    .advice("When the storage is back, start the locks of {group} again (start-locks). A volume that is still there has no lock.")
+    .by(&[&START_LOCKS])
     .simulated(DROPPED),
     log(
         "lvm-needs-repair",
@@ -299,7 +296,7 @@ pub(super) static LVM: &[Entry] = &[
     .with_links(&[See::Disk]),
     log("lvm-orphan", failures!("orphan lock needs to be adopted"), "The lock[ of volume group {vg}][ of volume {lv}] is an orphan.")
         .problem()
-        .advice(ADOPT).simulated(ORPHANED),
+        .advice(ADOPT).by(&ADOPTIONS).simulated(ORPHANED),
     log("lvm-manager-error", failures!("lock manager error"), "sanlock refused the lock[ of volume group {vg}].")
         .problem()
         .advice(REASON),
@@ -376,12 +373,11 @@ pub(super) static LVM: &[Entry] = &[
     )
     .problem()
     .next(READS_ONLY)
-    .advice(concat!(
-        "If sanlock has died while a volume is active here (`dmsetup ls`), start nothing: that can free its lock. \
-         Otherwise `systemctl start wdmd sanlock lvmlockd`. If only lvmlockd crashed while volumes were active, its \
-         locks are left behind. ",
-        adoption!()
-    ))
+    .advice(
+        "If sanlock has died while a volume is active here, start nothing: that can free its lock. If only lvmlockd has \
+         crashed, its locks are left behind: see `leaselab explain EORPHAN`. Otherwise start the services (start-locks).",
+    )
+    .by(&[&START_LOCKS])
     .simulated(RESTARTED),
     log(
         "lvmlockd-off",
@@ -389,7 +385,8 @@ pub(super) static LVM: &[Entry] = &[
         "Volume group {vg} needs lvmlockd, and LVM is set not to use it.",
     )
     .problem()
-    .advice("Set use_lvmlockd = 1 in lvm.conf, and start wdmd, sanlock and lvmlockd."),
+    .advice("Set use_lvmlockd = 1 in lvm.conf, and start the services and the locks of {group} (start-locks).")
+    .by(&[&START_LOCKS]),
     log(
         "lvm-two-global-locks",
         &[
@@ -401,7 +398,8 @@ pub(super) static LVM: &[Entry] = &[
     )
     .problem()
     .next("Hosts may use different ones, and then do not exclude each other when they create or remove groups.")
-    .drastic("Keep it in one group that all hosts see. For each other group, run `lvmlockctl --gl-disable VG`.")
+    .drastic("Keep it in one group that all hosts see. Take it out of each other group (disable-global-lock).")
+    .by(&[&DISABLE_GLOBAL_LOCK])
     .with_links(&[See::Disk]),
     log(
         "lvm-no-global-lock",
@@ -415,7 +413,8 @@ pub(super) static LVM: &[Entry] = &[
     )
     .problem()
     .next("Until another group has it, LVM can create or remove no shared volume group.")
-    .drastic("Enable it in one group that all hosts see: `lvmlockctl --gl-enable VG`.")
+    .drastic("Enable it in one group that all hosts see (enable-global-lock).")
+    .by(&[&ENABLE_GLOBAL_LOCK])
     .simulated(GLOBAL_LOST),
     log(
         "lvm-unknown-reason",

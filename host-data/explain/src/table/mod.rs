@@ -23,6 +23,7 @@ mod storage;
 mod terms;
 mod watchdog;
 
+use crate::procedures::Procedure;
 use serde::Serialize;
 
 /// Where a message comes from.
@@ -211,6 +212,8 @@ pub struct Entry {
     pub next: &'static str,
     /// What a person can do.
     pub advice: &'static str,
+    /// The procedures to which the advice refers. Their commands name the line's volume group if the advice does.
+    pub procedures: &'static [&'static Procedure],
     /// Commands with more information.
     pub see: &'static [See],
     /// The title of a topic. Empty for other entries.
@@ -235,6 +238,7 @@ impl Entry {
             means: "",
             next: "",
             advice: "",
+            procedures: &[],
             see: &[],
             title: "",
             is_drastic: false,
@@ -296,6 +300,11 @@ impl Entry {
     /// evidence.
     const fn drastic(self, advice: &'static str) -> Entry {
         Entry { advice, is_drastic: true, ..self }
+    }
+
+    /// Sets the procedures to which the advice refers.
+    const fn by(self, procedures: &'static [&'static Procedure]) -> Entry {
+        Entry { procedures, ..self }
     }
 
     /// Sets the command that simulates such a case, and what it shows.

@@ -1,7 +1,7 @@
 //! The entries of the table of explanations for questions of people who have no message to explain.
 
 use super::{Entry, Key, Role, See, Source};
-use crate::lvm::removal;
+use crate::procedures::{DISABLE_GLOBAL_LOCK, ENABLE_GLOBAL_LOCK, REMOVE_AND_DROP};
 
 /// Creates the entry of a topic. `phrases` identify it (`question.rs`), and `means` is the answer.
 const fn question(
@@ -85,9 +85,10 @@ pub(super) static QUESTIONS: &[Entry] = &[
         "Only if another group gets the global lock. Without it, LVM can create or remove no shared volume group.",
     )
     .drastic(
-        "First move it to a group that all hosts see: `lvmlockctl --gl-disable OLD`, then `lvmlockctl --gl-enable \
-         OTHER`. If the old group is gone already, only the second command is needed. The last shared group needs neither.",
-    ),
+        "First move it to a group that all hosts see: disable it in the old group, then enable it in the other. If the old \
+         group is gone already, only enable it. The last shared group needs neither.",
+    )
+    .by(&[&DISABLE_GLOBAL_LOCK, &ENABLE_GLOBAL_LOCK]),
     question(
         "who-holds", "Who holds this lock?", &["who|which hold|has|own|use|using lock|lease|vm|volume|lv|vglk", "who|which hold|has|own lock|lease vg|lv|vm|volume", "who hold|has|own global lock", "who|which lock vg|lv|volume|vm", "holder|owner lock|lease", "holder", "where lock|lease|vm run|running|held"],
         "`leaselab doctor DISK` names the host that holds each lease.",
@@ -105,7 +106,7 @@ pub(super) static QUESTIONS: &[Entry] = &[
     )
     .drastic(
         "Change it on all hosts together, with the storage domain in maintenance. While hosts have different \
-         ones, two can own one lease.",
+         ones, two can own one lease. For LVM, `leaselab explain new-timeout` has the steps.",
     )
     .with_links(&[See::Tune]),
     question(
@@ -171,12 +172,12 @@ pub(super) static QUESTIONS: &[Entry] = &[
         "A host that has lost its leases needs no reboot if nothing uses them any more in time: the watchdog fires \
          {8N+W-T..8N+W} after the last renewal. An outage of less than {6N} needs nothing.",
     )
-    .drastic(concat!(
-        "Only if sanlock.log has `check_our_lease failed`: end what uses that storage. With LVM, ",
-        removal!(),
-        " run `lvmlockctl --drop VG`. After that, when the storage is back, `vgchange --lock-start VG` joins again; \
-         oVirt does so by itself. Never kill sanlock or wdmd: the watchdog then fires."
-    ))
+    .drastic(
+        "Only if sanlock.log has `check_our_lease failed`: end what uses that storage. With LVM, follow remove-and-drop, \
+         and `leaselab explain start-locks` when the storage is back; oVirt joins again by itself. Never kill sanlock or \
+         wdmd: the watchdog then fires.",
+    )
+    .by(&[&REMOVE_AND_DROP])
     .with_links(&[See::Status, See::Settings]),
     question(
         "why-hosted-engine-stopped",

@@ -1,13 +1,13 @@
 //! Says what helps against the result of a run with shared LVM, in LVM's commands and settings. The advice follows from
 //! the steps of the run's account, and from the settings of its group.
 //!
-//! No advice may drop locks, restart a lock service or start a group while a volume is active. A procedure says with
-//! which releases it was tried on real hosts, or that it was not: its scenario shows only the simulation.
+//! No advice may drop locks, restart a lock service or start a group while a volume is active. So the commands for that
+//! come from `explain::procedures`, which also says on which releases they were tried.
 
 use super::Hazard;
 use crate::account::facts::Kind;
 use crate::account::{Account, Names, State, Subject};
-use explain::lvm::{ADOPTION, REMOVAL};
+use explain::procedures::{self, Instructions, Procedure};
 use lease_core::format::LeaseFormat;
 use lease_core::printable::shown;
 use model::history::Property;
@@ -21,15 +21,26 @@ use scenarios::{Case, ProfileName, Scenario, Verdict};
 pub struct Advice {
     /// The advice in a few words.
     pub title: &'static str,
-    /// Its commands and its reason.
+    /// Its reason.
     pub text: String,
+    /// The procedures that carry it out.
+    pub procedures: Vec<Instructions>,
     /// A scenario of the catalogue that follows the advice, and holds in the simulation.
     pub scenario: Option<&'static str>,
 }
 
 impl Advice {
     fn new(title: &'static str, text: impl Into<String>, scenario: impl Into<Option<&'static str>>) -> Advice {
-        Advice { title, text: text.into(), scenario: scenario.into() }
+        Advice { title, text: text.into(), procedures: Vec::new(), scenario: scenario.into() }
+    }
+
+    /// Creates an advice that some procedures carry out for a group. It has the scenario of the first that has one.
+    fn by(title: &'static str, text: &str, procedures: &[&Procedure], group: &str) -> Advice {
+        let names = procedures::Names::default().group(group).unwrap_or_default();
+        Advice {
+            procedures: procedures.iter().map(|procedure| procedure.instructions(&names)).collect(),
+            ..Advice::new(title, text, procedures.iter().find_map(|procedure| procedure.scenario))
+        }
     }
 
     /// Returns the command that runs the scenario, with the oldest release of sanlock in which it holds.
@@ -93,25 +104,17 @@ impl Adviser<'_> {
     fn against(&self, hazard: Hazard) -> Advice {
         let name = &self.name;
         match hazard {
-            Hazard::Rejoined | Hazard::WdmdRestarted => Advice::new(
+            Hazard::Rejoined | Hazard::WdmdRestarted => Advice::by(
                 "Restart the lock services only when no volume is active",
-                format!(
-                    "For each shared group, end what uses its volumes, then run vgchange -an {name} and vgchange \
-                     --lockstop {name}. Only if both succeed, restart lvmlockd, sanlock or wdmd. If one hangs or fails, or \
-                     sanlock has died, reboot the host instead. With an active volume, even a plain systemctl restart \
-                     kills sanlock's helper, and with it the kill command. The safe restart was tried on real hosts with \
-                     LVM 2.03.16 and 2.03.31."
-                ),
-                "lvm-reset-of-the-services-safely",
+                "A new sanlock frees the locks of the old one, although their volumes stay writable.",
+                &[&procedures::SAFE_RESTART],
+                name,
             ),
-            Hazard::Dropped => Advice::new(
+            Hazard::Dropped => Advice::by(
                 "Drop the locks only when no volume is active",
-                format!(
-                    "After a loss of storage, {} run lvmlockctl --drop {name}. Otherwise let the watchdog reset the host, \
-                     or power it off.",
-                    REMOVAL.replace('`', "")
-                ),
-                "lvm-storage-lost-deactivated",
+                "Dropping them also ends the watchdog's protection.",
+                &[&procedures::REMOVE_AND_DROP],
+                name,
             ),
             Hazard::KeyReplaced | Hazard::KeyMissed => Advice::new(
                 "Reboot a host whose lvmlockd has died",
@@ -120,27 +123,25 @@ impl Adviser<'_> {
                  activations and changes there. This is read from LVM's source, and was not tried on real hosts.",
                 None,
             ),
-            Hazard::OrphanLeft => Advice::new(
+            Hazard::OrphanLeft => Advice::by(
                 "Let a new lvmlockd adopt its locks",
-                ADOPTION.replace('`', "") + " A reboot of the host also frees an orphan.",
-                "lvm-daemon-restart-adopted",
+                "Choose the way that fits your release of LVM. A reboot of the host also frees an orphan.",
+                &[&procedures::ADOPT_BY_COMMAND, &procedures::ADOPT_BY_OPTION],
+                name,
             ),
             Hazard::KeysForgotten => Advice::new(
                 "Have the storage keep its reservations",
-                format!(
-                    "vgchange --setpersist ptpl {name} asks it to keep them through a power loss, from each host's next start \
-                     on. Power a fenced host off before its storage returns: its volumes are still active. This is read \
-                     from LVM's source, and was not tried on real hosts."
-                ),
+                "The group's setting ptpl asks it to keep them through a power loss, from each host's next start on; \
+                 leaselab explain set-up-fencing has that step. Power a fenced host off before its storage returns: its \
+                 volumes are still active. This is read from LVM's source, and was not tried on real hosts.",
                 None,
             ),
             Hazard::SameHostId => Advice::new(
                 "Give each host its own host id",
                 "Compare host_id in /etc/lvm/lvmlocal.conf on all hosts before a new one starts a group. Only classic \
-                 leases refuse the second host, and with sanlock 5 a plain vgcreate --shared makes compare-and-write \
-                 leases (both seen on real hosts). For classic ones, give vgcreate --setlockargs nocaw (from LVM 2.03.39 \
-                 on), or first set use_compare_and_write = no in sanlock.conf. Neither was tried.",
-                "lvm-same-host-id-classic",
+                 leases refuse the second host, and with sanlock 5 a new group has compare-and-write leases by default \
+                 (both seen on real hosts). For classic ones: leaselab explain classic-leases",
+                procedures::CLASSIC_LEASES.scenario,
             ),
             Hazard::ConversionFailed => Advice::new(
                 "End a migration whose conversion fails",
@@ -201,38 +202,29 @@ impl Adviser<'_> {
         let is_left =
             |group: &LockspaceIx| self.account.facts.iter().all(|fact| fact.kind != Kind::GroupRemoved(*group));
         let other = lvm.all_groups().find(is_left).filter(|_| self.has_step(Kind::GroupRemoved(self.group)))?;
-        let text = format!(
-            "Run lvmlockctl --gl-enable {} on one host. Choose a group that all hosts have started, and only one. This \
-             was not tried on real hosts.",
-            shown(&lvm.group(other).name)
-        );
-        Some(Advice::new("Enable the global lock in another group", text, "lvm-global-lock-moved"))
+        let (text, other) = ("Until then, no command can create or remove a group.", &lvm.group(other).name);
+        let other = shown(other).to_string();
+        Some(Advice::by("Enable the global lock in another group", text, &[&procedures::ENABLE_GLOBAL_LOCK], &other))
     }
 
     /// Returns the advice for a takeover that was blocked, cost a reset, or `is_off_time`.
     fn for_takeover(&self, is_off_time: bool) -> Option<Advice> {
         let plan = &self.case.scenario.lvm.groups[usize::from(self.group.0)];
         Some(if self.has_step(Kind::CommandFailed(Outcome::FencingFailed)) {
-            let text = "A host can take a volume over only if it can remove the old key from all disks of the group, and \
-                lvmlockd remembers a failure. From LVM 2.03.42 on, repair the paths and run lvchange -ay --lockopt force, \
-                which there only repeats the fencing. With older releases, activate the volume on another host, or reboot \
-                the silent one. This is read from LVM's source, and was not tried on real hosts.";
-            Advice::new("Let each host reach all disks of the group", text, None)
+            let text = "A host can take a volume over only if it can remove the old key from all disks of the group.";
+            Advice::by("Let each host reach all disks of the group", text, &[&procedures::REPEAT_FENCING], &self.name)
         } else if self.has_step(Kind::Reset) && self.has_step(Kind::KillPath) && plan.kill_command.is_none() {
-            let text = "Set lvmlockctl_kill_command in lvm.conf to a program that makes all volumes of the group unwritable, \
-                and fails if it cannot. Only after its success does lvmlockd drop the locks, which spares the host its reset. \
-                This was tried on real hosts with LVM 2.03.16 and 2.03.31, with dmsetup wipe_table and without multipath.";
-            Advice::new("Set a kill command", text, "lvm-storage-lost-kill-command")
+            let text = "Without one, only the watchdog stops the writes of a host that has lost its locks.";
+            Advice::by("Set a kill command", text, &[&procedures::KILL_COMMAND], &self.name)
         } else if is_off_time && !self.has_timeout() && !plan.persist {
             let text = "With notimeout alone, the locks of a failed host never become free by themselves. With persist in \
-                --setlockargs, another host removes its key and takes them. That needs LVM 2.03.37 and further steps, \
-                which leaselab tune --lvm names. It was not tried on real hosts.";
-            Advice::new("Let hosts fence each other", text, "lvm-fenced")
+                --setlockargs, another host removes its key and takes them.";
+            Advice::by("Let hosts fence each other", text, &[&procedures::SET_UP_FENCING], &self.name)
         } else if is_off_time && (self.has_step(Kind::StorageLost) || self.has_step(Kind::PowerLost)) {
             let text = "The locks of a failed host expire after 8 io_timeouts and the watchdog's timeout. With persist in \
                 --setlockargs, it can be fenced after the 8 io_timeouts. lvmlockd --sanlock-timeout sets the io_timeout; a \
-                shorter one also survives only shorter outages. leaselab what-if compares such settings. Fencing needs LVM \
-                2.03.37, and was not tried on real hosts.";
+                shorter one also survives only shorter outages. leaselab what-if compares such settings. For the steps, \
+                see leaselab explain new-timeout and leaselab explain set-up-fencing.";
             Advice::new("Choose the timeout, or fencing", text, None)
         } else {
             return None;

@@ -4,6 +4,7 @@
 //! volume, and the global lock, which must be enabled in only one group.
 
 use super::{Finding, UNUSED};
+use explain::procedures::DISABLE_GLOBAL_LOCK;
 use images::disk::Disk;
 use lease_core::format::{Leader, Name};
 use std::collections::BTreeSet;
@@ -41,9 +42,7 @@ pub(super) fn check_global_locks(disk: &Disk, found: &mut Vec<Finding>) {
     if groups.len() > 1 {
         let place = format!("volume groups {}", Vec::from_iter(groups).join(" and "));
         let what = "each has a global lock, so hosts may use different ones and not exclude each other";
-        found.push(Finding::wrong("two-global-locks", place, what).advise(
-            "if the same hosts use these groups, keep the lock in one that all of them see, and run `lvmlockctl --gl-disable VG` for each \
-             other one",
-        ));
+        let advice = "if the same hosts use these groups, keep the lock in one that all of them see, and disable it in each other one";
+        found.push(Finding::wrong("two-global-locks", place, what).advise(advice).by(&[&DISABLE_GLOBAL_LOCK]));
     }
 }

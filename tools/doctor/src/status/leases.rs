@@ -3,6 +3,7 @@
 use super::daemon::{check_settings, number};
 use super::names;
 use crate::findings::Finding;
+use explain::procedures::{ADOPT_BY_COMMAND, ADOPT_BY_OPTION};
 use inputs::status::{Joined, Lease, Status};
 use lease_core::printable::shown;
 use serde::Serialize;
@@ -81,15 +82,16 @@ pub(super) fn check(daemon: &str, on: &str, status: &Status) -> Vec<Finding> {
     for lease in &status.leases {
         let place = format!("{}{on}", names::lease(lease));
         if lease.orphan {
-            let advice = match names::group(&lease.lockspace) {
-                Some(_) => {
-                    "its volume may still be active. `leaselab explain EORPHAN` says how lvmlockd takes the lock over: \
-                     --adopt 1 hangs in LVM 2.03.25 to 2.03.40"
-                }
-                None => "other hosts cannot get it until a program on this host adopts or releases it",
-            };
             let what = format!("process {} has ended, and the host still holds it (an orphan)", lease.pid);
-            found.push(Finding::note("orphan", place, what).advise(advice));
+            let orphan = Finding::note("orphan", place, what);
+            found.push(match names::group(&lease.lockspace) {
+                Some(_) => orphan
+                    .advise(
+                        "its volume may still be active. Let lvmlockd adopt the lock, in the way that fits its release",
+                    )
+                    .by(&[&ADOPT_BY_OPTION, &ADOPT_BY_COMMAND]),
+                None => orphan.advise("other hosts cannot get it until a program on this host adopts or releases it"),
+            });
         } else if lease.asking {
             let what = format!("{} waits for it, and does not hold it yet", label(status, lease.pid));
             let advice = "`sanlock client gets -h 1` shows whether its owner is alive";

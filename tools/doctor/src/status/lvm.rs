@@ -1,6 +1,7 @@
 //! Describes and checks the locks in the output of `lvmlockctl -i`, in the words of LVM.
 
 use crate::findings::Finding;
+use explain::procedures::REPEAT_FENCING;
 use inputs::status::lvm::{Fencing, Group, Lock, Mode, Process, Subject};
 use lease_core::printable::shown;
 
@@ -89,7 +90,8 @@ pub(super) fn check(on: &str, group: &Group) -> Vec<Finding> {
                 "fencing-failed",
                 place,
                 "lvmlockd could not remove its reservation key: it may still write",
-            ),
+            )
+            .by(&[&REPEAT_FENCING]),
             _ => Finding::open("host-being-fenced", place, "lvmlockd is removing its reservation key"),
         });
     }
