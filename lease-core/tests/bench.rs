@@ -210,6 +210,14 @@ impl Bench {
         self.input(host, Input::Request { id: RequestId(client), client: ClientId(client), request });
     }
 
+    /// Like [`Bench::send`], on the client's registered connection. `is_closed`: the client has closed it since.
+    pub(crate) fn send_on_registered(&mut self, host: usize, client: u16, request: Request, is_closed: bool) {
+        let (id, mut orders) = (RequestId(client), Orders::new());
+        self.hosts[host].engine.ask_on_registered(self.now, id, ClientId(client), request, is_closed, &mut orders);
+        let answers = orders.drain().filter_map(|order| self.follow(host, order)).collect::<Vec<_>>();
+        answers.into_iter().for_each(|answer| self.input(host, answer));
+    }
+
     /// Gives an engine an input, and then all answers that come at once.
     pub(crate) fn input(&mut self, index: usize, input: Input) {
         if let Some(inbox) = &mut self.hosts[index].inbox {

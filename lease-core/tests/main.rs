@@ -2,6 +2,7 @@
 
 mod answered_late;
 mod bench;
+mod connections;
 mod format;
 mod hosts;
 mod sanlock_5;

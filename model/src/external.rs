@@ -157,6 +157,13 @@ pub trait ExternalHost: Send {
     /// If a program crashes or hangs. That becomes a verdict, like a failed assertion of the engine.
     fn handle(&mut self, now: Time, stimulus: Stimulus, stalled: &[Part]) -> Vec<Effect>;
 
+    /// Like [`ExternalHost::handle`] with an [`Input::Request`] that a client has sent on its registered connection:
+    /// see [`Engine::ask_on_registered`](lease_core::Engine::ask_on_registered). By default, the connection makes no
+    /// difference.
+    fn ask_on_registered(&mut self, now: Time, request: Input, _is_closed: bool, stalled: &[Part]) -> Vec<Effect> {
+        self.handle(now, Stimulus::Input(request), stalled)
+    }
+
     /// Chooses the build with these formats for the programs that start from now on, if there are several builds.
     fn install(&mut self, _formats: Formats) {}
 

@@ -2,8 +2,9 @@
 //! API of the engine (the simulated daemon) into messages, and the daemon's answers, signals and commands into outputs
 //! of that API. A *task* is a thread of the daemon, and an *effect* is a report to the simulated world.
 //!
-//! Each client has a registered connection, which stands for its life. A request has a connection of its own and names
-//! the client's process id, as with `sanlock client -p`. So the daemon notices the end of a client at any time.
+//! Each client has a registered connection, which stands for its life. A request comes on that connection, as
+//! with lvmlockd, or on a second one and names the client's process id, as with `sanlock client -p`. Only in the second
+//! case does the daemon notice the end of a client during the request.
 //!
 //! A client's *killpath* is a program that the daemon runs instead of sending SIGTERM.
 
@@ -19,6 +20,8 @@ use std::collections::BTreeMap;
 
 /// The process id of the administrator's agent. Clients have the ids after it.
 const ADMINISTRATOR: i32 = 10_000;
+/// In place of a process id: the client on whose registered connection a request arrives.
+const SENDER: i32 = -1;
 const SIGKILL: i32 = 9;
 const SIGTERM: i32 = 15;
 
@@ -36,6 +39,8 @@ struct Client {
 enum Expectation {
     /// The answer to this request of this client.
     Answer(RequestId, ClientId, Box<Request>),
+    /// Nothing, because the client has closed the connection during this request.
+    Abandoned(Box<Request>),
     /// The events of this lockspace, for this client.
     Events(ClientId, Name),
     /// The status of the daemon.
@@ -131,6 +136,23 @@ impl Clients {
         self.expected.insert(connection, Expectation::Answer(id, client, Box::new(request)));
     }
 
+    /// Like [`Clients::send_request`], on the client's registered connection.
+    pub(crate) fn send_on_registered(
+        &mut self,
+        id: RequestId,
+        client: ClientId,
+        request: Request,
+        kernel: &mut JournalledKernel,
+        effects: &mut Vec<Effect>,
+    ) {
+        let own = self.registered.get(&client).map(|known| known.connection);
+        let Some(connection) = own.filter(|own| kernel.files.is_connected(*own)) else {
+            return effects.push(Effect::Output(Output::Reply { id, result: Err(Refusal::ClientGone) }));
+        };
+        kernel.send(connection, &protocol::encode_request(&request, SENDER, &self.memberships, self.skips_watchdog));
+        self.expected.insert(connection, Expectation::Answer(id, client, Box::new(request)));
+    }
+
     /// Asks the daemon for its status. Returns whether the daemon listens.
     pub(crate) fn ask(&mut self, question: Question, kernel: &mut JournalledKernel) -> bool {
         let Some(connection) = kernel.connect(ADMINISTRATOR) else { return false };
@@ -144,9 +166,12 @@ impl Clients {
         self.expected.values().any(|expected| matches!(expected, Expectation::Status(_)))
     }
 
-    /// Returns the request that waits for its answer on a connection.
+    /// Returns the request that was sent on a connection, and has no answer yet.
     pub(crate) fn request_on(&self, connection: FileId) -> Option<&Request> {
-        if let Expectation::Answer(.., request) = self.expected.get(&connection)? { Some(request) } else { None }
+        match self.expected.get(&connection)? {
+            Expectation::Answer(.., request) | Expectation::Abandoned(request) => Some(request),
+            Expectation::Events(..) | Expectation::Status(_) => None,
+        }
     }
 
     /// Forgets all answers and events that are still expected, because the daemon has ended.
@@ -166,15 +191,27 @@ impl Clients {
         });
     }
 
-    /// Closes the registered connection of a client, and the connections on which it receives events.
-    pub(crate) fn hang_up(&mut self, client: ClientId, kernel: &mut JournalledKernel) {
+    /// Closes the registered connection of a client, and the connections on which it receives events. A request on
+    /// the registered connection gets its reply here, because the daemon can no longer send one.
+    pub(crate) fn hang_up(
+        &mut self,
+        client: ClientId,
+        events: &mut Events,
+        kernel: &mut JournalledKernel,
+        effects: &mut Vec<Effect>,
+    ) {
         self.stop_listening(client, None, kernel);
-        self.registered.get(&client).into_iter().for_each(|client| kernel.close(client.connection));
+        let Some(&Client { connection, .. }) = self.registered.get(&client) else { return };
+        kernel.close(connection);
+        if let Some(Expectation::Answer(id, _, request)) = self.expected.get(&connection) {
+            effects.push(Effect::Output(Output::Reply { id: *id, result: Err(Refusal::ClientGone) }));
+            events.on_abandoned(connection);
+            self.expected.insert(connection, Expectation::Abandoned(request.clone()));
+        }
     }
 
-    /// Closes the connections of a client whose process has ended, and forgets the client.
-    pub(crate) fn exit(&mut self, client: ClientId, kernel: &mut JournalledKernel) {
-        self.hang_up(client, kernel);
+    /// Forgets a client whose process has ended. Call [`Clients::hang_up`] first.
+    pub(crate) fn forget(&mut self, client: ClientId) {
         self.registered.remove(&client);
     }
 
@@ -233,7 +270,7 @@ impl Clients {
                         .map(Effect::Holdings),
                 );
             }
-            None => {}
+            Some(Expectation::Abandoned(_)) | None => {}
         }
     }
 

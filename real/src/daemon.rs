@@ -115,11 +115,30 @@ impl Daemon {
                 // `>=` includes the helper process, which the daemon has forked, and which wakes with the main loop.
                 kernel.expire(|id| id.process >= self.process && self.task(id) == task);
             }
-            Input::HungUp { client } => self.clients.hang_up(client, kernel),
-            Input::Exited { client } => self.clients.exit(client, kernel),
+            Input::HungUp { client } => self.clients.hang_up(client, &mut self.events, kernel, effects),
+            Input::Exited { client } => {
+                self.clients.hang_up(client, &mut self.events, kernel, effects);
+                self.clients.forget(client);
+            }
             Input::Garbage { client } => self.clients.send_garbage(client, kernel),
             // The real wdmd answers.
             Input::Watchdog { .. } => {}
+        }
+    }
+
+    /// Like [`Daemon::apply_input`], but sends a request on its client's registered connection. `is_closed`: whether
+    /// the client closes that connection before the daemon runs.
+    pub(crate) fn ask_on_registered(
+        &mut self,
+        input: Input,
+        is_closed: bool,
+        kernel: &mut JournalledKernel,
+        effects: &mut Vec<Effect>,
+    ) {
+        let Input::Request { id, client, request } = input else { return self.apply_input(input, kernel, effects) };
+        self.clients.send_on_registered(id, client, request, kernel, effects);
+        if is_closed {
+            self.apply_input(Input::HungUp { client }, kernel, effects);
         }
     }
 

@@ -10,7 +10,7 @@ use crate::system::notes::{DeviceCall, Failure, Note, ThreadId};
 use crate::system::programs::Program;
 use crate::system::sandbox::Sandbox;
 use crate::wdmd::Wdmd;
-use lease_core::api::{EngineEvent, Output, Task};
+use lease_core::api::{EngineEvent, Input, Output, Task};
 use lease_core::numbers::Time;
 use lease_core::profile::Formats;
 use model::action::Part;
@@ -84,10 +84,7 @@ impl RealHost {
                 *daemon = None;
             }
             Stimulus::Input(input) => {
-                // The daemon must have handled the registration of a new client before its first request arrives.
-                if daemon.as_mut().is_some_and(|daemon| daemon.clients.register(&input, kernel)) {
-                    self.run_threads()?;
-                }
+                self.register(&input)?;
                 if let Some(daemon) = &mut self.daemon {
                     daemon.apply_input(input, &mut self.kernel, &mut self.effects);
                 }
@@ -99,6 +96,27 @@ impl RealHost {
             // The threads that are no longer stalled run below.
             Stimulus::Resume => {}
         }
+        self.run_until_idle(now)
+    }
+
+    /// Like [`RealHost::apply_stimulus`], for a request on a registered connection.
+    fn apply_registered(&mut self, now: Time, request: Input, is_closed: bool) -> Result<(), Failure> {
+        self.kernel.set_time(now);
+        self.register(&request)?;
+        if let Some(daemon) = &mut self.daemon {
+            daemon.ask_on_registered(request, is_closed, &mut self.kernel, &mut self.effects);
+        }
+        self.run_until_idle(now)
+    }
+
+    /// Registers the client of an input if it is new. The daemon must have handled that before the first request arrives.
+    fn register(&mut self, input: &Input) -> Result<(), Failure> {
+        let is_new = self.daemon.as_mut().is_some_and(|daemon| daemon.clients.register(input, &mut self.kernel));
+        if is_new { self.run_threads() } else { Ok(()) }
+    }
+
+    /// Lets the programs run until they all wait, and reports their timers.
+    fn run_until_idle(&mut self, now: Time) -> Result<(), Failure> {
         self.run_threads()?;
         let is_main_stalled = is_stalled(&self.stalled, Part::Task(Task::Main));
         while self
@@ -111,6 +129,21 @@ impl RealHost {
         self.daemon.iter_mut().for_each(|daemon| daemon.report_timers(&self.kernel, &mut self.effects));
         self.wdmd.iter_mut().for_each(|wdmd| wdmd.report_timer(now, &self.kernel, &mut self.effects));
         Ok(())
+    }
+
+    /// Removes and returns the effects of the current stimulus.
+    fn take_effects(&mut self) -> Vec<Effect> {
+        // In a scan, the main loop looks at the delta leases of the other hosts. Another thread then passes the host
+        // events that were found on to the clients. These notifications belong to the scan, so the stable sort moves
+        // them before the event that ends it.
+        let scan = self
+            .effects
+            .iter()
+            .position(|effect| matches!(effect, Effect::Output(Output::Event(EngineEvent::Scanned { .. }))));
+        if let Some(scan) = scan {
+            self.effects[scan..].sort_by_key(|effect| !matches!(effect, Effect::Output(Output::Notify { .. })));
+        }
+        std::mem::take(&mut self.effects)
     }
 
     /// Starts wdmd in the past, so that its first test is due `head_start` before `now`. Leaves the clock at the time
@@ -191,17 +224,13 @@ impl ExternalHost for RealHost {
     fn handle(&mut self, now: Time, stimulus: Stimulus, stalled: &[Part]) -> Vec<Effect> {
         self.stalled = stalled.to_vec();
         self.apply_stimulus(now, stimulus).unwrap_or_else(|failure| crate::build::end_run(failure));
-        // In a scan, the main loop looks at the delta leases of the other hosts. Another thread then passes the host
-        // events that were found on to the clients. These notifications belong to the scan, so the stable sort moves
-        // them before the event that ends it.
-        let scan = self
-            .effects
-            .iter()
-            .position(|effect| matches!(effect, Effect::Output(Output::Event(EngineEvent::Scanned { .. }))));
-        if let Some(scan) = scan {
-            self.effects[scan..].sort_by_key(|effect| !matches!(effect, Effect::Output(Output::Notify { .. })));
-        }
-        std::mem::take(&mut self.effects)
+        self.take_effects()
+    }
+
+    fn ask_on_registered(&mut self, now: Time, request: Input, is_closed: bool, stalled: &[Part]) -> Vec<Effect> {
+        self.stalled = stalled.to_vec();
+        self.apply_registered(now, request, is_closed).unwrap_or_else(|failure| crate::build::end_run(failure));
+        self.take_effects()
     }
 
     fn install(&mut self, formats: Formats) {

@@ -13,12 +13,6 @@ use serde::Deserialize;
 const FILES: [&str; 3] =
     [include_str!("confirmed/3.8.5.json"), include_str!("confirmed/3.9.5.json"), include_str!("confirmed/5.1.1.json")];
 
-/// The scenarios whose recorded two writers come from a kill of the simulated lvmlockd during a request.
-const OF_SECOND_CONNECTION: [&str; 2] = ["lvm-daemon-killed-in-a-request", "swarm-lvm"];
-/// What a confirmation of those scenarios is worth.
-const SECOND_CONNECTION: &str = "That a kill during a request frees the locks holds only for a client that asks on a \
-    second connection. The real lvmlockd does not: on real hosts, its locks stayed orphans.";
-
 /// The results of `leaselab confirm` with one release of sanlock.
 #[derive(Deserialize)]
 struct Release {
@@ -81,11 +75,7 @@ pub(crate) fn is_confirmed(scenario: &str) -> bool {
 /// Says what a run with the real sanlock leaves open about shared LVM. `None` for a scenario without volume groups.
 #[doc(hidden)]
 pub fn limits(scenario: &Scenario) -> Option<String> {
-    let simulated = "LVM and lvmlockd were simulated.";
-    (!scenario.lvm.groups.is_empty()).then(|| match OF_SECOND_CONNECTION.contains(&scenario.name.as_str()) {
-        true => format!("{simulated} {SECOND_CONNECTION}"),
-        false => simulated.to_owned(),
-    })
+    (!scenario.lvm.groups.is_empty()).then(|| "LVM and lvmlockd were simulated.".to_owned())
 }
 
 /// Returns a sentence that says whether real daemons show the violation of this run, too, and the command that checks
@@ -132,10 +122,8 @@ pub fn document() -> String {
          A scenario with a star goes beyond the [fault model](fault-model.md#the-fault-model), so its two owners are no bug of sanlock.\n\n\
          {}\n### Two hosts write to one volume\n\n\
          In these scenarios of [shared LVM](../guides/shared-lvm.md), sanlock and wdmd are real, and lvmlockd is simulated.\n\
-         [Some were also tried on real hosts](../guides/shared-lvm.md#what-ends-with-two-writers).\n\
-         Mind {}:\n{SECOND_CONNECTION}\n\n{}",
+         [Some were also tried on real hosts](../guides/shared-lvm.md#what-ends-with-two-writers).\n\n{}",
         table(Property::Exclusion),
-        OF_SECOND_CONNECTION.map(code).join(" and "),
         table(Property::ActiveVolume)
     );
     let is_in_a_table =

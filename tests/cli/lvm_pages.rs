@@ -59,7 +59,10 @@ fn each_page_names_group_volume_and_host_and_no_other_user_of_sanlock() {
 #[test]
 fn an_account_has_the_cause_the_writes_and_what_helps() {
     let cases: [(&str, &[&str]); 9] = [
-        ("lvm-daemon-killed-in-a-request", &["lvmlockd was killed", "The real lvmlockd differs"]),
+        (
+            "lvm-daemon-killed-before-sanlock-reads",
+            &["lvmlockd was killed", "had not yet read", "Do not kill lvmlockd"],
+        ),
         ("lvm-sanlock-restarted", &["started group vg0 again while", "until the watchdog reset host A", "Restart the"]),
         ("lvm-storage-lost-dropped", &["--drop vg0 gave up the locks of host A", "Drop the locks only"]),
         ("lvm-storage-lost-no-watchdog", &["Worse followed (I-LV)", "A write of host A reached", "with a watchdog"]),

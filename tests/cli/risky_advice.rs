@@ -697,10 +697,3 @@ fn lost_storage_is_never_left_to_the_commands_of_lvm() {
         assert!(after.contains("lvmlockctl --drop") && !text.contains("change -an"), "{text}");
     }
 }
-
-#[test]
-fn a_finding_that_real_hosts_refute_says_so() {
-    let text = unwrapped(&printed(&leaselab_in(&folder("refuted"), "simulate lvm-daemon-killed-in-a-request")));
-    let (_, after) = text.split_once("5.1.1 confirmed.").expect(&text);
-    assert!(after.contains("only for a client that asks on a second connection"), "{text}");
-}

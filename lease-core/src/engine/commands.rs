@@ -213,7 +213,7 @@ impl Engine {
     /// Records that the command of a client has ended, so that the client may send the next.
     pub(super) fn end_client_command(&mut self, client: ClientId) {
         if let Some(state) = self.clients.get_mut(&client) {
-            state.command = false;
+            (state.command, state.is_unpolled) = (false, false);
         }
     }
 

@@ -186,7 +186,7 @@ impl Engine {
     /// client is gone or the lockspace is failing: then the lease is released. Frees the worker.
     #[inline(never)]
     fn on_acquire_ended(&mut self, now: Time, worker: u8, acquire: Acquire, outcome: AcquireOutcome, out: &mut Orders) {
-        let Acquire { request: id, client, client_gone, token, terms, converts, .. } = acquire;
+        let Acquire { request: id, client, client_gone, leaves_orphan, token, terms, converts, .. } = acquire;
         if let Some(shared) = converts {
             let converter = (!client_gone).then_some(client);
             let result = self.on_conversion_ended(now, &token, &shared, converter, outcome, out);
@@ -199,11 +199,15 @@ impl Engine {
             AcquireOutcome::Won(won) => {
                 let grantable =
                     self.is_grantable(now, &won.token) || self.config.mutated(Mutant::GrantIgnoresLostLockspace);
-                if grantable && (!client_gone || self.config.mutated(Mutant::GrantIgnoresEndedClient)) {
+                if grantable && (!client_gone || leaves_orphan || self.config.mutated(Mutant::GrantIgnoresEndedClient))
+                {
                     let lver = won.lver();
                     let holder =
                         Holder { client, mode: terms.mode, persistent: terms.persistent, assumes_classic: false };
                     self.resources.mark_held(holder, won);
+                    if leaves_orphan {
+                        self.resources.drop_persistent_share(client, &token.key);
+                    }
                     Ok(Answer::Acquired { lver })
                 } else {
                     let cx = &mut Cx { now, config: &self.config, io: &mut self.io, out };

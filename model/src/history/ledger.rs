@@ -406,6 +406,8 @@ pub(super) struct Ledger {
     pub(super) damaged: bool,
     /// Whether any host runs a real daemon.
     pub(super) has_external: bool,
+    /// Whether processes ask on their registered connections.
+    pub(super) asks_on_registered: bool,
     /// Whether any host has issued a compare-and-write.
     pub(super) has_compared: bool,
 }
@@ -433,6 +435,7 @@ impl Ledger {
             joiners: vec![ByHostId::default(); setup.lockspaces.len()],
             damaged: false,
             has_external: false,
+            asks_on_registered: false,
             has_compared: false,
         }
     }

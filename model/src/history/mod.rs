@@ -389,6 +389,12 @@ impl History {
         self.ledger.has_external = has_external;
     }
 
+    /// Records whether processes ask on their registered connections. sanlock then grants a persistent acquire although
+    /// its sender has ended.
+    pub(crate) fn set_registered_requests(&mut self, asks_on_registered: bool) {
+        self.ledger.asks_on_registered = asks_on_registered;
+    }
+
     /// Checks that the engine of a host holds exactly what its clients were granted. `holdings` is what the engine
     /// holds, by client.
     pub fn compare_holdings(

@@ -31,6 +31,25 @@ pub(super) fn client_of(process: Option<Process>) -> ClientId {
 }
 
 impl World {
+    /// Chooses whether processes send their requests about their leases on their registered connections, as lvmlockd
+    /// does, or each on a second connection. A new world has the first way only if it has volume groups.
+    #[doc(hidden)]
+    pub fn with_registered_requests(mut self, asks_on_registered: bool) -> World {
+        self.history.set_registered_requests(asks_on_registered);
+        World { asks_on_registered, ..self }
+    }
+
+    /// Whether a process would send this request on its registered connection. That carries one request at a time, and
+    /// none that a killpath program sends in the name of a stopped process.
+    fn would_ask_on_registered(&self, host: Host, process: Process, request: &Request) -> bool {
+        use Request::{Acquire, Convert, Inquire, Release, Rename};
+        let state = self.host(host);
+        self.asks_on_registered
+            && matches!(request, Acquire { .. } | Convert { .. } | Release { .. } | Rename { .. } | Inquire)
+            && state.process(process).is_some_and(|alive| alive.waiting == 0)
+            && !state.is_stopped(process)
+    }
+
     /// Checks whether an action of a process or of the agent is possible, and returns the faults that it counts as.
     pub(super) fn check_client_action(&self, action: &Action) -> Result<Cost, Illegal> {
         match *action {
@@ -40,6 +59,14 @@ impl World {
                     may_send(state, process)?;
                     // A killpath program may inquire and release in the name of a stopped process.
                     if state.is_stopped(process) && !matches!(request, Request::Release { .. } | Request::Inquire) {
+                        return Err(Illegal::Stalled);
+                    }
+                    // These two need the registered connection, so they wait until it is free.
+                    let occupies =
+                        |open: &OpenRequest| open.is_on_registered && open.awaited && open.process == Some(process);
+                    if matches!(request, Request::Restrict(_) | Request::SetKillpath(_))
+                        && state.asked.iter().flatten().any(occupies)
+                    {
                         return Err(Illegal::Stalled);
                     }
                 }
@@ -143,15 +170,16 @@ impl World {
         request: &Request,
         sink: &mut dyn Sink,
     ) {
+        let is_on_registered = process.is_some_and(|process| self.would_ask_on_registered(host, process, request));
         if let Some(process) = process {
             self.stop_use_for(host, process, request, sink);
             self.host_mut(host).process_mut(process).expect("it was found alive").waiting += 1;
         }
-        let id = self.host_mut(host).number_request(process, request);
+        let id = self.host_mut(host).number_request(process, request, is_on_registered);
         let input = || Input::Request { id, client: client_of(process), request: request.clone() };
         // The first branch is a shortcut for what `deliver` does. While the main loop is stalled, `deliver` queues the
         // request, and `Event::Asked` comes only when the daemon receives it.
-        if self.host(host).task_runs(Task::Main) {
+        if self.host(host).task_runs(Task::Main) && !is_on_registered {
             self.emit(&Event::Asked { host, process, request: request.clone() }, sink);
             self.feed(host, input, sink);
         } else {
@@ -197,7 +225,8 @@ impl World {
         while let Some(None) = state.asked.last() {
             state.asked.pop();
         }
-        let OpenRequest { process, request, awaited } = asked.expect("a reply belongs to a request, and comes once");
+        let OpenRequest { process, request, awaited, .. } =
+            asked.expect("a reply belongs to a request, and comes once");
         // With this deliberate bug, the client takes each acquire for interrupted, whatever the daemon has answered.
         let interrupted = matches!(request, Request::Acquire { .. })
             && self.setup.hosts[usize::from(host.0)].config.mutated(Mutant::InterruptCountsAsRefusal);

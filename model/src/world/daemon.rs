@@ -6,7 +6,7 @@
 //! *deadline* is the latest time for its next wake-up, test of wdmd or reset.
 
 use super::World;
-use super::host::CATCH_UP;
+use super::host::{CATCH_UP, OpenRequest};
 use super::legal::{Cost, FREE, costs, not_before};
 use super::storage::Ghost;
 use super::wdmd::SocketMessage;
@@ -132,12 +132,34 @@ impl World {
             let asked = asked.expect("a request keeps its number until it is answered");
             // If the sender has ended while its request was queued, no process will receive the answer. A new process
             // may have the same number, and must not appear as the sender.
-            if asked.awaited {
+            let OpenRequest { awaited, is_on_registered, .. } = *asked;
+            if awaited {
                 let (process, request) = (asked.process, asked.request.clone());
                 self.emit(&Event::Asked { host, process, request }, sink);
             }
+            if is_on_registered {
+                return self.feed_registered(host, input, !awaited, sink);
+            }
         }
         self.feed(host, || input, sink);
+    }
+
+    /// Like [`World::feed`], for a request on a registered connection. `is_closed`: whether its sender has ended or
+    /// hung up while the request was unread.
+    fn feed_registered(&mut self, host: Host, input: Input, is_closed: bool, sink: &mut dyn Sink) {
+        let now = self.clock(host);
+        match (&mut self.hosts[usize::from(host.0)].engine, input) {
+            (Some(engine), Input::Request { id, client, request }) => {
+                engine.ask_on_registered(now, id, client, request, is_closed, &mut self.outputs);
+                self.after_input(host, sink);
+            }
+            (_, input) => {
+                self.run_programs(host, sink, |programs, stalled| {
+                    programs.ask_on_registered(now, input, is_closed, stalled)
+                });
+            }
+        }
+        self.feed_all_feedback(host, sink);
     }
 
     /// Executes all outputs of an engine in order, and empties the list. An exit and a reply also set `exits` and

@@ -109,6 +109,8 @@ pub(super) struct OpenRequest {
     pub(super) request: Request,
     /// Whether the sender still waits for the answer.
     pub(super) awaited: bool,
+    /// Whether it was sent on the registered connection of its process, and not on a second connection.
+    pub(super) is_on_registered: bool,
 }
 
 /// A live client process.
@@ -214,12 +216,17 @@ impl HostState {
     }
 
     /// Stores a request as open under the lowest free number, and returns that number.
-    pub(super) fn number_request(&mut self, process: Option<Process>, request: &Request) -> RequestId {
+    pub(super) fn number_request(
+        &mut self,
+        process: Option<Process>,
+        request: &Request,
+        is_on_registered: bool,
+    ) -> RequestId {
         let free = self.asked.iter().position(Option::is_none).unwrap_or_else(|| {
             self.asked.push(None);
             self.asked.len() - 1
         });
-        self.asked[free] = Some(OpenRequest { process, request: request.clone(), awaited: true });
+        self.asked[free] = Some(OpenRequest { process, request: request.clone(), awaited: true, is_on_registered });
         RequestId(u16::try_from(free).expect("fewer than 65,536 requests wait for a reply"))
     }
 

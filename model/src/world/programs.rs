@@ -5,8 +5,9 @@
 use super::World;
 use super::device::Watchdog;
 use super::host::RunningPrograms;
+use crate::action::Part;
 use crate::event::{Event, Sink};
-use crate::external::{Effect, ExternalSetup, Stimulus};
+use crate::external::{Effect, ExternalHost, ExternalSetup, Stimulus};
 use crate::history::Facts;
 use crate::instant::Instant;
 use crate::notice::Notice;
@@ -56,8 +57,20 @@ impl World {
             Stimulus::KillWdmd => programs.wdmd_due = None,
             _ => {}
         }
+        self.run_programs(host, sink, |programs, stalled| programs.handle(now, stimulus, stalled));
+    }
+
+    /// Calls the external programs of a host with its stalled parts, and goes on as [`World::stimulate`] does.
+    pub(super) fn run_programs(
+        &mut self,
+        host: Host,
+        sink: &mut dyn Sink,
+        call: impl FnOnce(&mut dyn ExternalHost, &[Part]) -> Vec<Effect>,
+    ) {
+        let state = self.host(host);
+        let Some(programs) = &state.programs else { return };
         let stalled: Vec<_> = state.stalled.iter().map(|(part, _)| *part).collect();
-        let effects = programs.lock().handle(now, stimulus, &stalled);
+        let effects = call(programs.lock().as_mut(), &stalled);
         for effect in effects {
             self.carry_out_effect(host, effect, sink);
         }

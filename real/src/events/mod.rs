@@ -19,7 +19,7 @@ use lease_core::numbers::{Generation, Lver, Second, Time};
 use lockspace::Lockspace;
 use main_loop::MainLoop;
 use model::external::Effect;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use transfers::{Transfer, Transfers};
 use worker::Worker;
 
@@ -55,6 +55,8 @@ pub(crate) struct Events {
     versions: BTreeMap<(Name, Name), Lver>,
     /// The names of the resource that was last acquired at each place.
     names: BTreeMap<Place, (Name, Name)>,
+    /// The registered connections that their clients have closed during a request.
+    abandoned: BTreeSet<FileId>,
     /// The request record that the resource thread has just read, and the place of its resource.
     examined: Option<(Place, RequestRecord)>,
 }
@@ -117,12 +119,18 @@ impl Events {
 
     /// Follows the answer of `task` to a request. If the request was a join, the answer ends it.
     pub(crate) fn on_answer(&mut self, task: Task, refusal: Option<Refusal>, effects: &mut Vec<Effect>) {
+        self.worker(task).into_iter().for_each(Worker::end_command);
         let joining = self.lockspaces.iter_mut().find(|(_, lockspace)| lockspace.is_added_by(task));
         let Some((&id, lockspace)) = joining else { return };
         effects.extend(lockspace.end_join(refusal).map(effect));
         if refusal.is_some() {
             self.lockspaces.remove(&id);
         }
+    }
+
+    /// Notes that no answer will show how the request on `connection` ends.
+    pub(crate) fn on_abandoned(&mut self, connection: FileId) {
+        self.abandoned.insert(connection);
     }
 
     /// Keeps the result of the I/O in `slot` until its task collects it.
@@ -179,6 +187,10 @@ impl Events {
                     self.lockspaces.values().find(|lockspace| lockspace.is_named(name)).map(Lockspace::generation)
                 };
                 worker.follow(&step, &generation_in, &mut events);
+                // The lease may become an orphan, whose version a later adoption needs.
+                if let Some((_, key)) = worker.contends_for().filter(|(from, _)| self.abandoned.contains(from)) {
+                    self.record_grant(task, key);
+                }
             }
             Task::Resource => events.extend(self.follow_resource_thread(&step)),
             Task::Main => self.main_loop.follow(&step, &mut self.lockspaces, &mut events),

@@ -70,6 +70,23 @@ impl Worker {
         }
     }
 
+    /// Ends the command, so that the next request on the same connection begins a new one.
+    pub(super) fn end_command(&mut self) {
+        self.command = None;
+    }
+
+    /// Returns the connection of an acquire or a conversion that has tried to win a version, and the names of its
+    /// lockspace and resource.
+    pub(super) fn contends_for(&self) -> Option<(FileId, (Name, Name))> {
+        match self.command.as_ref().filter(|_| self.version.is_some())? {
+            (
+                connection,
+                Request::Acquire { lockspace, resource, .. } | Request::Convert { lockspace, resource, .. },
+            ) => Some((*connection, (*lockspace, *resource))),
+            _ => None,
+        }
+    }
+
     pub(super) fn request(&self) -> Option<&Request> {
         self.command.as_ref().map(|(_, request)| request)
     }

@@ -143,7 +143,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     let beyond = expect.beyond;
 
     // The state space comes next, because it also changes what other tables may contain.
-    let manager = reader.table("manager", vms::read_manager)?;
+    let mut manager = reader.table("manager", vms::read_manager)?;
     let mut check = match has_check {
         true => Some(reader.table("check", |table| Ok((table.at(), CheckPlan::read(table, beyond, &manager)?)))?),
         false => None,
@@ -187,7 +187,11 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     let mut vms = vms::read_vms(reader, &hosts, &storages, &leases)?;
 
     // What happens at random.
-    let workload = reader.table("workload", |table| read_workload(table, has_vms, !lvm.is_empty()))?;
+    let workload = reader.table("workload", |table| {
+        let connection = table.word("connection", &[("second", false), ("registered", true)])?;
+        manager.settings.asks_on_registered = connection.map_or(!lvm.is_empty(), |found| found.value);
+        read_workload(table, has_vms, !lvm.is_empty())
+    })?;
     let (latency, mix, faults) = reader.table("faults", |table| read_faults(table, beyond, &hosts, has_vms, &lvm))?;
 
     // The hosted engine and the pool. The pool moves the leases of machines into its `xleases` volume.

@@ -527,6 +527,11 @@ impl Scenario {
         if is_new { ProfileName::Sanlock51 } else { ProfileName::Sanlock385 }
     }
 
+    /// Whether processes send their requests about leases on their registered connections, and not on second ones.
+    pub(crate) fn asks_on_registered(&self) -> bool {
+        self.manager.settings.asks_on_registered
+    }
+
     /// Whether the scenario uses a format or a command that sanlock 3 does not have, or names a host's release.
     pub fn needs_sanlock_5(&self) -> bool {
         needs_sanlock_5(&self.hosts, &self.lockspaces, &self.script)

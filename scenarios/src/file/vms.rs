@@ -58,11 +58,15 @@ macro_rules! settings {
         /// The settings of oVirt's manager that matter here, with the names of `engine-config`. Durations are in
         /// microseconds.
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-        pub struct Settings { $( $(#[$doc])* pub $field: u64, )* }
+        pub struct Settings {
+            $( $(#[$doc])* pub $field: u64, )*
+            /// `connection` of `[workload]`. It is kept here because `Scenario` and `Workload` can get no new field.
+            pub(crate) asks_on_registered: bool,
+        }
 
         /// Reads each setting from `[manager]`, and converts durations to microseconds.
         fn read_settings(table: &mut Reader<'_>) -> Read<Settings> {
-            Ok(Settings { $( $field: table.number_or_default($name)? * $unit, )* })
+            Ok(Settings { $( $field: table.number_or_default($name)? * $unit, )* asks_on_registered: false })
         }
     };
 }

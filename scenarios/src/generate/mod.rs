@@ -106,6 +106,9 @@ fn draw_leases(seed: u64, is_for_real_programs: bool, is_for_sanlock_5: bool) ->
     records::draw(&dice, focus, &cluster, &mut draft);
     let mut author = Author { dice: &dice, focus, cluster: &cluster, draft, heals: focus.may_heal(), orphans: false };
     author.write();
+    if let Some(connection) = Dice::for_purpose(seed, "generated connection").rarely(2, &["second", "registered"]) {
+        author.draft.set("[workload]", "connection", format!("{connection:?}"));
+    }
     (author.draft, focus.title())
 }
 

@@ -97,7 +97,9 @@ impl<'a> Case<'a> {
 
     /// Returns the world before the first action.
     pub fn world(&self) -> World {
-        World::new(Arc::new(self.setup.clone()), self.limits).with_external(self.external())
+        World::new(Arc::new(self.setup.clone()), self.limits)
+            .with_registered_requests(self.scenario.asks_on_registered())
+            .with_external(self.external())
     }
 
     /// Returns the scenario's real programs, and the hosts that run them: those with the profile of a release.

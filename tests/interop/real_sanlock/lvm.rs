@@ -4,7 +4,7 @@ use super::says;
 use crate::support::{SANLOCK, folder, sample, sanlock_5, sanlock_is_installed};
 
 /// The safe procedures with classic leases.
-const SAFE: &str = "lvm-storage-lost lvm-storage-lost-kill-command lvm-storage-lost-deactivated lvm-reset-by-a-reboot \
+const SAFE: &str = "lvm-daemon-killed-in-a-request lvm-storage-lost lvm-storage-lost-kill-command lvm-storage-lost-deactivated lvm-reset-by-a-reboot \
     lvm-reset-of-the-services-safely lvm-migration-without-faults lvm-global-lock-moved";
 
 #[test]
@@ -13,7 +13,7 @@ fn classic_leases_have_the_split_brains_and_the_safe_procedures_of_the_guide() {
         return;
     }
     let here = &folder("lvm");
-    let splits = "lvm-reset-of-the-services lvm-sanlock-restarted lvm-daemon-killed-in-a-request \
+    let splits = "lvm-reset-of-the-services lvm-sanlock-restarted lvm-daemon-killed-before-sanlock-reads \
         lvm-storage-lost-dropped lvm-storage-lost-no-watchdog";
     let [splits, safe] = [splits, SAFE].map(|names| Vec::from_iter(sample(names.split_whitespace(), 4)));
     says(here, &format!("confirm --property I-LV {}", splits.join(" ")), 0, &format!("{} confirmed", splits.len()));
@@ -29,10 +29,10 @@ fn fencing_has_the_split_brains_and_the_safe_procedures_of_the_guide() {
     let Some(program) = sanlock_5() else { return };
     let here = &folder("lvm-five");
     let splits = "lvm-sharer-not-fenced lvm-fenced-wrong-generation lvm-fenced-keys-forgotten lvm-same-host-id \
-        lvm-migration-unanswered";
-    says(here, &format!("confirm --property I-LV {splits} --sanlock {program}"), 0, "5 confirmed");
-    let safe =
-        "lvm-fenced lvm-fenced-with-timeout lvm-fenced-after-adoption lvm-daemon-restart-adopted lvm-storage-lost";
+        lvm-migration-unanswered lvm-daemon-killed-before-sanlock-reads";
+    says(here, &format!("confirm --property I-LV {splits} --sanlock {program}"), 0, "6 confirmed");
+    let safe = "lvm-fenced lvm-fenced-with-timeout lvm-fenced-after-adoption lvm-daemon-restart-adopted lvm-storage-lost \
+        lvm-daemon-killed-in-a-request";
     let simulate = format!("simulate {safe} --profile sanlock_5_1 --seeds 0..1 --sanlock {program}");
-    says(here, &simulate, 0, "5 of 5 verdicts as expected");
+    says(here, &simulate, 0, "6 of 6 verdicts as expected");
 }

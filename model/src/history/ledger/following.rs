@@ -22,6 +22,7 @@ use lease_core::Refusal;
 use lease_core::api::{Answer, Coverage, DiskId, EngineEvent, LsId, Orphan, Request, Setting, Signal, Slot, Task};
 use lease_core::format::{DeltaLease, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Second};
+use lease_core::profile::ClientGone;
 use lease_core::profile::ThreadEnd;
 use sim_disk::{Completion, IoId, PathState};
 
@@ -140,7 +141,12 @@ impl Ledger {
                 *self.host_mut(*host).client_mut(*process) = Client { alive: true, ..Client::default() };
             }
             Event::Ended { host, process } => {
+                let profile = &facts.setup.hosts[usize::from(host.0)].config.profile;
+                let is_seen_late = self.asks_on_registered && profile.client_gone == ClientGone::HungUp;
                 let host = self.host_mut(*host);
+                if is_seen_late {
+                    host.note_unheard_grants(*process, facts);
+                }
                 host.stalls.retain(|(part, _)| *part != Part::Process(*process));
                 let client = host.client_mut(*process);
                 client.alive = false;
@@ -152,16 +158,7 @@ impl Ledger {
             Event::HungUp { host, process } => {
                 let host = self.host_mut(*host);
                 host.client_mut(*process).hung_up = true;
-                // The daemon may still grant a persistent acquire, though the client never hears of it.
-                let open = host.requests.iter().filter(|asked| asked.process == Some(*process));
-                let persistent = open.filter_map(|asked| match &asked.request {
-                    Request::Acquire { lockspace, resource, terms, .. } if terms.persistent => {
-                        Some((facts.setup.resource_named(lockspace, resource)?, Lver(0)))
-                    }
-                    _ => None,
-                });
-                let persistent = persistent.collect::<Vec<_>>();
-                host.client_mut(*process).persistent.extend(persistent);
+                host.note_unheard_grants(*process, facts);
                 host.requests.retain(|asked| asked.process != Some(*process));
             }
             // --- Hosts, daemons and faults ---
@@ -584,6 +581,19 @@ impl Ledger {
 }
 
 impl HostLedger {
+    /// Notes that the daemon may still grant the open persistent acquires of a process, which never hears of that.
+    fn note_unheard_grants(&mut self, process: Process, facts: &Facts<'_>) {
+        let open = self.requests.iter().filter(|asked| asked.process == Some(process));
+        let persistent = open.filter_map(|asked| match &asked.request {
+            Request::Acquire { lockspace, resource, terms, .. } if terms.persistent => {
+                Some((facts.setup.resource_named(lockspace, resource)?, Lver(0)))
+            }
+            _ => None,
+        });
+        let persistent = persistent.collect::<Vec<_>>();
+        self.client_mut(process).persistent.extend(persistent);
+    }
+
     /// Removes the pending request to which an answer belongs. Returns when the request arrived, and what the workers
     /// have done since. The work is `None` if the request may have waited for a free worker, and all is `None` if no
     /// such request is pending.

@@ -171,12 +171,10 @@ impl Adviser<'_> {
             watchdog device, run wdmd, and start sanlock with -w 1, not -w 0. Change that with a reboot of the host.";
         let advice = Advice::new("Run sanlock with a watchdog", text, "lvm-storage-lost");
         let of_kill = || {
-            let text = "If the simulated lvmlockd is killed while a request waits for the disk, sanlock releases its locks. \
-                That does not happen to the real one, which asks on its registered connection: on real hosts with LVM \
-                2.03.16 and 2.03.31, the locks stayed orphans. They are released only if sanlock has not yet read the \
-                request (seen with 2.03.31, while sanlock was stopped). So still kill no lock service while a volume is \
+            let text = "If lvmlockd is killed before sanlock has read its request, sanlock releases all its locks. Real hosts \
+                showed that with LVM 2.03.31, while sanlock was stopped. So kill no lock service while a volume is \
                 active. If a command hangs for good, reboot the host.";
-            let advice = Advice::new("The real lvmlockd differs from the simulated one", text, "lvm-reset-by-a-reboot");
+            let advice = Advice::new("Do not kill lvmlockd while a volume is active", text, "lvm-reset-by-a-reboot");
             self.has_step(Kind::ServicesKilled).then_some(advice)
         };
         (!plan.use_watchdog).then_some(advice).or_else(of_kill)

@@ -38,8 +38,8 @@ pub(in crate::account) struct LvmNarrator<'a> {
     started: BTreeSet<(Host, LockspaceIx)>,
     /// The groups whose lockspace the sanlock of each host has joined.
     joined: BTreeSet<(Host, LockspaceIx)>,
-    /// The hosts on which lvmlockd waits for sanlock to acquire a lock.
-    acquiring: BTreeSet<Host>,
+    /// The hosts on which sanlock has not yet read a request of lvmlockd.
+    unread: BTreeSet<Host>,
     /// The key of each host on each disk.
     keys: BTreeMap<(DiskId, Host), Key>,
     /// The host that has last removed a key.
@@ -53,7 +53,7 @@ pub(in crate::account) struct LvmNarrator<'a> {
 impl<'a> LvmNarrator<'a> {
     /// Creates a narrator for a case. `None` if it has no volume groups.
     pub(in crate::account) fn new(case: &'a Case<'_>) -> Option<LvmNarrator<'a>> {
-        let (uses, volumes, started, joined, acquiring, keys, reasons, killed) = Default::default();
+        let (uses, volumes, started, joined, unread, keys, reasons, killed) = Default::default();
         let narrator = LvmNarrator {
             case,
             names: Names(&case.setup),
@@ -61,7 +61,7 @@ impl<'a> LvmNarrator<'a> {
             volumes,
             started,
             joined,
-            acquiring,
+            unread,
             keys,
             fencer: None,
             reasons,
@@ -81,9 +81,9 @@ impl<'a> LvmNarrator<'a> {
         };
         let who = self.names.host(host);
         match event {
-            Event::Asked { request: Request::Acquire { .. }, .. } => self.acquiring.extend([host]),
-            Event::Told { .. } | Event::Ended { .. } | Event::DaemonDown { .. } => {
-                self.acquiring.retain(|on| *on != host)
+            Event::Chosen(Action::Ask { process: Some(_), .. }) => self.unread.extend([host]),
+            Event::Asked { process: Some(_), .. } | Event::Ended { .. } | Event::DaemonDown { .. } => {
+                self.unread.retain(|on| *on != host)
             }
             _ => {}
         }
@@ -121,9 +121,8 @@ impl<'a> LvmNarrator<'a> {
                 self.started.remove(&(host, self.names.0.lvm.group_of(process)?)).then_some(())?;
                 self.uses_of(host).for_each(|used| used.is_orphan = true);
                 let mut fact = self.kill_fact(at, host, "lvmlockd");
-                if self.acquiring.contains(&host) && self.active(host, None).is_some() {
-                    fact.detail += " A command was waiting for a lock. The simulated lvmlockd then loses all its \
-                        locks, unlike the real one.";
+                if self.unread.contains(&host) && self.active(host, None).is_some() {
+                    fact.detail += " sanlock had not yet read its last request.";
                 }
                 Some(fact)
             }

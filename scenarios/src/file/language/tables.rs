@@ -251,6 +251,13 @@ pub static SECTIONS: &[Section] = sections! {
                 find new owners."),
             ("own", "Always the same resource. No other process wants it if there are enough resources."),
         ]), Is("\"contend\"");
+        /// The connection on which a process acquires, converts, releases and lists its leases.
+        "connection": Word(&[
+            ("second", "A new one for each request, as `sanlock client acquire -p` has. sanlock sees the end of the \
+                process at any time."),
+            ("registered", "The one that stands for the life of the process, as with lvmlockd. sanlock sees the end \
+                of the process only after the request that it has read."),
+        ]), Follows("`\"second\"`, or `\"registered\"` with `[[volume_group]]`", "\"second\"");
         /// How long a process holds a lease.
         "hold": Duration, Is("\"0s..30s\"");
         /// The pause between a release and the next acquire.
