@@ -137,7 +137,10 @@ fn what_if_takes_the_settings_of_lvm() {
         assert!((least..least + 100.0).contains(&seconds), "{found}");
     }
     // Giving up the timeout is never the advice.
-    assert!(found["best"].is_null() && found["kinds_of_lease"].to_string().contains("explain set-up-fencing"), "{found}");
+    assert!(
+        found["best"].is_null() && found["kinds_of_lease"].to_string().contains("explain set-up-fencing"),
+        "{found}"
+    );
     let found = json_of(&folder, "what-if lvm-fenced-wrong-generation --set adopt=1 --seeds 3");
     assert_eq!((figures(&found, "volumes_written_twice"), &found["best"]), (vec![1.0, 0.0], &"adopt=1".into()));
 

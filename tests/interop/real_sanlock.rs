@@ -5,6 +5,7 @@ mod five;
 mod gate;
 mod long;
 mod lvm;
+mod multipath;
 mod reworded;
 mod sandbox;
 mod tools;

@@ -173,6 +173,9 @@ impl World {
             match *output {
                 Output::Read { .. } | Output::Write { .. } => self.issue(host, output, sink),
                 Output::WakeWithin { task, earliest, latest } => {
+                    if !self.host(host).held.is_empty() && self.put_off_wake(host, task, [earliest, latest]) {
+                        continue;
+                    }
                     let clock = &self.clocks[usize::from(host.0)];
                     // After a stall or a clock change, an engine may request a time in the past. The task is then due
                     // at once.
@@ -261,6 +264,7 @@ impl World {
         state.engine = None;
         state.programs.iter_mut().for_each(|programs| programs.has_daemon = false);
         state.wakes.clear_all();
+        state.held.clear();
         state.inbox.clear();
         state.asked.clear();
     }

@@ -13,7 +13,7 @@ use crate::illegal::{Due, Illegal};
 use crate::instant::Instant;
 use crate::setup::{Host, Process, ResourceIx};
 use lease_core::Engine;
-use lease_core::api::{Input, Mode, Request, RequestId, Signal, Task};
+use lease_core::api::{DiskId, Input, Mode, Request, RequestId, Signal, Task};
 use lease_core::format::Name;
 use lease_core::numbers::{Lver, Numbers, Span, Time, Visit};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -36,6 +36,8 @@ pub(super) struct HostState {
     /// The stalled parts, each with the time at which it stalled. Nearly always empty.
     pub(super) stalled: Vec<(Part, Instant)>,
     pub(super) wakes: Wakes,
+    /// The commands that multipath holds. Nearly always empty.
+    pub(super) held: Vec<HeldCommand>,
     /// Inputs that arrived while the main loop could not run, in order.
     pub(super) inbox: Vec<Input>,
     /// Requests without a reply, indexed by [`RequestId`].
@@ -99,6 +101,15 @@ impl std::fmt::Debug for RunningPrograms {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("external programs")
     }
+}
+
+/// A compare-and-write that waits for its path: see [`super::multipath`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct HeldCommand {
+    pub(super) task: Task,
+    pub(super) disk: DiskId,
+    /// The least and the most time from the return of the path until the task wakes. `None`: it has requested no wake-up.
+    pub(super) timeout: Option<[Span; 2]>,
 }
 
 /// A request without an answer.

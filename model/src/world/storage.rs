@@ -532,7 +532,8 @@ impl World {
     }
 
     /// Carries out an action on a disk, a path or an I/O. If an I/O completes, passes the result to its daemon and
-    /// returns that host, because the daemon may have requested other wake-ups. Otherwise returns `None`.
+    /// returns that host, because the daemon may have requested other wake-ups. So does a path that lets held commands
+    /// go. Otherwise returns `None`.
     #[inline(always)]
     pub(super) fn carry_out_storage_action(&mut self, action: &Action, sink: &mut dyn Sink) -> Option<Host> {
         // The disk drops the host's ghosts, so that none of them lands after the host has registered again.
@@ -541,7 +542,10 @@ impl World {
         }
         let mut event = self.storage.apply(self.now, action);
         self.emit(&event, sink);
-        let Event::Completed { host, slot, disk, ref mut completion, .. } = event else { return None };
+        let Event::Completed { host, slot, disk, ref mut completion, .. } = event else {
+            let Event::PathChanged { host, disk, .. } = event else { return None };
+            return self.send_held(host, disk, sink).then_some(host);
+        };
         // Moves the data of a read out of the event, which is no longer needed.
         let result = match std::mem::replace(completion, Completion::Written) {
             Completion::Read(runs) => IoResult::Read(ReadData { unit: self.disk(disk).sector_size(), runs }),
@@ -583,7 +587,8 @@ impl World {
         self.end_ghosts_of_last_boot(host, sink);
         match self.storage.issue_compare_and_write(self.now, host, order) {
             Ok(ref event) => {
-                if let Event::WriteIssued { disk, io, .. } = *event {
+                if let Event::WriteIssued { task, disk, io, .. } = *event {
+                    self.hold_if_queued(host, task, disk, sink);
                     self.emit(&Event::Compares { host, disk, io }, sink);
                 }
                 self.emit(event, sink);
