@@ -12,8 +12,8 @@ use lease_core::api::Coverage;
 use lease_core::mutants::Mutant;
 use model::history::Property;
 use reports::account::rule;
-use reports::scenario_format;
 use reports::weak_points::{self, WeakPoint};
+use reports::{findings, scenario_format};
 use scenarios::{Fault, Key, ProfileName, Scenario, Trigger, catalogue, worlds};
 
 /// The glossary of the manual. Each row of its tables has the spellings of a term, and its meaning.
@@ -138,7 +138,8 @@ fn of_scenario(scenario: &Scenario) -> Name {
     let (kind, verb) = if scenario.check.is_some() { (Kind::World, "check") } else { (Kind::Scenario, "simulate") };
     let (name, story) = (&scenario.name, scenario.story.split_whitespace().collect::<Vec<_>>().join(" "));
     let expected = scenario.profiles().map(|profile| format!("under {profile}: {}", scenario.expected(profile)));
-    let meaning = format!("{} Expected {}.", sentence(&story), expected.collect::<Vec<_>>().join("; "));
+    let mut meaning = format!("{} Expected {}.", sentence(&story), expected.collect::<Vec<_>>().join("; "));
+    meaning.extend(findings::of(scenario).map(|finding| format!(" {}", finding.conditions())));
     let profile = scenario.profiles().next().unwrap_or(ProfileName::Hardened);
     Name::new(kind, name, meaning)
         .see(format!("leaselab {verb} {name} --profile {profile}"), "what happens")

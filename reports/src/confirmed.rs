@@ -3,6 +3,7 @@
 //! tried the findings with real daemons, and has written the data in `confirmed/`.
 
 use crate::documents::starred;
+use crate::findings;
 use crate::markdown::{code, heading, row};
 use model::history::Property;
 use scenarios::{Claim, ProfileName, Scenario, Trace};
@@ -66,6 +67,12 @@ pub fn by_releases(scenario: &str, property: Property) -> Option<String> {
     Some(groups.collect::<Vec<_>>().join("; ")).filter(|text| !text.is_empty())
 }
 
+/// Returns the releases that have confirmed a violation in a scenario of the catalogue, the oldest first.
+pub(crate) fn confirming(scenario: &str, property: Property) -> Vec<String> {
+    let releases = Release::all().into_iter().filter(|it| it.conclusion(scenario, property.id()) == Some("confirmed"));
+    releases.map(|release| release.version().to_owned()).collect()
+}
+
 /// Whether the real sanlock 3.8.5 has confirmed any violation in a scenario of the catalogue.
 #[cfg(test)]
 pub(crate) fn is_confirmed(scenario: &str) -> bool {
@@ -76,6 +83,13 @@ pub(crate) fn is_confirmed(scenario: &str) -> bool {
 #[doc(hidden)]
 pub fn limits(scenario: &Scenario) -> Option<String> {
     (!scenario.lvm.groups.is_empty()).then(|| "LVM and lvmlockd were simulated.".to_owned())
+}
+
+/// Says what the finding in a run needs, which clients can meet it, and on what it rests. `None`: the run shows no
+/// finding of [`findings::ALL`].
+pub fn conditions(run: &Trace) -> Option<String> {
+    let finding = findings::of(&run.scenario).filter(|finding| run.verdict == Claim::Violated(finding.property))?;
+    Some(finding.conditions().replace('`', ""))
 }
 
 /// Returns a sentence that says whether real daemons show the violation of this run, too, and the command that checks
@@ -96,7 +110,8 @@ pub fn of_run(run: &Trace) -> Option<(String, String)> {
     Scenario::named(&scenario.name).filter(|known| known.text == scenario.text && scenario.external.is_none())?;
     let sentence =
         format!("This violation in this scenario with the real sanlock: {}.", by_releases(&scenario.name, *property)?);
-    let sentence = sentence + &limits(scenario).map_or(String::new(), |limits| format!(" {limits}"));
+    let sentence =
+        [Some(sentence), limits(scenario), conditions(run)].into_iter().flatten().collect::<Vec<_>>().join(" ");
     // Few computers have sanlock 5 installed.
     let build = if scenario.needs_sanlock_5() { " --sanlock PATH-OF-SANLOCK-5" } else { "" };
     Some((sentence, format!("leaselab confirm {} --property {property}{build}", scenario.name)))

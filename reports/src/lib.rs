@@ -52,6 +52,8 @@ pub mod confirmed;
 pub mod documents;
 #[doc(hidden)]
 pub mod estimate;
+#[doc(hidden)]
+pub mod findings;
 pub mod json;
 pub mod junit;
 #[doc(hidden)]

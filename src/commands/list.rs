@@ -67,6 +67,12 @@ enum Table {
     WeakPoints,
     /// The findings that real daemons confirm
     Confirmed,
+    /// All findings with two owners or two writers, with their conditions and evidence
+    Findings,
+    /// The gravest of these findings
+    FirstFindings,
+    /// The findings in which two hosts write to one volume
+    TwoWriters,
     /// All procedures for shared LVM
     Procedures,
     /// The procedure that changes the io_timeout of shared LVM
@@ -300,6 +306,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             Table::Vms => documents::virtual_machines(&catalogue()),
             Table::WeakPoints => reports::weak_points::document(),
             Table::Confirmed => reports::confirmed::document(),
+            Table::Findings => reports::findings::in_full(),
+            Table::FirstFindings => reports::findings::in_brief(),
+            Table::TwoWriters => reports::findings::with_volumes(),
             Table::Procedures => reports::procedures::document(),
             Table::NewTimeout => reports::procedures::described(&procedures::NEW_TIMEOUT),
             Table::ScenarioFormat => reports::scenario_format::document(),

@@ -6,10 +6,11 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The pages below `docs/` that have generated parts, and the arguments of `list --markdown` for these parts.
-const GENERATED: [(&str, &[&str]); 7] = [
-    ("concepts/weak-points.md", &["weak-points", "confirmed"]),
+const GENERATED: [(&str, &[&str]); 8] = [
+    ("../README.md", &["first-findings"]),
+    ("concepts/weak-points.md", &["findings", "weak-points", "confirmed"]),
     ("guides/choose-timeouts.md", &["new-timeout"]),
-    ("guides/shared-lvm.md", &["procedures"]),
+    ("guides/shared-lvm.md", &["two-writers", "procedures"]),
     ("reference/catalogue.md", &["vms", "scenarios", "bugs", "capabilities"]),
     ("reference/commands.md", &["commands"]),
     ("reference/messages.md", &["messages"]),

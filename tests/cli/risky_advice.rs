@@ -496,13 +496,15 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
     },
 ];
 
-/// Collects the string literals of the product's code in a folder, without those of comments, tests and procedures.
+/// Collects the string literals of the product's code in a folder, without those of comments, tests, procedures and findings.
 fn literals(path: &Path, found: &mut Vec<String>) {
     if path.is_dir() {
         let files = std::fs::read_dir(path).expect("it is there").map(|entry| entry.expect("it can be read").path());
         return files.filter(|file| !file.ends_with("tests.rs")).for_each(|file| literals(&file, found));
     }
-    if path.extension().is_none_or(|extension| extension != "rs") || path.ends_with("procedures/table.rs") {
+    // The commands of findings are for test hosts, and cause the harm on purpose.
+    let has_commands = path.ends_with("procedures/table.rs") || path.ends_with("findings/table.rs");
+    if path.extension().is_none_or(|extension| extension != "rs") || has_commands {
         return;
     }
     let code = read(path);

@@ -92,19 +92,20 @@ fn what_sanlock_cannot_do_is_reported() {
 
 /// To renew the data, see CONTRIBUTING.md.
 #[test]
-fn the_findings_of_the_readme_are_confirmed_as_it_says() {
-    let root = root();
-    let (readme, mut names) = (read(&root.join("README.md")), Vec::new());
-    for row in readme.lines().skip_while(|line| !line.starts_with("| `NAME`")).skip(2).take_while(|it| !it.is_empty()) {
-        let name = row.split('`').nth(1).unwrap();
-        let expected = reports::confirmed::by_releases(name, model::history::Property::Exclusion).unwrap();
-        assert!(readme.contains(&format!("for all six: {expected}.")), "{name}: expected {expected}");
-        names.push(name);
+fn the_findings_with_classic_leases_are_confirmed_as_recorded() {
+    let is_classic = |name: &str| scenarios::Scenario::named(name).is_some_and(|it| !it.needs_sanlock_5());
+    let findings = reports::findings::ALL.iter().filter(|it| it.property == model::history::Property::Exclusion);
+    let findings = findings.filter(|finding| is_classic(finding.scenario)).collect::<Vec<_>>();
+    assert!(findings.len() > 5);
+    for finding in &findings {
+        let recorded = reports::confirmed::by_releases(finding.scenario, finding.property);
+        assert_eq!(recorded.as_deref(), Some("3.8.5, 3.9.5, 5.1.1 confirmed"), "{}", finding.scenario);
     }
     if sanlock_is_installed() {
-        assert_eq!(names.len(), 6);
-        let names = Vec::from_iter(sample(names, 4));
-        says(root, &format!("confirm --property I-EX {}", names.join(" ")), 0, &format!("{} confirmed", names.len()));
+        let names = Vec::from_iter(sample(findings.iter().map(|finding| finding.scenario), 4));
+        let confirm = format!("confirm --property I-EX {}", names.join(" "));
+        says(root(), &confirm, 0, &format!("{} confirmed", names.len()));
+        says(root(), "confirm daemon-crash --property I-EX", 0, "This finding needs a kill and restart of sanlock");
     }
 }
 

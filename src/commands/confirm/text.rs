@@ -56,8 +56,16 @@ pub(super) fn print(findings: &[Finding], real: &External, detail: Detail, scree
     print_limits(findings, screen)
 }
 
-/// Prints what the runs leave open about shared LVM.
+/// Prints the conditions of the known findings, and what the runs leave open about shared LVM.
 fn print_limits(findings: &[Finding], screen: &mut Screen) -> Result<(), Misuse> {
+    for Finding { word, original, .. } in findings {
+        let Some(conditions) = confirmed::conditions(original) else { continue };
+        screen.prose(&if findings.len() == 1 {
+            format!("{conditions}\n")
+        } else {
+            format!("\n{word}: {conditions}\n")
+        })?;
+    }
     let tried = findings.iter().filter(|finding| finding.result.is_ok());
     // The longest text includes the others.
     let limits = tried.filter_map(|finding| confirmed::limits(&finding.original.scenario)).max_by_key(String::len);

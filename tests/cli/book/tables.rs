@@ -2,8 +2,8 @@
 
 use super::commands::run;
 use super::{Page, leaselab, scratch};
-use crate::support::{root, unwrapped};
-use reports::weak_points;
+use crate::support::{root, sample, unwrapped};
+use reports::{findings, weak_points};
 use scenarios::Scenario;
 use std::collections::BTreeSet;
 
@@ -19,13 +19,15 @@ fn simulate(page: &Page, name: &str) -> String {
 }
 
 #[test]
-fn each_finding_of_the_readme_shows_two_owners() {
-    let page = Page::read("README.md");
-    for row in page.table("Two owners") {
-        check(&simulate(&page, row[0]), "I-EX is violated");
-    }
-    for row in page.table("With the leases of sanlock 5") {
-        check(&format!("simulate {} --profile sanlock_5_1 --property I-EX", row[0]), "I-EX is violated");
+fn each_finding_shows_its_violation_and_its_conditions() {
+    for finding in sample(findings::ALL, 3) {
+        let (name, property) = (finding.scenario, finding.property);
+        let profile = Scenario::named(name).expect("it is in the catalogue").sanlock_profile();
+        check(
+            &format!("simulate {name} --profile {profile} --property {property}"),
+            &format!("{property} is violated"),
+        );
+        check(&format!("explain {name}"), &finding.conditions());
     }
 }
 

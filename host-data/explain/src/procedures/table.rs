@@ -33,8 +33,8 @@ pub static START_LOCKS: Procedure = Procedure {
     name: "start-locks",
     purpose: "Start the lock services and the locks of a group on this host.",
     caution: "With an active volume, a start can free its lock. If the check fails after a crash of lvmlockd alone, adopt \
-        the locks. After a crash of sanlock or a loss of storage, reboot the host. The group that has the global lock \
-        must be started, too.",
+        the locks. After a crash of sanlock, reboot the host. After a loss of storage, first deactivate the \
+        volumes. The group that has the global lock must be started, too.",
     releases: ANY_RELEASE,
     tried: &[],
     is_for_all_hosts: false,

@@ -1,0 +1,203 @@
+//! The findings that give a lease two owners or a volume two writers, each with its conditions and its evidence.
+//!
+//! `findings/table.rs` alone states them, and `findings/documents.rs` writes them into the manual. What the real sanlock
+//! did in the sandbox comes from the records of [`crate::confirmed`].
+
+mod documents;
+mod table;
+
+pub use documents::{in_brief, in_full, with_volumes};
+use model::history::Property;
+use scenarios::Scenario;
+pub use table::ALL;
+
+/// A way to two owners or two writers.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Finding {
+    /// The scenario of the catalogue that shows it.
+    pub scenario: &'static str,
+    /// The property that is violated there.
+    pub property: Property,
+    /// The runs of the scenario on real hosts.
+    pub cluster: &'static [Trial],
+    class: Class,
+    /// What happens, in sentences.
+    what: &'static str,
+    needs: &'static [Need],
+    clients: Clients,
+    rests_on: RestsOn,
+    /// What prevents it, in Markdown for `docs/guides/shared-lvm.md`. Empty unless it is about volumes.
+    prevention: &'static str,
+    /// `None`: no few commands repeat it, or it is no plain bug.
+    commands: Option<Commands>,
+}
+
+/// A run on real hosts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Trial {
+    /// The release of sanlock.
+    pub sanlock: &'static str,
+    /// The release of LVM.
+    pub lvm: &'static str,
+    /// Whether there were two owners or two writers.
+    pub is_shown: bool,
+}
+
+/// How a maintainer would judge a finding, the gravest first. This is a judgement from the manuals and sources.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+enum Class {
+    /// The program breaks a promise of its manual, or its own rule.
+    Bug,
+    /// An earlier release protected against the mistake.
+    LostProtection,
+    /// The behaviour is deliberate, or the fault is remote.
+    Debatable,
+    /// An operator or a client must override a guard, or make a mistake that the manual forbids.
+    Overridden,
+}
+
+/// A condition of a finding. Each text is a noun phrase.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Need {
+    /// A setting, or a kind of lease.
+    Setting(&'static str),
+    /// A fault or an event.
+    Event(&'static str),
+    /// What an operator or a client does against a guard.
+    Override(&'static str),
+    DuplicateHostId,
+}
+
+/// The clients of sanlock that can meet a finding.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Clients {
+    All,
+    Lvmlockd,
+    Persistent,
+    Sharing,
+    Converting,
+    Adopting,
+    Waiting,
+    /// Those that can close their connection and live on.
+    Disconnecting,
+    PassingNumHosts,
+}
+
+/// The code whose behaviour causes a finding. The sandbox runs no code of LVM.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum RestsOn {
+    Sanlock,
+    SanlockAndFencing,
+    /// What LVM does with reservation keys, about which the real sanlock proves nothing.
+    Fencing,
+}
+
+/// Commands that repeat a finding without leaselab.
+#[derive(Clone, Copy, Debug)]
+struct Commands {
+    /// Each line begins with its host, or is a comment.
+    lines: &'static str,
+    /// Whether real hosts have run such commands.
+    were_run: bool,
+}
+
+/// Returns the finding that a scenario shows. `None`: there is none, or the text is not that of the catalogue.
+pub fn of(scenario: &Scenario) -> Option<&'static Finding> {
+    let finding = ALL.iter().find(|finding| finding.scenario == scenario.name)?;
+    Scenario::named(finding.scenario).filter(|known| known.text == scenario.text).map(|_| finding)
+}
+
+impl Finding {
+    /// Says in sentences what the finding needs, which clients can meet it, and on what it rests.
+    pub fn conditions(&self) -> String {
+        let (needs, clients, evidence) = (self.needs(), self.clients(), self.evidence());
+        format!("This finding needs {needs}. Clients that can meet it: {clients}. Strongest evidence: {evidence}.")
+    }
+
+    fn needs(&self) -> String {
+        let needs = self.needs.iter().map(|need| match need {
+            Need::Setting(words) | Need::Event(words) => (*words).to_owned(),
+            Need::Override(words) => format!("an overridden guard: {words}"),
+            Need::DuplicateHostId => "two hosts with one host id".to_owned(),
+        });
+        needs.collect::<Vec<_>>().join("; ")
+    }
+
+    fn clients(&self) -> &'static str {
+        match self.clients {
+            Clients::All => "all",
+            Clients::Lvmlockd => "lvmlockd",
+            Clients::Persistent => "those with persistent leases, such as lvmlockd",
+            Clients::Sharing => "those that share a lease, such as lvmlockd",
+            Clients::Converting => "those that convert a lease, such as lvmlockd",
+            Clients::Adopting => "those that adopt orphans, such as lvmlockd",
+            Clients::Waiting => "those that wait for a silent owner, so not lvmlockd",
+            Clients::Disconnecting => "those that outlive their connection",
+            Clients::PassingNumHosts => "those that pass num_hosts, so neither lvmlockd nor vdsm",
+        }
+    }
+
+    /// Names the strongest evidence, and each run on real hosts that has not shown the finding.
+    fn evidence(&self) -> String {
+        let trials = |is_shown: bool| {
+            let trials = self.cluster.iter().filter(|trial| trial.is_shown == is_shown);
+            let releases = trials.map(|Trial { sanlock, lvm, .. }| match self.property {
+                Property::ActiveVolume => format!("sanlock {sanlock} with LVM {lvm}"),
+                _ => format!("sanlock {sanlock}"),
+            });
+            releases.reduce(|all, next| format!("{all}, {next}"))
+        };
+        let in_sandbox = crate::confirmed::confirming(self.scenario, self.property).join(", ");
+        let strongest = match (trials(true), self.rests_on) {
+            (Some(releases), _) => format!("cluster ({releases})"),
+            (None, rests_on) if in_sandbox.is_empty() || rests_on == RestsOn::Fencing => "engine only".to_owned(),
+            (None, _) => format!("sandbox (sanlock {in_sandbox})"),
+        };
+        let is_read = self.rests_on != RestsOn::Sanlock && self.cluster.is_empty();
+        let read = if is_read { "; LVM's fencing is read from the source, not run" } else { "" };
+        let not_shown = trials(false).map(|releases| format!("; the cluster did not show it ({releases})"));
+        format!("{strongest}{read}{}", not_shown.unwrap_or_default())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::table::{DEBIAN_12, UNSTABLE, not_shown};
+    use super::*;
+
+    #[test]
+    fn the_evidence_is_the_strongest_that_is_recorded() {
+        let evidence = |scenario, rests_on, cluster| {
+            Finding { scenario, property: Property::Exclusion, rests_on, cluster, ..ALL[0] }.evidence()
+        };
+        assert_eq!(evidence("idle", RestsOn::Sanlock, &[]), "engine only");
+        assert_eq!(evidence("torn-block-4k", RestsOn::Sanlock, &[]), "sandbox (sanlock 3.8.5, 3.9.5)");
+        assert_eq!(
+            evidence("daemon-crash", RestsOn::Fencing, &[]),
+            "engine only; LVM's fencing is read from the source, not run"
+        );
+        assert_eq!(
+            evidence("daemon-crash", RestsOn::Fencing, const { &[not_shown(DEBIAN_12), UNSTABLE] }),
+            "cluster (sanlock 5.1.1); the cluster did not show it (sanlock 3.8.5)"
+        );
+    }
+
+    #[test]
+    fn findings_are_in_the_order_of_their_classes_and_state_what_puts_them_there() {
+        assert!(ALL.is_sorted_by_key(|finding| finding.class));
+        for finding in ALL {
+            let scenario = Scenario::named(finding.scenario).expect(finding.scenario);
+            assert!(of(&scenario).is_some_and(|found| std::ptr::eq(found, finding)), "{}", scenario.name);
+            assert!(of(&Scenario { text: format!("{}\n", scenario.text), ..scenario.clone() }).is_none());
+            let needs_mistake =
+                finding.needs.iter().any(|need| matches!(need, Need::Override(_) | Need::DuplicateHostId));
+            let blames_user = matches!(finding.class, Class::LostProtection | Class::Overridden);
+            assert_eq!(needs_mistake, blames_user, "{}", scenario.name);
+            assert_eq!(finding.prevention.is_empty(), finding.property != Property::ActiveVolume, "{}", scenario.name);
+            let were_run = finding.commands.is_some_and(|commands| commands.were_run);
+            assert!(!were_run || finding.cluster.iter().any(|trial| trial.is_shown), "{}", scenario.name);
+        }
+    }
+}

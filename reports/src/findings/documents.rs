@@ -1,0 +1,64 @@
+//! Writes the findings into the README and the manual.
+
+use super::{ALL, Class, Finding};
+use crate::markdown::{code, heading, row, with_code};
+use model::history::Property;
+
+/// The classes, each with its title and what it means.
+const CLASSES: [(Class, &str, &str); 4] = [
+    (Class::Bug, "Plain bugs", "sanlock or LVM breaks a promise of its manual, or a rule of its own."),
+    (
+        Class::LostProtection,
+        "A lost protection",
+        "A duplicate host id is an operator's error. But classic leases refuse the second host, and the manual of 3.9.5 says so.",
+    ),
+    (
+        Class::Debatable,
+        "Deliberate, or remote",
+        "A maintainer may answer that the behaviour is meant, or that the fault is too unlikely.",
+    ),
+    (
+        Class::Overridden,
+        "After an overridden guard or a duplicate host id",
+        "These are no bugs of sanlock. They show what an operator's script or mistake can cost.",
+    ),
+];
+
+/// Returns a table of findings. `has_prevention`: whether it says what prevents each, in place of its clients.
+fn table(is_listed: impl Fn(&Finding) -> bool, has_prevention: bool) -> String {
+    let rows = ALL.iter().filter(|finding| is_listed(finding)).map(|finding| {
+        let fourth = if has_prevention { finding.prevention } else { finding.clients() };
+        let (what, needs) = (with_code(finding.what), with_code(&finding.needs()));
+        row(&[&code(finding.scenario), &what, &needs, fourth, &finding.evidence()])
+    });
+    let fourth = if has_prevention { "what prevents it " } else { "clients " };
+    heading(&["scenario ", "what happens ", "it needs ", fourth, "evidence "]) + &rows.collect::<String>()
+}
+
+/// Returns the README's table: the plain bugs and the lost protection, without their variants for LVM.
+pub fn in_brief() -> String {
+    let is_variant = |it: &Finding| it.clients == super::Clients::Lvmlockd && it.rests_on != super::RestsOn::Fencing;
+    table(|finding| finding.class <= Class::LostProtection && !is_variant(finding), false)
+}
+
+/// Returns the table of `docs/guides/shared-lvm.md`: the findings in which two hosts write to one volume.
+pub fn with_volumes() -> String {
+    table(|finding| finding.property == Property::ActiveVolume, true)
+}
+
+/// Returns sections of `docs/concepts/weak-points.md`: a table for each class, and the commands that repeat findings.
+pub fn in_full() -> String {
+    let mut text = String::new();
+    for (class, title, meaning) in CLASSES {
+        text += &format!("### {title}\n\n{meaning}\n\n{}\n", table(|finding| finding.class == class, false));
+    }
+    text += "### Repeat a finding without leaselab\n\n\
+        **These commands destroy data, and can reset a host.** Use two test hosts A and B that run wdmd and sanlock, and share an empty DISK.\n\
+        For LVM, they have started the group VG with the inactive volume LV. A plain bug without commands here needs a failed I/O at one exact step.\n";
+    for Finding { scenario, commands, .. } in ALL {
+        let Some(commands) = commands else { continue };
+        let state = if commands.were_run { "Real hosts have run such commands" } else { "These commands were not run" };
+        text += &format!("\n{}. {state}:\n\n```text\n{}```\n", code(scenario), commands.lines);
+    }
+    text
+}
