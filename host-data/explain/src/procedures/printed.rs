@@ -82,7 +82,7 @@ impl Procedure {
                 Step::Run(_) | Step::Install { .. } => None,
                 Step::RunOnOneHost(_) => Some("Only on the first host:".to_owned()),
                 Step::Check { that, .. } => Some(format!("Check that {that}:")),
-                Step::EndUsers => Some("End the VMs, containers and file systems that use the volumes.".to_owned()),
+                Step::EndUsers => Some("End the guests, containers and file systems that use the volumes.".to_owned()),
                 Step::WaitForAllHosts => Some("Wait until all hosts have come this far.".to_owned()),
             };
             lines.extend(comment.map(|comment| format!("# {comment}")));
