@@ -1,5 +1,6 @@
 //! The installed sanlock as a host of the simulated world.
 
+mod both_ways;
 mod drills;
 mod five;
 mod gate;
