@@ -119,6 +119,36 @@ named! {
         /// Creates a volume, and activates it exclusively.
         Create "create-volume" "lvcreate";
         Remove "remove-volume" "lvremove";
+        /// Registers the host's key if the group fences, and joins the lockspace.
+        StartWithKey "register-and-start-group" "vgchange --persist start --lockstart";
+        /// Takes over the lockspace that an earlier lvmlockd has left, or else joins it.
+        StartAdopting "start-and-adopt-group" "vgchange --lockstart --lockopt adopt";
+        /// Activates a volume exclusively, and takes over its lock if that is an orphan.
+        AdoptVolume "adopt-volume" "lvchange -aey --lockopt adopt";
+        /// Activates a volume exclusively, and repeats the fencing of its owner if that has failed before.
+        Force "activate-by-force" "lvchange -aey --lockopt force";
+        /// Ends the users of a volume and removes its device, which needs no disk. lvmlockd keeps the lock.
+        Unmap "unmap-volume" "dmsetup remove for";
+    }
+}
+
+impl LvmVerb {
+    /// Returns the command with which a host starts a group by itself. `persist`: whether the group fences.
+    #[doc(hidden)]
+    pub const fn usual_start(persist: bool) -> LvmVerb {
+        if persist { LvmVerb::StartWithKey } else { LvmVerb::Start }
+    }
+
+    /// Whether the command starts a group, by a join or by an adoption.
+    #[doc(hidden)]
+    pub const fn starts_group(self) -> bool {
+        matches!(self, LvmVerb::Start | LvmVerb::StartWithKey | LvmVerb::StartAdopting | LvmVerb::Adopt)
+    }
+
+    /// Whether the command makes an existing volume active, or changes its mode.
+    #[doc(hidden)]
+    pub const fn activates(self) -> bool {
+        matches!(self, LvmVerb::Activate | LvmVerb::Share | LvmVerb::AdoptVolume | LvmVerb::Force)
     }
 }
 
@@ -142,5 +172,11 @@ named! {
         HostsActive "hosts-active" "fails: other hosts have started the group";
         /// Any other refusal of sanlock.
         Refused "refused" "fails: sanlock reports an error";
+        GroupNotFound "group-not-found" "fails: the volume group is not found, because its storage is lost";
+        NoKey "no-key" "fails: the host has no key, which only --persist start registers";
+        /// An adoption leaves lvmlockd without the generation of its host, which LVM compares with that in the key.
+        WrongGeneration "wrong-generation" "fails: after an adoption, lvmlockd does not know the generation of the key";
+        /// lvmlockd answers no command from now on.
+        Hangs "hangs" "hangs: this release of lvmlockd adopts no lock, and answers no command";
     }
 }

@@ -123,6 +123,9 @@ pub struct Column {
     /// Whether leases use compare-and-write.
     #[serde(skip)]
     pub is_caw: bool,
+    /// Whether lvmlockd has `--adopt 1`, although its release then hangs or a group with `persist` becomes unusable.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub adoption_fails: bool,
     /// Whether leases have no timeout, so that those of a dead host stay blocked until it is fenced and marked dead.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub needs_fencing: bool,
@@ -165,6 +168,7 @@ impl Column {
             is_enough: true,
             can_reset_hosts: false,
             is_caw: false,
+            adoption_fails: false,
             needs_fencing: false,
             fences_itself: false,
             lost_leases: Estimate::lost_leases(runs),
@@ -306,7 +310,10 @@ impl Comparison {
         let keeps_leases = |it: &Column| it.lost_leases_at_logged_moment.is_some() && it.keeps_leases();
         let helps = |it: &Column| it.saves() || keeps_leases(it) || has_resets && it.resets.value == 0.0;
         let may_win = |column: &Column| {
-            !column.can_reset_hosts && !column.has_two_writers() && (!self.is_incident || helps(column))
+            !column.can_reset_hosts
+                && !column.has_two_writers()
+                && !self.adopts_in_vain(column)
+                && (!self.is_incident || helps(column))
         };
         let left = (0..columns.len()).filter(|index| may_win(&columns[*index])).collect::<Vec<_>>();
         let (mut contest, fewest_kills) =
@@ -361,10 +368,17 @@ impl Comparison {
         column.needs_fencing && self.columns.iter().any(|other| !other.needs_fencing)
     }
 
+    /// Whether adoption fails with the settings of a column, and not with those of all others. No figure shows that,
+    /// unless the scenario kills lvmlockd and then needs it.
+    fn adopts_in_vain(&self, column: &Column) -> bool {
+        column.adoption_fails && self.columns.iter().any(|other| !other.adoption_fails)
+    }
+
     /// Returns the words that mark a column as the best or as dangerous. `None`: it is neither.
     pub fn mark(&self, index: usize) -> Option<&'static str> {
         let danger = self.columns[index].has_two_writers().then_some("two writers");
         let danger = danger.or(self.columns[index].can_reset_hosts.then_some("can reset hosts"));
+        let danger = danger.or(self.adopts_in_vain(&self.columns[index]).then_some("adoption fails"));
         let price = if self.columns[index].fences_itself { "relies on fencing" } else { "needs fencing" };
         let danger = danger.or(self.gives_up_timeout(&self.columns[index]).then_some(price));
         danger.or((self.winner() == Some(index)).then_some("best"))
@@ -382,6 +396,10 @@ impl Comparison {
             }
             [one] => format!("{answer}; with {}, two hosts write to one volume", one.name_within()),
             _ => format!("{answer}; with {} settings, two hosts write to one volume", unsafe_ones.len()),
+        };
+        let answer = match self.columns.iter().find(|column| self.adopts_in_vain(column)) {
+            Some(column) => format!("{answer}; with {}, adoption fails", column.name_within()),
+            None => answer,
         };
         let price = |column: &Column| match column.fences_itself {
             true => "only fencing keeps two hosts from writing",

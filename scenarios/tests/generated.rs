@@ -12,7 +12,7 @@ use toml::{Table, Value};
 /// fault model need no entry.
 const NEVER_DRAWN: [(&str, &str); 9] = [
     ("check host.renewal_interval host.failure_age", "they belong to model checking"),
-    ("incident host.label host.lvm event.procedure run.bound", "they change no run, or only when it is judged"),
+    ("incident host.label event.procedure run.bound", "they change no run, or only when it is judged"),
     (
         "expect.hardened expect.sanlock_3_8_5 expect.sanlock_5_1 expect.without_leases expect.bugs expect.pinned",
         "`hardened` must hold in each seed",

@@ -114,7 +114,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
                 variants.iter().map(|it| scripted::setting(it).watchdog).fold(f64::MAX, f64::min),
             ),
         }),
-        kinds_of_lease: kinds_of_lease(&choices, &variants),
+        kinds_of_lease: kinds_of_lease(&choices, &variants, profile),
         columns: Vec::new(),
     };
     interrupt::listen();
@@ -145,7 +145,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         comparison.columns.push(Column {
             io_timeout,
             is_enough: advice.as_ref().is_none_or(|advice| advice.is_met_by(io_timeout)),
-            is_caw: variant.lockspaces.iter().any(|lockspace| lockspace.format.is_caw()),
+            is_caw: variant.formats_under(profile).any(|format| format.is_caw()),
+            adoption_fails: groups.iter().any(|it| it.adopt && (it.persist || variant.lvm.release.hangs_in_adoption())),
             needs_fencing: lacks_timeout(variant),
             fences_itself: lacks_timeout(variant) && !stays_blocked(variant),
             can_reset_hosts: must_end_in_time
@@ -183,8 +184,8 @@ fn stays_blocked(variant: &Scenario) -> bool {
 /// Returns the paragraphs about the kinds of lease in the `variants`. Empty unless a choice names a kind, or the leases
 /// are those of sanlock 5. If hosts fence each other, or a choice is about adoption, the first paragraph says what that
 /// needs.
-fn kinds_of_lease(choices: &[&Settings], variants: &[Scenario]) -> Vec<String> {
-    let formats = variants.iter().flat_map(|variant| &variant.lockspaces).map(|it| it.format).collect::<Vec<_>>();
+fn kinds_of_lease(choices: &[&Settings], variants: &[Scenario], profile: ProfileName) -> Vec<String> {
+    let formats = variants.iter().flat_map(|variant| variant.formats_under(profile)).collect::<Vec<_>>();
     let names_kind = choices.iter().any(|choice| choice.value("leases").or(choice.value("timeout")).is_some());
     let has_new_kind = formats.iter().any(|format| format.is_caw() || !format.has_timeout());
     // `fencing_needs` has the weak point of locks without a timeout, and with fencing these do not stay blocked.

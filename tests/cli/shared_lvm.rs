@@ -69,6 +69,7 @@ fn the_outputs_of_lvm_become_groups_and_volumes() {
     let scenario = import(&folder, "in");
     assert_eq!((scenario.hosts.len(), holders(&scenario)), (2, vec![(WEB, None), ("db", Some(0))]));
     assert!(scenario.lvm.groups[0].persist && !scenario.lockspaces[0].format.has_timeout());
+    assert!(scenario.lvm.groups[0].caw.is_none() && scenario.text.contains("No file tells the kind of lease"));
     assert!(scenario.lvm.volumes.iter().any(|volume| volume.standby == [1]));
     assert_eq!(scenario.text.matches("do = \"activate-shared\"").count(), 2);
     assert!(scenario.text.contains("adopt = false  # no file tells it"));
@@ -88,6 +89,7 @@ fn a_dump_of_the_lock_volume_becomes_a_group() {
     for inputs in ["--from-image in/dump.txt", "in/dump.txt", "in"] {
         let scenario = import(&folder, inputs);
         assert_eq!(holders(&scenario), [(WEB, None), (DB, Some(0))], "{inputs}");
+        assert_eq!(scenario.lvm.groups[0].caw, Some(false), "{inputs}");
         assert!(scenario.text.contains("global_lock = true\n"), "{}", scenario.text);
         // The disk names the host id of the host that lists the lock.
         assert_eq!(scenario.text.contains("label = \"node9\"\nid = 7\n"), inputs == "in", "{}", scenario.text);
@@ -142,7 +144,10 @@ fn what_if_takes_the_settings_of_lvm() {
         "{found}"
     );
     let found = json_of(&folder, "what-if lvm-fenced-wrong-generation --set adopt=1 --seeds 3");
-    assert_eq!((figures(&found, "volumes_written_twice"), &found["best"]), (vec![1.0, 0.0], &"adopt=1".into()));
+    assert_eq!((figures(&found, "volumes_written_twice"), &found["best"]), (vec![1.0, 0.0], &Value::Null));
+    assert_eq!(found["columns"][1]["adoption_fails"], true);
+    let found = json_of(&folder, "what-if lvm-daemon-restart --set adopt=1 --set adopt=1,lvm=2.03.31 --seeds 3");
+    assert_eq!((figures(&found, "still_down"), &found["best"]), (vec![0.0, 0.0], &"adopt=1".into()));
 
     let fenced = Scenario::named("lvm-fenced").expect("it is in the catalogue");
     let with = |settings: &str| fenced.with_settings(&settings.parse().expect("they are well-formed"));

@@ -24,11 +24,11 @@ event = [
     { at = "75s", host = "B", do = "change-group" },
     { at = "80s", host = "B", do = "extend-group" },
     { at = "85s", host = "B", do = "create-volume", volume = "new" },
-    { at = "90s", host = "B", do = "kill-lvmlockd", lasts = "1s" },
     { at = "95s", host = "B", do = "remove-volume", volume = "new" },
     { at = "100s", host = "A", do = "activate" },
     { at = "110s", host = "A", do = "power-loss" },
     { at = "225s", host = "B", do = "activate" },
+    { at = "250s", host = "B", do = "kill-lvmlockd", lasts = "1s" },
     { at = "260s", host = "B", do = "cut", state = "failing", lasts = "100s" },
     { at = "800s", host = "B", do = "remove-group" },
 ]
@@ -87,7 +87,7 @@ fn the_requests_are_those_of_the_specification() {
             Event::Lvm { step: LvmStep::End { command, outcome }, .. } => {
                 let (name, calls) = (command.verb.name(), std::mem::take(&mut calls));
                 // The host starts the group again after its outage.
-                if name != "start-group" || commands.is_empty() {
+                if name != "register-and-start-group" || commands.is_empty() {
                     assert_eq!(*outcome, Outcome::Done, "{name}");
                     commands.push((name, calls));
                 }
@@ -106,6 +106,8 @@ fn only_a_kill_command_or_nowatchdog_saves_a_host_from_its_reset() {
         ("lvm-daemon-killed-storage-lost", true),
         ("lvm-storage-lost-kill-command", false),
         ("lvm-storage-lost-deactivated", false),
+        ("lvm-storage-lost-not-deactivated", true),
+        ("lvm-new-timeout", false),
         ("lvm-fenced", false),
     ] {
         for seed in 0..4 {
@@ -118,6 +120,11 @@ fn only_a_kill_command_or_nowatchdog_saves_a_host_from_its_reset() {
 #[test]
 fn the_commands_of_the_stories_fail_for_the_reason_that_they_tell() {
     for (name, verb, expected) in [
+        ("lvm-storage-lost-not-deactivated", "deactivate", Outcome::GroupNotFound),
+        ("lvm-fenced-again-by-force", "activate", Outcome::FencingFailed),
+        ("lvm-fenced-again-by-force", "activate-by-force", Outcome::Done),
+        ("lvm-daemon-restart-adopted-by-command", "adopt-volume", Outcome::Done),
+        ("lvm-new-timeout", "activate", Outcome::Done),
         ("lvm-daemon-restart", "start-group", Outcome::AlreadyJoined),
         ("lvm-same-host-id-classic", "start-group", Outcome::HostIdBusy),
         ("lvm-fenced-on-one-disk", "activate", Outcome::FencingFailed),
@@ -189,6 +196,8 @@ fn a_mistake_is_refused_with_its_cause() {
         (&event("do = 'activate'"), "a [[volume_group]] in the file"),
         (&in_group("do = 'migrate-volume', to = 'A'"), "another host"),
         (&in_group("do = 'reset-services'"), "beyond = true"),
+        (&format!("cluster.lvm = '2.03.24'; {}", in_group("do = 'adopt-volume'")), "2.03.25 or newer for adopt-volume"),
+        (&format!("cluster.lvm = '2.03.41'; {}", in_group("do = 'activate-by-force'")), "2.03.42 or newer"),
         (&in_group("do = 'spawn'"), "1 or more"),
     ] {
         let error = Scenario::parse("x", "x.toml", &format!("# x\n{}", text.replace("; ", "\n"))).unwrap_err();

@@ -5,6 +5,7 @@ mod catalogue;
 mod estimate;
 mod headlines;
 mod lvm;
+mod lvm_releases;
 mod lvm_worlds;
 #[path = "../support/mod.rs"]
 mod support;

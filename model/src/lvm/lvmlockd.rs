@@ -11,8 +11,8 @@ mod calls;
 mod plans;
 mod replies;
 
-use super::{LvmCommand, LvmStep, Outcome};
-use crate::setup::{Host, LockspaceIx, Process, ResourceIx, Setup};
+use super::{LvmCommand, LvmRelease, LvmStep, LvmVerb, Outcome};
+use crate::setup::{Host, LockKind, LockspaceIx, Process, ResourceIx, Setup};
 use lease_core::api::{DiskId, Mode, Owner, Request};
 use lease_core::mutants::Mutant;
 use lease_core::numbers::{Generation, HostId};
@@ -54,7 +54,10 @@ pub enum GroupState {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Lvmlockd {
     host: Host,
+    release: LvmRelease,
     runs: bool,
+    /// Whether an adoption has left lvmlockd waiting for ever.
+    hangs: bool,
     groups: Vec<Group>,
     /// The locks that lvmlockd holds.
     held: BTreeMap<ResourceIx, Mode>,
@@ -72,9 +75,12 @@ struct Group {
     is_connected: bool,
     /// Whether the file from which a new lvmlockd adopts has the group. It outlasts lvmlockd, but not a boot.
     may_be_adopted: bool,
+    /// Whether the group fences, and lvmlockd lacks the generation of the host's key because it has adopted the lockspace.
+    has_wrong_generation: bool,
     /// The generation in the host's last key. A file keeps it, so it outlasts a boot.
     key_generation: Generation,
-    /// The hosts that lvmlockd has tried to fence, and whether that has worked. It tries only once for a generation.
+    /// The hosts that lvmlockd has tried to fence, and whether that has worked. Unless a command forces it, it tries
+    /// only once for a generation.
     fenced: BTreeMap<(HostId, Generation), bool>,
 }
 
@@ -87,6 +93,8 @@ struct Attempt {
     retries: u8,
     /// How often the command has repeated its attempt.
     rounds: u8,
+    /// The last owner of the lock that the command has seen, and the value of `rounds` when it first saw that owner.
+    owner: (Option<HostId>, u8),
 }
 
 /// A part of a plan. Operations without a lock are about the group of the command.
@@ -100,7 +108,7 @@ enum Operation {
     SetState(GroupState),
     /// Marks an owner dead and tries again if fencing it has worked. Otherwise the attempt fails.
     AfterFencing(Attempt, Owner),
-    /// Closes the metadata, gives up all locks that protect nothing, and ends the command.
+    /// Closes the metadata, gives up the locks that only the command has needed, and ends the command.
     CleanUp,
 
     Connect,
@@ -143,11 +151,13 @@ enum Operation {
 }
 
 impl Lvmlockd {
-    /// Creates the state of a host that is off.
+    /// Creates the state of a host that is off, and has the default release of LVM.
     pub fn new(host: Host, setup: &Setup) -> Lvmlockd {
         Lvmlockd {
             host,
+            release: LvmRelease::default(),
             runs: false,
+            hangs: false,
             groups: vec![Group::default(); setup.lvm.groups.len()],
             held: BTreeMap::new(),
             open: BTreeMap::new(),
@@ -156,8 +166,26 @@ impl Lvmlockd {
         }
     }
 
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_release(self, release: LvmRelease) -> Lvmlockd {
+        Lvmlockd { release, ..self }
+    }
+
     pub fn runs(&self) -> bool {
         self.runs
+    }
+
+    /// Whether lvmlockd answers no command until it is killed. The caller must then begin none that needs it.
+    #[doc(hidden)]
+    pub fn hangs(&self) -> bool {
+        self.hangs
+    }
+
+    /// Returns the locks of volumes that lvmlockd holds, whether or not these are active.
+    #[doc(hidden)]
+    pub fn locked_volumes<'a>(&'a self, setup: &'a Setup) -> impl Iterator<Item = ResourceIx> + 'a {
+        self.held.keys().copied().filter(|lock| setup.lvm.lock(*lock).kind == LockKind::Volume)
     }
 
     pub fn state(&self, group: LockspaceIx) -> GroupState {
@@ -192,10 +220,10 @@ impl Lvmlockd {
     /// lvmlockd is killed, and forgets its lockspaces and locks. Active volumes stay. The command fails, and no longer
     /// waits for the reply to its call.
     pub fn on_killed(&mut self, setup: &Setup) {
-        self.runs = false;
+        (self.runs, self.hangs) = (false, false);
         self.held.clear();
         for group in &mut self.groups {
-            (group.state, group.is_connected) = (GroupState::Stopped, false);
+            (group.state, group.is_connected, group.has_wrong_generation) = (GroupState::Stopped, false, false);
             group.fenced.clear();
         }
         if self.command.is_some() {
@@ -237,6 +265,10 @@ impl Lvmlockd {
     /// Puts operations before the rest of the plan.
     fn do_next(&mut self, operations: impl IntoIterator<Item = Operation, IntoIter: DoubleEndedIterator>) {
         operations.into_iter().rev().for_each(|operation| self.plan.push_front(operation));
+    }
+
+    fn is_running(&self, verb: LvmVerb) -> bool {
+        self.command().is_some_and(|command| command.verb == verb)
     }
 
     /// Returns the group of the command that runs.

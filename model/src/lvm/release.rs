@@ -20,11 +20,33 @@ impl LvmRelease {
     pub const NO_WATCHDOG: LvmRelease = LvmRelease(42);
     /// The first release in which `--lockopt force` repeats fencing that has failed.
     pub const REPEATED_FENCING: LvmRelease = LvmRelease(42);
+    /// The first release in which only the command repeats a request for a lock that is held, and counts by owner.
+    #[doc(hidden)]
+    pub const RETRIES_FOR_EACH_OWNER: LvmRelease = LvmRelease(42);
 
     /// Whether `lvmlockd --adopt 1` hangs if it finds a lockspace to adopt.
     pub const fn hangs_in_adoption(self) -> bool {
         matches!(self.0, 25..=40)
     }
+
+    /// Returns how lvmlockd and the commands repeat a request for a lock.
+    pub(super) const fn retries(self) -> Retries {
+        match self.0 {
+            ..=32 => Retries::AlsoByDaemon { tells_timeouts: false },
+            33..=41 => Retries::AlsoByDaemon { tells_timeouts: true },
+            42.. => Retries::ForEachOwner,
+        }
+    }
+}
+
+/// Who asks again for a global lock or a lock of the metadata that another host has.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Retries {
+    /// lvmlockd does, and the command repeats all that. Without `tells_timeouts`, lvmlockd takes a request whose I/O has
+    /// timed out for such a conflict.
+    AlsoByDaemon { tells_timeouts: bool },
+    /// Only the command does, and it counts anew when the lock has another owner.
+    ForEachOwner,
 }
 
 impl Default for LvmRelease {

@@ -172,7 +172,8 @@ impl<'a> Trials<'a> {
             let text = text + &remaining;
             helps.then(|| Remedy::new(title, text, proof))
         };
-        let with_default_behaviours = Scenario { behaviours: Behaviours::default(), ..scenario.clone() };
+        let with_default_behaviours =
+            Scenario { behaviours: Behaviours::default(), ..scenario.clone() }.with_leases_of(*profile);
         let try_hardened = || {
             let text = "It is the protocol of sanlock with all known weak points fixed.".to_owned();
             let hardened = series(&with_default_behaviours, ProfileName::Hardened);

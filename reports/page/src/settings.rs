@@ -1,6 +1,5 @@
 //! Describes the cluster of a run for its page: the scenario, and the settings that the seed has given its hosts.
 
-use lease_core::format::LeaseFormat;
 use lease_core::printable::shown;
 use model::setup::{Device, Host, HostSetup, Setup};
 use reports::account::Names;
@@ -101,12 +100,13 @@ pub(crate) fn timeouts(setup: &Setup, concerned: &[Host]) -> String {
 /// States how the first volume groups are set up, in a sentence each. Empty without groups.
 pub(crate) fn volume_groups(scenario: &Scenario) -> String {
     let sentence = |(group, space): (&GroupPlan, &LockspacePlan)| {
-        let (caw, timeout) = match space.format {
-            LeaseFormat::Sanlock5 { caw, timeout } => (caw, timeout),
-            _ => (false, true),
-        };
-        let args =
-            [(group.persist, "persist"), (!timeout, "notimeout"), (!group.has_watchdog, "nowatchdog"), (caw, "caw")];
+        let args = [
+            (group.persist, "persist"),
+            (!space.format.has_timeout(), "notimeout"),
+            (!group.has_watchdog, "nowatchdog"),
+            (group.caw == Some(true), "caw"),
+            (group.caw == Some(false), "nocaw"),
+        ];
         let args = args.into_iter().filter_map(|(is_set, word)| is_set.then_some(word)).collect::<Vec<_>>();
         format!(
             " Group {} has {} and {} kill command; a new lvmlockd {} its locks.",
@@ -117,7 +117,7 @@ pub(crate) fn volume_groups(scenario: &Scenario) -> String {
                 format!("the lock_args {}", args.join(","))
             },
             if group.kill_command.is_some() { "a" } else { "no" },
-            if group.adopt { "adopts" } else { "does not adopt" }
+            if group.adopt { "tries to adopt" } else { "does not adopt" }
         )
     };
     scenario.lvm.groups.iter().zip(&scenario.lockspaces).take(NAMED_MAX).map(sentence).collect()

@@ -489,9 +489,8 @@ impl Story {
 /// Returns the weight of the note about the end of a command of LVM. Those that start or stop a group change all its locks.
 fn end_weight(verb: LvmVerb) -> u8 {
     match verb {
-        LvmVerb::Start | LvmVerb::Adopt | LvmVerb::Stop | LvmVerb::Drop | LvmVerb::Kill | LvmVerb::RemoveGroup => {
-            weight::BEHAVIOUR
-        }
+        _ if verb.starts_group() => weight::BEHAVIOUR,
+        LvmVerb::Stop | LvmVerb::Drop | LvmVerb::Kill | LvmVerb::RemoveGroup => weight::BEHAVIOUR,
         _ => weight::DETAIL,
     }
 }

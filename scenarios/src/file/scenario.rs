@@ -532,6 +532,38 @@ impl Scenario {
         self.manager.settings.asks_on_registered
     }
 
+    /// Whether a volume group leaves its kind of lease to sanlock, and so has compare-and-write leases under this
+    /// profile. That is the default of sanlock 5, with which a host with 3.8.5 could not use the group.
+    pub(crate) fn has_caw_by_default(&self, profile: ProfileName) -> bool {
+        let is_old = |host: &HostPlan| host.profile.or(host.release) == Some(ProfileName::Sanlock385);
+        self.lvm.groups.iter().any(|group| group.caw.is_none())
+            && (if profile.is_sanlock() { profile } else { self.sanlock_profile() }) == ProfileName::Sanlock51
+            && !self.hosts.iter().any(is_old)
+    }
+
+    /// Returns the format of each lockspace under this profile. It differs from that in the lockspace's plan only for a
+    /// volume group without `caw` or `nocaw`.
+    #[doc(hidden)]
+    pub fn formats_under(&self, profile: ProfileName) -> impl Iterator<Item = LeaseFormat> {
+        let has_caw = self.has_caw_by_default(profile);
+        self.lockspaces.iter().enumerate().map(move |(index, LockspacePlan { format, .. })| {
+            match has_caw && self.lvm.groups[index].caw.is_none() {
+                true => LeaseFormat::Sanlock5 { caw: true, timeout: format.has_timeout() },
+                false => *format,
+            }
+        })
+    }
+
+    /// Returns the scenario with which `hardened` has the same leases as this one has under `profile`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_leases_of(self, profile: ProfileName) -> Scenario {
+        match self.has_caw_by_default(profile) && !self.has_caw_by_default(ProfileName::Hardened) {
+            true => Scenario { profile: Some(profile), ..self },
+            false => self,
+        }
+    }
+
     /// Whether the scenario uses a format or a command that sanlock 3 does not have, or names a host's release.
     pub fn needs_sanlock_5(&self) -> bool {
         needs_sanlock_5(&self.hosts, &self.lockspaces, &self.script)

@@ -12,6 +12,8 @@ const LABELS: [&str; 3] = ["A", "B", "C"];
 const STORAGES: [&str; 2] = ["SD1", "SD2"];
 const GROUPS: [&str; 2] = ["data", "data2"];
 const VOLUMES: [&str; 3] = ["db", "db2", "web"];
+/// Releases of LVM that differ from the default. From the third on, they have all `lock_args` but `nowatchdog`.
+const RELEASES: [&str; 4] = ["2.03.16", "2.03.31", "2.03.40", "2.03.41"];
 /// The faults that may happen again and again.
 const FAULTS: &str = "slow-io late-answer io-error lost-answer cut cut-all path-fails power-loss ghost-lands kill-daemon \
     kill-wdmd stall-daemon pause-host kill-lvmlockd kill-lvmlockd stall-lvmlockd";
@@ -27,12 +29,16 @@ pub(super) fn draw(seed: u64, is_for_real_programs: bool, is_for_sanlock_5: bool
         false => None,
         // A classic dead mark is a plain write, which may land late under other faults: see `late-dead-mark`.
         true if is_failover => {
-            Some(dice.word("caw persist persist,caw persist,notimeout notimeout,persist,nowatchdog"))
+            Some(dice.word("caw persist,nocaw persist persist,notimeout,nocaw notimeout,persist,nowatchdog,nocaw"))
         }
         true => Some(dice.word("caw caw,persist caw,persist,notimeout caw,persist,notimeout,nowatchdog caw,notimeout")),
     };
+    let newer_dice = &Dice::for_purpose(seed, "generated releases of LVM");
+    let release = newer_dice.rarely(2, if lock_args.is_some() { &RELEASES[2..] } else { &RELEASES });
     let mut author = Author {
         dice,
+        newer_dice,
+        release: release.filter(|_| lock_args.is_none_or(|words| !words.contains("nowatchdog"))),
         draft: Draft::default(),
         hosts: &LABELS[..dice.between(2, 3) as usize],
         n: dice.pick(&[3, 4, 5, 10]) * SECOND,
@@ -50,6 +56,10 @@ pub(super) fn draw(seed: u64, is_for_real_programs: bool, is_for_sanlock_5: bool
 /// Writes a scenario with volume groups.
 struct Author<'a> {
     dice: &'a Dice,
+    /// For the release and the rarer commands, so that these change no other draw.
+    newer_dice: &'a Dice,
+    /// `None`: the default, which has all commands.
+    release: Option<&'static str>,
     draft: Draft,
     hosts: &'static [&'static str],
     n: u64,
@@ -74,6 +84,7 @@ impl Author<'_> {
 
     fn add_cluster(&mut self) {
         let cluster = Table::new("[cluster]").with("hosts", self.hosts.len()).text("starts", "0s..2s");
+        let cluster = cluster.maybe_text("lvm", self.release);
         let grace = self.dice.between(1, (self.watchdog / SECOND - 5).min(40));
         let cluster = cluster.with("io_timeout", self.n / SECOND).with("watchdog", self.watchdog / SECOND);
         self.draft.add(cluster.with("kill_grace", grace).with("test_interval", (self.watchdog / SECOND / 2).min(10)));
@@ -160,6 +171,14 @@ impl Author<'_> {
         );
         // With active volumes, a start that fails changes the key: see `lvm-fenced-wrong-generation`.
         let verb = if verb == "start-group" && self.persists() { "change-group" } else { verb };
+        let variant = match verb {
+            "deactivate" => Some("unmap-volume"),
+            _ if self.release.is_some() => None,
+            "activate" => Some(self.newer_dice.word("activate-by-force adopt-volume")),
+            "start-group" => Some(self.newer_dice.word("register-and-start-group start-and-adopt-group")),
+            _ => None,
+        };
+        let verb = variant.filter(|_| self.newer_dice.one_in(2)).unwrap_or(verb);
         let command = event(at, verb).text("host", hosts[0]);
         self.draft.add(match verb {
             _ if verb.ends_with("-group") => command.text("group", dice.pick(&GROUPS[..groups])),

@@ -296,8 +296,9 @@ fn lay_out(scenario: &Scenario, profile: ProfileName, hosts: Vec<HostSetup>) -> 
         lockspaces: scenario
             .lockspaces
             .iter()
-            .map(|area| LockspaceSetup {
-                format: area.format,
+            .zip(scenario.formats_under(profile))
+            .map(|(area, format)| LockspaceSetup {
+                format,
                 name: to_name(&area.name),
                 place: Place { disk: DiskId(area.storage), offset: area.offset },
                 geometry: area.geometry,

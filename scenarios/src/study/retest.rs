@@ -42,7 +42,7 @@ pub fn retest(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool)
     };
     let is_same_kind = profile == trace.profile && external.is_some() == trace.scenario.external.is_some();
     let wanted = if let Claim::Violated(property) = trace.verdict { Some(property) } else { trace.wanted };
-    let scenario = Scenario { external, ..trace.scenario.clone() };
+    let scenario = Scenario { external, ..trace.scenario.clone() }.with_leases_of(trace.profile);
     let case = Case { wanted, limits: trace.limits, ..Case::new(&scenario, profile, trace.seed).with(mutant) };
 
     // A replay counts only if all choices fit. Otherwise I/Os hang, which could itself cause a violation.

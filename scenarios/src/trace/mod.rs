@@ -9,6 +9,7 @@
 //! profile hardened
 //! sanlock 3.8.5 89abcdef                                   version and checksum of real programs; usually missing
 //! mutant B04a                                              a mutant in all hosts; usually missing
+//! leases caw                                               of volume groups without caw or nocaw; missing if classic
 //! seed 17
 //! verdict violated I-EX                                    or: holds, or: asserted
 //! wanted I-EX                                              the run continued after other violations; usually missing
@@ -227,6 +228,9 @@ impl fmt::Display for Head<'_> {
         }
         if let Some(mutant) = head.mutant {
             writeln!(f, "mutant {}", mutant.name())?;
+        }
+        if head.scenario.has_caw_by_default(head.profile) {
+            writeln!(f, "leases caw")?;
         }
         writeln!(f, "seed {}", head.seed)?;
         writeln!(f, "verdict {}", head.verdict)?;

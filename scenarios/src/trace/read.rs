@@ -182,6 +182,10 @@ impl<'a> Reader<'a> {
             false => None,
         };
         let mutant = self.read_mutant()?;
+        let has_caw = self.peek().is_some_and(|line| line.starts_with("leases "));
+        if has_caw {
+            self.read_field("leases", "caw", |text| (text == "caw").then_some(()))?;
+        }
         let seed = self.read_field("seed", "a number", |text| text.parse().ok())?;
         let claims = "holds, asserted or violated and a property";
         let verdict = self.read_field("verdict", claims, |text| match text {
@@ -207,6 +211,12 @@ impl<'a> Reader<'a> {
         // A violation that the first release found under `hardened` needs the behaviours of that release.
         if is_of_first_release && profile == crate::ProfileName::Hardened && verdict != Claim::Holds {
             scenario = released::with_first_engine(scenario);
+        }
+        if has_caw {
+            scenario = scenario.with_leases_of(crate::ProfileName::Sanlock51);
+        } else if scenario.has_caw_by_default(profile) {
+            // Up to 0.3.0, such groups had classic leases under each profile.
+            scenario = scenario.with_classic_groups().map_err(|what| self.error_at(limits_line, what))?;
         }
 
         let mut case = Case::new(&scenario, profile, seed).with(mutant);

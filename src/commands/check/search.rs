@@ -186,7 +186,9 @@ fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &Case<'_>) -
                 AnySpace::Timed(Arc::new(Timed::machines(setup, plan, libvirt)))
             }
             Plan::Pool(plan) => AnySpace::Pool(Arc::new(Pool::new(setup, plan).map_err(bad)?)),
-            Plan::Lvm(plan) => AnySpace::Lvm(Arc::new(Lvm::new(setup, plan).map_err(bad)?)),
+            Plan::Lvm(plan) => {
+                AnySpace::Lvm(Arc::new(Lvm::of_release(setup, plan, scenario.lvm.release).map_err(bad)?))
+            }
             Plan::Cluster(plan) => AnySpace::Cluster(Arc::new(Cluster::new(setup, plan))),
         };
         Ok(work(space, &case))

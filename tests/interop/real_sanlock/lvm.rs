@@ -31,7 +31,7 @@ fn fencing_has_the_split_brains_and_the_safe_procedures_of_the_guide() {
     let splits = "lvm-sharer-not-fenced lvm-fenced-wrong-generation lvm-fenced-keys-forgotten lvm-same-host-id \
         lvm-migration-unanswered lvm-daemon-killed-before-sanlock-reads";
     says(here, &format!("confirm --property I-LV {splits} --sanlock {program}"), 0, "6 confirmed");
-    let safe = "lvm-fenced lvm-fenced-with-timeout lvm-fenced-after-adoption lvm-daemon-restart-adopted lvm-storage-lost \
+    let safe = "lvm-fenced lvm-fenced-with-timeout lvm-fenced-after-adoption lvm-fenced-again-by-force lvm-storage-lost \
         lvm-daemon-killed-in-a-request";
     let simulate = format!("simulate {safe} --profile sanlock_5_1 --seeds 0..1 --sanlock {program}");
     says(here, &simulate, 0, "6 of 6 verdicts as expected");

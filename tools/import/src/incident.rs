@@ -329,7 +329,7 @@ impl Incident {
         incident.choose_lockspaces(&facts, &seen().collect::<Vec<_>>(), &disk_leases);
         incident.check_timeouts(collection)?;
         incident.formats = incident.lockspaces.iter().map(|name| format_of(name, collection, disk)).collect();
-        incident.groups = lvm::groups(&incident.lockspaces, collection, &disk_leases);
+        incident.groups = lvm::groups(&incident.lockspaces, collection, disk, &disk_leases);
         incident.set_generations(&facts.iter().chain(&watchers).collect::<Vec<_>>(), &on_disk);
         // From images alone, the scenario gets a pool, which acquires its leases by itself.
         let pool_leases = if files.is_empty() && stated.is_empty() {

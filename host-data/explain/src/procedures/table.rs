@@ -103,7 +103,7 @@ pub static ADOPT_BY_COMMAND: Procedure = Procedure {
     tried: &["2.03.31"],
     is_for_all_hosts: false,
     concerns_all_groups: true,
-    scenario: None,
+    scenario: Some("lvm-daemon-restart-adopted-by-command"),
     steps: |names| {
         let group = run(format!("vgchange --lockstart --lockopt adopt {}", names.group));
         let start = vec![has_lockspace(names), run("systemctl start lvmlockd"), group];
@@ -172,7 +172,7 @@ pub static NEW_TIMEOUT: Procedure = Procedure {
     tried: &["2.03.31"],
     is_for_all_hosts: true,
     concerns_all_groups: true,
-    scenario: None,
+    scenario: Some("lvm-new-timeout"),
     steps: |names| {
         let Names { group, timeout, .. } = names;
         let path = "/etc/systemd/system/lvmlockd.service.d/timeout.conf";
@@ -289,7 +289,7 @@ pub static REPEAT_FENCING: Procedure = Procedure {
     tried: &[],
     is_for_all_hosts: false,
     concerns_all_groups: false,
-    scenario: None,
+    scenario: Some("lvm-fenced-again-by-force"),
     steps: |names| activate(names, "force"),
 };
 

@@ -1,5 +1,6 @@
 //! State spaces of a shared volume group. Each host runs the simulator's [`Lvmlockd`](crate::lvm::Lvmlockd), and the
 //! keys are those of `sim-disk`. The leases are ideal: the other spaces check them. [`crate::lvm`] explains the terms.
+//! A command may begin even without its disks or its key, so the spaces have more runs than LVM allows.
 //!
 //! | module | contents |
 //! |---|---|
@@ -25,7 +26,7 @@ use super::small::{self, Reached};
 use super::{Finding, FollowError, Space};
 use crate::event::Sink;
 use crate::history::Property;
-use crate::lvm::LvmVerb;
+use crate::lvm::{LvmRelease, LvmVerb};
 use crate::setup::{GroupSetup, Host, LockKind, LockspaceIx, ResourceIx, Setup};
 use crate::world::World;
 use lease_core::api::{DiskId, Mode};
@@ -67,6 +68,7 @@ impl Situation {
 pub struct Lvm {
     setup: Arc<Setup>,
     plan: LvmPlan,
+    release: LvmRelease,
     /// The locks of the volumes.
     volumes: Vec<ResourceIx>,
     parts: Parts,
@@ -76,12 +78,22 @@ pub struct Lvm {
 }
 
 impl Lvm {
-    /// Creates the space.
+    /// Creates the space for the default release of LVM.
     ///
     /// # Errors
     ///
     /// If the setup has not exactly one group, or too many hosts, volumes or disks.
     pub fn new(setup: Arc<Setup>, plan: LvmPlan) -> Result<Lvm, String> {
+        Lvm::of_release(setup, plan, LvmRelease::default())
+    }
+
+    /// Like [`Lvm::new`], for any release.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`Lvm::new`].
+    #[doc(hidden)]
+    pub fn of_release(setup: Arc<Setup>, plan: LvmPlan, release: LvmRelease) -> Result<Lvm, String> {
         let is_volume = |lock: &ResourceIx| setup.lvm.lock(*lock).kind == LockKind::Volume;
         let volumes = setup.lvm.all_locks().filter(is_volume).collect::<Vec<_>>();
         let sizes = (setup.lvm.groups.len(), volumes.len(), setup.hosts.len(), setup.disks.len());
@@ -90,8 +102,9 @@ impl Lvm {
                 "expected one group with 1 or 2 volumes, 2 or 3 hosts and 1 or 2 disks, found others".to_owned()
             );
         }
-        let parts = Parts::new(Arc::clone(&setup));
-        let mut space = Lvm { setup, plan, volumes, parts, candidates: Vec::new(), reached: Reached::default() };
+        let parts = Parts::new(Arc::clone(&setup), release);
+        let mut space =
+            Lvm { setup, plan, release, volumes, parts, candidates: Vec::new(), reached: Reached::default() };
         space.candidates = space.all_actions();
         Ok(space)
     }
@@ -136,7 +149,7 @@ impl Lvm {
     /// activated on its first host.
     fn opening(&self, log: state::Log<'_>) -> State {
         let mut state = State::new(self);
-        let starts = self.hosts().map(|host| (host, LvmVerb::Start, self.group().metadata));
+        let starts = self.hosts().map(|host| (host, LvmVerb::usual_start(self.group().persist), self.group().metadata));
         let first_hosts = self.volumes.iter().zip(self.plan.first_hosts);
         let activations = first_hosts.filter_map(|(lock, host)| Some((host?, LvmVerb::Activate, *lock)));
         for (host, verb, lock) in starts.chain(activations) {
@@ -233,13 +246,14 @@ impl Space for Lvm {
         let stands_by_for_first = |host: &Host| *host != source && stands_by(0, Some(*host));
         let has_third = self.hosts().filter(stands_by_for_first).any(|host| host != target);
         let fences = self.group().persist && plan.cuts && self.hosts().any(|host| stands_by_for_first(&host));
+        let adopts = plan.adopt && !self.release.hangs_in_adoption();
         let [first, second] = plan.first_hosts;
         let are_rivals = first != second && stands_by(0, second) && stands_by(1, first);
         let all = [
             (Migrated, "a migration ends on its target", plan.migrations),
             (MigrationUndone, "the source takes the volume back", plan.migrations && one && plan.errors),
             (RefusedBySharers, "a host is refused a volume that two others share", plan.migrations && has_third),
-            (Adopted, "a new lvmlockd adopts a lock", one && plan.lvmlockd_kills && plan.adopt),
+            (Adopted, "a new lvmlockd adopts a lock", one && plan.lvmlockd_kills && adopts),
             (Expired, "the locks of a host expire", one && plan.power_losses && self.has_timeout()),
             (KillCommandDone, "the kill command ends", one && plan.cuts && plan.kill_command),
             (MarkedDead, "a host is fenced and marked dead", one && fences),

@@ -3,7 +3,7 @@
 
 use super::GROUP;
 use crate::checker::intern::{Interner, Memo};
-use crate::lvm::{Call, LvmCommand, Lvmlockd};
+use crate::lvm::{Call, LvmCommand, LvmRelease, Lvmlockd};
 use crate::setup::{Host, Setup};
 use lease_core::Refusal;
 use lease_core::api::Answer;
@@ -40,6 +40,7 @@ pub(super) enum DiskChange {
 /// All parts that a search has met, and their changes.
 pub(super) struct Parts {
     setup: Arc<Setup>,
+    release: LvmRelease,
     /// Each lvmlockd with its next call.
     lvmlockds: Interner<(Lvmlockd, Option<Call>)>,
     inputs: Memo<(u32, Input), u32>,
@@ -50,13 +51,14 @@ pub(super) struct Parts {
 impl Parts {
     /// Creates the tables. The id 0 is that of the first host's lvmlockd before it starts, and of a disk with open paths
     /// and no keys. States have it in the places of the hosts and disks that the space lacks.
-    pub(super) fn new(setup: Arc<Setup>) -> Parts {
+    pub(super) fn new(setup: Arc<Setup>, release: LvmRelease) -> Parts {
         let mut disk = Disk::new(512, 1);
         for _ in &setup.hosts {
             let _ = disk.add_path();
         }
         let parts = Parts {
             setup,
+            release,
             lvmlockds: Interner::new(),
             inputs: Memo::new(),
             disks: Interner::new(),
@@ -68,7 +70,7 @@ impl Parts {
     }
 
     pub(super) fn new_lvmlockd(&self, host: Host) -> u32 {
-        self.lvmlockds.id((Lvmlockd::new(host, &self.setup), None))
+        self.lvmlockds.id((Lvmlockd::new(host, &self.setup).with_release(self.release), None))
     }
 
     pub(super) fn lvmlockd(&self, id: u32) -> &Lvmlockd {

@@ -321,7 +321,7 @@ impl State {
     /// Returns the command that a host begins in this turn, and notes that it has begun. `None`: there is none.
     pub(super) fn choose(&mut self, space: &Lvm, host: Host, turn: Turn) -> Option<(LvmVerb, ResourceIx)> {
         let (lvmlockd, metadata, migrated) = (self.lvmlockd(space, host), space.group().metadata, space.volumes[0]);
-        if lvmlockd.command().is_some() {
+        if lvmlockd.command().is_some() || lvmlockd.hangs() {
             return None;
         }
         if std::mem::take(&mut self.host_mut(host).must_kill) {
@@ -335,7 +335,7 @@ impl State {
             // A start that is bound to fail is left out, because each would count the generation of the key up.
             Turn::Repair if may_start && !is_careless => {
                 let has_paths = space.group().disks.iter().all(|disk| self.reaches(space, host, *disk));
-                has_paths.then_some((LvmVerb::Start, metadata))
+                has_paths.then_some((LvmVerb::usual_start(space.group().persist), metadata))
             }
             Turn::CarelessStart if may_start && is_careless => Some((LvmVerb::Start, metadata)),
             Turn::Repair if group == GroupState::Broken && !is_in_use => Some((LvmVerb::Stop, metadata)),

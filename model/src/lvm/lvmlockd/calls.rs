@@ -2,7 +2,7 @@
 
 use super::Operation::*;
 use super::{Call, Lvmlockd};
-use crate::lvm::{LvmStep, key_of};
+use crate::lvm::{LvmStep, LvmVerb, key_of};
 use crate::setup::{LockspaceIx, LvmSetup, ResourceIx, Setup};
 use lease_core::api::{Killpath, Mode, Orphan, Request, Restricted, Setting, Terms};
 use lease_core::format::Name;
@@ -43,7 +43,8 @@ impl Lvmlockd {
             Leave => alone(Request::RemLockspace { name: area.name, unused: false }),
             Disconnect => Call::Disconnect(LvmSetup::connection(group)),
             Acquire(attempt) => {
-                over(group_of(attempt.lock), self.acquire(attempt.lock, attempt.mode, Orphan::Refused, setup))
+                let orphan = if command.verb == LvmVerb::AdoptVolume { Orphan::Adopted } else { Orphan::Refused };
+                over(group_of(attempt.lock), self.acquire(attempt.lock, attempt.mode, orphan, setup))
             }
             Adopt(lock, mode, _) => over(group_of(lock), self.acquire(lock, mode, Orphan::Only, setup)),
             Convert(lock, mode) => {

@@ -8,10 +8,9 @@ use lease_core::api::Mode::{self, Exclusive, Shared};
 use lease_core::api::Owner;
 use lease_core::mutants::Mutant;
 use lease_core::numbers::Generation;
-use std::collections::btree_map::Entry;
 
 const fn need(lock: ResourceIx, mode: Mode) -> Operation {
-    Need(Attempt { lock, mode, retries: 0, rounds: 0 })
+    Need(Attempt { lock, mode, retries: 0, rounds: 0, owner: (None, 0) })
 }
 
 impl Lvmlockd {
@@ -30,6 +29,17 @@ impl Lvmlockd {
         self.decide(setup);
     }
 
+    /// Begins a command that fails before it asks lvmlockd for anything.
+    ///
+    /// # Panics
+    ///
+    /// If another command runs.
+    #[doc(hidden)]
+    pub fn refuse(&mut self, command: LvmCommand, why: Outcome) {
+        assert!(self.command.is_none(), "a host runs one command at a time");
+        (self.command, self.plan) = (Some((command, why)), [End].into());
+    }
+
     /// Returns the operations of a command, or why it fails at once.
     fn plan_of(
         &self,
@@ -46,12 +56,20 @@ impl Lvmlockd {
         let started_global = global.filter(|lock| self.state(setup.resource(*lock).lockspace) != GroupState::Stopped);
         let unlock_all = self.held.keys().copied().filter(is_of_group).map(Unlock);
         let leave = [Leave, Disconnect, SetState(GroupState::Stopped)];
+        let has_volume = self.uses(group, setup) || self.locked_volumes(setup).any(|lock| is_of_group(&lock));
+        let changes_group = matches!(
+            verb,
+            LvmVerb::Change | LvmVerb::Extend | LvmVerb::RemoveGroup | LvmVerb::Create | LvmVerb::Remove
+        );
         Ok(match verb {
-            LvmVerb::Start | LvmVerb::Adopt | LvmVerb::Stop | LvmVerb::Drop if !self.runs => {
+            _ if !self.runs && (verb.starts_group() || matches!(verb, LvmVerb::Stop | LvmVerb::Drop)) => {
                 return Err(Outcome::NoLvmlockd);
             }
-            LvmVerb::Start | LvmVerb::Adopt if !is_stopped => Vec::new(),
-            LvmVerb::Start => {
+            _ if verb.starts_group() && !is_stopped => Vec::new(),
+            _ if (verb.activates() || changes_group) && self.groups[usize::from(group.0)].has_wrong_generation => {
+                return Err(Outcome::WrongGeneration);
+            }
+            LvmVerb::Start | LvmVerb::StartWithKey | LvmVerb::StartAdopting => {
                 // The key is registered before the join, so it has a guess of the next generation.
                 let guess = Generation(self.groups[usize::from(group.0)].key_generation.0 + 1);
                 registration(group, guess, setup).chain(self.start_of(group, setup)).collect()
@@ -63,7 +81,7 @@ impl Lvmlockd {
                 let others = others.map(|lock| Adopt(lock, Shared, true));
                 [Inquire].into_iter().chain(self.start_of(group, setup)).chain(volumes).chain(others).collect()
             }
-            LvmVerb::Stop | LvmVerb::RemoveGroup if self.uses(group, setup) => return Err(Outcome::VolumeActive),
+            LvmVerb::Stop | LvmVerb::RemoveGroup if has_volume => return Err(Outcome::VolumeActive),
             LvmVerb::Stop | LvmVerb::Drop if is_stopped => Vec::new(),
             LvmVerb::Stop | LvmVerb::Drop => unlock_all.chain(leave).collect(),
             LvmVerb::Kill => {
@@ -82,7 +100,8 @@ impl Lvmlockd {
                 let retired = [global, metadata].into_iter().filter(is_of_group).map(Retire);
                 locks.into_iter().chain(change).chain(retired).chain(leave).collect()
             }
-            LvmVerb::Activate | LvmVerb::Share => {
+            LvmVerb::Unmap => close.into_iter().collect(),
+            LvmVerb::Activate | LvmVerb::Share | LvmVerb::AdoptVolume | LvmVerb::Force => {
                 let mode = if verb == LvmVerb::Share { Shared } else { Exclusive };
                 vec![need(metadata, Shared), need(lock, mode), Work, Open(lock, mode)]
             }
@@ -96,6 +115,16 @@ impl Lvmlockd {
                 locks.into_iter().chain(close).chain(change).chain([Unlock(lock)]).collect()
             }
         })
+    }
+
+    /// Continues the start of a lockspace that an earlier lvmlockd has left joined.
+    pub(super) fn on_adopted(&mut self, group: LockspaceIx, setup: &Setup) {
+        if self.is_running(LvmVerb::Adopt) && self.release.hangs_in_adoption() {
+            self.hangs = true;
+            self.fail(Outcome::Hangs);
+        }
+        self.group_mut(group).has_wrong_generation = setup.lvm.group(group).persist;
+        self.do_next([SetState(GroupState::Started)]);
     }
 
     /// Returns the operations that start a lockspace, up to the join. Its reply decides how they go on.
@@ -130,6 +159,7 @@ impl Lvmlockd {
                 SetState(state) => {
                     let group = self.group_mut(self.own_group(setup));
                     (group.state, group.may_be_adopted) = (state, state == GroupState::Started);
+                    group.has_wrong_generation &= state == GroupState::Started;
                     group.fenced.clear();
                 }
                 AfterFencing(attempt, owner) => self.after_fencing(attempt, owner, setup),
@@ -177,13 +207,17 @@ impl Lvmlockd {
     }
 
     /// Plans to fence the owner of a lock: its key is removed from all disks of the group. If lvmlockd has tried that
-    /// before, it takes the earlier result.
+    /// before, it takes the earlier result, unless that is a failure and the command forces the lock of a volume.
     pub(super) fn fence(&mut self, attempt: Attempt, owner: Owner, setup: &Setup) {
         let group = setup.resource(attempt.lock).lockspace;
         self.do_next([AfterFencing(attempt, owner)]);
-        if let Entry::Vacant(result) = self.group_mut(group).fenced.entry((owner.host_id, owner.generation)) {
+        let is_forced = self.is_running(LvmVerb::Force) && setup.lvm.lock(attempt.lock).kind == LockKind::Volume;
+        let (state, whom) = (self.group_mut(group), (owner.host_id, owner.generation));
+        let is_due = state.fenced.get(&whom).is_none_or(|has_worked| is_forced && !has_worked);
+        // With the wrong generation, lvmlockd asks under a key that its host does not have.
+        if is_due && !state.has_wrong_generation {
             // It has worked, unless a disk says otherwise.
-            result.insert(true);
+            state.fenced.insert(whom, true);
             self.do_next(setup.lvm.group(group).disks.iter().map(|disk| Preempt(group, *disk, owner)));
         }
     }
@@ -198,17 +232,19 @@ impl Lvmlockd {
         }
     }
 
-    /// Plans the end of a command. Only the locks of active volumes outlast it, and only a started group keeps its
-    /// connection.
+    /// Plans the end of a command. Of its locks, only that of an active volume outlasts it, and only a started group
+    /// keeps its connection.
     fn clean_up(&mut self, setup: &Setup) {
         // A new lvmlockd writes its file anew, without the groups that it has not adopted (lvmlockd §5). Other commands
         // may have begun before it started.
-        let starts = self.command().is_some_and(|command| matches!(command.verb, LvmVerb::Start | LvmVerb::Adopt));
-        let (rewrites, group) = (self.runs && starts, self.group_mut(self.own_group(setup)));
+        let command = self.command().expect("only a command has operations");
+        let (rewrites, group) = (self.runs && command.verb.starts_group(), self.group_mut(self.own_group(setup)));
         group.may_be_adopted &= !rewrites || group.state != GroupState::Stopped;
         let is_volume = |lock: &ResourceIx| setup.lvm.lock(*lock).kind == LockKind::Volume;
         let closed = self.open.keys().filter(|lock| !is_volume(lock)).map(|lock| Close(*lock));
-        let unlocked = self.held.keys().rev().filter(|lock| !is_volume(lock) || !self.open.contains_key(lock));
+        let is_own = |lock: &ResourceIx| *lock == command.lock && command.verb != LvmVerb::Unmap;
+        let is_needless = |lock: &&ResourceIx| !is_volume(lock) || is_own(lock) && !self.open.contains_key(lock);
+        let unlocked = self.held.keys().rev().filter(is_needless);
         let group = &self.groups[usize::from(self.own_group(setup).0)];
         let disconnect = (group.is_connected && group.state == GroupState::Stopped).then_some(Disconnect);
         self.plan = closed.chain(unlocked.map(|lock| Release(*lock))).chain(disconnect).chain([End]).collect();

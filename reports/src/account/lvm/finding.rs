@@ -408,7 +408,11 @@ impl Writer<'_> {
             [old.host].into_iter().chain(next.map(|span| span.host).filter(|host| *host != old.host)).collect();
         self.finding.subject = old.subject();
         let given_up = of_old(Kind::KillPath).or(of_old(Kind::LeasesLost));
-        let told = [Some(cause), given_up, fenced, of_old(Kind::Stopped), refusal.or(refusals.clone().next())];
+        let stuck =
+            [Outcome::Hangs, Outcome::GroupNotFound].into_iter().find_map(|why| of_old(Kind::CommandFailed(why)));
+        let stuck =
+            stuck.filter(|fact| fact.subject.is_none_or(|subject| Some(subject) == old.subject()) && fact.at < old.to);
+        let told = [Some(cause), given_up, fenced, of_old(Kind::Stopped), stuck, refusal.or(refusals.clone().next())];
         let opening = next.and_then(|span| self.opening(lock, span.host, span.from));
         self.set_steps(told.into_iter().flatten().cloned().chain(closing).chain(opening));
         Some(())

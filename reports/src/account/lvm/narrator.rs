@@ -292,12 +292,20 @@ impl<'a> LvmNarrator<'a> {
     fn command_fact(&mut self, host: Host, command: LvmCommand, outcome: Outcome) -> Option<Fact> {
         let (setup, who, LvmCommand { verb, lock }) = (self.names.0, self.names.host(host), command);
         let (group, words) = (setup.resource(lock).lockspace, shown(&command.words(setup)).to_string());
+        if verb.starts_group() && matches!(outcome, Outcome::Done | Outcome::Hangs) {
+            self.started.insert((host, group));
+        }
+        if outcome == Outcome::Hangs {
+            let fact = Fact::new(Kind::CommandFailed(outcome), format!("The new lvmlockd on {who} hung"));
+            let detail = "With --adopt 1, that of LVM 2.03.25 to 2.03.40 adopts no lock, and answers no command.";
+            return Some(fact.with_detail(detail));
+        }
         if outcome != Outcome::Done {
             let why = outcome.words().trim_start_matches("fails: ");
             let is_open = self.uses.contains_key(&(host, lock));
             let replaces_key = setup.lvm.group(group).persist && outcome == Outcome::AlreadyJoined;
             let (kind, more) = match verb {
-                LvmVerb::Start if replaces_key => {
+                LvmVerb::Start | LvmVerb::StartWithKey if replaces_key => {
                     (Kind::Hazard(Hazard::KeyReplaced), " It had already replaced the host's key.")
                 }
                 LvmVerb::Share if is_open && outcome == Outcome::StorageFailed => {
@@ -309,12 +317,11 @@ impl<'a> LvmNarrator<'a> {
             let fact = Fact::new(kind, format!("{words} failed on {who}")).with_subject(volume);
             return Some(fact.with_detail(format!("The reason: {why}.{more}")));
         }
-        if let LvmVerb::Start | LvmVerb::Adopt = verb {
-            self.started.insert((host, group));
-        }
         let name = self.group_name(group);
         Some(match verb {
-            LvmVerb::Start | LvmVerb::Activate | LvmVerb::Share | LvmVerb::Deactivate => return None,
+            LvmVerb::Start | LvmVerb::StartWithKey | LvmVerb::Activate | LvmVerb::Share | LvmVerb::Deactivate => {
+                return None;
+            }
             LvmVerb::Adopt => {
                 Fact::new(Kind::Repaired, format!("A new lvmlockd on {who} adopted the locks of group {name}"))
             }

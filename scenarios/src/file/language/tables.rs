@@ -425,8 +425,9 @@ pub static SECTIONS: &[Section] = sections! {
         /// The choices of `vgchange --setlockargs`, with commas between them. `persist`: hosts fence each other by
         /// persistent reservations. `notimeout`: the locks of a failed host do not expire. `nowatchdog`, only with
         /// `notimeout`: a host that has lost its storage is not reset. `caw`: compare-and-write leases. Each of them
-        /// needs sanlock 5. Without `caw`, the simulated leases are classic, although a real group of sanlock 5 has
-        /// compare-and-write leases by default.
+        /// needs sanlock 5. `nocaw`: classic leases. Without `caw` or `nocaw`, a group has compare-and-write leases
+        /// under `sanlock_5_1`, and classic ones if any host has 3.8.5. Under `hardened` it has those of sanlock 5 if
+        /// the scenario needs that release or names its profile.
         "lock_args": Text("words with commas between them"), Is("\"\"");
         /// Whether `lvmlockctl_kill_command` is set. When sanlock runs the kill path, the command makes the volumes
         /// unwritable as soon as their writes have ended, and lvmlockd drops the locks. Without it, the volumes stay
@@ -435,8 +436,8 @@ pub static SECTIONS: &[Section] = sections! {
         /// How long the kill command takes, apart from its wait for writes.
         "kill_command_takes": Duration, Is("\"1s..5s\"");
         /// Whether lvmlockd runs with `--adopt 1`, so that it takes over the locks of an lvmlockd that was killed.
-        /// The real one then hangs in LVM 2.03.25 to 2.03.40, and cannot use a group with `persist`. The simulation
-        /// shows neither.
+        /// In LVM 2.03.25 to 2.03.40 it hangs instead. With `persist`, its host can afterwards activate and change
+        /// nothing until it has stopped the group and started it again.
         "adopt": Flag, NO;
         /// Whether the group has the global lock. At most one group has it.
         "global_lock": Flag, Follows("true in the first group", "true");

@@ -541,8 +541,17 @@ const VERBS: &[Verb] = verbs! {
         "activate": Needed [VOLUME] {}
         /// `lvchange -asy`: the host activates the volume shared, or converts its lock to shared.
         "activate-shared": OrAll [VOLUME] {}
+        /// `lvchange -aey --lockopt force`: as `activate`, but lvmlockd repeats the fencing of the owner if that has
+        /// failed before. Needs LVM 2.03.42.
+        "activate-by-force": Needed [VOLUME] {}
+        /// `lvchange -aey --lockopt adopt`: as `activate`, but lvmlockd takes the lock over if it is an orphan. Needs
+        /// LVM 2.03.25.
+        "adopt-volume": Needed [VOLUME] {}
         /// `lvchange -an`: the host deactivates the volume, and gives up its lock.
         "deactivate": OrAll [VOLUME] {}
+        /// The host ends the users of the volume, and runs `dmsetup remove`. That waits for their writes, and works
+        /// without the storage. lvmlockd keeps the lock.
+        "unmap-volume": OrAll [VOLUME] {}
         /// A live migration, as Incus does it: the host converts to shared, the target activates shared, after `lasts`
         /// the host deactivates, and the target converts to exclusive. If the target cannot activate the volume, the
         /// host converts back.
@@ -555,8 +564,15 @@ const VERBS: &[Verb] = verbs! {
         /// `lvremove`: the host locks the volume exclusively, deactivates it, and removes it.
         "remove-volume": Needed [VOLUME] {}
         /// `vgchange --lockstart`: the host starts the group, even if volumes are still active there. Without this
-        /// event, a host starts a group only while none of its volumes is active.
+        /// event, a host starts a group only while none of its volumes is active. With `persist`, this fails on a host
+        /// without a key.
         "start-group": OrAll [GROUP] {}
+        /// `vgchange --persist start --lockstart`: as `start-group`, but a host without a key registers one. With
+        /// `persist`, hosts start the group so by themselves. Needs LVM 2.03.37.
+        "register-and-start-group": OrAll [GROUP] {}
+        /// `vgchange --lockstart --lockopt adopt`: as `start-group`, but lvmlockd takes the lockspace over if an earlier
+        /// lvmlockd has left it joined. It adopts no lock of a volume. Needs LVM 2.03.25.
+        "start-and-adopt-group": OrAll [GROUP] {}
         /// `vgchange --lockstop`: the host stops the group, unless a volume is active. It stays stopped until
         /// `start-group` or a boot.
         "stop-group": OrAll [GROUP] {}

@@ -243,6 +243,16 @@ impl Cast<'_> {
             return Err(table.error(table.at(), "do", "a [[volume_group]] in the file for this", "none"));
         }
         let verb = LvmVerb::ALL.iter().find(|(name, _)| *name == word).map(|(_, verb)| *verb);
+        let needed = match verb {
+            Some(LvmVerb::StartAdopting | LvmVerb::AdoptVolume) => LvmRelease::ADOPTION_BY_COMMAND,
+            Some(LvmVerb::StartWithKey) => LvmRelease::LOCK_ARGS,
+            Some(LvmVerb::Force) => LvmRelease::REPEATED_FENCING,
+            _ => LvmRelease::OLDEST,
+        };
+        if lvm.release < needed {
+            let at = table.position("do").unwrap_or(table.at());
+            return Err(table.error(at, "do", format!("LVM {needed} or newer for {word}"), lvm.release));
+        }
         if word == "enable-global-lock" || word.ends_with("-group") {
             let names = lvm.groups.iter().map(|group| group.name.as_str()).collect();
             let group = table.named("group", &names)?.map_or(0, |found| found.value as u8);

@@ -18,8 +18,24 @@ impl Scenario {
     ///
     /// Returns one line if the scenario has no volume group, or uses an option that the release lacks.
     pub fn with_lvm_release(&self, release: LvmRelease) -> Result<Scenario, String> {
+        self.rewritten(|file| set_release(file, &release.to_string()))
+    }
+
+    /// Returns the scenario with `nocaw` in each group that leaves the kind of lease to sanlock.
+    pub(crate) fn with_classic_groups(&self) -> Result<Scenario, String> {
+        self.rewritten(|file| {
+            for (group, _) in tables_mut(file, "volume_group").zip(&self.lvm.groups).filter(|(_, it)| it.caw.is_none())
+            {
+                let own = group.get("lock_args").and_then(Value::as_str).unwrap_or_default();
+                group.insert("lock_args".to_owned(), format!("{own},nocaw").trim_start_matches(',').into());
+            }
+        })
+    }
+
+    /// Returns the scenario of a changed file, which keeps only its opening comment.
+    fn rewritten(&self, change: impl FnOnce(&mut Table)) -> Result<Scenario, String> {
         let mut file = translated(&self.text).0.parse::<Table>().map_err(|error| error.message().to_owned())?;
-        set_release(&mut file, &release.to_string());
+        change(&mut file);
         let comment = self.story.lines().map(|line| format!("# {line}").trim_end().to_owned() + "\n");
         let text = format!("{}\n{file}", comment.collect::<String>());
         let changed = Scenario::parse(&self.name, &self.file, &text).map_err(|bad| bad.what)?;

@@ -8,16 +8,19 @@
 use crate::file::lvm::LvmPlan;
 use lease_core::Refusal;
 use lease_core::api::{Answer, HostState, HostStatus, Mode, Orphan, Request, Setting};
-use model::lvm::{Call, LvmCommand, LvmStep, LvmVerb, Outcome, key_of};
+use model::lvm::{Call, LvmCommand, LvmRelease, LvmStep, LvmVerb, Outcome, key_of};
 use model::setup::{Host, LockKind, LockspaceIx, LvmSetup, Process, ResourceIx};
 use model::{Setup, World};
-use sim_disk::{Key, PathId};
+use sim_disk::{Key, PathId, PathState};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How often lvmlockd and a command together ask for the global lock or that of the metadata (lvmlockd §3).
+/// How often lvmlockd and a command together ask for the global lock or that of the metadata, before LVM 2.03.42
+/// (lvmlockd §3).
 const ATTEMPTS: usize = 24;
-/// How often lvmlockd asks for the shared lock of a volume, at most.
-const SHARED_ATTEMPTS: usize = 6;
+/// How often a command of 2.03.42 asks lvmlockd for such a lock: while it has one owner, and at most.
+const ROUNDS: (usize, usize) = (7, 61);
+/// How often lvmlockd asks for a shared lock, at most: before 2.03.42, and in that release.
+const SHARED_ATTEMPTS: (usize, usize) = (6, 5);
 
 type Reply = Result<Answer, Refusal>;
 /// The error says what lvmlockd or the command has done wrong.
@@ -36,6 +39,10 @@ pub(super) struct Audit {
     left_behind: BTreeSet<LockspaceIx>,
     /// The locks that lvmlockd was granted, and has not given up.
     held: BTreeMap<ResourceIx, Mode>,
+    /// The volumes whose devices were removed past lvmlockd, so that it may still hold their locks.
+    unmapped: BTreeSet<ResourceIx>,
+    /// The started groups that fence, and whose lockspace lvmlockd has adopted.
+    adopted: BTreeSet<LockspaceIx>,
     /// The keys that lvmlockd has removed, by disk.
     removed: BTreeSet<(u8, Key)>,
     /// The adoptions and kill commands that must come before any other command.
@@ -57,6 +64,8 @@ struct Record {
     /// How many locks the command has asked for in groups whose kill path had run.
     late_requests: u8,
     has_failed_write: bool,
+    /// Why LVM must refuse the command, by the disks and the group at its beginning.
+    refusal: Option<Outcome>,
 }
 
 /// What the audit may look at.
@@ -64,6 +73,7 @@ struct Record {
 pub(super) struct View<'a> {
     pub(super) host: Host,
     pub(super) command: LvmCommand,
+    pub(super) release: LvmRelease,
     pub(super) world: &'a World,
 }
 
@@ -78,7 +88,7 @@ impl Audit {
 
     pub(super) fn on_killed(&mut self) {
         self.left_behind.extend(std::mem::take(&mut self.started).into_keys());
-        (self.held, self.removed) = Default::default();
+        (self.held, self.removed, self.adopted) = Default::default();
         (self.is_dead, self.command.is_disturbed) = (true, true);
     }
 
@@ -99,11 +109,28 @@ impl Audit {
             before: view.world.open_mode(view.host, lock),
             global: global.filter(|lock| self.started.contains_key(&group_of(*lock, setup))),
             is_disturbed: self.is_dead || self.started.values().any(|is_killed| *is_killed),
+            refusal: self.refusal(view),
             ..Record::default()
         };
         self.owed.remove(&(group_of(lock, setup), verb));
-        let may_begin = self.owed.is_empty() || matches!(verb, LvmVerb::Adopt | LvmVerb::Kill);
+        let may_begin = self.owed.is_empty() || matches!(verb, LvmVerb::Adopt | LvmVerb::Kill | LvmVerb::Unmap);
         require(may_begin, "begins before an adoption or a kill command that is due")
+    }
+
+    /// Returns why LVM must refuse a command that begins.
+    fn refusal(&self, view: View<'_>) -> Option<Outcome> {
+        let (LvmCommand { verb, lock }, setup, path) = (view.command, view.world.setup(), PathId(view.host.0));
+        let (group, disk) = (setup.lvm.group(group_of(lock, setup)), |id: &_| view.world.disk(*id));
+        let has_key = group.disks.iter().all(|id| disk(id).key(path).is_some());
+        match verb {
+            LvmVerb::Adopt | LvmVerb::Drop | LvmVerb::Kill | LvmVerb::Unmap => None,
+            _ if !group.disks.iter().any(|id| disk(id).path(path) == Ok(PathState::Open)) => {
+                Some(Outcome::GroupNotFound)
+            }
+            LvmVerb::Start | LvmVerb::StartAdopting => (group.persist && !has_key).then_some(Outcome::NoKey),
+            LvmVerb::StartWithKey | LvmVerb::Stop | LvmVerb::List | LvmVerb::Deactivate => None,
+            _ => self.adopted.contains(&group_of(lock, setup)).then_some(Outcome::WrongGeneration),
+        }
     }
 
     /// Checks a migration after one of its commands. `goes_on`: whether another command about its volume waits.
@@ -143,7 +170,11 @@ impl Audit {
                     terms.persistent && !terms.lvb && before.is_none(),
                     "asks for a lock on wrong terms, or twice",
                 )?;
-                let adopts = if verb == LvmVerb::Adopt { Orphan::Only } else { Orphan::Refused };
+                let adopts = match verb {
+                    LvmVerb::Adopt => Orphan::Only,
+                    LvmVerb::AdoptVolume => Orphan::Adopted,
+                    _ => Orphan::Refused,
+                };
                 require(terms.orphan == adopts, "adopts a lock outside an adoption, or acquires one in it")?;
                 let since = self.command.calls.iter().rev().take_while(|(call, _)| *call != Call::Pause);
                 let is_same = |call: &Call| matches!(call, Call::Ask(_, earlier) if earlier == request);
@@ -156,6 +187,7 @@ impl Audit {
             }
             _ => {
                 self.held.remove(&lock).ok_or("releases a lock that it does not hold")?;
+                self.unmapped.remove(&lock);
                 let is_unused = view.world.open_mode(view.host, lock).is_none();
                 return require(is_unused || verb == LvmVerb::Drop, "releases a lock that is still in use");
             }
@@ -209,20 +241,28 @@ impl Audit {
         let is_volume = |lock: ResourceIx| setup.lvm.lock(lock).kind == LockKind::Volume;
         let is_open = |lock: ResourceIx| view.world.open_mode(view.host, lock).is_some();
         require(setup.lvm.groups.iter().all(|group| !is_open(group.metadata)), "leaves the metadata open")?;
-        require(self.held.keys().all(|lock| is_volume(*lock) && is_open(*lock)), "keeps a lock that protects nothing")?;
+        self.unmapped.extend((verb == LvmVerb::Unmap).then_some(lock));
+        let is_needed = |lock: &ResourceIx| is_volume(*lock) && (is_open(*lock) || self.unmapped.contains(lock));
+        require(self.held.keys().all(is_needed), "keeps a lock that protects nothing")?;
+        let is_refused = self.command.refusal.is_none_or(|why| outcome == why && self.command.calls.is_empty());
+        require(is_refused, "goes on although LVM refuses it")?;
         require(outcome != Outcome::Done || !self.command.has_failed_write, "is done although its write has failed")?;
         // An adoption repeats no request, whatever the refusal.
         if verb != LvmVerb::Adopt {
-            self.command.check_attempts(setup)?;
+            self.command.check_attempts(setup, view.release)?;
         }
         let group = group_of(lock, setup);
         let was_started = self.started.contains_key(&group);
         let has_left = self.command.has_asked(|request| matches!(request, Request::RemLockspace { .. }));
         if has_left {
             self.started.remove(&group);
+            self.adopted.remove(&group);
         }
         if !self.is_dead && self.command.calls.iter().any(|(call, _)| matches!(call, Call::Connect(_))) {
-            self.started.extend((outcome == Outcome::Done).then_some((group, false)));
+            let has_started = matches!(outcome, Outcome::Done | Outcome::Hangs);
+            let was_joined = self.command.calls.iter().any(|(_, reply)| *reply == Err(Refusal::Exists));
+            self.started.extend(has_started.then_some((group, false)));
+            self.adopted.extend((has_started && was_joined && setup.lvm.group(group).persist).then_some(group));
         }
         let was_left_behind = verb == LvmVerb::Adopt && !self.is_dead && self.left_behind.remove(&group);
         let is_connected = view.world.process(view.host, LvmSetup::connection(group)).is_some();
@@ -236,11 +276,11 @@ impl Audit {
         let is_idle = setup.lvm.all_locks().all(|lock| group_of(lock, setup) != group || !is_open(lock));
         let has_stopped = has_left == was_started && !self.started.contains_key(&group);
         let is_done = match verb {
-            LvmVerb::Start | LvmVerb::Adopt if was_started => true,
-            LvmVerb::Start | LvmVerb::Adopt => return self.command.check_start(view),
-            LvmVerb::Activate => has(Mode::Exclusive),
+            _ if verb.starts_group() && was_started => true,
+            _ if verb.starts_group() => return self.command.check_start(view),
+            LvmVerb::Activate | LvmVerb::AdoptVolume | LvmVerb::Force => has(Mode::Exclusive),
             LvmVerb::Share => has(Mode::Shared),
-            LvmVerb::Deactivate => mode.is_none(),
+            LvmVerb::Deactivate | LvmVerb::Unmap => mode.is_none(),
             LvmVerb::Create => has(Mode::Exclusive) && has_written,
             LvmVerb::Remove => mode.is_none() && has_written,
             LvmVerb::Change | LvmVerb::Extend => has_written,
@@ -277,8 +317,23 @@ impl Record {
         all.collect()
     }
 
+    /// Whether the command has found the same owner each time that it has read the owners of a lock.
+    fn has_seen_one_owner(&self, lock: ResourceIx, setup: &Setup) -> bool {
+        let owners = self.calls.iter().filter_map(|(call, reply)| match (call, reply) {
+            (Call::Ask(_, Request::ReadOwners { lockspace, resource, .. }), _)
+                if setup.resource_named(lockspace, resource) != Some(lock) =>
+            {
+                None
+            }
+            (_, Ok(Answer::Owners { owners, .. })) => Some(owners.first().map(|owner| owner.host_id)),
+            (Call::Ask(_, Request::ReadOwners { .. }), _) => Some(None),
+            _ => None,
+        });
+        owners.collect::<BTreeSet<_>>().len() == 1
+    }
+
     /// Checks how often the command has asked for each lock that other hosts have held throughout.
-    fn check_attempts(&self, setup: &Setup) -> Checked {
+    fn check_attempts(&self, setup: &Setup, release: LvmRelease) -> Checked {
         let has_failed_host = |(_, reply): &(Call, Reply)| matches!(reply, Ok(Answer::Hosts(hosts)) if hosts.iter().any(|host| host.state == HostState::Fail));
         if self.is_disturbed || self.calls.iter().any(has_failed_host) {
             return Ok(());
@@ -292,15 +347,18 @@ impl Record {
             let acquires = self.acquires(lock, setup);
             let is_conflict =
                 |(_, reply): &(Mode, &Reply)| matches!(reply, Err(AcquireIdLive | AcquireOwnedRetry | Again));
+            let counts_by_owner = release >= LvmRelease::RETRIES_FOR_EACH_OWNER;
+            let shared = if counts_by_owner { SHARED_ATTEMPTS.1 } else { SHARED_ATTEMPTS.0 };
+            let rounds = if self.has_seen_one_owner(lock, setup) { ROUNDS.0 } else { ROUNDS.1 };
             let allowed = match (setup.lvm.lock(lock).kind, acquires.first()) {
                 _ if !acquires.iter().all(is_conflict) => continue,
                 (_, None) => continue,
                 (LockKind::Volume, Some((Mode::Exclusive, _))) => 1..=1,
-                (LockKind::Volume, _) if matches!(acquires.last(), Some((_, Err(AcquireOwnedRetry)))) => {
-                    1..=SHARED_ATTEMPTS
-                }
-                (LockKind::Volume, _) => SHARED_ATTEMPTS..=SHARED_ATTEMPTS,
-                _ => ATTEMPTS..=ATTEMPTS,
+                (LockKind::Volume, _) if matches!(acquires.last(), Some((_, Err(AcquireOwnedRetry)))) => 1..=shared,
+                (LockKind::Volume, _) => shared..=shared,
+                _ if !counts_by_owner => ATTEMPTS..=ATTEMPTS,
+                (_, Some((Mode::Exclusive, _))) => ROUNDS.0..=rounds,
+                _ => ROUNDS.0..=rounds * shared,
             };
             require(allowed.contains(&acquires.len()), "asks for a lock more or less often than it should")?;
         }
@@ -338,7 +396,8 @@ impl Record {
                     "lacks the key of its generation on a disk",
                 )?;
             }
-            Some(Err(Refusal::Exists)) if view.command.verb == LvmVerb::Adopt => {}
+            Some(Err(Refusal::Exists)) if view.command.verb == LvmVerb::StartAdopting => {}
+            Some(Err(Refusal::Exists)) if view.command.verb == LvmVerb::Adopt && !view.release.hangs_in_adoption() => {}
             _ => return Err("is done without a join"),
         }
         let is_open = |lock: &ResourceIx| view.world.open_mode(view.host, *lock).is_some();
@@ -369,16 +428,15 @@ impl Record {
         let is_refused =
             |(call, reply): &(Call, Reply)| matches!(call, Call::Step(LvmStep::Open { .. })) && reply.is_err();
         let is_as_before = view.world.open_mode(view.host, lock) == self.before || self.calls.iter().any(is_refused);
-        require(
-            is_as_before || !matches!(verb, LvmVerb::Activate | LvmVerb::Share),
-            "fails, but has changed its volume",
-        )?;
+        require(is_as_before || !verb.activates(), "fails, but has changed its volume")?;
         let has_error = self.calls.iter().any(|(_, reply)| reply.is_err());
         let has_reason = match outcome {
             Outcome::NotStarted if verb == LvmVerb::Adopt => !was_left_behind || has_error,
             Outcome::NotStarted => !was_started,
             Outcome::NoGlobalLock => self.global.is_none(),
             Outcome::NoLvmlockd => false,
+            Outcome::GroupNotFound | Outcome::NoKey | Outcome::WrongGeneration => self.refusal == Some(outcome),
+            Outcome::Hangs => verb == LvmVerb::Adopt && view.release.hangs_in_adoption(),
             Outcome::VolumeActive | Outcome::HostsActive => matches!(verb, LvmVerb::Stop | LvmVerb::RemoveGroup),
             _ => has_error || self.has_failed_write,
         };

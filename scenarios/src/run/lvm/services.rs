@@ -119,7 +119,8 @@ pub(super) fn start_all(cx: &mut Context<'_, impl HasLvm>, host: Host) -> Result
             result => result?,
         }
     }
-    let starts = cx.case.setup.lvm.groups.iter().map(|group| Job::of(LvmVerb::Start, group.metadata));
+    let starts =
+        cx.case.setup.lvm.groups.iter().map(|group| Job::of(LvmVerb::usual_start(group.persist), group.metadata));
     of_host(cx, host).jobs.extend(starts);
     start_lvmlockd(cx, host)
 }

@@ -95,7 +95,7 @@ impl Lvm {
         let hosts = (0..case.setup.hosts.len() as u8).map(Host).map(|host| {
             let mut entry = |turn| queue.entry(QueuedStep::Lvm(host, turn));
             HostLvm {
-                lvmlockd: Lvmlockd::new(host, &case.setup),
+                lvmlockd: Lvmlockd::new(host, &case.setup).with_release(plan.release),
                 audit: Audit::default(),
                 command: entry(LvmTurn::Command),
                 write: entry(LvmTurn::Write),
@@ -141,7 +141,10 @@ pub(super) fn audit(
     check: impl FnOnce(&mut Audit, View<'_>) -> Result<(), &'static str>,
 ) {
     let audit = &mut cx.actors.lvm_mut().hosts[usize::from(host.0)].audit;
-    let Err(breach) = check(audit, View { host, command, world: &cx.world }) else { return };
+    let Err(breach) = check(audit, View { host, command, release: cx.case.scenario.lvm.release, world: &cx.world })
+    else {
+        return;
+    };
     // The world does not make this check, so the settings of the case about checks are applied here. A mutant must
     // show the harm that it does.
     let (case, setup) = (cx.case, &cx.case.setup);

@@ -8,10 +8,11 @@
 //! `cx` is the run in progress. A *job* is a command that waits for its turn.
 
 use super::audit::Audit;
-use super::services;
 use super::state::{HasLvm, Job, Migration, audit, of_host, wake};
+use super::{obstacles, services};
 use crate::file::lvm::{LvmOrder, LvmPlan};
 use crate::file::random::Range;
+use crate::file::timers::SECOND;
 use crate::run::clients::state::{end_when_idle, note_grant};
 use crate::run::context::{Context, Phase};
 use crate::run::hosts;
@@ -19,12 +20,15 @@ use crate::run::steps::Undo;
 use lease_core::api::{Mode, Request};
 use model::Illegal;
 use model::lvm::{GroupState, LvmCommand, LvmVerb, Outcome};
-use model::setup::{Host, LockKind, LockspaceIx, ResourceIx};
+use model::setup::{GroupSetup, Host, LockKind, LockspaceIx, ResourceIx};
 
 /// How long both hosts have a volume in a migration, unless its event says so.
 const MIGRATION: Range = Range::secs(2, 20);
 /// The shortest pause before a host looks for a command again, in microseconds. It keeps time advancing.
 const PAUSE_MIN: u64 = 100_000;
+/// After these outcomes, an administrator reboots the host in the liveness phase.
+const NEED_A_REBOOT: [Outcome; 5] =
+    [Outcome::Orphan, Outcome::AlreadyJoined, Outcome::FencingFailed, Outcome::HostIdBusy, Outcome::WrongGeneration];
 
 /// Queues the command of a scripted event. `lasts` is its duration, in microseconds.
 pub(crate) fn obey(
@@ -41,7 +45,7 @@ pub(crate) fn obey(
         LvmOrder::Run(verb, lock) => Job::of(verb, ResourceIx(lock)),
         LvmOrder::Migrate { lock, to } => migration(cx, ResourceIx(lock), host, Host(to), lasts),
     };
-    if let LvmVerb::Start | LvmVerb::Stop = job.command.verb {
+    if job.command.verb.starts_group() || job.command.verb == LvmVerb::Stop {
         let group = cx.case.setup.resource(job.command.lock).lockspace;
         of_host(cx, host).stays_stopped[usize::from(group.0)] = job.command.verb == LvmVerb::Stop;
     }
@@ -64,38 +68,49 @@ fn queue(cx: &mut Context<'_, impl HasLvm>, host: Host, job: Job) -> Result<(), 
     Ok(())
 }
 
-/// Begins the first job that is due, or else a command that the host chooses. If there is none, looks again later.
+/// Begins the first job that is due and need not wait. If none is due, begins a command that the host chooses. If no
+/// command begins, looks again later.
 pub(super) fn begin_next_command(cx: &mut Context<'_, impl HasLvm>, host: Host) {
     let (setup, now) = (&cx.case.setup, cx.now);
-    let state = of_host(cx, host);
-    let mut job = state.jobs.iter().position(|job| job.not_before <= now).and_then(|index| state.jobs.remove(index));
-    if job.is_none() && state.looks_at <= now {
-        job = choose(cx, host);
+    let (state, is_due) = (of_host(cx, host), |job: &Job| job.not_before <= now);
+    if !state.jobs.iter().any(is_due) && state.looks_at <= now {
+        let chosen = choose(cx, host);
+        of_host(cx, host).jobs.extend(chosen);
         pause(cx, host);
-        let is_busy = job.is_some() || !of_host(cx, host).jobs.is_empty() || cx.phase == Phase::Safety;
+        let is_busy = !of_host(cx, host).jobs.is_empty() || cx.phase == Phase::Safety;
         cx.actors.clients_mut().hosts[usize::from(host.0)].runs_lvm = is_busy;
         end_when_idle(cx);
     }
+    let mut jobs = cx.actors.lvm().hosts[usize::from(host.0)].jobs.iter();
+    let first = jobs.position(|job| is_due(job) && !obstacles::must_wait(cx, host, job.command));
+    let job = first.and_then(|index| of_host(cx, host).jobs.remove(index));
     let lvm = cx.actors.lvm();
     let global = lvm.global.filter(|lock| lvm.exists(*lock));
     // LVM refuses a command about something that does not exist before it asks for a lock.
     let fits = |job: &Job| match job.command.verb {
         LvmVerb::Create => !lvm.exists(job.command.lock),
-        LvmVerb::Deactivate | LvmVerb::Kill | LvmVerb::Adopt => true,
+        LvmVerb::Deactivate | LvmVerb::Unmap | LvmVerb::Kill | LvmVerb::Adopt => true,
         _ => lvm.exists(job.command.lock),
     };
     match job.map(|job| (job, fits(&job))) {
         Some((job, true)) => {
             audit(cx, host, job.command, |audit, view| audit.on_begin(view, global));
+            let refusal = obstacles::refusal(cx, host, job.command);
             let state = of_host(cx, host);
             state.migration = job.migration;
-            state.lvmlockd.begin(job.command, global, setup);
+            match refusal {
+                Some(why) => state.lvmlockd.refuse(job.command, why),
+                None => state.lvmlockd.begin(job.command, global, setup),
+            }
             wake(cx, host);
         }
         Some((_, false)) => wake(cx, host),
         None => {
             let state = of_host(cx, host);
-            let next = state.jobs.iter().map(|job| job.not_before).fold(state.looks_at, Ord::min);
+            let next = match state.jobs.iter().any(is_due) {
+                true => now.after_micros(SECOND),
+                false => state.jobs.iter().map(|job| job.not_before).fold(state.looks_at, Ord::min),
+            };
             let entry = state.command;
             cx.schedule(entry, next);
         }
@@ -108,18 +123,19 @@ fn pause(cx: &mut Context<'_, impl HasLvm>, host: Host) {
     of_host(cx, host).looks_at = cx.now.after_micros(pause);
 }
 
-/// Chooses what a host does of its own accord. `None`: it has nothing to do.
-fn choose(cx: &mut Context<'_, impl HasLvm>, host: Host) -> Option<Job> {
+/// Chooses what a host does of its own accord before its next pause.
+fn choose(cx: &mut Context<'_, impl HasLvm>, host: Host) -> Vec<Job> {
     let (setup, heals) = (&cx.case.setup, cx.phase == Phase::Liveness);
     let (lvm, state) = (cx.actors.lvm(), &cx.actors.lvm().hosts[usize::from(host.0)]);
-    if let Some((lock, _)) = state.lvmlockd.open().next().filter(|_| heals) {
-        return Some(Job::of(LvmVerb::Deactivate, lock));
+    let in_use = state.lvmlockd.open().map(|(lock, _)| lock).chain(state.lvmlockd.locked_volumes(setup)).next();
+    if let Some(lock) = in_use.filter(|_| heals) {
+        return vec![Job::of(LvmVerb::Deactivate, lock)];
     }
     let repair = |group: LockspaceIx| {
-        let metadata = setup.lvm.group(group).metadata;
+        let GroupSetup { metadata, persist, .. } = *setup.lvm.group(group);
         let verb = match state.lvmlockd.state(group) {
             _ if !state.lvmlockd.runs() || !lvm.exists(metadata) || state.lvmlockd.uses(group, setup) => return None,
-            GroupState::Stopped if heals || !state.stays_stopped[usize::from(group.0)] => LvmVerb::Start,
+            GroupState::Stopped if heals || !state.stays_stopped[usize::from(group.0)] => LvmVerb::usual_start(persist),
             GroupState::Broken => LvmVerb::Stop,
             GroupState::Killed => LvmVerb::Drop,
             _ => return None,
@@ -139,13 +155,9 @@ fn choose(cx: &mut Context<'_, impl HasLvm>, host: Host) -> Option<Job> {
         let missing = wanted.map(|(lock, _)| ResourceIx(lock)).filter(is_missing).filter(|lock| is_started(*lock));
         jobs.extend(missing.map(|lock| Job::of(LvmVerb::Activate, lock)));
         jobs.extend(setup.lvm.all_groups().filter_map(|group| draw_command(cx, host, group)));
-        // The host tries all of them before it pauses.
-        let mut jobs = jobs.into_iter();
-        let first = jobs.next();
-        of_host(cx, host).jobs.extend(jobs);
-        return first;
+        return jobs;
     }
-    cx.dice.lvm.one_of(&jobs)
+    Vec::from_iter(cx.dice.lvm.one_of(&jobs))
 }
 
 /// Returns a command for each lock that no host has acquired in the liveness phase.
@@ -204,9 +216,7 @@ pub(super) fn on_command_ended(cx: &mut Context<'_, impl HasLvm>, host: Host, co
         }
         (LvmVerb::Change, Outcome::Done, _) => note_grant(cx, lock),
         (LvmVerb::Extend, Outcome::Done, Some(global)) => note_grant(cx, global),
-        (_, Outcome::Orphan | Outcome::AlreadyJoined | Outcome::FencingFailed | Outcome::HostIdBusy, _)
-            if cx.phase == Phase::Liveness && cx.absent != Some(host) =>
-        {
+        _ if NEED_A_REBOOT.contains(&outcome) && cx.phase == Phase::Liveness && cx.absent != Some(host) => {
             hosts::undo_after(cx, Undo::Reboot(host), 0);
         }
         _ => {}
@@ -231,11 +241,12 @@ pub(super) fn on_group_removed(cx: &mut Context<'_, impl HasLvm>, metadata: Reso
     skip_needless_locks(cx);
 }
 
-/// In the liveness phase, reboots a host that waits to leave a lockspace in which orphans may keep it for ever.
+/// In the liveness phase, reboots a host whose lvmlockd hangs, or waits to leave a lockspace in which orphans may keep
+/// it for ever.
 pub(super) fn reboot_if_stuck(cx: &mut Context<'_, impl HasLvm>, host: Host) {
     let state = of_host(cx, host);
     let may_hang = state.was_killed && matches!(state.awaited, Some((_, Request::RemLockspace { .. })));
-    if may_hang && cx.phase == Phase::Liveness && cx.absent != Some(host) {
+    if (may_hang || state.lvmlockd.hangs()) && cx.phase == Phase::Liveness && cx.absent != Some(host) {
         hosts::undo_after(cx, Undo::Reboot(host), 0);
     }
 }

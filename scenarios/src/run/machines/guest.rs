@@ -115,6 +115,15 @@ fn fails_at(cx: &Context<'_, impl HasMachines>, write: &Write) -> Instant {
     from.after_micros(cx.actors.machines().gives_up[storage])
 }
 
+/// Returns until when the storage queues the I/O of a host whose path hangs.
+pub(crate) fn queues_until(cx: &Context<'_, impl HasMachines>, host: Host, disk: DiskId) -> Instant {
+    let (storage, since) = (usize::from(disk.0), cx.run_sink.cut_since(host, disk).unwrap_or(cx.now));
+    match cx.case.scenario.storages[storage].kind {
+        StorageKind::Hard => Instant::NEVER,
+        StorageKind::Nfs | StorageKind::Multipath => since.after_micros(cx.actors.machines().gives_up[storage]),
+    }
+}
+
 /// Forgets a write that has ended. If it has `failed`, stops the machine, and sets the time at which the host's agent
 /// destroys the machine. libvirt releases the lease of a stopped machine: at once, or with `drained_release` after its
 /// last write.

@@ -3,7 +3,8 @@
 
 use super::{Incident, Resource, truncate_bytes};
 use crate::facts::Facts;
-use crate::image::DiskLease;
+use crate::image::{DiskLease, name_text};
+use images::disk::Disk;
 use inputs::Collection;
 use inputs::lvm::{Lvm, PREFIX};
 use inputs::status::lvm::{Mode, Subject};
@@ -24,6 +25,9 @@ const LOCK_VOLUME: &str = "lvmlock";
 pub(crate) struct Group {
     /// Whether hosts fence each other by persistent reservations.
     pub(crate) persist: Option<bool>,
+    /// Whether the disk or a daemon shows its kind of lease. The output of `vgs` is the same for both kinds, unless the
+    /// kind was chosen.
+    pub(crate) is_kind_known: bool,
     /// Whether its lock_args turn the watchdog off.
     pub(crate) no_watchdog: bool,
     pub(crate) has_kill_command: Option<bool>,
@@ -42,7 +46,12 @@ pub(super) fn lock_args<'a>(collection: &'a Collection, lockspace: &str) -> Opti
 
 /// Returns a group for each of the `lockspaces`. Empty unless all are LVM's, because a scenario has either groups or
 /// other lockspaces.
-pub(super) fn groups(lockspaces: &[String], collection: &Collection, disk_leases: &[DiskLease]) -> Vec<Group> {
+pub(super) fn groups(
+    lockspaces: &[String],
+    collection: &Collection,
+    disk: &Disk,
+    disk_leases: &[DiskLease],
+) -> Vec<Group> {
     let is_group = |name: &String| name.strip_prefix(PREFIX).is_some_and(|group| !group.is_empty());
     if lockspaces.len() > GROUPS_MAX || !lockspaces.iter().all(is_group) {
         return Vec::new();
@@ -61,7 +70,12 @@ pub(super) fn groups(lockspaces: &[String], collection: &Collection, disk_leases
         let is_enabled = has_lease(GLOBAL[0]) || locks().any(|lock| lock.subject == Subject::Global);
         // A host without a kill command decides, because it is the one that is reset.
         let kill_commands = all_files(collection).filter_map(|lvm| lvm.kill_commands.get(lockspace).copied());
+        let statuses = collection.hosts.iter().flat_map(|host| &host.records.answers.statuses);
+        let mut joined = statuses.flat_map(|status| &status.lockspaces).filter(|it| it.name == *lockspace);
         Group {
+            is_kind_known: disk.lockspaces.iter().any(|space| name_text(&space.name) == *lockspace)
+                || joined.any(|joined| joined.keys.contains_key("caw"))
+                || args.is_some_and(|args| args.contains("nocaw")),
             persist: args.map(|args| args.contains("persist")).or(fences.then_some(true)),
             no_watchdog: args.is_some_and(|args| args.contains("nowatchdog") && args.contains("notimeout")),
             has_kill_command: kill_commands.min(),

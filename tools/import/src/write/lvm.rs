@@ -85,7 +85,12 @@ pub(super) fn write_groups(incident: &Incident, text: &mut String) {
             (!format.has_timeout(), "notimeout"),
             (no_watchdog, "nowatchdog"),
             (format.is_caw(), "caw"),
+            (!format.is_caw() && group.is_kind_known, "nocaw"),
         ];
+        if !format.is_caw() && !group.is_kind_known {
+            *text += "# No file tells the kind of lease, so the profile decides: compare-and-write under sanlock_5_1, and\n\
+                      # classic under sanlock_3_8_5. `sanlock client status -D` shows it. Add caw or nocaw to lock_args.\n";
+        }
         let choices = choices.iter().filter(|(is_on, _)| *is_on).map(|(_, word)| *word).collect::<Vec<_>>().join(",");
         let mut write_key = |key: &str, value: &dyn std::fmt::Display, is_known: bool, where_to_look: &str| {
             let unknown = if is_known { String::new() } else { format!("  # no file tells {where_to_look}") };
