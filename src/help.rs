@@ -21,12 +21,13 @@ const COMMANDS: [(&str, &[&str]); 6] = [
 
 /// The options in groups, by their long names, or else their letters. Options that are not listed come first, under
 /// "Options".
-const OPTIONS: [(&str, &str); 13] = [
+const OPTIONS: [(&str, &str); 14] = [
     ("Engine", "profile with without mutant sanlock wdmd baseline as-vdsm"),
     (
         "Search",
         "generated seed seeds property all count quick fail-fast shard search in campaigns at-least no-worlds no-checks",
     ),
+    ("Real hosts", "cluster suite overlay outputs"),
     ("Model checker", "bfs stateright no-reduction stuck-states serve"),
     ("Root causes", "root-causes states"),
     ("Part of the run", "at from to"),

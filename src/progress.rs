@@ -96,6 +96,11 @@ impl Progress {
         Progress { terminal, watch: Stopwatch::start(), unit, state: Mutex::new(State { total, ..State::default() }) }
     }
 
+    /// Starts the display for a task that has steps, and nothing to count.
+    pub(crate) fn of_steps() -> Progress {
+        Progress::new("", None)
+    }
+
     /// Starts the display for `total` items that all cost about the same, such as the seeds of one scenario.
     pub(crate) fn of_similar(unit: &'static str, total: u64) -> Progress {
         let progress = Progress::new(unit, Some(total));
@@ -191,7 +196,8 @@ fn progress_line(state: &State, unit: &str, elapsed: Duration) -> String {
     let total = state.total().map_or(String::new(), |total| format!(" of {total}"));
     let share = state.share().filter(|share| state.cost.is_some() && (ENOUGH_TO_ESTIMATE..1.0).contains(share));
     let left = share.map_or(String::new(), |share| format!(", about {:.0} s left", seconds / share - seconds));
-    format!("{seconds:.0} s: {done}{total} {unit}{failures}{left}  {}", shown(what)).trim_end().to_owned()
+    let work = if unit.is_empty() { String::new() } else { format!("{done}{total} {unit}{failures}{left}  ") };
+    format!("{seconds:.0} s: {work}{}", shown(what)).trim_end().to_owned()
 }
 
 #[cfg(test)]

@@ -20,7 +20,7 @@ pub struct Finding {
     /// The property that is violated there.
     pub property: Property,
     /// The runs of the scenario on real hosts.
-    pub cluster: &'static [Trial],
+    pub cluster: &'static [ClusterRun],
     class: Class,
     /// What happens, in sentences.
     what: &'static str,
@@ -36,7 +36,7 @@ pub struct Finding {
 /// A run on real hosts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
-pub struct Trial {
+pub struct ClusterRun {
     /// The release of sanlock.
     pub sanlock: &'static str,
     /// The release of LVM.
@@ -141,23 +141,23 @@ impl Finding {
 
     /// Names the strongest evidence, and each run on real hosts that has not shown the finding.
     fn evidence(&self) -> String {
-        let trials = |is_shown: bool| {
-            let trials = self.cluster.iter().filter(|trial| trial.is_shown == is_shown);
-            let releases = trials.map(|Trial { sanlock, lvm, .. }| match self.property {
+        let runs = |is_shown: bool| {
+            let runs = self.cluster.iter().filter(|run| run.is_shown == is_shown);
+            let releases = runs.map(|ClusterRun { sanlock, lvm, .. }| match self.property {
                 Property::ActiveVolume => format!("sanlock {sanlock} with LVM {lvm}"),
                 _ => format!("sanlock {sanlock}"),
             });
             releases.reduce(|all, next| format!("{all}, {next}"))
         };
         let in_sandbox = crate::confirmed::confirming(self.scenario, self.property).join(", ");
-        let strongest = match (trials(true), self.rests_on) {
+        let strongest = match (runs(true), self.rests_on) {
             (Some(releases), _) => format!("cluster ({releases})"),
             (None, rests_on) if in_sandbox.is_empty() || rests_on == RestsOn::Fencing => "engine only".to_owned(),
             (None, _) => format!("sandbox (sanlock {in_sandbox})"),
         };
         let is_read = self.rests_on != RestsOn::Sanlock && self.cluster.is_empty();
         let read = if is_read { "; LVM's fencing is read from the source, not run" } else { "" };
-        let not_shown = trials(false).map(|releases| format!("; the cluster did not show it ({releases})"));
+        let not_shown = runs(false).map(|releases| format!("; the cluster did not show it ({releases})"));
         format!("{strongest}{read}{}", not_shown.unwrap_or_default())
     }
 }
@@ -197,7 +197,7 @@ mod tests {
             assert_eq!(needs_mistake, blames_user, "{}", scenario.name);
             assert_eq!(finding.prevention.is_empty(), finding.property != Property::ActiveVolume, "{}", scenario.name);
             let were_run = finding.commands.is_some_and(|commands| commands.were_run);
-            assert!(!were_run || finding.cluster.iter().any(|trial| trial.is_shown), "{}", scenario.name);
+            assert!(!were_run || finding.cluster.iter().any(|run| run.is_shown), "{}", scenario.name);
         }
     }
 }

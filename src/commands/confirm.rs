@@ -4,6 +4,7 @@
 //! A *witness* is a seed that a scenario names for an expected violation. A *word* is an argument that selects a
 //! scenario or a trace.
 
+mod on_cluster;
 mod text;
 
 use crate::arguments::{Detail, Jobs};
@@ -27,7 +28,9 @@ use scenarios::{
 use std::path::{Path, PathBuf};
 
 #[derive(Args, Debug)]
-#[command(after_help = "Exit status: 0 confirmed, 1 refuted, 2 misuse, 3 not reproduced.")]
+#[command(
+    after_help = "Exit status: 0 confirmed, 1 refuted, 2 misuse, 3 not reproduced. With --cluster: 0 the simulator agrees, 1 it differs, 3 undecided."
+)]
 pub(crate) struct Arguments {
     /// Traces, scenario files, folders or names of the catalogue; by default all scenarios of the catalogue that
     /// expect two owners, or a violation of --property
@@ -60,6 +63,8 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
     #[command(flatten)]
+    cluster: on_cluster::Arguments,
+    #[command(flatten)]
     jobs: Jobs,
     #[command(flatten)]
     detail: Detail,
@@ -88,6 +93,9 @@ impl Finding {
 /// verdict, and writes the requested files. Returns the exit status: 0 confirmed, 1 refuted, 3 not reproduced or
 /// interrupted.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
+    if arguments.cluster.cluster {
+        return on_cluster::run(arguments, screen);
+    }
     if arguments.export.is_some() {
         arguments.real.expect_one("for --export")?;
     }
@@ -103,11 +111,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if originals.len() > 1 && [export, trace, report].iter().any(|path| path.is_some()) {
         return Err(Misuse::new("--export, --trace and --report: expected one trace or scenario, found several"));
     }
-    // A path is occupied by a folder with files, and by anything that cannot be read as a folder.
-    let is_occupied = |path: &Path| path.read_dir().map_or(path.exists(), |mut entries| entries.next().is_some());
-    if let Some(folder) = export.as_ref().filter(|folder| is_occupied(folder)) {
-        return Err(Misuse::new(format_args!("{}: expected a new or empty folder, found files", folder.display())));
-    }
+    export.as_deref().map_or(Ok(()), expect_unoccupied)?;
     let [trace, report, json] = [trace, report, json].map(|path| path.as_deref().map(Destination::new).transpose());
     let (trace, report, json) = (trace?, report?, json?);
 
@@ -156,6 +160,14 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let any = |conclusion| findings.iter().any(|finding| finding.conclusion() == conclusion);
     let is_open = any(Conclusion::NotReproduced) || interrupt::interrupted();
     Ok(if any(Conclusion::Refuted) { 1 } else { 3 * u8::from(is_open) })
+}
+
+/// Fails for a folder with files, and for anything else that exists and cannot be read as a folder.
+fn expect_unoccupied(folder: &Path) -> Result<(), Misuse> {
+    match folder.read_dir().map_or(folder.exists(), |mut entries| entries.next().is_some()) {
+        true => Err(Misuse::new(format_args!("{}: expected a new or empty folder, found files", folder.display()))),
+        false => Ok(()),
+    }
 }
 
 /// Returns the runs to confirm, each with the argument that selects it. Adds to `skipped` the scenarios of the

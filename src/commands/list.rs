@@ -356,9 +356,8 @@ fn print(kinds: &[Kind], words: &[String], filter: &Filter, screen: &mut Screen)
         }
         if width.is_some() && !filter.verbose && !screen.is_quiet && !sections.is_empty() {
             let kinds = Kind::ALL.map(|kind| kind.words()[1]).join(" ");
-            screen.say(&format!(
-                "\nMore about one: leaselab explain NAME. Fewer: leaselab list [KIND] [WORD]...\nKinds: {kinds}\n"
-            ))?;
+            screen.say("\nMore about one: leaselab explain NAME. Fewer: leaselab list [KIND] [WORD]...\n")?;
+            screen.prose(&format!("Kinds: {kinds}\n"))?;
         }
     }
     if sections.is_empty() {

@@ -30,6 +30,7 @@ mod operators_hosts;
 mod operators_logs;
 mod own_files;
 mod pages;
+mod real_cluster;
 mod results;
 mod risky_advice;
 mod root_causes;

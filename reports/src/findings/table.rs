@@ -2,15 +2,17 @@
 
 use super::Class::{self, Bug, Debatable, LostProtection, Overridden};
 use super::Need::{self, DuplicateHostId, Event, Override, Setting};
-use super::{Clients, Commands, Finding, RestsOn, Trial};
+use super::{Clients, ClusterRun, Commands, Finding, RestsOn};
 use model::history::Property;
 
 /// A run with the packages of that Debian release, which has shown the finding.
-pub(super) const DEBIAN_12: Trial = Trial { sanlock: "3.8.5", lvm: "2.03.16", is_shown: true };
-pub(super) const UNSTABLE: Trial = Trial { sanlock: "5.1.1", lvm: "2.03.31", is_shown: true };
+pub(super) const DEBIAN_12: ClusterRun = ClusterRun { sanlock: "3.8.5", lvm: "2.03.16", is_shown: true };
+pub(super) const UNSTABLE: ClusterRun = ClusterRun { sanlock: "5.1.1", lvm: "2.03.31", is_shown: true };
+/// The same with a build of LVM over the packages of unstable.
+const NEWEST_LVM: ClusterRun = ClusterRun { lvm: "2.03.42", ..UNSTABLE };
 
-pub(super) const fn not_shown(trial: Trial) -> Trial {
-    Trial { is_shown: false, ..trial }
+pub(super) const fn not_shown(run: ClusterRun) -> ClusterRun {
+    ClusterRun { is_shown: false, ..run }
 }
 
 const CAW: Need = Setting("compare-and-write leases");
@@ -89,6 +91,7 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        cluster: &[NEWEST_LVM],
         rests_on: RestsOn::SanlockAndFencing,
         prevention: "Keep the watchdog if volumes are ever shared, as in each migration.",
         commands: Some(Commands {
@@ -107,6 +110,7 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        cluster: &[not_shown(DEBIAN_12)],
         commands: Some(Commands {
             lines: "A: sanlock client init -s LS:0:DISK:0; sanlock client init -r LS:R:DISK:1048576\n\
                 A: sanlock client add_lockspace -s LS:1:DISK:0 -o 20\n\
@@ -124,6 +128,7 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        cluster: &[NEWEST_LVM],
         rests_on: RestsOn::Fencing,
         prevention: "Never start a group while its volumes are active. Reboot the host.",
         commands: Some(Commands {
@@ -209,7 +214,6 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
-        cluster: &[UNSTABLE],
         prevention: "One id for each host, or [classic-leases](#classic-leases).",
         ..writers(
             LostProtection,
@@ -242,18 +246,19 @@ pub static ALL: &[Finding] = &[
         "An old vote overwrites a newer one, and a second host wins the same ballot.",
         &[CLASSIC, LATE_WRITE],
     ),
-    owners(
-        Debatable,
-        "daemon-crash",
-        "A new sanlock joins at once, and so frees the leases of programs that work on until the watchdog resets the host.",
-        &[RESTART, Setting("a fixed host name, which 3.9.5 and 5.1.1 have by default, and 3.8.5 with `our_host_name`")],
-    ),
     Finding {
-        cluster: &[UNSTABLE],
-        ..owners(Debatable, "caw-daemon-crash", "As `daemon-crash`, but under any host name.", &[CAW, RESTART])
+        ..owners(
+            Debatable,
+            "daemon-crash",
+            "A new sanlock joins at once, and so frees the leases of programs that work on until the watchdog resets the host.",
+            &[
+                RESTART,
+                Setting("a fixed host name, which 3.9.5 and 5.1.1 have by default, and 3.8.5 with `our_host_name`"),
+            ],
+        )
     },
+    Finding { ..owners(Debatable, "caw-daemon-crash", "As `daemon-crash`, but under any host name.", &[CAW, RESTART]) },
     Finding {
-        cluster: &[UNSTABLE, not_shown(DEBIAN_12)],
         prevention: "[safe-restart](#safe-restart)",
         ..writers(
             Debatable,
@@ -287,7 +292,6 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
-        cluster: &[DEBIAN_12, UNSTABLE],
         prevention: "[safe-restart](#safe-restart). Leave the marker: wdmd then does not start, and the host is reset in time.",
         ..writers(
             Overridden,
@@ -297,7 +301,6 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
-        cluster: &[UNSTABLE],
         prevention: "[remove-and-drop](#remove-and-drop)",
         ..writers(
             Overridden,
@@ -307,7 +310,6 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
-        cluster: &[DEBIAN_12],
         prevention: "A working watchdog. `doctor --etc` checks the option.",
         ..writers(
             Overridden,

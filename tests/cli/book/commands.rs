@@ -12,9 +12,11 @@ pub(crate) const SLOW_PAGE: &str = "docs/guides/gate-in-ci.md";
 const QUICK_PAGES: [&str; 3] = ["README.md", "docs/start/install.md", "docs/concepts/how-it-works.md"];
 
 /// The beginnings of commands that are not run, with the reason. Their options are still checked.
-const EXCEPTIONS: [(&str, &str); 11] = [
+const EXCEPTIONS: [(&str, &str); 13] = [
     ("compare-daemon --seeds 0..5000", "takes minutes; tests/interop runs a sample"),
     ("confirm --all", "takes minutes"),
+    ("confirm lvm-reset-of-the-services --cluster", "needs QEMU and minutes; .ci/run --long runs it"),
+    ("confirm lvm-fenced --cluster", "needs a build of LVM"),
     ("gate --sanlock src/", "needs sanlock's source"),
     ("doctor locks.txt", "needs a host with LVM; tests/cli/operators_hosts.rs has such files"),
     ("doctor --tls", "needs a server"),

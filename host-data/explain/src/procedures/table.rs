@@ -51,7 +51,7 @@ pub static SAFE_RESTART: Procedure = Procedure {
         plain `systemctl restart` is no shortcut. With an active volume it hangs, and kills sanlock's helper, and with \
         it the kill command.",
     releases: ANY_RELEASE,
-    tried: &["2.03.16", "2.03.31"],
+    tried: &["2.03.31"],
     is_for_all_hosts: false,
     concerns_all_groups: true,
     scenario: Some("lvm-reset-of-the-services-safely"),
@@ -118,7 +118,7 @@ pub static KILL_COMMAND: Procedure = Procedure {
     caution: "Set it on each host. The script has about 40 s, so multipath must fail the waiting writes by then. Only \
         after its success does lvmlockd drop the locks. With `notimeout`, sanlock does not run it.",
     releases: &[12..=u32::MAX],
-    tried: &["2.03.16", "2.03.31"],
+    tried: &["2.03.16", "2.03.31", "2.03.42"],
     is_for_all_hosts: false,
     concerns_all_groups: false,
     scenario: Some("lvm-storage-lost-kill-command"),
@@ -147,7 +147,7 @@ pub static REMOVE_AND_DROP: Procedure = Procedure {
     caution: "LVM's own commands fail without the disk, and leave the volumes active. If a volume is left, do not drop \
         the locks: let the watchdog reset the host, or power it off.",
     releases: ANY_RELEASE,
-    tried: &["2.03.16", "2.03.31"],
+    tried: &["2.03.16"],
     is_for_all_hosts: false,
     concerns_all_groups: false,
     scenario: Some("lvm-storage-lost-deactivated"),
@@ -220,7 +220,7 @@ pub static CLASSIC_LEASES: Procedure = Procedure {
         stop them as in safe-restart. If another group has the global lock, start it again (start-locks) before \
         `vgcreate`.",
     releases: ANY_RELEASE,
-    tried: &[],
+    tried: &["2.03.31"],
     is_for_all_hosts: false,
     concerns_all_groups: false,
     scenario: Some("lvm-same-host-id-classic"),
@@ -258,8 +258,17 @@ pub static SET_UP_FENCING: Procedure = Procedure {
         let content = "defaults {\n    reservation_key file\n}\n".to_owned();
         let multipath =
             vec![Step::Install { path: "/etc/multipath/conf.d/keys.conf", content }, run("multipathd reconfigure")];
-        let changes = ["--lockstart", "--setpersist y --persist start", "--setpersist ptpl", "--setlockargs persist"];
-        let changes = changes.map(|change| Step::RunOnOneHost(format!("vgchange {change} {}", names.group)));
+        let change = |option| format!("vgchange {option} {}", names.group);
+        // LVM refuses the changes until sanlock has first read the records of the other hosts.
+        let knows_hosts = format!("sanlock client gets -h 1 | grep -A1 '^s lvm_{}:' | grep '^h '", names.group);
+        let changes = [
+            change("--lockstart"),
+            format!("until {knows_hosts}; do sleep 5; done"),
+            change("--setpersist y --persist start"),
+            change("--setpersist ptpl"),
+            change("--setlockargs persist"),
+        ];
+        let changes = changes.map(Step::RunOnOneHost);
         let wait = vec![Step::WaitForAllHosts];
         [multipath, stop_group(names), wait.clone(), changes.to_vec(), wait, vec![start_with_key(names)]].concat()
     },

@@ -106,7 +106,7 @@ pub(super) static QUESTIONS: &[Entry] = &[
     )
     .drastic(
         "Change it on all hosts together, with the storage domain in maintenance. While hosts have different \
-         ones, two can own one lease. For LVM, `leaselab explain new-timeout` has the steps.",
+         ones, two can own one lease. For LVM, `leaselab explain new-timeout` has the commands.",
     )
     .with_links(&[See::Tune]),
     question(

@@ -120,7 +120,7 @@ impl Adviser<'_> {
                 "Reboot a host whose lvmlockd has died",
                 "In a group that fences, do not start the group again: that replaces the key by which others fence the \
                  host. Deactivate the volumes, and reboot the host. Adoption is no way out: LVM then refuses all \
-                 activations and changes there. This is read from LVM's source, and was not tried on real hosts.",
+                 activations and changes there. That is read from LVM's source, and was not tried on real hosts.",
                 None,
             ),
             Hazard::OrphanLeft => Advice::by(
@@ -163,8 +163,8 @@ impl Adviser<'_> {
         });
         if has_shared && !self.has_timeout() && !plan.join_watchdog {
             let text = "A shared lock expires in spite of notimeout, and lvmlockd then removes no key. So leave nowatchdog \
-                out of --setlockargs for a group whose volumes are ever shared, as in a live migration. This was not tried \
-                on real hosts.";
+                out of --setlockargs for a group whose volumes are ever shared, as in a live migration. Real hosts had two \
+                writers with nowatchdog, and were not tried without it.";
             return Some(Advice::new("Keep the watchdog where volumes are shared", text, None));
         }
         let text = "Only the watchdog stops a host whose volumes stay active when its locks expire. Give each host a \

@@ -1,0 +1,261 @@
+//! The shell commands that make guests into the cluster of a trial. `repeatable.rs` has checked all names in them.
+
+use crate::repeatable::DATA_OFFSET;
+use crate::trial::{POLLING, Trial};
+use crate::{Releases, SECOND};
+use explain::procedures::{CLASSIC_LEASES, CLASSIC_LEASES_BY_OPTION, ENABLE_ADOPTION, Procedure, SET_UP_FENCING};
+use model::lvm::{LvmCommand, LvmVerb};
+use model::setup::{Host, LockspaceIx, ResourceIx};
+use scenarios::{Command, LvmOrder, LvmPlan, Scenario};
+
+/// The host id with which groups are created. No host of a scenario has used its own id then.
+const CREATOR: u64 = 250;
+/// Linux's target puts a disk's serial number behind this.
+const WWID_PREFIX: &str = "36001405";
+
+/// A disk of the array. Its index is its number.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Disk {
+    storage: u8,
+    /// The group that it belongs to. `None`: it has plain leases, or is empty.
+    group: Option<u8>,
+}
+
+/// Returns the disks of a scenario. With LVM, each group has one on each storage that it uses, its locks' first. Each
+/// command that needs an empty disk has one, too, on the last storage.
+pub(crate) fn disks_of(scenario: &Scenario) -> Vec<Disk> {
+    let Scenario { lvm, lockspaces, storages, script, hosts, .. } = scenario;
+    if lvm.is_empty() {
+        return (0..storages.len() as u8).map(|storage| Disk { storage, group: None }).collect();
+    }
+    let of_locks = (0..).zip(lockspaces).map(|(group, it)| Disk { storage: it.storage, group: Some(group) });
+    let mut disks = Vec::new();
+    for disk in of_locks.chain(lvm.volumes.iter().map(|it| Disk { storage: it.storage, group: Some(it.group) })) {
+        if !disks.contains(&disk) {
+            disks.push(disk);
+        }
+    }
+    let extensions = script.iter().filter(|it| matches!(it.command, Command::Lvm(LvmOrder::Run(LvmVerb::Extend, _))));
+    let extensions: usize = extensions.map(|event| event.host.map_or(hosts.len(), |_| 1)).sum();
+    let creations = lvm.procedures.iter().filter(|(_, name)| creates_a_group(name)).count();
+    disks.extend(vec![Disk { storage: storages.len() as u8 - 1, group: None }; extensions + creations]);
+    disks
+}
+
+/// Whether a procedure creates a group of its own, on an empty disk.
+pub(crate) fn creates_a_group(procedure: &str) -> bool {
+    [CLASSIC_LEASES.name, CLASSIC_LEASES_BY_OPTION.name].contains(&procedure)
+}
+
+/// Writes the commands of one trial.
+pub(crate) struct Commands<'a> {
+    trial: &'a Trial,
+    releases: &'a Releases,
+    disks: Vec<Disk>,
+}
+
+impl<'a> Commands<'a> {
+    pub(crate) fn new(trial: &'a Trial, releases: &'a Releases) -> Commands<'a> {
+        Commands { trial, releases, disks: disks_of(&trial.scenario) }
+    }
+
+    /// Makes the array serve its disks.
+    pub(crate) fn serve(&self) -> String {
+        let serve = |storage: u8| {
+            let disks = self.disks.iter().enumerate().filter(|(_, disk)| disk.storage == storage);
+            format!("serve {}{}", storage + 1, disks.map(|(number, _)| format!(" {number}")).collect::<String>())
+        };
+        (0..self.trial.scenario.storages.len() as u8).map(serve).collect::<Vec<_>>().join(" && ")
+    }
+
+    /// Configures a host that has just started, attaches its disks, and starts its services. `number` is that of
+    /// its guest.
+    pub(crate) fn boot(&self, host: Host, number: usize) -> String {
+        let Scenario { hosts, lvm, storages, .. } = &self.trial.scenario;
+        let plan = &hosts[usize::from(host.0)];
+        let name = hosts.iter().position(|it| it.host_name == plan.host_name).unwrap_or_default() + 1;
+        let map = |(number, disk): (usize, &Disk)| {
+            let retries = self.trial.no_path_retry(disk.storage);
+            format!(
+                "  multipath {{\n    wwid {WWID_PREFIX}{number:025}\n    alias disk{number}\n    no_path_retry {retries}\n  }}\n"
+            )
+        };
+        let maps: String = self.disks.iter().enumerate().map(map).collect();
+        let keys = if lvm.groups.iter().any(|it| it.persist) && !self.runs(&SET_UP_FENCING) {
+            "  reservation_key file\n"
+        } else {
+            ""
+        };
+        let adopt =
+            if lvm.groups.iter().any(|it| it.adopt) && !self.runs(&ENABLE_ADOPTION) { " --adopt 1" } else { "" };
+        format!(
+            "set -e\ncat >/etc/multipath.conf <<END\ndefaults {{\n  find_multipaths no\n  polling_interval {polling}\n  \
+             fast_io_fail_tmo 5\n{keys}}}\nmultipaths {{\n{maps}}}\nEND\n\
+             mkdir -p /etc/sanlock\n\
+             printf 'use_watchdog = {watchdog}\\nour_host_name = host{name}\\n' >/etc/sanlock/sanlock.conf\n\
+             echo 'local/host_id={id}' >/etc/lvm/lvmlocal.conf\n\
+             echo 'OPTIONS=\"--sanlock-timeout {timeout}{adopt}\"' >/run/lab/lvmlockd\n\
+             attach {number} {storages} {disks}\n\
+             systemctl start wdmd sanlock{lvmlockd}",
+            polling = POLLING / SECOND,
+            watchdog = u8::from(plan.use_watchdog),
+            id = plan.host_id,
+            timeout = plan.io_timeout.low,
+            storages = storages.len(),
+            disks = self.disks.len(),
+            lvmlockd = if lvm.is_empty() { "" } else { " lvmlockd" },
+        )
+    }
+
+    /// Returns the host whose settings format the disks. The simulator formats them with the shortest io_timeout.
+    pub(crate) fn formatter(&self) -> Host {
+        let hosts = (0..).zip(&self.trial.scenario.hosts);
+        Host(hosts.min_by_key(|(_, plan)| plan.io_timeout.low).map_or(0, |(index, _)| index))
+    }
+
+    /// Creates the groups and volumes, or formats the plain leases, on a host that has booted.
+    pub(crate) fn format(&self) -> String {
+        let Scenario { lvm, lockspaces, resources, hosts, .. } = &self.trial.scenario;
+        let timeout = hosts[usize::from(self.formatter().0)].io_timeout.low;
+        let mut lines = vec![format!("set -e # with the io_timeout {timeout}")];
+        if lvm.is_empty() {
+            let kind = |lockspace: u8| match self.releases.has_sanlock_5() {
+                true => format!(" -C {}", u8::from(lockspaces[usize::from(lockspace)].format.is_caw())),
+                false => String::new(),
+            };
+            for lockspace in 0..lockspaces.len() as u8 {
+                let area = self.lockspace(LockspaceIx(lockspace), 0);
+                lines.push(format!("sanlock client init -s {area} -o {timeout}{}", kind(lockspace)));
+            }
+            for (resource, plan) in (0..).zip(resources) {
+                lines.push(format!(
+                    "sanlock client init -r {}{}",
+                    self.lease(ResourceIx(resource)),
+                    kind(plan.lockspace)
+                ));
+            }
+            return lines.join("\n");
+        }
+        lines.push(format!("echo 'local/host_id={CREATOR}' >/etc/lvm/lvmlocal.conf"));
+        // The first group that is created gets the global lock.
+        let mut groups: Vec<_> = (0..).zip(&lvm.groups).collect();
+        groups.sort_by_key(|(_, plan)| !plan.has_global_lock);
+        for (group, plan) in &groups {
+            let mut disks = self.disks_where(|disk| disk.group == Some(*group));
+            lines.push(format!("vgcreate --shared{} {} {}", self.lock_options(*group), plan.name, disks.remove(0)));
+            lines.extend(disks.iter().map(|disk| format!("vgextend {} {disk}", plan.name)));
+        }
+        let volumes = lvm.locked_volumes().filter(|(_, volume)| volume.exists);
+        lines.extend(volumes.map(|(lock, _)| format!("{} --activate n", self.create(ResourceIx(lock)))));
+        lines.extend(
+            groups
+                .first()
+                .filter(|(_, it)| !it.has_global_lock)
+                .map(|(_, it)| format!("lvmlockctl --gl-disable {}", it.name)),
+        );
+        lines.push("vgchange --lockstop".to_owned());
+        // `vgchange` does not wait for sanlock.
+        lines.push("while sanlock client gets | grep -q .; do sleep 1; done".to_owned());
+        lines.join("\n")
+    }
+
+    /// Returns the empty disks.
+    pub(crate) fn spare_disks(&self) -> Vec<String> {
+        self.disks_where(|disk| disk.group.is_none())
+    }
+
+    /// Returns a command of LVM. `spare_disk` is called if it needs an empty disk.
+    pub(crate) fn lvm(&self, command: LvmCommand, spare_disk: impl FnOnce() -> String) -> String {
+        let words = command.words(&self.trial.setup);
+        let end_users = || format!("volumes end {}", self.device(command.lock));
+        match command.verb {
+            LvmVerb::Create => format!("{} --activate ey", self.create(command.lock)),
+            LvmVerb::Deactivate => format!("{}; {words}", end_users()),
+            LvmVerb::Remove => format!("{}; {words} --yes", end_users()),
+            LvmVerb::Unmap => format!("{}; dmsetup remove --retry {}", end_users(), self.device(command.lock)),
+            LvmVerb::RemoveGroup => format!("{words} --yes"),
+            LvmVerb::Extend => format!("{words} {}", spare_disk()),
+            _ => words,
+        }
+    }
+
+    /// Starts a group in the way of a careful host, unless it is started. `has_run` says whether a procedure has.
+    pub(crate) fn tend(&self, group: u8, has_run: impl Fn(&Procedure) -> bool) -> String {
+        let plan = &self.trial.scenario.lvm.groups[usize::from(group)];
+        let fences = plan.persist && (!self.runs(&SET_UP_FENCING) || has_run(&SET_UP_FENCING));
+        format!("tend {}{}", plan.name, if fences { " --persist start" } else { "" })
+    }
+
+    /// Returns the name that device-mapper gives to a volume.
+    pub(crate) fn device(&self, lock: ResourceIx) -> String {
+        self.trial.setup.lvm.lock(lock).name.replace('-', "--").replace('/', "-")
+    }
+
+    /// Joins a lockspace of plain leases, unless the host has joined it.
+    pub(crate) fn join(&self, host: Host, lockspace: LockspaceIx) -> String {
+        let plan = &self.trial.scenario.hosts[usize::from(host.0)];
+        let (area, timeout) = (self.lockspace(lockspace, plan.host_id), plan.io_timeout.low);
+        format!(
+            "sanlock client inq_lockspace -s {area} >/dev/null || sanlock client add_lockspace -s {area} -o {timeout}"
+        )
+    }
+
+    /// Acquires a plain lease in a new process of this name, which then writes a block of its own.
+    pub(crate) fn acquire(&self, client: &str, resource: ResourceIx) -> String {
+        let (lease, block) = (self.lease(resource), DATA_OFFSET / 4096 + u64::from(resource.0));
+        format!("holder {client} {lease} {} {block}", path_of(self.trial.setup.resource(resource).place.disk.0.into()))
+    }
+
+    pub(crate) fn lease(&self, resource: ResourceIx) -> String {
+        let (setup, place) = (&self.trial.setup, self.trial.setup.resource(resource).place);
+        format!("{}:{}:{}", setup.resource_text(resource), path_of(place.disk.0.into()), place.offset)
+    }
+
+    /// Whether the script runs a procedure. The set-up then leaves out what that procedure is to set up.
+    fn runs(&self, procedure: &Procedure) -> bool {
+        self.trial.scenario.lvm.procedures.iter().any(|(_, name)| name == procedure.name)
+    }
+
+    fn lockspace(&self, lockspace: LockspaceIx, host_id: u64) -> String {
+        let plan = &self.trial.scenario.lockspaces[usize::from(lockspace.0)];
+        format!("{}:{host_id}:{}:{}", plan.name, path_of(plan.storage.into()), plan.offset)
+    }
+
+    fn lock_options(&self, group: u8) -> String {
+        let Scenario { lvm, lockspaces, .. } = &self.trial.scenario;
+        let plan = &lvm.groups[usize::from(group)];
+        let choices = [
+            (plan.persist, "persist"),
+            (!lockspaces[usize::from(group)].format.has_timeout(), "notimeout"),
+            (!plan.has_watchdog, "nowatchdog"),
+            (plan.caw == Some(true), "caw"),
+            (plan.caw == Some(false), "nocaw"),
+        ];
+        let chosen: Vec<_> = choices.into_iter().filter_map(|(is_chosen, word)| is_chosen.then_some(word)).collect();
+        let persist = if plan.persist { " --setpersist y" } else { "" };
+        if chosen.is_empty() || self.runs(&SET_UP_FENCING) {
+            String::new()
+        } else {
+            format!("{persist} --setlockargs {}", chosen.join(","))
+        }
+    }
+
+    fn create(&self, lock: ResourceIx) -> String {
+        let lvm: &LvmPlan = &self.trial.scenario.lvm;
+        let (_, volume) = lvm.locked_volumes().find(|(it, _)| *it == lock.0).expect("it is the lock of a volume");
+        let disk = &self.disks_where(|disk| *disk == Disk { storage: volume.storage, group: Some(volume.group) })[0];
+        format!(
+            "lvcreate --yes --zero n --size 4M --name {} {} {disk}",
+            volume.name,
+            lvm.groups[usize::from(volume.group)].name
+        )
+    }
+
+    fn disks_where(&self, is_wanted: impl Fn(&Disk) -> bool) -> Vec<String> {
+        self.disks.iter().enumerate().filter(|(_, disk)| is_wanted(disk)).map(|(number, _)| path_of(number)).collect()
+    }
+}
+
+fn path_of(disk: usize) -> String {
+    format!("/dev/mapper/disk{disk}")
+}

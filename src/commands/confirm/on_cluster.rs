@@ -1,0 +1,154 @@
+//! `confirm --cluster`: runs a scenario on emulated hosts, and prints their result beside the simulator's.
+
+use crate::colour::severity_if;
+use crate::interrupt;
+use crate::misuse::Misuse;
+use crate::progress::Progress;
+use crate::screen::{Destination, Screen, make_folder};
+use crate::selection::{self, Kind};
+use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser as _};
+use cluster::{Comparison, Conclusion, Image, Record, Suite, Trial, Watch};
+use reports::table::columns;
+use scenarios::Scenario;
+use std::path::{Path, PathBuf};
+
+/// What no comparison covers.
+const NOT_COMPARED: &str = "This is one run with one timing. Only these rows were compared, not the properties that \
+    `simulate` checks.";
+
+#[derive(Args, Debug)]
+#[group(skip)]
+pub(crate) struct Arguments {
+    /// Run one scenario on emulated hosts with the real LVM, sanlock and multipath, and compare with the simulator. This
+    /// takes as long as the scenario, and needs QEMU
+    #[arg(long, conflicts_with_all = ["property", "all", "search", "sanlock", "export", "trace", "report"])]
+    pub(crate) cluster: bool,
+    /// The release of Debian whose packages the hosts run; by default unstable if the scenario needs sanlock 5, and
+    /// otherwise debian-12
+    #[arg(long, value_name = "SUITE", requires = "cluster", value_parser = PossibleValuesParser::new(Suite::ALL.map(Suite::name)).map(suite_named))]
+    suite: Option<Suite>,
+    /// Lay the files of this folder over the hosts' packages, such as your own build of LVM or sanlock
+    #[arg(long, value_name = "DIR", requires = "cluster", value_parser = crate::arguments::named_path())]
+    overlay: Option<PathBuf>,
+    /// Keep the transcript and each host's outputs in this new folder; by default NAME-cluster
+    #[arg(long, value_name = "DIR", requires = "cluster", value_parser = crate::arguments::named_path())]
+    outputs: Option<PathBuf>,
+}
+
+fn suite_named(name: String) -> Suite {
+    Suite::ALL.into_iter().find(|suite| suite.name() == name).expect("clap has checked it")
+}
+
+/// Returns the exit status: 0 if both sides agree, 1 if they differ, 3 if the run is undecided.
+pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
+    let Arguments { suite, overlay, outputs, .. } = &all.cluster;
+    let scenario = one_scenario(&all.subjects)?;
+    cluster::check(&scenario).map_err(Misuse::new)?;
+    if let Some(folder) = overlay.as_ref().filter(|folder| !folder.is_dir()) {
+        return Err(Misuse::new(format_args!("--overlay {}: expected a folder, found none", folder.display())));
+    }
+    outputs.as_deref().map_or(Ok(()), super::expect_unoccupied)?;
+    let json = all.json.as_deref().map(Destination::new).transpose()?;
+    Image::check_programs().map_err(Misuse::new)?;
+    let suite = suite.unwrap_or(if scenario.needs_sanlock_5() { Suite::Unstable } else { Suite::Debian12 });
+
+    interrupt::listen();
+    let progress = Progress::of_steps();
+    let show = |step: &str| progress.set_step(step.to_owned());
+    let watch = Watch::new(&show, &interrupt::may_begin);
+    let image = match Image::open(suite, overlay.as_deref(), &cache()?, watch) {
+        Ok(image) => image,
+        Err(reason) => {
+            drop(progress);
+            screen
+                .with_headline(severity_if(false, true))
+                .prose(&format!("Undecided: no guests were made: {reason}.\n"))?;
+            return Ok(3);
+        }
+    };
+    let trial = Trial::new(&scenario, &image.releases, all.seed).map_err(Misuse::new)?;
+    let folder = outputs.clone().unwrap_or_else(|| free_folder(&scenario.name));
+    make_folder(&folder)?;
+    let record = cluster::run(&trial, &image, &folder, watch);
+    drop(progress);
+
+    let mut document = serde_json::to_value(&record).expect("it has only texts and numbers");
+    Destination::new(&folder.join("record.json"))?.write_text(&format!("{document:#}\n"))?;
+    let comparison = Comparison::new(&trial, &record);
+    let (status, word) = match comparison.conclusion {
+        Conclusion::Agree => (0, "agree"),
+        Conclusion::Differ => (1, "differ"),
+        _ => (3, "undecided"),
+    };
+    if let Conclusion::Undecided(reason) = &comparison.conclusion {
+        document["undecided"] = reason.as_str().into();
+    }
+    (document["conclusion"], document["comparison"]) = (word.into(), serde_json::json!(comparison.rows));
+    screen.with_headline(severity_if(status == 1, status == 3));
+    print(&trial, &record, &comparison, screen)?;
+    screen.lines(&format!("\nTranscript and outputs: {}\n", folder.display()))?;
+    json.map_or(Ok(()), |file| file.write_text(&format!("{document:#}\n")))?;
+    Ok(status)
+}
+
+fn one_scenario(words: &[String]) -> Result<Scenario, Misuse> {
+    let mut scenarios = if words.is_empty() { Vec::new() } else { selection::scenarios(words, Kind::Stories)? };
+    match scenarios.len() {
+        1 => Ok(scenarios.remove(0)),
+        found => Err(Misuse::new(format_args!("--cluster: expected one scenario, found {found}"))),
+    }
+}
+
+/// Returns the folder in which the guests are kept.
+fn cache() -> Result<PathBuf, Misuse> {
+    let absolute = |name| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
+    let all = absolute("XDG_CACHE_HOME").or_else(|| Some(absolute("HOME")?.join(".cache")));
+    let all =
+        all.ok_or_else(|| Misuse::new("expected a folder for the guests in XDG_CACHE_HOME or HOME, found none"))?;
+    Ok(all.join("leaselab/cluster"))
+}
+
+/// Returns `NAME-cluster`, with a number if that exists.
+fn free_folder(name: &str) -> PathBuf {
+    let numbered = (2..).map(|number| format!("{name}-cluster-{number}"));
+    let mut all = [format!("{name}-cluster")].into_iter().chain(numbered);
+    all.find(|folder| !Path::new(folder).exists()).expect("numbers do not end").into()
+}
+
+fn print(trial: &Trial, record: &Record, comparison: &Comparison, screen: &mut Screen) -> Result<(), Misuse> {
+    let harms = match comparison.harms.is_empty() {
+        true => "this run had no second writer and no reset".to_owned(),
+        false => comparison.harms.join(", and "),
+    };
+    let headline = match &comparison.conclusion {
+        Conclusion::Agree => format!("On real hosts, {harms}. The simulator agrees."),
+        Conclusion::Undecided(reason) if comparison.harms.is_empty() => format!("Undecided: {reason}."),
+        Conclusion::Undecided(reason) => format!("Undecided: {reason}. Before that, {harms}."),
+        _ => format!("On real hosts, {harms}. The simulator differs in the rows with a !."),
+    };
+    let Record { scenario, seed, suite, overlay, releases, .. } = record;
+    let (lvm, sanlock, multipath) = (&releases.lvm, &releases.sanlock, &releases.multipath);
+    let (suite, overlay) = (suite.name(), if *overlay { " with your overlay" } else { "" });
+    let hosts = format!("{suite}{overlay}: LVM {lvm}, sanlock {sanlock}, multipath-tools {multipath}");
+    screen.prose(&format!("{headline}\n{scenario} with seed {seed}, on {hosts}.\n"))?;
+    let lines: String = record.observation.lines().iter().map(|line| format!("{line}\n")).collect();
+    if !lines.is_empty() {
+        screen.lines(&format!("\n{lines}"))?;
+    }
+    if comparison.rows.is_empty() {
+        return Ok(());
+    }
+    let cells = |row: &cluster::Row| {
+        vec![
+            if row.agrees { " " } else { "!" }.to_owned(),
+            row.question.clone(),
+            row.cluster.clone(),
+            row.simulator.clone(),
+        ]
+    };
+    let simulator = format!("simulator, {} runs ", comparison.predictions);
+    let rows: Vec<_> = comparison.rows.iter().map(cells).collect();
+    screen.lines(&format!("\n{}", columns(&[" ", " ", "real hosts ", &simulator], &rows)))?;
+    screen.prose(&format!("\n{}\n", [&[NOT_COMPARED.to_owned()], &trial.remarks[..]].concat().join(" ")))
+}

@@ -1,0 +1,177 @@
+//! Tests `confirm --cluster`, and holds the simulator, the procedures and the findings to the recorded runs of real
+//! hosts in `real/cluster/records`. Only the ignored tests start guests.
+
+use crate::support::{LEASELAB, assert_misuse, command, folder, json, leaselab_in, printed, read, root, stdout};
+use cluster::{Comparison, Conclusion, ProcedureRun, Record, Trial};
+use explain::procedures;
+use model::history::Property;
+use scenarios::{Scenario, catalogue};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::sync::LazyLock;
+
+static CATALOGUE: LazyLock<Vec<Scenario>> = LazyLock::new(catalogue);
+
+fn files_in(folder: &Path) -> Vec<PathBuf> {
+    let mut files: Vec<_> =
+        fs::read_dir(folder).expect("it is a folder").map(|it| it.expect("a file").path()).collect();
+    files.sort();
+    files
+}
+
+/// Returns all records, each with its file.
+fn records() -> Vec<(PathBuf, Record)> {
+    let folders = files_in(&root().join("real/cluster/records")).into_iter().filter(|path| path.is_dir());
+    let files = folders.flat_map(|it| files_in(&it)).filter(|path| path.extension().is_some_and(|it| it == "json"));
+    files.map(|file| (file.clone(), serde_json::from_value(json(&file)).expect("it is a record"))).collect()
+}
+
+/// Returns the scenario of a record: one that exists only for the cluster, or one of the catalogue.
+fn scenario_named(name: &str) -> Scenario {
+    let own = root().join(format!("real/cluster/scenarios/{name}.toml"));
+    match own.exists() {
+        true => Scenario::parse(name, &format!("{name}.toml"), &read(&own)).expect("it is a scenario"),
+        false => CATALOGUE.iter().find(|it| it.name == name).expect("it is in the catalogue").clone(),
+    }
+}
+
+fn trial_of(record: &Record) -> Trial {
+    Trial::new(&scenario_named(&record.scenario), &record.releases, Some(record.seed)).expect("it has run")
+}
+
+#[test]
+fn the_simulator_agrees_with_each_record() {
+    let check = |(file, record): (PathBuf, Record)| {
+        let (trial, file) = (trial_of(&record), file.display());
+        if trial.digest() != record.trial {
+            return Some(format!("{file}: the scenario has changed. Record it again"));
+        }
+        let Comparison { conclusion, rows, .. } = Comparison::new(&trial, &record);
+        let differences: Vec<_> = rows.iter().filter(|row| !row.agrees).collect();
+        (conclusion != Conclusion::Agree).then(|| format!("{file}: {conclusion:?}: {differences:?}"))
+    };
+    let failures = scenarios::map_in_parallel(records().into_iter(), 2, &|| true, check);
+    assert_eq!(failures.into_iter().flatten().collect::<Vec<_>>().join("\n"), "");
+}
+
+#[test]
+fn a_procedure_was_tried_exactly_where_its_present_commands_have_worked() {
+    let records = records();
+    for procedure in procedures::ALL {
+        let has_worked = |record: &&Record| {
+            let mut runs = record.procedures.iter().filter(|run| run.name == procedure.name).peekable();
+            runs.peek().is_some()
+                && runs.all(|it| it.stopped_at.is_none() && it.commands == ProcedureRun::digest_of(procedure))
+        };
+        let all = || records.iter().map(|(_, record)| record);
+        let tried: BTreeSet<_> = all().filter(has_worked).map(|record| record.releases.lvm.as_str()).collect();
+        assert_eq!(tried.iter().copied().collect::<Vec<_>>(), procedure.tried, "{}", procedure.name);
+    }
+}
+
+#[test]
+fn a_finding_names_exactly_the_recorded_runs_of_its_scenario() {
+    let records = records();
+    for finding in reports::findings::ALL {
+        let own = records.iter().filter(|(_, record)| record.scenario == finding.scenario);
+        let recorded = own.map(|(file, Record { releases, .. })| {
+            let since = if finding.property == Property::ActiveVolume { "two_writers" } else { "two_owners" };
+            let subjects = json(file)["observation"]["subjects"].as_array().expect("a list").clone();
+            (releases.sanlock.as_str(), releases.lvm.as_str(), subjects.iter().any(|it| !it[since].is_null()))
+        });
+        let named = finding.cluster.iter().map(|it| (it.sanlock, it.lvm, it.is_shown));
+        assert_eq!(BTreeSet::from_iter(named), BTreeSet::from_iter(recorded), "{}", finding.scenario);
+    }
+}
+
+#[test]
+fn each_kind_of_difference_is_noticed() {
+    let original = json(&root().join("real/cluster/records/debian-12/lvm-storage-lost.json"));
+    let compare = |pointer: &str, value: Value| {
+        let mut changed = original.clone();
+        *changed.pointer_mut(pointer).expect("the record has it") = value;
+        let record = serde_json::from_value(changed).expect("it is still a record");
+        let Comparison { conclusion, rows, .. } = Comparison::new(&trial_of(&record), &record);
+        (conclusion, rows.into_iter().filter(|row| !row.agrees).map(|row| row.question).collect::<Vec<_>>().join(", "))
+    };
+    let differs = |question: &str| (Conclusion::Differ, question.to_owned());
+    let db = "/observation/subjects/0";
+    assert_eq!(compare(&format!("{db}/two_writers"), json!(300)), differs("two writers of vg0/db"));
+    assert_eq!(compare("/observation/resets", json!([])), differs("reset by the watchdog"));
+    assert_eq!(compare(&format!("{db}/uses/1/until"), json!(400)), differs("has vg0/db at the end"));
+    assert_eq!(compare(&format!("{db}/uses/1/from"), json!(150)), differs("a second host gets vg0/db"));
+    // A run that agrees in all else says nothing if the guests were slow, or if no host had the volume before the fault.
+    let undecided = |reason: &str| (Conclusion::Undecided(reason.to_owned()), String::new());
+    assert_eq!(compare("/undecided", json!("too slow")), undecided("too slow"));
+    assert!(matches!(compare(&format!("{db}/uses/0/from"), json!(100)).0, Conclusion::Undecided(_)));
+}
+
+#[test]
+fn what_real_hosts_cannot_repeat_is_refused_by_name_before_anything_starts() {
+    let folder = folder("cluster-refusals");
+    let group = "[[volume_group]]\nname = \"vg0\"\n";
+    let cases = [
+        (
+            format!("{group}[[event]]\nat = \"5s\"\nhost = \"A\"\ndo = \"reads-fail\"\n"),
+            "x.toml:3: expected an event that real hosts can repeat, found `reads-fail`",
+        ),
+        (format!("{group}[[event]]\nat = \"5s\"\ndo = \"cut\"\nstate = \"gone\"\n"), "`cut` with another state"),
+        (format!("{group}[[event]]\nat = \"5s\"\ndo = \"list-group\"\nprocedure = \"pray\"\n"), "found \"pray\""),
+        (format!("{group}[faults.cut]\n"), "[faults.cut]"),
+        ("[faults.late-write]\n".to_owned(), "[faults.late-write]"),
+        ("[[vm]]\nname = \"db\"\n".to_owned(), "[[vm]]"),
+        ("[[resource]]\nname = \"a;reboot\"\n".to_owned(), "the name \"a;reboot\""),
+        ("[[host]]\nlabel = \"../A\"\n".to_owned(), "the name \"../A\""),
+    ];
+    for (text, message) in cases {
+        fs::write(folder.join("x.toml"), text).expect("it can be written");
+        assert_misuse(&leaselab_in(&folder, "confirm x.toml --cluster"), &[message]);
+    }
+    assert_misuse(&leaselab_in(&folder, "confirm --cluster"), &["expected one scenario"]);
+    assert_misuse(&leaselab_in(&folder, "confirm lvm-storage-lost --cluster --outputs ."), &["a new or empty folder"]);
+    assert_misuse(&leaselab_in(&folder, "confirm lvm-storage-lost --cluster --overlay none"), &["expected a folder"]);
+    let without_qemu =
+        command(LEASELAB, "confirm lvm-storage-lost --cluster").current_dir(&folder).env("PATH", "/nowhere").output();
+    assert_misuse(&without_qemu.expect("it starts"), &["its package is qemu-system-x86"]);
+    assert_eq!(files_in(&folder), [folder.join("x.toml")]);
+}
+
+/// Returns the processes of QEMU whose files are in this folder.
+fn guests_of(folder: &Path) -> usize {
+    let lines = files_in(Path::new("/proc")).into_iter().filter_map(|process| fs::read(process.join("cmdline")).ok());
+    let is_guest = |line: &String| line.starts_with("qemu") && line.contains(&*folder.to_string_lossy());
+    lines.map(|line| String::from_utf8_lossy(&line).into_owned()).filter(is_guest).count()
+}
+
+#[test]
+#[ignore = "needs QEMU, an idle computer and ten minutes"]
+fn real_hosts_repeat_two_records_and_end_with_the_command() {
+    let folder = folder("cluster-runs");
+    for (name, suite, harm) in
+        [("lvm-reset-of-the-services", "debian-12", "vg0/db"), ("caw-daemon-crash", "unstable", "LS:R1")]
+    {
+        let output = leaselab_in(&folder, &format!("confirm {name} --cluster --suite {suite}"));
+        assert_eq!(output.status.code(), Some(0), "{}", printed(&output));
+        assert!(stdout(&output).contains(&format!("two hosts wrote to {harm}")), "{}", printed(&output));
+    }
+    for signal in ["-INT", "-KILL"] {
+        let outputs = folder.join(format!("signal{signal}"));
+        let mut leaselab = command(LEASELAB, "confirm lvm-reset-of-the-services --cluster --outputs");
+        let leaselab = leaselab.arg(&outputs).stdout(Stdio::piped()).spawn().expect("it starts");
+        let becomes = |guests| {
+            let is_so = |_| {
+                std::thread::sleep(std::time::Duration::from_millis(100));
+                guests_of(&outputs) == guests
+            };
+            (0..3000).any(is_so)
+        };
+        assert!(becomes(3));
+        assert!(command("kill", &format!("{signal} {}", leaselab.id())).status().expect("it starts").success());
+        let output = leaselab.wait_with_output().expect("it ends");
+        assert!(signal == "-KILL" || output.status.code() == Some(3) && stdout(&output).starts_with("Undecided"));
+        assert!(becomes(0));
+    }
+}
