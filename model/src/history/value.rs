@@ -25,6 +25,7 @@ use crate::instant::Instant;
 use crate::setup::{Host, Process, ResourceIx, Setup};
 use lease_core::api::{Answer, Mode, Request};
 use lease_core::format::{SectorKind, trimmed};
+use lease_core::numbers::Generation;
 use std::sync::Arc;
 
 pub(super) const EVENTS: Kinds =
@@ -42,6 +43,8 @@ struct PendingValue {
     value: Bytes,
     /// Whether the value is passed on when the hold ends.
     handed_on: bool,
+    /// The generation under which the host had joined the lockspace when the value was set.
+    generation: Option<Generation>,
 }
 
 /// What the value of one resource may be.
@@ -133,6 +136,7 @@ impl Values {
         };
         let Some(resource) = facts.resource_named(lockspace, resource) else { return Ok(()) };
         let value = &mut self.0[usize::from(resource.0)];
+        let generation = ledger.host(host).current(facts.resource(resource).lockspace).map(|it| it.generation);
         let mine = |set: &PendingValue| set.host == host;
         match (request, answer) {
             (Request::SetLvb { value: bytes, .. }, _) => {
@@ -144,7 +148,7 @@ impl Values {
                 if !alone && !shared {
                     value.may_be.push(trimmed(bytes));
                 }
-                value.set.push(PendingValue { host, value: trimmed(bytes), handed_on: alone || !shared });
+                value.set.push(PendingValue { host, value: trimmed(bytes), handed_on: alone || !shared, generation });
             }
             (Request::GetLvb { .. }, Answer::Lvb(bytes)) => {
                 // A host that has set a value reads that value. Any other host reads a value that was passed on.
@@ -160,8 +164,10 @@ impl Values {
                 }
             }
             // In a failed lockspace, a release succeeds without I/O (paxos-lease §7.4), so it confirms no value.
+            // The host may have joined again before it answers.
             (Request::Release { .. } | Request::Rename { .. } | Request::Convert { .. }, _)
-                if !is_joined(host, resource, ledger, facts) => {}
+                if !is_joined(host, resource, ledger, facts)
+                    || value.set.iter().any(|set| mine(set) && set.generation != generation) => {}
             (Request::Release { .. } | Request::Rename { .. } | Request::Convert { .. }, _) => {
                 // Older values no longer count. Newer values do, because the next holder may already have released the
                 // resource.
