@@ -153,6 +153,7 @@ fn boot_and_save(packages: &Path, own_files: &[u8], folder: &Path, watch: Watch<
     };
     rack.run(ARRAY, "true")?;
     for guest in [ARRAY, 1] {
+        rack.check_clock(guest)?;
         rack.save(guest, &guest::snapshot(folder, guest))?;
     }
     let releases = serde_json::to_string(&releases).expect("it has only texts");

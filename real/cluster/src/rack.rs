@@ -23,6 +23,9 @@ const SILENCE_LIMIT: u64 = 8 * SECOND;
 /// A guest is also too slow if it waits for a processor for the first of these times within the second.
 const STARVATION_LIMIT: (u64, u64) = (9 * SECOND, 15 * SECOND);
 
+/// How long the test of a clock takes. Starting it adds a fraction of a second.
+const CLOCK_TEST: u64 = 10 * SECOND;
+
 /// The number of a command.
 pub(crate) type Ticket = u32;
 
@@ -198,6 +201,19 @@ impl<'a> Rack<'a> {
             }
         }
         Ok(outputs.into_values().collect())
+    }
+
+    /// Fails if a guest's clock runs at a wrong rate. Linux measures that rate once, when it boots, and on a busy
+    /// computer the result can be wrong several times over. The snapshot would keep it.
+    pub(crate) fn check_clock(&mut self, guest: usize) -> Result<(), String> {
+        let began = self.clock();
+        self.run(guest, &format!("sleep {}", CLOCK_TEST / SECOND))?;
+        let took = self.clock() - began;
+        if (CLOCK_TEST * 99 / 100..CLOCK_TEST * 110 / 100).contains(&took) {
+            return Ok(());
+        }
+        let (name, asked, took) = (&self.names[guest], CLOCK_TEST / SECOND, took as f64 / SECOND as f64);
+        Err(format!("this computer was too busy: {asked} s on the clock of the {name} took {took:.1} s"))
     }
 
     /// Waits a moment for the next message, and returns it with its guest.
