@@ -2,7 +2,7 @@
 //! hosts in `real/cluster/records`. Only the ignored tests start guests.
 
 use crate::support::{LEASELAB, assert_misuse, command, folder, json, leaselab_in, printed, read, root, stdout};
-use cluster::{Comparison, Conclusion, ProcedureRun, Record, Trial};
+use cluster::{Comparison, Conclusion, ProcedureRun, Record, Suite, Trial};
 use explain::procedures;
 use model::history::Property;
 use scenarios::{Scenario, catalogue};
@@ -55,6 +55,26 @@ fn the_simulator_agrees_with_each_record() {
     };
     let failures = scenarios::map_in_parallel(records().into_iter(), 2, &|| true, check);
     assert_eq!(failures.into_iter().flatten().collect::<Vec<_>>().join("\n"), "");
+}
+
+/// `records/missing.txt` has what still lacks a record, so that nothing lacks one unnoticed.
+#[test]
+fn each_scenario_and_each_procedure_has_its_records_or_is_listed_as_missing() {
+    let records: Vec<_> = records().into_iter().map(|(_, record)| record).collect();
+    let of_lvm = CATALOGUE.iter().filter(|it| !it.lvm.is_empty() && cluster::check(it).is_ok());
+    let own = files_in(&root().join("real/cluster/scenarios"));
+    let own = own.iter().map(|file| file.file_stem().and_then(|name| name.to_str()).expect("a name"));
+    let plain = ["daemon-crash", "mixed-io-timeouts", "caw-host-id-taken", "caw-daemon-crash"];
+    let wanted = of_lvm.map(|it| it.name.as_str()).chain(plain).chain(own);
+    let scenarios = wanted.filter(|name| records.iter().all(|record| record.scenario != *name));
+    let mut missing: BTreeSet<_> = scenarios.map(|name| format!("scenario {name}\n")).collect();
+    for suite in Suite::ALL {
+        let record = records.iter().find(|it| it.suite == suite && !it.overlay).expect("each suite has a record");
+        let lvm = record.releases.lvm.as_str();
+        let untried = procedures::ALL.iter().filter(|it| it.works_with(lvm) && !it.tried.contains(&lvm));
+        missing.extend(untried.map(|procedure| format!("procedure {} on {}\n", procedure.name, suite.name())));
+    }
+    expect_test::expect_file![root().join("real/cluster/records/missing.txt")].assert_eq(&String::from_iter(missing));
 }
 
 #[test]

@@ -247,6 +247,7 @@ pub static ALL: &[Finding] = &[
         &[CLASSIC, LATE_WRITE],
     ),
     Finding {
+        cluster: &[DEBIAN_12],
         ..owners(
             Debatable,
             "daemon-crash",
@@ -257,8 +258,12 @@ pub static ALL: &[Finding] = &[
             ],
         )
     },
-    Finding { ..owners(Debatable, "caw-daemon-crash", "As `daemon-crash`, but under any host name.", &[CAW, RESTART]) },
     Finding {
+        cluster: &[UNSTABLE],
+        ..owners(Debatable, "caw-daemon-crash", "As `daemon-crash`, but under any host name.", &[CAW, RESTART])
+    },
+    Finding {
+        cluster: &[DEBIAN_12],
         prevention: "[safe-restart](#safe-restart)",
         ..writers(
             Debatable,
@@ -292,6 +297,7 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        cluster: &[DEBIAN_12],
         prevention: "[safe-restart](#safe-restart). Leave the marker: wdmd then does not start, and the host is reset in time.",
         ..writers(
             Overridden,
@@ -301,6 +307,7 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        cluster: &[UNSTABLE],
         prevention: "[remove-and-drop](#remove-and-drop)",
         ..writers(
             Overridden,
@@ -310,6 +317,7 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        cluster: &[DEBIAN_12],
         prevention: "A working watchdog. `doctor --etc` checks the option.",
         ..writers(
             Overridden,

@@ -36,7 +36,7 @@ pub static START_LOCKS: Procedure = Procedure {
         the locks. After a crash of sanlock, reboot the host. After a loss of storage, first deactivate the \
         volumes. The group that has the global lock must be started, too.",
     releases: ANY_RELEASE,
-    tried: &[],
+    tried: &["2.03.16", "2.03.31"],
     is_for_all_hosts: false,
     concerns_all_groups: true,
     scenario: None,
@@ -51,7 +51,7 @@ pub static SAFE_RESTART: Procedure = Procedure {
         plain `systemctl restart` is no shortcut. With an active volume it hangs, and kills sanlock's helper, and with \
         it the kill command.",
     releases: ANY_RELEASE,
-    tried: &["2.03.31"],
+    tried: &["2.03.16", "2.03.31"],
     is_for_all_hosts: false,
     concerns_all_groups: true,
     scenario: Some("lvm-reset-of-the-services-safely"),
@@ -147,7 +147,7 @@ pub static REMOVE_AND_DROP: Procedure = Procedure {
     caution: "LVM's own commands fail without the disk, and leave the volumes active. If a volume is left, do not drop \
         the locks: let the watchdog reset the host, or power it off.",
     releases: ANY_RELEASE,
-    tried: &["2.03.16"],
+    tried: &["2.03.16", "2.03.31"],
     is_for_all_hosts: false,
     concerns_all_groups: false,
     scenario: Some("lvm-storage-lost-deactivated"),
@@ -169,7 +169,7 @@ pub static NEW_TIMEOUT: Procedure = Procedure {
         have reached it. Change multipath's `no_path_retry` there, too. If your unit gives lvmlockd other options, add \
         them to the file.",
     releases: ANY_RELEASE,
-    tried: &["2.03.31"],
+    tried: &["2.03.16", "2.03.31"],
     is_for_all_hosts: true,
     concerns_all_groups: true,
     scenario: Some("lvm-new-timeout"),
@@ -189,7 +189,7 @@ pub static ENABLE_GLOBAL_LOCK: Procedure = Procedure {
     purpose: "Put the global lock into a group, after the group that had it was removed or has given it up.",
     caution: "Choose one group that all hosts have started. With two global locks, hosts do not exclude each other.",
     releases: ANY_RELEASE,
-    tried: &[],
+    tried: &["2.03.16", "2.03.31"],
     is_for_all_hosts: false,
     concerns_all_groups: false,
     scenario: Some("lvm-global-lock-moved"),
@@ -205,7 +205,7 @@ pub static DISABLE_GLOBAL_LOCK: Procedure = Procedure {
     purpose: "Take the global lock out of a group, because another group has one or is to get it.",
     caution: "Exactly one group that all hosts see must have the global lock in the end.",
     releases: ANY_RELEASE,
-    tried: &[],
+    tried: &["2.03.16", "2.03.31"],
     is_for_all_hosts: false,
     concerns_all_groups: false,
     scenario: None,
@@ -220,7 +220,7 @@ pub static CLASSIC_LEASES: Procedure = Procedure {
         stop them as in safe-restart. If another group has the global lock, start it again (start-locks) before \
         `vgcreate`.",
     releases: ANY_RELEASE,
-    tried: &["2.03.31"],
+    tried: &["2.03.16", "2.03.31"],
     is_for_all_hosts: false,
     concerns_all_groups: false,
     scenario: Some("lvm-same-host-id-classic"),
