@@ -114,7 +114,7 @@ impl Advised for Finding {
 
 /// Creates a finding without advice.
 fn finding(weight: Weight, kind: &'static str, place: &str, what: impl Into<String>) -> Finding {
-    Finding { weight, kind, place: place.to_owned(), what: what.into(), advice: None, simulate: None }
+    Finding { weight, ..Finding::wrong(kind, place, what) }
 }
 
 /// Returns the CAs in `ca` (the name and the text of a PEM file) or, without it, those that this system trusts.
