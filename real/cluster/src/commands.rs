@@ -143,7 +143,14 @@ impl<'a> Commands<'a> {
         for (group, plan) in &groups {
             let mut disks = self.disks_where(|disk| disk.group == Some(*group));
             lines.push(format!("vgcreate --shared{} {} {}", self.lock_options(*group), plan.name, disks.remove(0)));
-            lines.extend(disks.iter().map(|disk| format!("vgextend {} {disk}", plan.name)));
+            for disk in disks {
+                // LVM takes only a disk that has the keys of the group. That of the creator is in its first generation.
+                if plan.persist && !self.runs(&SET_UP_FENCING) {
+                    let key = 0x1000_0000_0001_0000 + CREATOR;
+                    lines.push(format!("lvmpersist start --ourkey {key:#x} --access sh --device {disk}"));
+                }
+                lines.push(format!("vgextend {} {disk}", plan.name));
+            }
         }
         let volumes = lvm.locked_volumes().filter(|(_, volume)| volume.exists);
         lines.extend(volumes.map(|(lock, _)| format!("{} --activate n", self.create(ResourceIx(lock)))));

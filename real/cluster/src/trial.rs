@@ -8,7 +8,9 @@ use crate::image::Releases;
 use crate::repeatable::{FAULTS_LEFT_OUT, check};
 use crate::{SECOND, clients, digest};
 use model::Setup;
-use scenarios::{Behaviours, Case, Command, Fault, PerFault, ProfileName, RandomStream, Range, Scenario, StorageKind};
+use scenarios::{
+    Behaviours, Case, Command, Fault, LvmOrder, PerFault, ProfileName, RandomStream, Range, Scenario, StorageKind,
+};
 
 /// A host is back no sooner than this after it went down.
 pub(crate) const BOOT: u64 = 25 * SECOND;
@@ -22,6 +24,8 @@ const PATH_LOSS: Range = Range::secs(5, 20);
 const PAUSES: [u64; 2] = [10 * SECOND, 4 * SECOND];
 /// How much longer than in the simulator a host needs for such a command, with LVM and with plain leases.
 const COMMANDS: [u64; 2] = [8 * SECOND, 5 * SECOND];
+/// How long a command of LVM runs before it asks for its first lock.
+const LOCK_REQUEST: u64 = SECOND;
 /// How much longer the start of a group takes if it registers a key: LVM runs a long shell script for that.
 const REGISTRATION: u64 = 12 * SECOND;
 
@@ -80,7 +84,9 @@ impl Trial {
         }
         scenario.faults = PerFault::all(None);
         for event in &mut scenario.script {
-            event.at = Range::exactly(dice.within(event.at));
+            let at = dice.within(event.at);
+            let delay = if matches!(event.command, Command::Lvm(LvmOrder::Run(..))) { LOCK_REQUEST } else { 0 };
+            event.at = Range::new(at, at + delay);
             let usual = if let Command::Fault(fault) = event.command { Some(fault.usual_length()) } else { None };
             let Some(lasts) = event.lasts.or(usual).map(|lasts| dice.within(lasts)) else { continue };
             event.lasts = Some(match event.command {

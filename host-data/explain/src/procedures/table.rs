@@ -236,7 +236,7 @@ pub static CLASSIC_LEASES_BY_OPTION: Procedure = Procedure {
     purpose: "Create a group with classic leases, without a change to sanlock's settings.",
     caution: "Without `nocaw`, sanlock 5 makes compare-and-write leases wherever the disk has that command.",
     releases: &[39..=u32::MAX],
-    tried: &[],
+    tried: &["2.03.42"],
     is_for_all_hosts: false,
     concerns_all_groups: false,
     scenario: Some("lvm-same-host-id-classic"),
@@ -250,7 +250,7 @@ pub static SET_UP_FENCING: Procedure = Procedure {
     caution: "It needs sanlock 4.2 or newer on all hosts, and an array that keeps its reservations through a power \
         loss, which `ptpl` asks for. Without multipath, leave out the first file and `multipathd`.",
     releases: WITH_FENCING,
-    tried: &[],
+    tried: &["2.03.42"],
     is_for_all_hosts: true,
     concerns_all_groups: false,
     scenario: Some("lvm-fenced"),
@@ -281,7 +281,7 @@ pub static START_WITH_KEY: Procedure = Procedure {
     caution: "A plain start registers no first key. If the check fails, reboot the host: with a key, its old volumes \
         could write again.",
     releases: WITH_FENCING,
-    tried: &[],
+    tried: &["2.03.42"],
     is_for_all_hosts: false,
     concerns_all_groups: false,
     scenario: None,

@@ -230,6 +230,15 @@ impl Driver<'_> {
                 let last = output.last().map_or("it says nothing", |line| line.trim());
                 return Err(format!("the set-up has failed on {}: {last}", self.label(host)));
             }
+            // A simulated host activates nothing before the pause is over that began with its start of the group.
+            Job::Tend(group)
+                if is_done
+                    && self.rack.now() < self.state(host).looks_at
+                    && output.iter().any(|line| line.contains("Starting locking")) =>
+            {
+                self.state(host).joined.insert(group);
+                return Ok(());
+            }
             Job::Tend(group) if is_done => self.queue_activations(host, group),
             Job::Join(lockspace) if is_done => drop(self.state(host).joined.insert(lockspace.0)),
             Job::Shell(_) | Job::Tend(_) | Job::Join(_) => {}
