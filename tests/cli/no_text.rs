@@ -114,3 +114,35 @@ fn logs_are_read_despite_nul_bytes_in_each_form() {
     let piped = shell(&folder, "cat plain | leaselab tune /dev/stdin");
     assert!(stdout(&piped).contains("read 188 of 188"), "{}", stdout(&piped));
 }
+
+#[test]
+fn doctor_judges_a_packed_log_as_far_as_it_goes() {
+    let folder = folder("cut-off");
+    let line = |second: u32| {
+        format!(
+            "2026-12-22 16:30:00 {second} [77]: s1 renewal error -202 delta_length 10 last_success {}\n",
+            second - 30
+        )
+    };
+    // The first is shorter than the part by which a file is recognised.
+    for count in [40, 5_000] {
+        let log = (100..100 + count).map(line).collect::<String>();
+        let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+        gzip.write_all(log.as_bytes()).expect("it is in memory");
+        let packed = gzip.finish().expect("it is in memory");
+        std::fs::write(folder.join("cut.log.gz"), &packed[..packed.len() * 3 / 4]).expect("it can be written");
+        let run = leaselab_in(&folder, "doctor cut.log.gz");
+        let text = crate::support::unwrapped(&stdout(&run));
+        assert_eq!((run.status.code(), stderr(&run).as_str()), (Some(1), ""), "{text}");
+        assert!(text.contains("renew") && text.matches("is cut off").count() == 1, "{text}");
+
+        // Other commands would give a figure that the missing lines may change.
+        assert_misuse(&leaselab_in(&folder, "tune cut.log.gz"), &["cut.log.gz", "the packed file is cut off"]);
+        std::fs::write(folder.join("cut.log.gz"), &packed[..11]).expect("it can be written");
+        let run = leaselab_in(&folder, "doctor cut.log.gz");
+        assert_misuse(&run, &["cut.log.gz: cannot read it: the packed file is cut off"]);
+    }
+    let image = std::fs::read(root().join("tests/released/stored/images/used.img.gz")).expect("it is there");
+    std::fs::write(folder.join("cut.img.gz"), &image[..image.len() / 2]).expect("it can be written");
+    assert_misuse(&leaselab_in(&folder, "doctor cut.img.gz"), &["the packed file is cut off"]);
+}

@@ -29,5 +29,5 @@ pub mod text;
 pub mod writers;
 
 pub use collect::{Collection, Host, collect};
-pub use open::{Source, Unreadable, sources};
+pub use open::{Source, Unreadable, is_cut_off, sources};
 pub use read::{Extent, Records};

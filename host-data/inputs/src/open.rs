@@ -227,8 +227,35 @@ impl Source {
 /// Reads the first [`START`] bytes. Returns them, and a reader for the rest.
 fn read_start<'a>(mut reader: Box<dyn Read + 'a>) -> io::Result<(Vec<u8>, Box<dyn Read + 'a>)> {
     let mut start = Vec::new();
-    (&mut reader).take(START).read_to_end(&mut start)?;
-    Ok((start, reader))
+    match (&mut reader).take(START).read_to_end(&mut start) {
+        // The reader of the rest gets this error again, after all that can be read.
+        Err(error) if !is_cut_off(&error) || start.is_empty() => Err(error),
+        _ => Ok((start, reader)),
+    }
+}
+
+/// The end of a packed file comes too early.
+#[derive(Debug, thiserror::Error)]
+#[error("the packed file is cut off")]
+struct CutOff;
+
+/// Whether this error says that the end of a packed file is missing. All bytes before it were right.
+pub fn is_cut_off(error: &io::Error) -> bool {
+    error.get_ref().is_some_and(|inner| inner.is::<CutOff>())
+}
+
+/// A decompressor, or `None` once it has found its file cut off. Each further read then fails, too.
+struct Unpacked<R>(Option<R>);
+
+impl<R: Read> Read for Unpacked<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        match self.0.as_mut().map(|decompressor| decompressor.read(buffer)) {
+            Some(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => self.0 = None,
+            Some(result) => return result,
+            None => {}
+        }
+        Err(io::Error::other(CutOff))
+    }
 }
 
 /// Decompresses the data if it is compressed with gzip or xz. Other compressions and archives are an error that says
@@ -239,9 +266,9 @@ fn unpack<'a>(raw: Box<dyn Read + 'a>, name: &str) -> Result<Box<dyn Read + 'a>,
     let all = Cursor::new(first).chain(rest);
     let unpacked: Box<dyn Read + 'a> = match kind {
         Packing::None => return Ok(Box::new(all)),
-        Packing::Gzip => Box::new(flate2::read::MultiGzDecoder::new(BufReader::new(all))),
+        Packing::Gzip => Box::new(Unpacked(Some(flate2::read::MultiGzDecoder::new(BufReader::new(all))))),
         // `true`: the file may consist of several xz streams.
-        Packing::Xz => Box::new(lzma_rust2::XzReader::new(BufReader::new(all), true)),
+        Packing::Xz => Box::new(Unpacked(Some(lzma_rust2::XzReader::new(BufReader::new(all), true)))),
         Packing::Other(what, command) => {
             return Err(Unreadable::new(name, format_args!("it is {what}: unpack it first, with {command}")));
         }

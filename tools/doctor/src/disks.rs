@@ -136,6 +136,10 @@ fn read_disk(path: &Path, others: &mut Others<'_>, news: &mut dyn FnMut(&str)) -
         }
         Ok(reader.read(offset, size)?.to_vec())
     });
+    // Of all inputs, only a log is of use without its end.
+    if disk.as_ref().is_err_and(inputs::is_cut_off) && path.is_file() && others(path, &[], news).unwrap_or(false) {
+        return Ok(Disk::default());
+    }
     let mut disk = disk.map_err(|error| unreadable(path, &error))?;
     let is_empty = reader.read(0, 4096).map_err(|error| unreadable(path, &error))?.is_empty();
     let has_only_other_data = disk.geometry.is_none() && !disk.unknown.is_empty();

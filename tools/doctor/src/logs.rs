@@ -17,13 +17,19 @@ pub(crate) fn read(source: &Source, news: &mut dyn FnMut(&str)) -> Result<Option
     let failed = |error: std::io::Error| Unreadable { name: source.name.clone(), why: error.to_string() };
     let (mut explainer, mut lines) = (Explainer::new(None), source.lines()?);
     let (mut part, mut has_heads, mut is_over) = (String::new(), false, false);
+    let mut cut = None;
     while !is_over {
-        match lines.next().map_err(failed)? {
-            Some(line) => {
+        match lines.next() {
+            Err(error) if inputs::is_cut_off(&error) => {
+                let what = format!("{error}, so its later lines are not judged");
+                (cut, is_over) = (Some(Finding::open("log-cut", shown(&source.name).to_string(), what)), true);
+            }
+            Err(error) => return Err(failed(error)),
+            Ok(Some(line)) => {
                 has_heads = has_heads || Line::read(&bare(line), &mut Calendar::default()).is_some();
                 part.extend([line, "\n"]);
             }
-            None => is_over = true,
+            Ok(None) => is_over = true,
         }
         if is_over || part.len() > PART {
             explainer.read(&Source::text(&source.name, None, std::mem::take(&mut part)))?;
@@ -34,7 +40,7 @@ pub(crate) fn read(source: &Source, news: &mut dyn FnMut(&str)) -> Result<Option
     // The words of any text may match a question.
     answer.explanations.retain(|explanation| explanation.source != Origin::Question);
     Ok((has_heads || answer.explanations.iter().any(is_trouble))
-        .then(|| findings(&shown(&source.name).to_string(), &answer)))
+        .then(|| findings(&shown(&source.name).to_string(), &answer).into_iter().chain(cut).collect()))
 }
 
 /// Whether a message reports a loss or a problem.

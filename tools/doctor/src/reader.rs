@@ -47,7 +47,8 @@ impl Reader {
     /// Fails if it cannot be read.
     pub fn open(path: &Path) -> io::Result<Reader> {
         let stream = |source: &Source| {
-            let bytes = source.open().map_err(|error| io::Error::other(error.why))?;
+            let bytes =
+                source.open().map_err(|error| io::Error::other(error.why.trim_start_matches("cannot read it: ")))?;
             let content = Content::Stream(Stream::new(bytes));
             Ok(Reader { content, length: u64::MAX, direct: false, buffer: Vec::new() })
         };
