@@ -5,11 +5,11 @@
 //! `--root-causes` finds the violations of the profile `sanlock_3_8_5` one after another, and what fixes each. A *verb*
 //! is a command such as `check`.
 
+use crate::destination::is_standard_output;
 use crate::misuse::Misuse;
-use crate::screen::is_standard_output;
-use crate::selection::quoted;
 use clap::Args;
 use clap::builder::{PathBufValueParser, TypedValueParser};
+use lease_core::printable::quoted;
 use model::Instant;
 use model::history::Property;
 use reports::account::rule;
@@ -32,6 +32,16 @@ pub(crate) struct ResultFiles {
     /// Write the results as JUnit XML
     #[arg(long, value_name = "FILE")]
     pub(crate) junit: Option<PathBuf>,
+    #[command(flatten)]
+    _force: Force,
+}
+
+/// `--force`, in all verbs that write files. It is read once for all of them, before the verb begins.
+#[derive(Args, Debug)]
+pub(crate) struct Force {
+    /// Let an output replace a file that has something else in it
+    #[arg(long = "force", id = "force")]
+    _is_given: bool,
 }
 
 /// How much is printed.

@@ -37,16 +37,21 @@ const OPTIONS: [(&str, &str); 14] = [
     ("Contents", "uuid vm disk block format description remote-path"),
     ("Sizes", "Z A"),
     ("Limits", "jobs budget shrink max-memory"),
-    ("Output", "verbose markdown anonymise each-seed force engine"),
+    ("Output", "verbose markdown anonymise each-seed engine"),
     (
         "Files to write (for a text, - is standard output)",
-        "output trace report json junit csv perfetto keep-image keep-scenario export",
+        "output trace report json junit csv perfetto keep-image keep-scenario export force",
     ),
 ];
 
 /// Options whose name has another meaning in one command, with their group there. `None` is "Options".
-const EXCEPTIONS: [(&str, &str, Option<&str>); 3] =
-    [("doctor", "hosts", Some("Inputs")), ("explain", "io-timeout", None), ("status", "at", None)];
+const EXCEPTIONS: [(&str, &str, Option<&str>); 5] = [
+    ("make", "force", None),
+    ("index", "force", None),
+    ("doctor", "hosts", Some("Inputs")),
+    ("explain", "io-timeout", None),
+    ("status", "at", None),
+];
 
 /// The exit status of a command that has no verdict.
 pub(crate) const DONE_OR_MISUSE: &str = "Exit status: 0 done, 2 misuse.";

@@ -1,8 +1,8 @@
 //! Writes the verdicts of a command to the files of `--json` and `--junit`.
 
 use crate::arguments::ResultFiles;
+use crate::destination::{Content, Destination};
 use crate::misuse::Misuse;
-use crate::screen::Destination;
 use reports::junit;
 use reports::parts::Header;
 use reports::results::CheckResult;
@@ -21,8 +21,8 @@ impl Outputs {
     /// a campaign.
     pub(crate) fn new(files: &ResultFiles, shard: Option<Header>) -> Result<Outputs, Misuse> {
         Ok(Outputs {
-            json: files.json.as_deref().map(Destination::new).transpose()?,
-            junit: files.junit.as_deref().map(Destination::new).transpose()?,
+            json: Destination::of(files.json.as_deref(), Content::Json)?,
+            junit: Destination::of(files.junit.as_deref(), Content::Junit)?,
             shard,
         })
     }

@@ -5,13 +5,14 @@
 //! for people. A *page* is an HTML file. A *case* is a scenario with a profile and a seed.
 
 use crate::behaviours;
+use crate::destination::{Content, Destination, is_folder, make_folder};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::pages::{About, checks_page, page_of};
 use crate::sanlock;
-use crate::screen::{Destination, Screen, is_folder, make_folder};
-use crate::selection::{quoted, word};
-use lease_core::printable::shown;
+use crate::screen::Screen;
+use crate::selection::word;
+use lease_core::printable::{quoted, shown};
 use reports::results::CheckResult;
 use reports::story::Story;
 use scenarios::{BadTrace, Case, Claim, Line, Run, Scenario, Trace, replay};
@@ -26,7 +27,7 @@ enum Target {
     /// No files are written.
     None,
     /// Files in this folder, named after their runs.
-    Folder(PathBuf),
+    Folder(PathBuf, Content<'static>),
     /// This file.
     File(Destination),
 }
@@ -34,11 +35,11 @@ enum Target {
 impl Target {
     /// Interprets the argument of `--trace` or `--report`: an existing folder, or else a file. `path` is `None` if the
     /// option was not given.
-    fn new(path: Option<&Path>) -> Result<Target, Misuse> {
+    fn new(path: Option<&Path>, content: Content<'static>) -> Result<Target, Misuse> {
         match path {
             None => Ok(Target::None),
-            Some(path) if is_folder(path) => Ok(Target::Folder(path.to_owned())),
-            Some(path) => Ok(Target::File(Destination::new(path)?)),
+            Some(path) if is_folder(path) => Ok(Target::Folder(path.to_owned(), content)),
+            Some(path) => Ok(Target::File(Destination::new(path, content)?)),
         }
     }
 
@@ -49,9 +50,10 @@ impl Target {
         let destination = match self {
             Target::None => return Ok(None),
             Target::File(destination) => destination,
-            Target::Folder(folder) => {
+            Target::Folder(folder, content) => {
                 // In the current folder, the path that is printed needs no `./`.
-                in_folder = Destination::new(&if folder == Path::new(".") { name.into() } else { folder.join(name) })?;
+                let path = if folder == Path::new(".") { name.into() } else { folder.join(name) };
+                in_folder = Destination::new(&path, *content)?;
                 &in_folder
             }
         };
@@ -73,8 +75,11 @@ impl RunFiles {
     /// number of scenarios. With several scenarios, the arguments must be folders.
     pub(crate) fn new(traces: Option<&Path>, pages: Option<&Path>, runs: usize) -> Result<RunFiles, Misuse> {
         pages.map_or(Ok(()), make_folder)?;
-        let run_files =
-            RunFiles { traces: Target::new(traces)?, pages: Target::new(pages)?, commands: RefCell::default() };
+        let run_files = RunFiles {
+            traces: Target::new(traces, Content::Trace)?,
+            pages: Target::new(pages, Content::Page)?,
+            commands: RefCell::default(),
+        };
         for (what, files) in [("--trace FILE", &run_files.traces), ("--report FILE", &run_files.pages)] {
             if matches!(files, Target::File(_)) && runs > 1 {
                 let why = "expected one scenario, found several (a folder takes all of them)";

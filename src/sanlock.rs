@@ -4,9 +4,9 @@
 
 use crate::misuse::Misuse;
 use crate::scope;
-use crate::selection::{is_generated, quoted};
+use crate::selection::is_generated;
 use clap::Args;
-use lease_core::printable::shown;
+use lease_core::printable::{quoted, shown};
 use model::external::External;
 use real::Sanlock;
 use reports::scope::Skipped;

@@ -1,23 +1,13 @@
-//! Writes results to standard output, and to files that are either complete or do not exist.
-//!
-//! The file `-` is standard output. It then contains nothing else: the text for people goes to standard error.
+//! Writes the text for people: to standard output, or to standard error if a file takes standard output.
 
 use crate::colour::{self, When};
+use crate::destination;
 use crate::misuse::{Misuse, plain};
-use crate::reads;
 use lease_core::printable::{json, shown};
 use reports::account::Severity;
-use std::ffi::OsString;
-use std::fs::File;
 use std::io::{self, BufWriter, ErrorKind, IsTerminal as _, Write};
-use std::os::fd::AsFd as _;
-use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
 use text::table::folded;
 use text::wrap::{self, WIDTH};
-
-/// Whether a [`Destination`] writes to standard output.
-static OUTPUT_IS_TAKEN: AtomicBool = AtomicBool::new(false);
 
 /// Where a screen writes.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -74,7 +64,7 @@ impl Screen {
     /// Moves the screen to standard error if a file has taken standard output. With `--quiet`, that file is all that
     /// the user wants.
     fn make_way(&mut self) {
-        if self.stream == Stream::Output && OUTPUT_IS_TAKEN.load(Ordering::Relaxed) {
+        if self.stream == Stream::Output && destination::has_standard_output() {
             self.out = BufWriter::new(Box::new(io::stderr()));
             self.stream = Stream::Error;
             self.is_muted |= self.is_quiet;
@@ -234,7 +224,7 @@ impl Write for Screen {
 }
 
 /// Describes an error of standard output.
-fn cannot_print(error: io::Error) -> Misuse {
+pub(crate) fn cannot_print(error: io::Error) -> Misuse {
     Misuse::new(format_args!("cannot write to standard output: {}", plain(&error)))
 }
 
@@ -252,110 +242,4 @@ fn write_shown(bytes: &[u8], out: &mut impl Write) -> io::Result<()> {
         out.write_all(&part[end..])?;
     }
     Ok(())
-}
-
-/// Whether the path of an output stands for standard output.
-pub(crate) fn is_standard_output(path: &Path) -> bool {
-    path.as_os_str() == "-"
-}
-
-/// Whether the path of an output names an existing folder.
-pub(crate) fn is_folder(path: &Path) -> bool {
-    !is_standard_output(path) && path.is_dir()
-}
-
-/// Creates a folder if this path asks for a new folder: nothing exists there yet, and it ends in `/` or has no
-/// extension.
-pub(crate) fn make_folder(path: &Path) -> Result<(), Misuse> {
-    let means_folder = path.as_os_str().as_encoded_bytes().ends_with(b"/") || path.extension().is_none();
-    let is_new = path.symlink_metadata().is_err();
-    if !is_new || !means_folder || is_standard_output(path) {
-        return Ok(());
-    }
-    let failed = |error| Misuse::new(format_args!("{}: cannot make this folder: {}", path.display(), plain(&error)));
-    std::fs::create_dir_all(path).map_err(failed)
-}
-
-/// A file to write at the end of a run. It is checked before the run begins, so that a missing folder is not noticed
-/// only after an hour.
-#[derive(Debug)]
-pub(crate) struct Destination {
-    /// The path as the user has given it.
-    path: PathBuf,
-    /// The file that is replaced. If the path is a link, this is the file to which it points, and the link stays.
-    target: PathBuf,
-}
-
-impl Destination {
-    /// Checks that the path can name a file, that its folder exists, and that the command uses the file for nothing
-    /// else. `-` takes standard output, so call this before anything is printed.
-    pub(crate) fn new(path: &Path) -> Result<Destination, Misuse> {
-        if is_standard_output(path) {
-            return match OUTPUT_IS_TAKEN.swap(true, Ordering::Relaxed) {
-                true => Err(Misuse::new("-: expected one option that writes to standard output, found several")),
-                false => Ok(Destination { path: path.to_owned(), target: PathBuf::new() }),
-            };
-        }
-        if path.is_dir() {
-            return Err(Misuse::new(format_args!("{}: expected a file to write to, found a folder", path.display())));
-        }
-        let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        if path.file_name().is_none() || !folder.is_dir() {
-            let folder = folder.display();
-            return Err(Misuse::new(format_args!(
-                "{}: expected a file to write to, found no folder {folder}",
-                path.display()
-            )));
-        }
-        reads::may_write(path)?;
-        Destination::replacing(path)
-    }
-
-    /// Returns the destination without the checks of [`Destination::new`], for an input that the command replaces on
-    /// purpose.
-    pub(crate) fn replacing(path: &Path) -> Result<Destination, Misuse> {
-        // A file that does not exist yet has no canonical path.
-        let target = path.canonicalize().unwrap_or_else(|_| path.to_owned());
-        Ok(Destination { path: path.to_owned(), target })
-    }
-
-    /// Returns the path as the user has given it.
-    pub(crate) fn path(&self) -> &Path {
-        &self.path
-    }
-
-    /// Writes a temporary file beside the destination with `fill`, and renames it if that succeeds. A device or a pipe
-    /// (`/dev/stdout`) cannot be replaced, so `fill` writes to it directly.
-    pub(crate) fn write(&self, fill: impl FnOnce(&mut File) -> io::Result<()>) -> Result<(), Misuse> {
-        let failed =
-            |error: io::Error| Misuse::new(format_args!("cannot write {}: {}", self.path.display(), plain(&error)));
-        if is_standard_output(&self.path) {
-            let output = io::stdout().as_fd().try_clone_to_owned();
-            return match output.and_then(|output| fill(&mut File::from(output))) {
-                // A reader that has seen enough does not change the verdict.
-                Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(cannot_print(error)),
-                _ => Ok(()),
-            };
-        }
-        if self.target.exists() && !self.target.is_file() {
-            let device = std::fs::OpenOptions::new().write(true).open(&self.target);
-            return device.and_then(|mut device| fill(&mut device)).map_err(failed);
-        }
-        let mut name = OsString::from(".");
-        name.push(self.target.file_name().expect("looked at in the beginning"));
-        name.push(format!(".{}.unfinished", std::process::id()));
-        let unfinished = self.target.with_file_name(name);
-        let written = File::create(&unfinished)
-            .and_then(|mut file| fill(&mut file).and_then(|()| file.flush()))
-            .and_then(|()| std::fs::rename(&unfinished, &self.target));
-        written.map_err(|error| {
-            let _ = std::fs::remove_file(&unfinished);
-            failed(error)
-        })
-    }
-
-    /// Writes a text as the whole content of the file, in the way of [`Destination::write`].
-    pub(crate) fn write_text(&self, text: &str) -> Result<(), Misuse> {
-        self.write(|file| file.write_all(text.as_bytes()))
-    }
 }

@@ -10,7 +10,7 @@ use crate::canary;
 use crate::misuse::{Misuse, plain};
 use crate::reads;
 use inputs::Source;
-use lease_core::printable::is_hidden;
+use lease_core::printable::quoted;
 use reports::scope::Skipped;
 use scenarios::{
     Scenario, catalogue, generated_named, generated_template, generated_template_5, nearest, seed_of_generated, worlds,
@@ -206,22 +206,4 @@ pub(crate) fn command_line() -> String {
         }
     }
     line
-}
-
-/// Quotes a word for a shell, if necessary.
-pub(crate) fn quoted(word: &str) -> String {
-    let is_safe = |char: char| char.is_ascii_alphanumeric() || "-_./+=:,@%".contains(char);
-    match !word.is_empty() && word.chars().all(is_safe) {
-        true => word.to_owned(),
-        // Only `$'...'` can contain escapes for characters that cannot be printed.
-        false if word.contains(is_hidden) => {
-            let escape = |byte: u8| match byte {
-                b'\'' | b'\\' => format!("\\{}", char::from(byte)),
-                b' '..=b'~' => char::from(byte).to_string(),
-                _ => format!("\\x{byte:02x}"),
-            };
-            format!("$'{}'", word.bytes().map(escape).collect::<String>())
-        }
-        false => format!("'{}'", word.replace('\'', r"'\''")),
-    }
 }

@@ -9,6 +9,7 @@
 //! could forge a line.
 
 use alloc::borrow::Cow;
+use alloc::format;
 use alloc::string::String;
 use core::fmt::{self, Write as _};
 
@@ -20,6 +21,25 @@ pub struct Shown<'a>(&'a [u8]);
 /// are `\x1b`, `\u{202e}` and `\xff`.
 pub fn shown<T: AsRef<[u8]> + ?Sized>(text: &T) -> Shown<'_> {
     Shown(text.as_ref())
+}
+
+/// Quotes a word for a shell, if necessary.
+#[doc(hidden)]
+pub fn quoted(word: &str) -> String {
+    let is_safe = |char: char| char.is_ascii_alphanumeric() || "-_./+=:,@%".contains(char);
+    match !word.is_empty() && word.chars().all(is_safe) {
+        true => word.into(),
+        // Only `$'...'` can contain escapes for characters that cannot be printed.
+        false if word.contains(is_hidden) => {
+            let escape = |byte: u8| match byte {
+                b'\'' | b'\\' => format!("\\{}", char::from(byte)),
+                b' '..=b'~' => char::from(byte).into(),
+                _ => format!("\\x{byte:02x}"),
+            };
+            format!("$'{}'", word.bytes().map(escape).collect::<String>())
+        }
+        false => format!("'{}'", word.replace('\'', r"'\''")),
+    }
 }
 
 impl fmt::Display for Shown<'_> {
@@ -76,6 +96,7 @@ pub const fn is_hidden(char: char) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use alloc::format;
     use alloc::string::ToString as _;
 
     #[test]

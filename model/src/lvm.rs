@@ -16,6 +16,7 @@ pub use release::LvmRelease;
 use crate::setup::{ResourceIx, Setup};
 use lease_core::api::{DiskId, Mode};
 use lease_core::numbers::{Generation, HostId};
+use lease_core::printable::quoted;
 use sim_disk::Key;
 
 /// Returns the key of a host's persistent reservation: a fixed prefix, 24 bits of its generation, and its host id.
@@ -64,7 +65,7 @@ pub struct LvmCommand {
 impl LvmCommand {
     /// Returns the command as a person types it: `lvchange -aey vg0/db`.
     pub fn words(&self, setup: &Setup) -> String {
-        format!("{} {}", self.verb.words(), setup.lvm.lock(self.lock).name)
+        format!("{} {}", self.verb.words(), quoted(&setup.lvm.lock(self.lock).name))
     }
 }
 

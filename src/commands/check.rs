@@ -339,7 +339,7 @@ fn reproducing_command(scenario: &Scenario, arguments: &Arguments, changes: &Cha
     // the catalogue.
     let word = match Scenario::named(&scenario.name).is_some_and(|known| known.file == scenario.file) {
         true => scenario.name.clone(),
-        false => selection::quoted(&scenario.file),
+        false => lease_core::printable::quoted(&scenario.file),
     };
     let mut command = format!("leaselab check {word} --profile {}", arguments.profile_of(scenario));
     let Changes { behaviours: Behaviours { with, without }, reductions } = changes;

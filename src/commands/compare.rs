@@ -3,13 +3,14 @@
 //! The *engine* is leaselab's own implementation of sanlock. A *conversation* is the sequence of commands and faults
 //! that one seed draws, with the daemons' answers.
 
-use crate::arguments::{Detail, Jobs, seeds};
+use crate::arguments::{Detail, Force, Jobs, seeds};
 use crate::colour::severity_if;
+use crate::destination::{Content, Destination};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
 use crate::sanlock::{self, RealPrograms};
-use crate::screen::{Destination, Screen};
+use crate::screen::Screen;
 use clap::Args;
 use lease_core::format::LeaseFormat;
 use lease_core::profile::Formats;
@@ -40,13 +41,15 @@ pub(crate) struct Arguments {
     json: Option<PathBuf>,
     #[command(flatten)]
     detail: Detail,
+    #[command(flatten)]
+    _force: Force,
 }
 
 /// Runs `leaselab compare-daemon`: holds one random conversation for each seed with both daemons, prints where they differ,
 /// and writes the JSON file if requested. Returns the exit status: 1 for a difference without a known reason, 3 after
 /// an interrupt, otherwise 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let file = arguments.json.as_deref().map(Destination::new).transpose()?;
+    let file = Destination::of(arguments.json.as_deref(), Content::Json)?;
     arguments.real.expect_one("to compare with")?;
     let real = arguments.real.open_or_installed()?.external();
     let (kind, format) = LEASES.into_iter().find(|(name, _)| *name == arguments.leases).expect("clap has checked it");

@@ -7,14 +7,15 @@
 mod on_cluster;
 mod text;
 
-use crate::arguments::{Detail, Jobs};
+use crate::arguments::{Detail, Force, Jobs};
+use crate::destination::{Content, Destination};
 use crate::misuse::Misuse;
 use crate::pages::{About, page_of};
 use crate::progress::Progress;
 use crate::run_files::refresh_story;
 use crate::sanlock::{self, RealPrograms};
 use crate::scope;
-use crate::screen::{Destination, Screen};
+use crate::screen::Screen;
 use crate::selection::{self, Kind};
 use crate::{interrupt, traces};
 use clap::Args;
@@ -68,6 +69,8 @@ pub(crate) struct Arguments {
     jobs: Jobs,
     #[command(flatten)]
     detail: Detail,
+    #[command(flatten)]
+    _force: Force,
 }
 
 /// A run to confirm, and what the other daemon did with it.
@@ -112,8 +115,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         return Err(Misuse::new("--export, --trace and --report: expected one trace or scenario, found several"));
     }
     export.as_deref().map_or(Ok(()), expect_unoccupied)?;
-    let [trace, report, json] = [trace, report, json].map(|path| path.as_deref().map(Destination::new).transpose());
-    let (trace, report, json) = (trace?, report?, json?);
+    let trace = Destination::of(trace.as_deref(), Content::Trace)?;
+    let report = Destination::of(report.as_deref(), Content::Page)?;
+    let json = Destination::of(json.as_deref(), Content::Json)?;
 
     // Repeat the runs.
     let progress = Progress::new("findings", Some(originals.len() as u64));
@@ -200,7 +204,7 @@ fn runs_to_confirm(
             *word == "-" || word.ends_with(".trace") || Path::new(word).is_file() && !word.ends_with(".toml")
         };
         if let Some(word) = words.first().filter(is_trace).filter(|_| !arguments.all) {
-            all.push((selection::quoted(word), traces::read_as_recorded(Path::new(word), Some(sanlock))?));
+            all.push((lease_core::printable::quoted(word), traces::read_as_recorded(Path::new(word), Some(sanlock))?));
             continue;
         }
         let (scenarios, left_out) = selection::runnable(words, Kind::Stories, skip)?;
@@ -254,7 +258,7 @@ fn write_reproducer(run: &Trace, sanlock: &Sanlock, folder: &Path) -> Result<(),
         let path = folder.join(name);
         let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
         made.map_err(|error| Misuse::new(format_args!("{}: {}", path.display(), crate::misuse::plain(&error))))?;
-        Destination::new(&path)?.write_text(&text)?;
+        Destination::new(&path, Content::Other)?.write_text(&text)?;
     }
     Ok(())
 }

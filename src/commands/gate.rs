@@ -20,12 +20,13 @@ mod xleases;
 use self::real::{RealGate, RealOptions, Results};
 use crate::arguments::{Detail, Jobs, ResultFiles, duration};
 use crate::canary;
+use crate::destination::{Content, Destination, is_folder, make_folder};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
 use crate::sanlock::{self, RealPrograms};
 use crate::scope;
-use crate::screen::{Destination, Screen, is_folder, make_folder};
+use crate::screen::Screen;
 use crate::selection::{self, Kind};
 use crate::stopwatch::Stopwatch;
 use clap::Args;
@@ -96,9 +97,9 @@ impl Arguments {
         self.report.as_deref().map_or(Ok(()), make_folder)?;
         let usual = Path::new("target");
         Ok(match &self.report {
-            Some(path) if is_folder(path) => Some(Destination::new(&path.join("gate.txt"))?),
-            Some(path) => Some(Destination::new(path)?),
-            None if usual.is_dir() => Destination::new(&usual.join("gate.txt")).ok(),
+            Some(path) if is_folder(path) => Some(Destination::new(&path.join("gate.txt"), Content::GateReport)?),
+            Some(path) => Some(Destination::new(path, Content::GateReport)?),
+            None if usual.is_dir() => Destination::new(&usual.join("gate.txt"), Content::GateReport).ok(),
             None => None,
         })
     }

@@ -7,16 +7,19 @@ mod domain;
 mod xleases;
 
 use crate::arguments::{bytes, named_path, seconds};
-use crate::misuse::Misuse;
+use crate::misuse::{Misuse, plain};
 use crate::screen::Screen;
 use clap::{Args, Subcommand, ValueEnum};
+use doctor::reader::Reader;
 use images::index::{self, Index, Printed};
+use images::occupied::occupant;
 use images::{Fresh, Make, Show, Target, make, show_file};
 use lease_core::api::{IndexChange, IndexOperation};
 use lease_core::format::{Geometry, Name};
 use lease_core::profile::Profile;
 use scenarios::ProfileName;
 use std::io::Write as _;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 #[derive(Subcommand, Debug)]
@@ -44,7 +47,7 @@ pub(crate) enum Arguments {
 /// The operations on an index.
 #[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
 enum Operation {
-    /// Create an empty index, and overwrite what is there
+    /// Create an empty index, in place of any earlier one
     Format,
     /// Create a resource in the first free area, and add it to the index
     Create,
@@ -82,6 +85,8 @@ pub(crate) struct IndexArguments {
     /// The engine that does the operation
     #[arg(long, value_name = "PROFILE", default_value = "hardened")]
     profile: ProfileName,
+    #[command(flatten)]
+    guard: Guard,
     #[command(flatten)]
     sizes: Sizes,
 }
@@ -126,7 +131,9 @@ impl IndexArguments {
             ProfileName::Sanlock51 => Profile::SANLOCK_5_1,
             ProfileName::Hardened | ProfileName::WithoutLeases => Profile::HARDENED,
         };
-        let result = index::operate(&self.image, Index::parse(&self.index)?, self.operation()?, profile)?;
+        let (index, operation) = (Index::parse(&self.index)?, self.operation()?);
+        self.guard.allows(&self.image, &index::writes(&self.image, index, operation, profile)?)?;
+        let result = index::operate(&self.image, index, operation, profile)?;
         // These are the names that the real tools print.
         let action = match self.operation {
             Operation::Format => "format",
@@ -171,7 +178,42 @@ pub(crate) struct MakeArguments {
     #[arg(short = 'o', value_name = "SECONDS", default_value_t = 10, value_parser = seconds::<u16>(0..=65_535))]
     io_timeout: u16,
     #[command(flatten)]
+    guard: Guard,
+    #[command(flatten)]
     sizes: Sizes,
+}
+
+#[derive(Args, Debug)]
+struct Guard {
+    /// Also overwrite host ids in use, held leases and other data. Two hosts may then own one lease
+    #[arg(long)]
+    force: bool,
+}
+
+impl Guard {
+    /// Fails if writing these bytes of an image would destroy something, unless the user insists.
+    fn allows(&self, image: &Path, writes: &[Range<u64>]) -> Result<(), Misuse> {
+        if self.force || writes.is_empty() || !image.exists() || image.is_dir() {
+            return Ok(());
+        }
+        let find = || {
+            // It reads past the page cache, which does not know what other hosts have written.
+            let mut reader = Reader::open(image)?;
+            let length = reader.length;
+            if length == u64::MAX {
+                return Ok(Some("a packed file or a pipe".to_owned()));
+            }
+            let mut read = |offset, size| Ok(reader.read(offset, size)?.to_vec());
+            writes.iter().find_map(|written| occupant(written, length, &mut read).transpose()).transpose()
+        };
+        let found = find().unwrap_or_else(|error| Some(format!("a file that cannot be read ({})", plain(&error))));
+        found.map_or(Ok(()), |found| {
+            let image = image.display();
+            Err(Misuse::new(format_args!(
+                "{image}: expected empty or free areas, found {found}. --force overwrites it"
+            )))
+        })
+    }
 }
 
 #[derive(Args, Debug)]
@@ -240,11 +282,12 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
                 return Ok(3);
             }
         }
-        Arguments::Make(MakeArguments { file, lockspaces, resources, indices, io_timeout, sizes }) => {
+        Arguments::Make(MakeArguments { file, lockspaces, resources, indices, io_timeout, guard, sizes }) => {
             let lockspaces = lockspaces.iter().map(|text| Fresh::lockspace(text));
             let resources = resources.iter().map(|text| Fresh::resource(text));
             let indices = indices.iter().map(|text| Fresh::rindex(text));
             let areas = lockspaces.chain(resources).chain(indices).collect::<Result<Vec<_>, _>>()?;
+            guard.allows(file, &images::layout(file, &areas, index::sizes(file, sizes.sector, sizes.align)?)?)?;
             make(file, &areas, Make { io_timeout: *io_timeout, sector: sizes.sector, align: sizes.align })?;
         }
     }

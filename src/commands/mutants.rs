@@ -6,12 +6,13 @@
 //! found reliably or by luck. A mutant that survives the first campaign gets no further campaigns, because they would
 //! show nothing new. A mutant is *built* if it is implemented.
 
-use crate::arguments::{Jobs, duration};
+use crate::arguments::{Force, Jobs, duration};
 use crate::commands::check::{self, Answer};
+use crate::destination::{Content, Destination};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::run_files::refresh_story;
-use crate::screen::{Destination, Screen};
+use crate::screen::Screen;
 use crate::selection::{self, Kind};
 use crate::stopwatch::Stopwatch;
 use clap::Args;
@@ -65,6 +66,8 @@ pub(crate) struct Arguments {
     /// Write the table as Markdown
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
+    #[command(flatten)]
+    _force: Force,
 }
 
 /// How many rounds through the scenarios come before the state spaces.
@@ -146,8 +149,8 @@ struct Hunt<'a> {
 /// Returns the exit status.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let chosen = if arguments.mutants.is_empty() { Mutant::ALL } else { &arguments.mutants };
-    let json = arguments.json.as_deref().map(Destination::new).transpose()?;
-    let output = arguments.output.as_deref().map(Destination::new).transpose()?;
+    let json = Destination::of(arguments.json.as_deref(), Content::Json)?;
+    let output = Destination::of(arguments.output.as_deref(), Content::Markdown)?;
     if let Some(folder) = &arguments.traces
         && !folder.is_dir()
     {
@@ -378,7 +381,7 @@ impl Hunt<'_> {
         refresh_story(&mut small);
         small.story.insert(0, format!("{}: {}.", mutant.name(), mutant.change()));
         let path = folder.join(format!("{}.trace", mutant.name()));
-        Destination::new(&path)?.write_text(&small.to_string())?;
+        Destination::new(&path, Content::Trace)?.write_text(&small.to_string())?;
         Ok((path.display().to_string(), small.actions))
     }
 }

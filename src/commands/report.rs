@@ -4,13 +4,15 @@
 //! *recording* of the run. The page's *engine* is the simulator as WebAssembly, which runs edited scenarios in the
 //! browser.
 
+use crate::arguments::Force;
+use crate::destination::{Content, Destination};
 use crate::misuse::Misuse;
 use crate::pages::{About, page_with, read_wasm_engine, recording};
 use crate::sanlock::{self, RealPrograms};
-use crate::screen::{Destination, Screen};
-use crate::selection::quoted;
+use crate::screen::Screen;
 use crate::traces;
 use clap::Args;
+use lease_core::printable::quoted;
 use page::{Explorer, Recording, perfetto};
 use scenarios::{Renamed, Run};
 use std::io::Write as _;
@@ -38,6 +40,8 @@ pub(crate) struct Arguments {
     engine: Option<PathBuf>,
     #[command(flatten)]
     real: RealPrograms,
+    #[command(flatten)]
+    _force: Force,
 }
 
 /// Runs `leaselab report`: replays one or two traces, and writes their page and, if requested, the file for Perfetto.
@@ -62,8 +66,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         false if arguments.trace == Path::new("-") => PathBuf::from("trace.html"),
         false => PathBuf::from(arguments.trace.with_extension("html").file_name().unwrap_or("trace.html".as_ref())),
     };
-    let output = Destination::new(arguments.output.as_deref().unwrap_or(&default_path))?;
-    let perfetto_file = arguments.perfetto.as_deref().map(Destination::new).transpose()?;
+    let output = Destination::new(arguments.output.as_deref().unwrap_or(&default_path), Content::Page)?;
+    let perfetto_file = Destination::of(arguments.perfetto.as_deref(), Content::Perfetto)?;
     let engine = read_wasm_engine(arguments.engine.as_deref())?;
 
     // Replay the runs, and write the files.

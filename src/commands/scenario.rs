@@ -5,9 +5,11 @@ mod incident;
 mod new;
 mod show;
 
+use crate::arguments::Force;
+use crate::destination::{Content, Destination};
 use crate::misuse::{Misuse, plain};
 use crate::progress::Progress;
-use crate::screen::{Destination, Screen};
+use crate::screen::Screen;
 use clap::{Args, Subcommand};
 use doctor::examine;
 use doctor::reader::Reader;
@@ -62,9 +64,8 @@ pub(crate) struct Import {
     /// would have helped
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    /// Replace the output file if it exists
-    #[arg(long, requires = "output")]
-    force: bool,
+    #[command(flatten)]
+    _force: Force,
 }
 
 /// Runs the chosen subcommand of `leaselab scenario`, and returns the exit status.
@@ -79,7 +80,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
 /// Runs `scenario import`: reads the files of an incident, and writes the scenario and, if requested, its page.
 fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
-    let output = new_file(arguments.output.as_deref(), arguments.force)?;
+    let output = Destination::of(arguments.output.as_deref(), Content::Other)?;
 
     // Find the files, each with its host. The folder of a storage domain counts as an image.
     let mut files = Vec::new();
@@ -96,7 +97,7 @@ fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
         }
         files.extend(inputs::sources(path, host).map_err(Misuse::new)?);
     }
-    let page = arguments.report.as_deref().map(Destination::new).transpose()?;
+    let page = Destination::of(arguments.report.as_deref(), Content::Page)?;
 
     // Read them, and make the scenario.
     let images = arguments.from_image.iter().map(PathBuf::as_path).chain(domains.into_iter().map(Path::new));
@@ -140,17 +141,6 @@ fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
         incident::report(&imported, &hosts, &files, arguments, &page, screen)?;
     }
     Ok(0)
-}
-
-/// Returns the destination for a scenario, or `None` without a `path`. A user may have edited an existing file, so it
-/// is only replaced with `force`.
-fn new_file(path: Option<&Path>, force: bool) -> Result<Option<Destination>, Misuse> {
-    match path {
-        Some(path) if path.is_file() && !force => {
-            Err(Misuse::new(format_args!("{}: expected a new file, or --force, found one", path.display())))
-        }
-        _ => path.map(Destination::new).transpose(),
-    }
 }
 
 /// Whether a folder is a storage domain of oVirt: it has the volumes `ids`, `leases` and `metadata`, directly or in

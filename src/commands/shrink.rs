@@ -1,17 +1,17 @@
 //! `shrink`: finds a shorter trace (a recorded run) that violates the same property as a given trace.
 
-use crate::arguments::{Detail, duration};
+use crate::arguments::{Detail, Force, duration};
 use crate::described;
+use crate::destination::{Content, Destination};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::run_files::refresh_story;
 use crate::sanlock::{self, RealPrograms};
-use crate::screen::{Destination, Screen};
-use crate::selection::quoted;
+use crate::screen::Screen;
 use crate::stopwatch::Stopwatch;
 use crate::traces;
 use clap::Args;
-use lease_core::printable::shown;
+use lease_core::printable::{quoted, shown};
 use reports::account::Account;
 use scenarios::{Line, Shrunk, Trace, shrink};
 use std::collections::BTreeSet;
@@ -33,6 +33,8 @@ pub(crate) struct Arguments {
     detail: Detail,
     #[command(flatten)]
     real: RealPrograms,
+    #[command(flatten)]
+    _force: Force,
 }
 
 /// Runs `leaselab shrink`: shrinks a trace within the time of `--budget`, writes the result, and prints its account:
@@ -41,7 +43,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let real = arguments.real.open()?;
     let file = arguments.trace.display().to_string();
     let trace = traces::read(&arguments.trace, real.as_ref())?;
-    let destination = Destination::new(&arguments.output.clone().unwrap_or_else(|| default_output(&arguments.trace)))?;
+    let destination = Destination::new(
+        &arguments.output.clone().unwrap_or_else(|| default_output(&arguments.trace)),
+        Content::Trace,
+    )?;
 
     interrupt::listen();
     let watch = Stopwatch::start();

@@ -16,12 +16,13 @@ use crate::arguments::{Detail, Jobs, ResultFiles, duration, seeds};
 use crate::behaviours::BehaviourOptions;
 use crate::campaigns::{CampaignOptions, Seeds};
 use crate::canary;
+use crate::destination::{Content, Destination};
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
 use crate::run_files::RunFiles;
 use crate::sanlock::{self, RealPrograms};
 use crate::scope;
-use crate::screen::{Destination, Screen};
+use crate::screen::Screen;
 use crate::selection::{self, Kind};
 use clap::{ArgGroup, Args};
 use engines::Trial;
@@ -194,7 +195,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
     // Check the output files before the work begins.
     let run_files = RunFiles::new(arguments.trace.as_deref(), arguments.report.as_deref(), scenarios.len())?;
-    let image = arguments.keep_image.as_deref().map(Destination::new).transpose()?;
+    let image = Destination::of(arguments.keep_image.as_deref(), Content::Image(&scenarios))?;
     let scenario_file = arguments.generated.file()?;
     let header = |shard| Header::new(shard, &part::all_seeds(shard, arguments.seeds.as_ref()), &scenarios);
     let outputs = Outputs::new(&arguments.files, arguments.shard.map(header))?;

@@ -9,10 +9,11 @@
 mod kinds;
 mod lvm;
 
-use crate::arguments::{Jobs, period, seconds};
+use crate::arguments::{Force, Jobs, period, seconds};
+use crate::destination::{Content, Destination};
 use crate::misuse::Misuse;
 use crate::progress::Progress;
-use crate::screen::{Destination, Screen};
+use crate::screen::Screen;
 use crate::selection::command_line;
 use clap::Args;
 use inputs::boot::USUAL_WATCHDOG;
@@ -105,6 +106,8 @@ pub(crate) struct Arguments {
     /// Write the answer as a page with plots
     #[arg(long = "report", alias = "page", value_name = "FILE")]
     page: Option<PathBuf>,
+    #[command(flatten)]
+    _force: Force,
 }
 
 /// What the user's files say about the storage.
@@ -122,9 +125,9 @@ struct Measurements {
 /// of other causes or with a dangerous `no_path_retry`, 3 if the files say too little.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     // Check the arguments before the work begins.
-    let destination = |path: &Option<PathBuf>| path.as_deref().map(Destination::new).transpose();
-    let (csv, json, page) =
-        (destination(&arguments.csv)?, destination(&arguments.json)?, destination(&arguments.page)?);
+    let csv = Destination::of(arguments.csv.as_deref(), Content::Csv)?;
+    let json = Destination::of(arguments.json.as_deref(), Content::Json)?;
+    let page = Destination::of(arguments.page.as_deref(), Content::Page)?;
     for (flag, number) in [("--outages", arguments.outages), ("--accept", Some(arguments.accept))] {
         if let Some(number) = number.filter(|number| !number.is_finite() || *number <= 0.0) {
             return Err(Misuse::new(format_args!("{flag}: expected a number above 0, found {number}")));

@@ -3,11 +3,12 @@
 //! last renewal when it begins. The recommended io_timeout comes from the crate `tune`.
 
 use crate::advice;
-use crate::arguments::{Jobs, duration, seeds};
+use crate::arguments::{Force, Jobs, duration, seeds};
+use crate::destination::{Content, Destination};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
-use crate::screen::{Destination, Screen};
+use crate::screen::Screen;
 use crate::selection::{self, Kind, command_line};
 use clap::Args;
 use explain::procedures::ENABLE_ADOPTION;
@@ -58,6 +59,8 @@ pub(crate) struct Arguments {
     /// Write the figures as a page
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
+    #[command(flatten)]
+    _force: Force,
 }
 
 impl Arguments {
@@ -83,8 +86,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let [scenario] = &selection::scenarios(std::slice::from_ref(&arguments.scenario), Kind::Stories)?[..] else {
         return Err(Misuse::new(format_args!("{}: expected one scenario, found several", arguments.scenario)));
     };
-    let destination = |path: &Option<PathBuf>| path.as_deref().map(Destination::new).transpose();
-    let (json, page) = (destination(&arguments.json)?, destination(&arguments.report)?);
+    let json = Destination::of(arguments.json.as_deref(), Content::Json)?;
+    let page = Destination::of(arguments.report.as_deref(), Content::Page)?;
     // A single choice is compared with the scenario as it is.
     let unchanged = (arguments.set.len() == 1).then(Settings::default);
     let choices = unchanged.iter().chain(&arguments.set).collect::<Vec<_>>();

@@ -3,9 +3,10 @@
 
 use crate::answers::{CATALOGUE, catalogue_file};
 use crate::arguments::{Jobs, seeds};
+use crate::destination::Destination;
 use crate::interrupt;
 use crate::misuse::Misuse;
-use crate::screen::{Destination, Screen};
+use crate::screen::Screen;
 use crate::selection::{self, Kind};
 use clap::Args;
 use scenarios::{Expected, Found, ProfileName, SEARCHED, Scenario, find_witnesses};

@@ -222,7 +222,7 @@ fn a_reader_who_goes_away_changes_nothing() {
 fn results_replace_the_file_behind_a_link_and_are_written_to_what_is_no_file() {
     let folder = folder("results-behind-links");
     let (file, link) = (path(&folder, "results.json"), path(&folder, "link.json"));
-    std::fs::write(&file, "old").expect("it can be written");
+    std::fs::write(&file, r#"{"format": "leaselab-old"}"#).expect("it can be written");
     std::os::unix::fs::symlink(&file, &link).expect("it can be linked");
     leaselab(&["simulate", "power-loss", "--seed", "1", "--json", &link]);
     assert!(std::fs::symlink_metadata(&link).expect("it is there").is_symlink());

@@ -28,6 +28,7 @@ mod operators_disks;
 mod operators_explain;
 mod operators_hosts;
 mod operators_logs;
+mod overwriting;
 mod own_files;
 mod pages;
 mod real_cluster;

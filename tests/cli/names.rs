@@ -126,3 +126,24 @@ fn commands_with_bad_names_can_be_copied() {
         assert_eq!(words.split('\0').next(), Some(&*file), "{again}");
     }
 }
+
+#[test]
+fn commands_quote_names_that_lvm_refuses() {
+    let folder = folder("names-of-lvm");
+    let mut quoted = 0;
+    let all = scenarios::catalogue().into_iter().filter(|scenario| scenario.name.starts_with("lvm-"));
+    let first = scenarios::Scenario::named("lvm-reset-of-the-services");
+    for scenario in first.into_iter().chain(crate::support::sample(all, 8)) {
+        std::fs::write(folder.join("a.toml"), scenario.text.replace("\"vg0", "\"vg0;echo x"))
+            .expect("it can be written");
+        let output = run(&folder, &["simulate", "a.toml", "--profile", "sanlock_5_1", "--seed", "0", "--verbose"]);
+        let text = crate::support::unwrapped(&printed(&output));
+        for (at, _) in text.match_indices("vg0;echo") {
+            let before = text[..at].split_whitespace().next_back().unwrap_or_default();
+            let is_command = ["vgs", "vgremove", "vgextend", "lvremove", "lv_name,lv_active"].contains(&before);
+            assert!(!is_command && !before.starts_with('-'), "{}: {before} at byte {at} of {text}", scenario.name);
+            quoted += usize::from(before == "'");
+        }
+    }
+    assert!(quoted > 0);
+}

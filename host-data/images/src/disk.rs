@@ -8,6 +8,8 @@
 mod area;
 mod sizes;
 
+pub(crate) use area::resource_in;
+
 use crate::format::{self, Unknown, Version};
 use crate::read_leader::Outcome;
 use lease_core::format::{

@@ -23,6 +23,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::ops::Range;
 use std::path::Path;
 
 /// Bytes of the pieces into which reads are split: the smallest sector size.
@@ -85,19 +86,53 @@ pub fn operate(
     profile: Profile,
 ) -> Result<IndexAnswer, ImageError> {
     let changes = !matches!(operation, IndexOperation::Lookup { .. });
-    let open = OpenOptions::new().read(true).write(changes).open(path);
-    let mut file = open.map_err(|error| ImageError::io(path.display(), "a disk image", error))?;
-    let metadata = file.metadata().map_err(|error| ImageError::io(path.display(), "a disk image", error))?;
-    if metadata.is_dir() {
-        return Err(ImageError::new(path.display(), "a disk image", "a directory"));
-    }
-    let answer = run_engine(&mut file, index, operation, profile);
+    let file = open(path, changes)?;
+    let mut write = |offset, length, bytes: &[u8]| serve_write(&file, offset, length, bytes);
+    let answer = run_engine(&file, index, operation, profile, &mut write);
     file.sync_all().map_err(|error| ImageError::io(path.display(), "to be written", error))?;
     Ok(answer)
 }
 
-/// Boots an engine, sends it the operation, and carries out its I/O on the file. Returns the engine's answer.
-fn run_engine(file: &mut File, index: Index, operation: IndexOperation, profile: Profile) -> IndexAnswer {
+/// Returns the bytes that [`operate`] would write, and writes none. No operation reads what it has written.
+///
+/// # Errors
+///
+/// If the file is missing, or is not a file.
+pub fn writes(
+    path: &Path,
+    index: Index,
+    operation: IndexOperation,
+    profile: Profile,
+) -> Result<Vec<Range<u64>>, ImageError> {
+    let mut all = Vec::new();
+    let mut note = |offset: u64, length, _: &[u8]| {
+        // A write beyond 2^63 bytes fails.
+        all.extend(offset.checked_add(length).filter(|end| i64::try_from(*end).is_ok()).map(|end| offset..end));
+        Ok(IoResult::Written)
+    };
+    let _ = run_engine(&open(path, false)?, index, operation, profile, &mut note);
+    Ok(all)
+}
+
+fn open(path: &Path, for_writing: bool) -> Result<File, ImageError> {
+    let open = OpenOptions::new().read(true).write(for_writing).open(path);
+    let file = open.map_err(|error| ImageError::io(path.display(), "a disk image", error))?;
+    let metadata = file.metadata().map_err(|error| ImageError::io(path.display(), "a disk image", error))?;
+    if metadata.is_dir() {
+        return Err(ImageError::new(path.display(), "a disk image", "a directory"));
+    }
+    Ok(file)
+}
+
+/// Boots an engine, sends it the operation, and carries out its reads on the file. `write` gets the offset, the length
+/// and the first bytes of each write. Returns the engine's answer.
+fn run_engine(
+    file: &File,
+    index: Index,
+    operation: IndexOperation,
+    profile: Profile,
+    write: &mut dyn FnMut(u64, u64, &[u8]) -> io::Result<IoResult>,
+) -> IndexAnswer {
     let host_name = Name::from_text("leaselab").expect("is short");
     let parameters = Parameters { workers: 1, ..Parameters::default() };
     let mut outputs = Vec::new();
@@ -112,7 +147,7 @@ fn run_engine(file: &mut File, index: Index, operation: IndexOperation, profile:
             let (slot, result) = match output {
                 Output::Reply { result, .. } => return result,
                 Output::Read { slot, offset, length, .. } => (slot, serve_read(file, offset, length)),
-                Output::Write { slot, offset, length, bytes, .. } => (slot, serve_write(file, offset, length, &bytes)),
+                Output::Write { slot, offset, length, bytes, .. } => (slot, write(offset, length, &bytes)),
                 // The engine needs no wake-ups here, because no I/O is late.
                 _ => continue,
             };
@@ -128,10 +163,10 @@ fn run_engine(file: &mut File, index: Index, operation: IndexOperation, profile:
 
 /// Carries out a read of the engine, and packs the bytes into runs of equal pieces. The result is `Short` if the file
 /// ends too early.
-fn serve_read(file: &mut File, offset: u64, length: u64) -> io::Result<IoResult> {
+fn serve_read(mut file: &File, offset: u64, length: u64) -> io::Result<IoResult> {
     let mut bytes = Vec::new();
     file.seek(SeekFrom::Start(offset))?;
-    Read::by_ref(file).take(length).read_to_end(&mut bytes)?;
+    file.take(length).read_to_end(&mut bytes)?;
     if (bytes.len() as u64) < length {
         return Ok(IoResult::Short);
     }
@@ -147,7 +182,7 @@ fn serve_read(file: &mut File, offset: u64, length: u64) -> io::Result<IoResult>
 }
 
 /// Carries out a write of the engine. Fills `bytes` up to `length` with zeros.
-fn serve_write(file: &mut File, offset: u64, length: u64, bytes: &[u8]) -> io::Result<IoResult> {
+fn serve_write(mut file: &File, offset: u64, length: u64, bytes: &[u8]) -> io::Result<IoResult> {
     let mut whole = bytes.to_vec();
     whole.resize(usize::try_from(length).expect("an area has at most 8 MiB"), 0);
     file.seek(SeekFrom::Start(offset))?;

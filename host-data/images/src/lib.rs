@@ -18,6 +18,7 @@ pub mod disk;
 pub mod dump;
 pub mod format;
 pub mod index;
+pub mod occupied;
 pub mod read_leader;
 mod released;
 
@@ -29,6 +30,7 @@ use lease_core::format::{
 use std::fmt;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 const MIB: u64 = 1 << 20;
@@ -519,7 +521,8 @@ pub struct Make {
     pub align: Option<u64>,
 }
 
-/// Formats areas of a file, and leaves all other contents unchanged. A missing file is created: sparse, just long
+/// Formats areas of a file, and leaves all other contents unchanged. As `sanlock direct init`, it does not look at
+/// what it overwrites: [`occupied::occupant`] does. A missing file is created: sparse, just long
 /// enough, and either completely or not at all.
 ///
 /// # Errors
@@ -528,14 +531,8 @@ pub struct Make {
 /// before anything is written. Also if writing fails.
 pub fn make(path: &Path, areas: &[Fresh], how: Make) -> Result<(), ImageError> {
     let file = path.display();
-    let geometry = match (how.sector, how.align) {
-        (None, None) => Geometry::S512A1M,
-        (sector, align) => sector
-            .zip(align)
-            .and_then(|(sector, align)| Geometry::from_sizes(sector, align))
-            .ok_or_else(|| wrong_sizes(&file, sector, align.unwrap_or_default()))?,
-    };
-    let end = checked_layout(&file, areas, geometry)?;
+    let geometry = index::sizes(path, how.sector, how.align)?;
+    let end = layout(path, areas, geometry)?.last().map_or(0, |area| area.end);
     let io_timeout = if how.io_timeout == 0 { IO_TIMEOUT } else { how.io_timeout };
     let error = |error| ImageError::io(&file, "to be written", error);
 
@@ -564,10 +561,13 @@ pub fn make(path: &Path, areas: &[Fresh], how: Make) -> Result<(), ImageError> {
     write().map_err(error)
 }
 
-/// Checks that there is at least one area, that each begins at a whole sector, and that none overlap. Returns the byte
-/// offset at which the last area ends.
-fn checked_layout(file: &impl fmt::Display, areas: &[Fresh], geometry: Geometry) -> Result<u64, ImageError> {
-    let mut ranges = Vec::new();
+/// Returns the bytes that [`make`] writes for each area, in the order of the file. `path` is only for the error.
+///
+/// # Errors
+///
+/// If there is no area, one does not begin at a whole sector, or two overlap.
+pub fn layout(path: &Path, areas: &[Fresh], geometry: Geometry) -> Result<Vec<Range<u64>>, ImageError> {
+    let (file, mut ranges) = (path.display(), Vec::new());
     for area in areas {
         let start = area.offset();
         if !start.is_multiple_of(u64::from(geometry.sector())) {
@@ -587,9 +587,20 @@ fn checked_layout(file: &impl fmt::Display, areas: &[Fresh], geometry: Geometry)
             return Err(ImageError::new(file, "areas that do not overlap", found));
         }
     }
-    match ranges.last() {
-        Some((_, end)) => Ok(*end),
-        None => Err(ImageError::new(file, "at least one area (-s, -r or -x)", "none")),
+    match ranges.is_empty() {
+        true => Err(ImageError::new(file, "at least one area (-s, -r or -x)", "none")),
+        false => Ok(ranges.into_iter().map(|(start, end)| start..end).collect()),
+    }
+}
+
+/// Describes bytes that are no lease, so that their owner knows them again.
+pub fn foreign(bytes: &[u8]) -> String {
+    let start = bytes.trim_ascii_start();
+    let line = start.split(|byte| b"\r\n\0".contains(byte)).next().unwrap_or_default();
+    let line = String::from_utf8_lossy(&line[..line.len().min(160)]).chars().take(40).collect::<String>();
+    match line.is_empty() || line.contains(|char: char| char.is_control() && char != '\t' || char == '\u{fffd}') {
+        true => "other data".to_owned(),
+        false => format!("the text \"{line}\""),
     }
 }
 

@@ -7,10 +7,11 @@
 use super::Arguments;
 use super::search::{SearchOptions, with_stop_flag};
 use crate::arguments::{check_root_causes_arguments, number, root_causes_command};
+use crate::destination::{Content, Destination};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::run_files::refresh_story;
-use crate::screen::{Destination, Screen};
+use crate::screen::Screen;
 use model::checker::search::Order;
 use reports::causes::markdown;
 use reports::table::short;
@@ -49,7 +50,7 @@ pub(super) fn run(
     let folder =
         // The default profile is refused here, so the user must name `sanlock_3_8_5`.
         check_root_causes_arguments(arguments.profile.unwrap_or(ProfileName::Hardened), arguments.trace.as_deref())?;
-    let output = output.as_deref().map(Destination::new).transpose()?;
+    let output = Destination::of(output.as_deref(), Content::Markdown)?;
     // One thread and breadth-first order find the nearest violation, and always the same one.
     let search_options = SearchOptions { threads: 1, order: Order::BreadthFirst, ..search_options.clone() };
     let mut analyses = Vec::new();
@@ -128,7 +129,7 @@ fn write_traces(analysis: &Analysis, folder: &Path) -> Result<(), Misuse> {
         let mut trace = trace.clone();
         refresh_story(&mut trace);
         let file = folder.join(format!("{}-{}.trace", analysis.world, index + 1));
-        Destination::new(&file)?.write_text(&trace.to_string())?;
+        Destination::new(&file, Content::Trace)?.write_text(&trace.to_string())?;
     }
     Ok(())
 }

@@ -1,10 +1,11 @@
 //! `confirm --cluster`: runs a scenario on emulated hosts, and prints their result beside the simulator's.
 
 use crate::colour::severity_if;
+use crate::destination::{Content, Destination, make_folder};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
-use crate::screen::{Destination, Screen, make_folder};
+use crate::screen::Screen;
 use crate::selection::{self, Kind};
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
@@ -49,7 +50,7 @@ pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Mis
         return Err(Misuse::new(format_args!("--overlay {}: expected a folder, found none", folder.display())));
     }
     outputs.as_deref().map_or(Ok(()), super::expect_unoccupied)?;
-    let json = all.json.as_deref().map(Destination::new).transpose()?;
+    let json = Destination::of(all.json.as_deref(), Content::Json)?;
     Image::check_programs().map_err(Misuse::new)?;
     let suite = suite.unwrap_or(if scenario.needs_sanlock_5() { Suite::Unstable } else { Suite::Debian12 });
 
@@ -74,7 +75,7 @@ pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Mis
     drop(progress);
 
     let mut document = serde_json::to_value(&record).expect("it has only texts and numbers");
-    Destination::new(&folder.join("record.json"))?.write_text(&format!("{document:#}\n"))?;
+    Destination::new(&folder.join("record.json"), Content::Json)?.write_text(&format!("{document:#}\n"))?;
     let comparison = Comparison::new(&trial, &record);
     let (status, word) = match comparison.conclusion {
         Conclusion::Agree => (0, "agree"),

@@ -4,10 +4,10 @@
 
 use super::checked::GateCheck;
 use super::real::finding::{Finding, index_section};
+use crate::destination::{Content, Destination};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::pages::{About, checks_page, page_of};
-use crate::screen::Destination;
 use crate::selection::command_line;
 use page::{ChecksPage, Purpose};
 use reports::account::Account;
@@ -40,11 +40,11 @@ pub(super) fn write(
         }
         let page = folder.join(format!("{}-{}-{}.html", checked.scenario.name, checked.profile, run.head().seed));
         let text = page_of(&*run, &About { tries_remedies: rank < WITH_REMEDIES, ..About::new(&checked.again()) })?;
-        Destination::new(&page)?.write_text(&text)?;
+        Destination::new(&page, Content::Page)?.write_text(&text)?;
         judged.page = Some(page.display().to_string());
     }
     for finding in findings {
-        Destination::new(&folder.join(finding.page_file()))?.write_text(&finding.page())?;
+        Destination::new(&folder.join(finding.page_file()), Content::Page)?.write_text(&finding.page())?;
     }
     let again = command_line();
     let purpose = if is_undecided { Purpose::InterruptedGate } else { Purpose::Gate };
@@ -58,6 +58,6 @@ pub(super) fn write(
             .find(|(_, judged)| std::ptr::eq(*judged, check))
             .map(|(checked, _)| checked.again())
     };
-    Destination::new(&folder.join("index.html"))?
+    Destination::new(&folder.join("index.html"), Content::Page)?
         .write_text(&index.text_with_section(&command_of, &index_section(findings)))
 }

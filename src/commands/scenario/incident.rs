@@ -4,10 +4,11 @@
 use super::Import;
 use crate::advice;
 use crate::described::DescribedRun;
+use crate::destination::Destination;
 use crate::misuse::Misuse;
 use crate::pages::{About, page_of};
 use crate::run_files::again;
-use crate::screen::{Destination, Screen};
+use crate::screen::Screen;
 use import::{Imported, LoggedHost};
 use inputs::Source;
 use inputs::excerpt::signs;

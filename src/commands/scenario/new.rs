@@ -2,12 +2,12 @@
 //!
 //! Each kind has a template in `new/`. A word in braces stands for a value that follows from the arguments.
 
-use super::new_file;
+use crate::arguments::Force;
+use crate::destination::{Content, Destination};
 use crate::misuse::Misuse;
 use crate::screen::Screen;
-use crate::selection::quoted;
 use import::toml_string;
-use lease_core::printable::shown;
+use lease_core::printable::{quoted, shown};
 use scenarios::Scenario;
 use std::path::PathBuf;
 
@@ -42,9 +42,8 @@ pub(crate) struct New {
     /// Where to write the scenario; by default to standard output
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Replace the output file if it exists
-    #[arg(long, requires = "output")]
-    force: bool,
+    #[command(flatten)]
+    _force: Force,
 }
 
 /// The names of hosts or of VMs. Never empty.
@@ -87,7 +86,7 @@ pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
         let found = if arguments.kind == Kind::Lease { "lease" } else { "lvm" };
         return Err(Misuse::new(format_args!("--vms: expected the kind vm or cluster, found {found}")));
     }
-    let output = new_file(arguments.output.as_deref(), arguments.force)?;
+    let output = Destination::of(arguments.output.as_deref(), Content::Other)?;
     let text = text(arguments);
     Scenario::parse("new", "the new scenario", &text)?;
     let Some(output) = output else { return screen.say(&text).map(|()| 0) };

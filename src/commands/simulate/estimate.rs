@@ -3,11 +3,12 @@
 use super::{Arguments, engines};
 use crate::campaigns::{CampaignOptions, Subject};
 use crate::colour::severity_if;
+use crate::destination::{Content, Destination};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
 use crate::run_files::again;
-use crate::screen::{Destination, Screen};
+use crate::screen::Screen;
 use crate::stopwatch::Stopwatch;
 use reports::estimate::{self, Estimate, Trees};
 use reports::outcome;
@@ -24,7 +25,7 @@ const BATCH: u64 = 1_024;
 /// Prints an estimate for each scenario under each engine that matters for it. Returns the exit status: 1 if the
 /// deciding engine has a violation that its scenario does not expect, 3 if the work was cut short, otherwise 0.
 pub(super) fn run(scenarios: &[Scenario], arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let json = arguments.files.json.as_deref().map(Destination::new).transpose()?;
+    let json = Destination::of(arguments.files.json.as_deref(), Content::Json)?;
     let options = arguments.campaign_options();
     let subjects = scenarios.iter().flat_map(|scenario| engines::subjects_of(scenario, arguments, &options));
     let subjects = subjects.collect::<Vec<_>>();

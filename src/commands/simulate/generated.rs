@@ -4,11 +4,12 @@
 
 use crate::answers::Finished;
 use crate::campaigns::CampaignOptions;
+use crate::destination::{Content, Destination, is_standard_output};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
 use crate::run_files::again_of_file;
-use crate::screen::{Destination, Screen, is_standard_output};
+use crate::screen::Screen;
 use lease_core::printable::shown;
 use scenarios::{
     Case, ProfileName, Scenario, generated_like, generated_template, generated_template_5, shrink_scenario,
@@ -41,7 +42,7 @@ impl GeneratedArguments {
 
     /// Checks that the file of `--keep-scenario` can be written.
     pub(super) fn file(&self) -> Result<Option<Destination>, Misuse> {
-        self.keep_scenario.as_deref().map(Destination::new).transpose()
+        Destination::of(self.keep_scenario.as_deref(), Content::ShrunkScenario)
     }
 }
 

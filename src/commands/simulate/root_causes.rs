@@ -6,10 +6,11 @@
 
 use super::Arguments;
 use crate::arguments::{check_root_causes_arguments, root_causes_command};
+use crate::destination::{Content, Destination};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::run_files::refresh_story;
-use crate::screen::{Destination, Screen};
+use crate::screen::Screen;
 use crate::stopwatch::Stopwatch;
 use reports::seed_causes::markdown;
 use scenarios::{Scenario, SeedAnalysis, SeedBounds, root_causes_by_seeds};
@@ -39,7 +40,7 @@ pub(super) fn run(
 ) -> Result<u8, Misuse> {
     let profile = arguments.profile_of(&scenarios[0]);
     let folder = check_root_causes_arguments(profile, arguments.trace.as_deref())?;
-    let output = arguments.root_causes.output.as_deref().map(Destination::new).transpose()?;
+    let output = Destination::of(arguments.root_causes.output.as_deref(), Content::Markdown)?;
     interrupt::listen();
     let watch = Stopwatch::start();
     let go_on = || !interrupt::interrupted() && arguments.budget.is_none_or(|budget| watch.elapsed() < budget);
@@ -83,7 +84,7 @@ fn write_traces(analysis: &SeedAnalysis, folder: &Path) -> Result<(), Misuse> {
     for cause in &analysis.causes {
         let name = if cause.closed_by.is_empty() { "open".to_owned() } else { cause.closed_by.join("-") };
         let file = folder.join(format!("{}-{name}.trace", analysis.story));
-        Destination::new(&file)?.write_text(&cause.trace.to_string())?;
+        Destination::new(&file, Content::Trace)?.write_text(&cause.trace.to_string())?;
     }
     Ok(())
 }

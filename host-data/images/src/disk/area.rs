@@ -151,6 +151,12 @@ impl Area<'_> {
     }
 }
 
+/// Reads the resource with which `bytes` begin. They may end before its area does.
+pub(crate) fn resource_in(bytes: &[u8], offset: u64, geometry: Geometry) -> Resource {
+    let bytes = &bytes[..bytes.len().min(geometry.align() as usize)];
+    Area { bytes, bytes_in_file: bytes.len(), offset, geometry }.read_resource()
+}
+
 impl Disk {
     /// Recognises an area, and adds it to the disk's list for its kind. Returns whether a part of its contents is
     /// missing, because the file ends too early.

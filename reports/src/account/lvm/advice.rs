@@ -9,7 +9,7 @@ use crate::account::facts::Kind;
 use crate::account::{Account, Names, State, Subject};
 use explain::procedures::{self, Instructions, Procedure};
 use lease_core::format::LeaseFormat;
-use lease_core::printable::shown;
+use lease_core::printable::{quoted, shown};
 use model::history::Property;
 use model::lvm::Outcome;
 use model::setup::{LockKind, LockspaceIx};
@@ -189,7 +189,7 @@ impl Adviser<'_> {
         let text = format!(
             "lvs -o lv_name,lv_active {} on each host shows where a volume is active. Power off the host that has lost its lock, \
              here {old}. Then check the data on the volume before you use it again.",
-            self.name
+            quoted(&self.case.setup.lvm.group(self.group).name)
         );
         (self.case.setup.lvm.lock(lock).kind == LockKind::Volume)
             .then(|| Advice::new("If it has already happened", text, None))

@@ -7,7 +7,7 @@ use super::{Hazard, LateWrites};
 use crate::account::facts::{Fact, Kind};
 use crate::account::{Names, Phrase, Subject};
 use lease_core::api::{DiskId, Mode, Request};
-use lease_core::printable::shown;
+use lease_core::printable::{quoted, shown};
 use model::history::Volumes;
 use model::lvm::{LvmCommand, LvmStep, LvmVerb, Outcome, WriteStage};
 use model::setup::{Host, LockKind, LockspaceIx, ResourceIx};
@@ -188,7 +188,11 @@ impl<'a> LvmNarrator<'a> {
     }
 
     fn kill_path_fact(&self, host: Host, group: LockspaceIx) -> Fact {
-        let text = format!("sanlock on {} ran lvmlockctl --kill {}", self.names.host(host), self.group_name(group));
+        let text = format!(
+            "sanlock on {} ran lvmlockctl --kill {}",
+            self.names.host(host),
+            quoted(&self.names.0.lvm.group(group).name)
+        );
         Fact::new(Kind::KillPath, text).with_detail(
             match self.case.scenario.lvm.groups[usize::from(group.0)].kill_command {
                 Some(_) => "That started the kill command.",
@@ -235,7 +239,7 @@ impl<'a> LvmNarrator<'a> {
             _ => return general.filter(|fact| fact.kind == Kind::Joined),
         };
         self.uses.get(&(host, lock))?;
-        let group = self.group_name(setup.resource(lock).lockspace);
+        let group = quoted(&setup.lvm.group(setup.resource(lock).lockspace).name);
         let text = format!("lvmlockctl --drop {group} gave up the locks of {}", self.names.host(host));
         let detail = format!("{:#} was still active there.", self.names.guarded(lock));
         Some(Fact::new(Kind::Hazard(Hazard::Dropped), text).with_detail(detail))

@@ -2,8 +2,8 @@
 //! fingerprints of what was expected and what was found. So it stops excusing when either side changes.
 
 use super::finding::{Finding, Standing};
+use crate::destination::Destination;
 use crate::misuse::{Misuse, plain};
-use crate::screen::Destination;
 use lease_core::printable::shown;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};

@@ -2,7 +2,7 @@
 //! be written only costs the time to make that run again.
 
 use super::finding::fingerprint;
-use crate::screen::Destination;
+use crate::destination::Destination;
 use std::path::{Path, PathBuf};
 
 /// What the gate needs to know of a run of the baseline, unless it differs.
