@@ -131,12 +131,14 @@ impl Content<'_> {
 }
 
 /// Describes a host id of a disk that no simulated host can have written. `None`: there is none. Simulated hosts have
-/// the names that their scenario states, or else `host` and their label, such as `hostA`.
+/// the names that their scenario states, or else `host` and their label, such as `hostA`. After a
+/// reinstallation, the name begins with `anew-`.
 fn real_host(disk: &Disk, scenarios: &[Scenario]) -> Option<String> {
     let is_simulated = |lease: &DeltaLease| {
         let name = lease.owner_name.text();
         let has_label = |label: &[u8]| label.first().is_some_and(u8::is_ascii_alphabetic) && !label.contains(&b'.');
         name.strip_prefix(b"host").is_some_and(has_label)
+            || name.starts_with(b"anew-")
             || scenarios.iter().flat_map(|scenario| &scenario.hosts).any(|host| host.host_name.as_bytes() == name)
     };
     disk.lockspaces.iter().find_map(|space| {
