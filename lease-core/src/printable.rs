@@ -96,7 +96,6 @@ pub const fn is_hidden(char: char) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use alloc::format;
     use alloc::string::ToString as _;
 
     #[test]

@@ -131,7 +131,7 @@ fn run_engine(
     index: Index,
     operation: IndexOperation,
     profile: Profile,
-    write: &mut dyn FnMut(u64, u64, &[u8]) -> io::Result<IoResult>,
+    write: &mut impl FnMut(u64, u64, &[u8]) -> io::Result<IoResult>,
 ) -> IndexAnswer {
     let host_name = Name::from_text("leaselab").expect("is short");
     let parameters = Parameters { workers: 1, ..Parameters::default() };

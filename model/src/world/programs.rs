@@ -29,7 +29,7 @@ impl World {
     }
 
     /// Runs `sanlock` with these arguments on a host with external programs: see
-    /// [`ExternalHost::run_client`](crate::external::ExternalHost::run_client). `None` also if the host runs the
+    /// [`ExternalHost::run_client`]. `None` also if the host runs the
     /// engine, or if the main loop of its daemon does not run.
     pub fn run_client(&self, host: Host, at: Instant, arguments: &[&str]) -> Option<(i32, String)> {
         let state = Some(self.host(host)).filter(|state| state.task_runs(lease_core::api::Task::Main))?;
