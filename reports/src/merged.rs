@@ -73,6 +73,7 @@ impl Merged {
         parts.iter().try_for_each(PartFile::check_seeds)?;
         let mut scope = Scope::without(parts[0].scope.skipped.clone());
         scope.options = parts.iter().find_map(|part| part.scope.options.clone());
+        scope.options_unknown = scope.options.is_none();
         let has_budget = parts.iter().any(|part| !part.scope.finished.is_empty());
         let is_open_ended = scope.options.as_ref().is_some_and(|options| options.open_ended);
 

@@ -15,6 +15,9 @@ pub struct Scope {
     /// How a part of a campaign has searched. `None` for other results, and for parts of 0.3.0 and earlier.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub options: Option<PartOptions>,
+    /// Whether merged parts do not record their options, so that they may have checked only one property.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub options_unknown: bool,
     /// One entry for each scenario, if a budget has decided how many seeds a part runs. Otherwise empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub finished: Vec<FinishedSeeds>,

@@ -16,10 +16,11 @@ use inputs::Source;
 use lease_core::printable::quoted;
 use reports::merged::Merged;
 use reports::outcome;
-use reports::results::{CheckResult, worst};
+use reports::results::{CampaignVerdict, CheckResult, Expectation, worst};
 use reports::scope::PartOptions;
 use scenarios::{Case, ProfileName, Scenario, generated_like, seed_of_generated};
 use std::path::PathBuf;
+use text::number::counted;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
@@ -45,7 +46,6 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let files = arguments.parts.iter().map(read).collect::<Result<Vec<_>, Misuse>>()?;
     let Merged { results: judged, subjects, mut scope, .. } = Merged::of(&files).map_err(Misuse::new)?;
     // Only a part has options in its JSON.
-    let has_options = scope.options.is_some();
     let options = scope.options.take().unwrap_or_default();
 
     // Each result has a headline. Several results also get a common headline, and the worst comes first.
@@ -56,13 +56,18 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let mut sorted = judged.iter().zip(&subjects).collect::<Vec<_>>();
     sorted.sort_by_key(|(judged, _)| outcome::worst_first(judged));
     let answers = sorted.into_iter().map(|(judged, (scenario, profile))| {
-        let headline = outcome::headline_about(judged, options.wanted());
+        let headline = match (judged.verdict, judged.standing) {
+            (CampaignVerdict::Holds, Expectation::Expected) if scope.options_unknown => {
+                format!("The rules that these parts checked were not broken in {}", counted(judged.runs(), "run"))
+            }
+            _ => outcome::headline_about(judged, options.wanted()),
+        };
         let recovery = outcome::recovery(judged).map_or(String::new(), |text| text + "\n");
         let again = again(judged, scenario, *profile, &options).map_or(String::new(), |it| format!("Again: {it}\n"));
         format!("{headline}.\n{recovery}{}{again}", outcome::line(judged))
     });
     screen.prose(&answers.collect::<Vec<_>>().join("\n"))?;
-    if !has_options {
+    if scope.options_unknown {
         screen.prose(
             "These parts are of 0.3.0 or earlier, and do not record --property. If they were run with it, no other \
              rule was checked.\n",

@@ -182,6 +182,8 @@ fn merged_parts_without_their_options_say_what_is_unknown() {
     let is_warned = || unwrapped(&call(merge, &own).out).contains("do not record --property");
     Stored::read().give(merge, &own);
     assert!(is_warned());
+    assert!(!call(&format!("{merge} --json merged.json"), &own).out.contains("No rule was broken"));
+    assert_eq!(json(&own.join("merged.json"))["options_unknown"], true);
     for part in 1..=2 {
         let done = call(&format!("simulate power-loss --seeds 0..4 --shard {part}/2 --json part{part}.json"), &own);
         assert_eq!(done.status, 0, "{}", done.last_word());
