@@ -3,12 +3,13 @@
 //! time limit. The module is here because it reads the clock, shows progress and reacts to interrupts.
 //!
 //! Without a budget, each campaign has one turn. With a budget, the turns continue until the time is up. A campaign
-//! that has found a violation gets no more turns.
+//! that has found a violation gets no more turns. A seed that is still running soon after the limit is stopped.
 //!
 //! If the user has given no seeds, a scenario that expects violations is judged by its *witnesses*, whatever the budget
 //! is. These are the seeds that its file names for the violations. If a witness no longer shows its violation, it is
 //! *stale*, and a fixed number of seeds is searched for that violation.
 
+use crate::budget::Budget;
 use crate::described::{DescribedRun, Listener};
 use crate::interrupt;
 use crate::progress::Progress;
@@ -19,7 +20,8 @@ use model::{Instant, Sink};
 use reports::results::{CampaignEvidence, CheckResult, Counts, Extent, Guided, OneSeed, ViolatedProperty};
 use scenarios::{
     Campaign, Case, Expected, Outcome, ProfileName, Route, SEARCHED, Scenario, Summary, Unrepeatable, Witness,
-    run_campaign_while, run_first_seed, run_generated_campaign, run_guided_campaign, run_guided_generated_campaign,
+    run_campaign_while, run_first_generated_seed, run_first_seed, run_generated_campaign, run_guided_campaign,
+    run_guided_generated_campaign,
 };
 use std::collections::BTreeSet;
 use std::fmt;
@@ -73,13 +75,12 @@ impl<'a> Subject<'a> {
         }
     }
 
-    /// Shows the progress of a seed that has run for a long simulated time. Returns whether the seed may continue,
-    /// which it may until shortly after an interrupt.
-    fn report_and_continue(&self, seed: u64, at: Instant, progress: &Progress) -> bool {
+    /// Shows the progress of a seed that has run for a long simulated time. Returns whether the seed may continue.
+    fn report_and_continue(&self, seed: u64, at: Instant, budget: Budget, progress: &Progress) -> bool {
         if at >= LONG {
             progress.set_step(format!("{self}, seed {seed}: {} s simulated", at.0 / 1_000_000));
         }
-        !interrupt::must_end()
+        budget.may_go_on()
     }
 }
 
@@ -176,7 +177,7 @@ impl Seeds {
         Seeds::Timed(first..u64::MAX)
     }
 
-    /// Returns the seeds as a range.
+    /// Returns the seeds as a range. No range can contain the highest seed, so for that one only the start is right.
     pub(crate) fn range(&self) -> Range<u64> {
         match self {
             Seeds::One(seed) => *seed..seed.saturating_add(1),
@@ -199,6 +200,7 @@ pub(crate) fn run(subjects: &[Subject<'_>], options: &CampaignOptions) -> Vec<Ch
     // With a budget, the number of seeds is not known in advance.
     let total = match (&options.seeds, options.budget) {
         (Seeds::Timed(_), _) | (_, Some(_)) => None,
+        (Seeds::One(_), _) => Some(subjects.len() as u64),
         _ => Some((range.end - range.start).saturating_mul(subjects.len() as u64)),
     };
     let progress = match (total, subjects) {
@@ -212,11 +214,17 @@ pub(crate) fn run(subjects: &[Subject<'_>], options: &CampaignOptions) -> Vec<Ch
 /// their results in the same order.
 pub(crate) fn run_with(subjects: &[Subject<'_>], options: &CampaignOptions, progress: &Progress) -> Vec<CheckResult> {
     interrupt::listen();
-    let watch = Stopwatch::start();
-    let in_time = || options.budget.is_none_or(|budget| watch.elapsed() < budget);
-    let keep_going = || in_time() && !interrupt::interrupted();
+    let budget = Budget::start(options.budget);
+    let keep_going = || budget.may_begin();
     let seeds = options.seeds.range();
-    let mut series = subjects.iter().map(|subject| Series::new(*subject, seeds.start)).collect::<Vec<_>>();
+    let mut series = subjects.iter().map(|subject| Series::new(*subject, seeds.start, budget)).collect::<Vec<_>>();
+    if let Seeds::One(_) = options.seeds {
+        for series in series.iter_mut().take_while(|_| keep_going()) {
+            series.run_next(options, &mut (), progress);
+            progress.add(1);
+        }
+        return series.into_iter().map(|series| series.judge(options)).collect();
+    }
 
     // Run the witnesses first, if they apply. They are seeds of the engine, and say nothing about a real sanlock.
     let of_engine = series.iter_mut().filter(|series| series.subject.scenario.external.is_none());
@@ -248,7 +256,7 @@ pub(crate) fn run_with(subjects: &[Subject<'_>], options: &CampaignOptions, prog
 /// account for operators and its summary for engineers.
 pub(crate) fn run_one(subject: Subject<'_>, options: &CampaignOptions) -> (CheckResult, DescribedRun) {
     interrupt::listen();
-    let mut series = Series::new(subject, options.seeds.range().start);
+    let mut series = Series::new(subject, options.seeds.range().start, Budget::start(None));
     let mut case = Case::new(subject.scenario, subject.profile, series.next);
     options.prepare(&mut case);
     let mut listener = Listener::new(&case);
@@ -279,7 +287,7 @@ pub(crate) struct GrowingCampaign<'a> {
 impl<'a> GrowingCampaign<'a> {
     /// Begins a campaign that has run no seed yet. The seeds in `options` are ignored.
     pub(crate) fn new(subject: Subject<'a>, options: CampaignOptions) -> GrowingCampaign<'a> {
-        GrowingCampaign { series: Series::new(subject, 0), options, early: BTreeSet::new() }
+        GrowingCampaign { series: Series::new(subject, 0, Budget::start(None)), options, early: BTreeSet::new() }
     }
 
     /// Runs the seeds below `end` that are still missing, up to the first violation.
@@ -330,6 +338,7 @@ impl<'a> GrowingCampaign<'a> {
 #[derive(Clone)]
 struct Series<'a> {
     subject: Subject<'a>,
+    budget: Budget,
     /// The next seed to run.
     next: u64,
     /// The sum of the digests (hashes of all events) of the runs so far.
@@ -348,7 +357,7 @@ struct Series<'a> {
     guided: Option<Guided>,
     /// A sentence about the first seed that gave two different runs, if there was one.
     unrepeatable: Option<String>,
-    /// The first seed that an interrupt stopped, and the simulated time that it had reached.
+    /// The first seed that an interrupt or the budget stopped, and the simulated time that it had reached.
     stopped: Option<(u64, Instant)>,
     /// The real time that the turns have taken.
     seconds: f64,
@@ -357,9 +366,10 @@ struct Series<'a> {
 
 impl<'a> Series<'a> {
     /// Begins a series without results, whose next seed is `first`.
-    fn new(subject: Subject<'a>, first: u64) -> Series<'a> {
+    fn new(subject: Subject<'a>, first: u64, budget: Budget) -> Series<'a> {
         Series {
             subject,
+            budget,
             next: first,
             digest: 0,
             last_digest: 0,
@@ -407,7 +417,7 @@ impl<'a> Series<'a> {
             let before = self.breaches.len();
             self.run_seeds(seed..seed.saturating_add(1), &options, &go_on, progress);
             // Without checks, no seed can show a violation.
-            if self.breaches.len() == before && !options.blind && go_on() {
+            if self.breaches.len() == before && !options.blind && self.stopped.is_none() && go_on() {
                 self.stale.push(*witness);
                 self.run_seeds(SEARCHED, &options, &go_on, progress);
             }
@@ -424,7 +434,11 @@ impl<'a> Series<'a> {
         self.run_seeds(seed..seed.saturating_add(1), options, &interrupt::may_begin, progress);
         self.ran_witnesses = !self.breaches.is_empty();
         if !self.ran_witnesses && self.stopped.is_none() {
-            *self = Series { seconds: self.seconds, stale: vec![*witness], ..Series::new(self.subject, first) };
+            *self = Series {
+                seconds: self.seconds,
+                stale: vec![*witness],
+                ..Series::new(self.subject, first, self.budget)
+            };
         }
     }
 
@@ -439,8 +453,10 @@ impl<'a> Series<'a> {
         progress.set_step(self.subject.to_string());
         let (subject, prepare) = (self.subject, |case: &mut Case<'_>| options.prepare(case));
         let campaign = subject.campaign(seeds, options, &prepare);
-        let watch = Stopwatch::start();
-        let go_on = |seed, at| subject.report_and_continue(seed, at, progress);
+        // Witnesses begin even after the limit.
+        let (watch, budget) = (Stopwatch::start(), self.budget.rest());
+        let go_on = |seed, at| subject.report_and_continue(seed, at, budget, progress);
+        let keep_going = &|| keep_going() && budget.may_go_on();
         let run = match (options.guided, options.generated) {
             (false, false) => run_campaign_while,
             (false, true) => run_generated_campaign,
@@ -460,9 +476,10 @@ impl<'a> Series<'a> {
     fn run_next(&mut self, options: &CampaignOptions, sink: &mut dyn Sink, progress: &Progress) -> Outcome {
         let (subject, prepare) = (self.subject, |case: &mut Case<'_>| options.prepare(case));
         let campaign = subject.campaign(self.next..self.next.saturating_add(1), options, &prepare);
-        let watch = Stopwatch::start();
+        let (watch, budget) = (Stopwatch::start(), self.budget);
+        let run = if options.generated { run_first_generated_seed } else { run_first_seed };
         let (outcome, summary) =
-            run_first_seed(&campaign, sink, &|seed, at| subject.report_and_continue(seed, at, progress));
+            run(&campaign, sink, &|seed, at| subject.report_and_continue(seed, at, budget, progress));
         self.seconds += watch.elapsed().as_secs_f64();
         if !outcome.stopped {
             self.add_outcome(&outcome, options);
@@ -478,7 +495,7 @@ impl<'a> Series<'a> {
         if let Some(guided) = Guided::of(outcome) {
             self.guided.get_or_insert_default().add(&guided);
         }
-        if options.each_seed {
+        if options.each_seed && !outcome.stopped {
             self.counts.each_seed.push(OneSeed::new(outcome));
         }
     }
@@ -486,7 +503,7 @@ impl<'a> Series<'a> {
     /// Adds the summary of some seeds to the series: their counts, their digest, their violations, and the first seed
     /// that was stopped or did not repeat. Advances the next seed by their number.
     fn add_summary(&mut self, summary: Summary) {
-        self.next += summary.seeds;
+        self.next = self.next.saturating_add(summary.seeds);
         self.stopped = self.stopped.or(summary.stopped);
         self.digest = self.digest.wrapping_add(summary.digest);
         self.counts.add(&Counts::of(self.subject.scenario, &summary));
@@ -510,15 +527,19 @@ impl<'a> Series<'a> {
     fn extent(&self, options: &CampaignOptions) -> Extent {
         let interrupted = interrupt::interrupted();
         let extent_if_done = if options.together { Extent::Part } else { Extent::Complete };
+        let cut = Extent::Cut(if interrupted { "interrupted" } else { "the budget was spent" });
+        let has_run = self.counts.seeds > 0 || self.guided.as_ref().is_some_and(|guided| guided.runs > 0);
         match &options.seeds {
             Seeds::One(_) if self.counts.seeds == 1 => Extent::OneSeed,
+            Seeds::One(_) => cut,
             // Only the witness of one property was run. It says nothing about other expected violations.
             _ if self.ran_witnesses && options.property.is_some() => Extent::OneSeed,
+            _ if self.ran_witnesses && self.stopped.is_some() && self.breaches.is_empty() => cut,
             _ if self.ran_witnesses && !interrupted => Extent::Witnesses,
             // No last seed is given, so the campaign is complete at the end of the budget if any seed was run.
-            Seeds::Timed(_) if !interrupted && self.counts.seeds > 0 => extent_if_done,
+            Seeds::Timed(_) if !interrupted && has_run => extent_if_done,
             _ if self.stopped.is_none() && self.is_over(&options.seeds.range()) => extent_if_done,
-            _ => Extent::Cut(if interrupted { "interrupted" } else { "the budget was spent" }),
+            _ => cut,
         }
     }
 

@@ -85,8 +85,13 @@ pub(crate) fn violating_case<'a>(
 ) -> Option<Case<'a>> {
     // `seed` may also be the only seed of a campaign without a violation, so it counts only with a property.
     let case = Case::new(scenario, profile, judged.property.as_ref().and(judged.seed)?).with(mutant);
-    // If the run violates another property first, it must go on past that earlier violation.
-    Some(Case { wanted: judged.past_others().and_then(Property::from_id), route: judged.route(), ..case })
+    Some(Case { wanted: wanted_past_others(judged), route: judged.route(), ..case })
+}
+
+/// Returns the property that a run must want, so that it goes on past earlier violations to the failure in a result.
+/// `None`: there are no earlier ones. Only the search for a split brain finds a failed assertion after them unasked.
+pub(crate) fn wanted_past_others(judged: &CheckResult) -> Option<Property> {
+    judged.past_others().map(|id| Property::from_id(id).unwrap_or(Property::Exclusion))
 }
 
 /// Returns the line that names the engine of a recorded run.

@@ -7,11 +7,12 @@
 
 use crate::interrupt::may_go_on;
 use crate::misuse::Misuse;
+use crate::traces;
 use page::remedies::Remedies;
 use page::{ChecksPage, Evidence, Explorer, Purpose, Recording, RunPage};
 use reports::account::{Account, LogLine, Severity};
 use reports::results::CheckResult;
-use scenarios::{Run, Scenario};
+use scenarios::{Replay, Run, Scenario};
 use std::path::Path;
 
 /// The file with the engine for the page, as `reports/page/engine/build.sh` writes it.
@@ -60,7 +61,11 @@ pub(crate) fn page_with(run: &dyn Run, explorer: Explorer<'_>, about: &About<'_>
     // If the check has no verdict, that becomes the headline, and the run's own headline moves into the lead.
     if let Some(doubt) = about.doubt.clone().filter(|_| !account.is_incident) {
         let finding = &mut account.finding;
-        finding.lead.insert(0, std::mem::replace(&mut finding.headline, doubt) + ".");
+        let own = std::mem::replace(&mut finding.headline, doubt) + ".";
+        finding.lead.insert(
+            0,
+            if run.head().way_of_replay() == Replay::Impossible { traces::NOT_JUDGED.to_owned() } else { own },
+        );
         (finding.severity, finding.kind) = (Severity::Warning, "No verdict");
     }
     let account = &account;

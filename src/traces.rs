@@ -10,7 +10,7 @@ use crate::sanlock;
 use inputs::{Source, Unreadable};
 use model::external::External;
 use real::Sanlock;
-use scenarios::{Run as _, TextLines, Trace, TraceFile, transfer};
+use scenarios::{Replay, Run as _, TextLines, Trace, TraceFile, transfer};
 use std::borrow::Cow;
 use std::path::Path;
 
@@ -95,6 +95,22 @@ fn repeat_with_real(file: &str, trace: Trace, real: Option<&Sanlock>) -> Result<
     let mut repeated = transfer(&trace, Some(checked_programs(file, &trace, real)?));
     repeated.verdict = trace.verdict;
     Ok(repeated)
+}
+
+/// Why no replay can judge a trace that is [`Replay::Impossible`].
+pub(crate) const NOT_JUDGED: &str = "An audit has found the violation of this trace, and its actions alone do not show it. \
+    The release that wrote the trace kept no route to repeat the run. Record it again with leaselab simulate --trace.";
+
+/// Returns the lines that say that a replay has run the seed, and whether that gave the recorded run. Empty if it has
+/// repeated the actions.
+pub(crate) fn note_about_seed(head: &Trace, digest: u64) -> String {
+    let differs = if digest == head.digest { "" } else { " That gave another run than the one in the file." };
+    match head.way_of_replay() {
+        Replay::BySeed => {
+            format!("The actions of this trace alone do not show its verdict, so its seed was run again.{differs}\n")
+        }
+        _ => String::new(),
+    }
 }
 
 /// Reads the whole text of a trace. A large text must have the line that follows the summary of each trace.

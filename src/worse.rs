@@ -4,8 +4,8 @@
 //! host status could so hide a split brain: later in the same run, or in a later seed. This search lets runs go on past
 //! all violations but two owners, and keeps the most harmful violation that they have.
 
+use crate::budget::Budget;
 use crate::campaigns::{self, CampaignOptions, Seeds, Subject, violated_property};
-use crate::interrupt;
 use crate::progress::Progress;
 use model::history::Property;
 use reports::account::rule;
@@ -32,8 +32,8 @@ pub(crate) fn may_hide_one(judged: &CheckResult, options: &CampaignOptions) -> b
 }
 
 /// Searches the violating seed of `judged` and then `seeds`, up to the first split brain, and adds the most harmful
-/// violation to `judged` if it is worse than all that this result has. No further seed begins after `keep_going` has
-/// returned false. Returns how many of `seeds` were searched, or `None` if the search has found a split brain.
+/// violation to `judged` if it is worse than all that this result has. A failure of leaselab's own checker is added, too.
+/// The search ends with `budget`. Returns how many of `seeds` were searched, or `None` if the search has found a split brain.
 ///
 /// The exit status of released versions follows the first violation, so `standing` changes only for a scenario that
 /// names its profile.
@@ -42,24 +42,28 @@ pub(crate) fn search(
     judged: &mut CheckResult,
     seeds: Range<u64>,
     options: &CampaignOptions,
-    keep_going: &(dyn Fn() -> bool + Sync),
+    budget: Budget,
     progress: &Progress,
 ) -> Option<u64> {
     if judged.guided.is_some() {
-        return search_guided(subject, judged, options, progress);
+        return search_guided(subject, judged, &CampaignOptions { budget: budget.left(), ..options.clone() }, progress);
     }
     let wanting = |property| CampaignOptions { property: Some(property), count: true, ..options.clone() };
     let run_seed = |seed, property| {
         let mut case = Case::new(subject.scenario, subject.profile, seed);
         wanting(property).prepare(&mut case);
-        Some(run_while(&case, &mut (), &mut |_| interrupt::may_go_on())).filter(|outcome| !outcome.stopped)
+        let budget = budget.rest();
+        Some(run_while(&case, &mut (), &mut |_| budget.may_go_on())).filter(|outcome| !outcome.stopped)
     };
 
     // Of equally harmful violations the first one stays, so the number of threads does not matter.
     let mut rank = judged.violations.iter().map(ViolatedProperty::rank).min()?;
-    let mut worst = None;
+    let (mut worst, mut own_failure) = (None, None);
     let is_over = AtomicBool::new(false);
     let mut note = |outcome: &Outcome| {
+        if outcome.verdict.is_own_failure() {
+            own_failure.get_or_insert_with(|| violated_property(outcome, 1));
+        }
         let last = outcome.verdict.property().and_then(Property::from_id);
         let found = outcome.passed.iter().copied().chain(last).min_by_key(|property| rule(*property).rank);
         if let Some(property) = found.filter(|property| rule(*property).rank < rank && !is_split_brain(rank)) {
@@ -72,12 +76,15 @@ pub(crate) fn search(
     let options = wanting(Property::Exclusion);
     let prepare = |case: &mut Case<'_>| options.prepare(case);
     let campaign = subject.campaign(seeds, &options, &prepare);
-    let may_begin = || !is_over.load(Ordering::Relaxed) && interrupt::may_begin() && keep_going();
+    let may_begin = || !is_over.load(Ordering::Relaxed) && budget.may_begin();
     let mut each = |outcome: &Outcome| {
         progress.add(1);
         note(outcome);
     };
-    let searched = run_campaign_while(&campaign, &may_begin, &|_, _| interrupt::may_go_on(), &mut each).seeds;
+    let searched = run_campaign_while(&campaign, &may_begin, &|_, _| budget.may_go_on(), &mut each).seeds;
+    own_failure
+        .into_iter()
+        .for_each(|failure| judged.add_violation(failure, subject.scenario.expected(subject.profile)));
 
     // Run that seed once more, so that it ends at this violation.
     let outcome = worst.and_then(|(seed, property)| run_seed(seed, property));
@@ -99,13 +106,14 @@ fn search_guided(
     options: &CampaignOptions,
     progress: &Progress,
 ) -> Option<u64> {
-    let first = (options.seeds.range().start + judged.counts.seeds).saturating_sub(1);
+    let first = options.seeds.range().start.saturating_add(judged.counts.seeds).saturating_sub(1);
     let seeds = Seeds::Range(first..first.saturating_add(EXPEDITIONS));
     // An active volume can have two writers although its lock has one owner.
     let wanted = if subject.scenario.lvm.is_empty() { Property::Exclusion } else { Property::ActiveVolume };
     let options = CampaignOptions { property: Some(wanted), guided: true, count: false, seeds, ..options.clone() };
     let further = campaigns::run_with(&[subject], &options, progress).remove(0);
-    let Some(found) = further.violations.iter().find(|found| is_split_brain(found.rank())) else {
+    let Some(found) = further.violations.iter().find(|found| is_split_brain(found.rank()) || found.is_own_failure())
+    else {
         return Some(further.runs());
     };
     judged.guided.iter_mut().zip(&further.guided).for_each(|(guided, further)| guided.add(further));

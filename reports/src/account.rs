@@ -185,7 +185,7 @@ impl Account {
         let mut finding = match verdict {
             Verdict::Holds => outage::finding(case, &record),
             Verdict::Violated(violation) => violation::finding(case, &record, violation),
-            Verdict::Asserted { at, what } => violation::assertion(case, &record, *at, what),
+            Verdict::Asserted { at, what } => violation::assertion(case, &record, *at, what, verdict.is_own_failure()),
         };
         finding.lead.extend(added_from.map(|at| {
             format!(

@@ -17,10 +17,18 @@ use text::number::{counted, grouped};
 #[doc(hidden)]
 pub const CRASH: &str = "sanlock or wdmd crashed or hung";
 
+/// The headline of a run or a check in which leaselab itself has failed.
+#[doc(hidden)]
+pub const OWN_FAILURE: &str = "leaselab's own checker failed";
+
 /// Returns the headline of a check in which an assertion has failed, or a real program.
 #[doc(hidden)]
 pub fn headline_of_assertion(judged: &CheckResult) -> &'static str {
-    if judged.sanlock.is_some() { CRASH } else { "The lease engine stopped itself" }
+    match judged.sanlock {
+        _ if judged.has_own_failure() => OWN_FAILURE,
+        Some(_) => CRASH,
+        None => "The lease engine stopped itself",
+    }
 }
 
 /// Returns the words for the property that a check has found violated. `None` without a violation, and for a failed
@@ -104,6 +112,7 @@ pub fn short(judged: &CheckResult) -> String {
     let broken =
         broken_rule(judged).map_or(if judged.sanlock.is_some() { "crash" } else { "assertion" }, |rule| rule.short);
     match (judged.verdict, judged.standing) {
+        _ if judged.has_own_failure() => "checker failed".to_owned(),
         (CampaignVerdict::Violated, Expectation::Expected) => format!("known: {broken}"),
         (CampaignVerdict::Violated, _) => broken.to_owned(),
         (CampaignVerdict::NotExercised, _) => "not tested".to_owned(),
@@ -131,11 +140,14 @@ pub fn worst_first(judged: &CheckResult) -> (Severity, bool, u8) {
 
 /// Says which property is violated, whether the scenario expects that, which other properties are violated, what share
 /// of seeds violates any, and which witnesses are stale. Returns [`CheckResult::why`] instead if there is no violation,
-/// if the result is undecided, or if two runs of one seed differ.
+/// if the result is undecided, if leaselab itself has failed, or if two runs of one seed differ.
 pub fn explanation(judged: &CheckResult) -> String {
     let Some(property) = judged.property.as_ref().filter(|_| judged.unrepeatable.is_none()) else {
         return judged.why.clone();
     };
+    if judged.has_own_failure() {
+        return judged.why.clone();
+    }
     let (described, others) = judged.violations.iter().partition::<Vec<_>, _>(|it| it.property == *property);
     let first_property = described.first().map_or(property.as_str(), |violation| violation.first_property());
     let expected = match (judged.standing, &judged.expected_properties[..]) {

@@ -21,7 +21,7 @@ use crate::confidence::Share;
 use crate::searched::Searched;
 use model::Limits;
 use model::history::Property;
-use scenarios::{Expected, Outcome, Route, Witness};
+use scenarios::{Expected, Outcome, Route, Verdict, Witness};
 use serde::{Deserialize, Serialize};
 use serial::{hex, limits_map};
 use std::collections::BTreeMap;
@@ -165,6 +165,12 @@ impl Guided {
 }
 
 impl CheckResult {
+    /// Whether leaselab itself has failed in a run or a search. No scenario can expect that.
+    #[doc(hidden)]
+    pub fn has_own_failure(&self) -> bool {
+        self.property.as_deref() == Some(Verdict::CHECKER)
+    }
+
     /// Returns how many runs a campaign has made.
     pub fn runs(&self) -> u64 {
         self.guided.as_ref().map_or(self.counts.seeds, |guided| guided.runs)
@@ -201,19 +207,23 @@ impl CheckResult {
     }
 
     /// Adds a violation that a further search has found after the campaign, and describes it if it is now the one that
-    /// matters most. The counts, the share and `standing` remain those of the campaign. `expected` is the scenario's
-    /// expectation.
+    /// matters most. The counts, the share and `standing` remain those of the campaign, unless leaselab itself has
+    /// failed. `expected` is the scenario's expectation.
     pub fn add_violation(&mut self, found: ViolatedProperty, expected: &Expected) {
         self.why += &format!("; a further search found with seed {}: {}", found.seed, found.what);
+        if found.is_own_failure() {
+            self.standing = Expectation::Unexpected;
+        }
         self.violations.push(found);
         let described = described(&self.violations, expected).expect("there is a violation");
         (self.property, self.seed) = (Some(described.property.clone()), Some(described.seed));
     }
 }
 
-/// Returns the violation that reports describe: see [`CheckResult::property`]. A failed assertion comes last.
+/// Returns the violation that reports describe: see [`CheckResult::property`]. A failure of leaselab itself comes
+/// first, and a failed assertion of the engine last.
 fn described<'a>(violations: &'a [ViolatedProperty], expected: &Expected) -> Option<&'a ViolatedProperty> {
-    violations.iter().min_by_key(|violation| (expected.names(violation.first_property()), violation.rank()))
+    violations.iter().min_by_key(|it| (!it.is_own_failure(), expected.names(it.first_property()), it.rank()))
 }
 
 /// Why a scenario file needs other witnesses.
@@ -241,7 +251,8 @@ impl WitnessAdvice {
 /// A violated property.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ViolatedProperty {
-    /// The name of the property, such as `I-EX`, or `assertion` if an assertion of the engine or the world has failed.
+    /// The name of the property, such as `I-EX`. It is `assertion` if an assertion of the engine has failed, and
+    /// `checker` if leaselab itself has.
     pub property: String,
     /// The first seed that violates it.
     pub seed: u64,
@@ -256,9 +267,15 @@ pub struct ViolatedProperty {
 
 impl ViolatedProperty {
     /// Returns the property that the run violated first. This violation counts as expected only if the scenario expects
-    /// that first property.
+    /// that first property. A failed assertion is never a mere consequence, so it is its own first property.
     pub fn first_property(&self) -> &str {
-        self.after.as_ref().unwrap_or(&self.property)
+        self.after.as_ref().filter(|_| Property::from_id(&self.property).is_some()).unwrap_or(&self.property)
+    }
+
+    /// Whether this is a failure of leaselab itself.
+    #[doc(hidden)]
+    pub fn is_own_failure(&self) -> bool {
+        self.property == Verdict::CHECKER
     }
 
     /// Returns the place of the property in the order of harm. 0 is the worst, and a failed assertion comes last.

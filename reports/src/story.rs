@@ -232,6 +232,7 @@ impl Story {
                 let what = &violation.what;
                 ((violation.at, self.actions), format!("{} is violated: {what}", violation.property))
             }
+            Verdict::Asserted { at, what } if verdict.is_own_failure() => ((*at, self.actions), what.clone()),
             Verdict::Asserted { at, what } => ((*at, self.actions), format!("The engine asserts: {what}")),
         };
 

@@ -77,3 +77,16 @@ fn a_witness_shows_the_first_violation_of_its_seed_in_few_actions() {
     }
     assert!(found.witnesses.iter().any(|witness| witness.property == Property::Exclusion));
 }
+
+#[test]
+fn a_stopped_expedition_ends_soon_and_keeps_its_runs() {
+    let (scenario, profile) = (&scenarios::generated_template(), ProfileName::Hardened);
+    let seeds = u64::MAX - 1..u64::MAX;
+    let campaign = scenarios::Campaign { scenario, profile, seeds, jobs: 1, stop_at_violation: true, prepare: None };
+    let (asked, mut runs) = (std::sync::atomic::AtomicU64::new(0), 0);
+    let go_on = |_, _| asked.fetch_add(1, std::sync::atomic::Ordering::Relaxed) < 5;
+    let summary = scenarios::run_guided_generated_campaign(&campaign, &|| true, &go_on, &mut |outcome| {
+        runs += outcome.guidance.as_ref().map_or(0, |guidance| guidance.runs);
+    });
+    assert!((1..=6).contains(&runs) && summary.stopped.is_some() && !summary.complete, "{runs} runs");
+}

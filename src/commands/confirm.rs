@@ -163,7 +163,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     let any = |conclusion| findings.iter().any(|finding| finding.conclusion() == conclusion);
     let is_open = any(Conclusion::NotReproduced) || interrupt::interrupted();
-    Ok(if any(Conclusion::Refuted) { 1 } else { 3 * u8::from(is_open) })
+    let sides = findings.iter().filter_map(|finding| Some(&finding.result.as_ref().ok()?.1));
+    let own_failure = sides.flat_map(|sides| &sides.verdicts).find(|verdict| verdict.is_own_failure());
+    own_failure.map_or(Ok(()), |verdict| screen.prose(&format!("This comparison says nothing: {verdict}\n")))?;
+    Ok(if any(Conclusion::Refuted) || own_failure.is_some() { 1 } else { 3 * u8::from(is_open) })
 }
 
 /// Fails for a folder with files, and for anything else that exists and cannot be read as a folder.

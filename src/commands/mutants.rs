@@ -18,10 +18,11 @@ use crate::stopwatch::Stopwatch;
 use clap::Args;
 use lease_core::mutants::Mutant;
 use model::checker::search::Order;
+use model::history::Property;
 use reports::markdown::{heading, row as table_row, text as plain};
 use scenarios::{
-    Caught, Expected, MutantSearch, MutantTargets, ProfileName, Scenario, Trace, all_quietly, catalogue, record,
-    shrink, worlds,
+    Caught, Expected, MutantSearch, MutantTargets, ProfileName, Scenario, Trace, Verdict, all_quietly, catalogue,
+    record, shrink, worlds,
 };
 use serde::Serialize;
 use std::path::{Path, PathBuf};
@@ -165,7 +166,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         own => selection::scenarios(own, Kind::Any)?.into_iter().partition(|scenario| scenario.check.is_none()),
     };
     let (targets, worlds) = (MutantTargets::new(in_stories), small_worlds(in_worlds));
-    if targets.is_empty() && worlds.is_empty() {
+    if chosen.iter().all(|mutant| targets.lack(*mutant)) && worlds.is_empty() {
         return Err(Misuse::new(
             "--in: expected a scenario without VMs in which the hardened engine holds, found none",
         ));
@@ -199,6 +200,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     ))?;
     let built = rows.iter().filter(|row| row.built).count();
     let caught = rows.iter().filter(|row| row.caught).count();
+    let failed = rows.iter().filter(|row| row.has_own_failure()).map(|row| row.mutant).collect::<Vec<_>>();
+    if !failed.is_empty() {
+        screen.prose(&format!("{} with {}.\n", reports::outcome::OWN_FAILURE, failed.join(", ")))?;
+    }
     if let Some(destination) = output {
         destination.write_text(&markdown(&rows, &summary))?;
     }
@@ -217,9 +222,17 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     // With `--at-least`, only the number of caught mutants decides.
     Ok(match arguments.at_least {
+        _ if !failed.is_empty() => 1,
         Some(required) if !interrupt::interrupted() => u8::from(caught < required),
         _ => status,
     })
+}
+
+impl Row {
+    /// Whether a campaign has ended because leaselab itself has failed. That does not count as a catch.
+    fn has_own_failure(&self) -> bool {
+        self.results.iter().any(|result| result.property.as_deref() == Some(Verdict::CHECKER))
+    }
 }
 
 /// Reads the name of a mutant, as an argument.
@@ -284,7 +297,9 @@ impl Hunt<'_> {
             (row.trace, row.trace_actions) = (Some(path), Some(actions));
         }
         // A mutant counts as caught only if each campaign has caught it.
-        row.caught = !row.results.is_empty() && row.results.iter().all(|result| result.property.is_some());
+        row.caught = !row.results.is_empty()
+            && row.results.iter().all(|result| result.property.is_some())
+            && !row.has_own_failure();
         Ok(row)
     }
 
@@ -320,7 +335,7 @@ impl Hunt<'_> {
                     break;
                 }
                 // Without scenarios to simulate, further rounds would find nothing.
-                if self.targets.is_empty() {
+                if self.targets.lack(mutant) {
                     break;
                 }
             }
@@ -359,7 +374,9 @@ impl Hunt<'_> {
             let subject = check::Subject { scenario, plan, profile: ProfileName::Hardened, mutant: Some(mutant) };
             let Answer { judged, found, .. } = check::search(&subject, &search_options)?;
             // An assertion only shows that the state space cannot represent the mutant. That does not count as caught.
-            let Some(property) = judged.property.filter(|property| property != "assertion") else { continue };
+            let Some(property) = judged.property.filter(|property| Property::from_id(property).is_some()) else {
+                continue;
+            };
             let trace = found.and_then(|found| match found.form {
                 check::PathForm::Trace(trace) => Some(trace),
                 check::PathForm::Words { .. } => None,

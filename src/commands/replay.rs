@@ -15,8 +15,8 @@ use crate::traces;
 use clap::Args;
 use lease_core::printable::shown;
 use model::Instant;
-use reports::account::Account;
-use scenarios::{Case, ProfileName, Run, lines_between, replay_file_strictly, replay_run, world_of};
+use reports::account::{Account, Severity};
+use scenarios::{Case, ProfileName, Replay, Run, Trace, lines_between, replay_file_strictly, replay_run, world_of};
 use std::io::Write as _;
 use std::path::PathBuf;
 
@@ -51,7 +51,8 @@ pub(crate) struct Arguments {
 }
 
 /// Runs `leaselab replay`: repeats a trace and prints its account, or with `--at`, `--from` or `--to` a part of it.
-/// Returns the exit status: 1 if the replay differs from the trace, otherwise 0.
+/// Returns the exit status: 1 if the replay differs from the trace or leaselab itself fails in it, 3 if the trace
+/// cannot be judged, otherwise 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let real = arguments.real.open()?;
     if arguments.expect.is_some() || arguments.profile.is_some() {
@@ -77,11 +78,15 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         print_between(&trace, &case, between, screen)?;
         return Ok(0);
     }
+    if head.way_of_replay() == Replay::Impossible {
+        return not_judged(head, screen);
+    }
     if arguments.strict {
         return match replay_file_strictly(&trace, &case, &mut ()).map_err(Misuse::new)? {
             Ok(replayed) => {
                 screen.lines(&format!("the same text again: {replayed}\n"))?;
-                Ok(0)
+                screen.prose(&traces::note_about_seed(head, replayed.digest))?;
+                Ok(u8::from(replayed.verdict.is_own_failure()))
             }
             Err(difference) => {
                 screen.lines(&format!("{difference}\n"))?;
@@ -102,9 +107,20 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         screen,
     )?;
     screen.lines(&crash)?;
+    screen.prose(&traces::note_about_seed(head, replayed.digest))?;
     screen.prose(&format!("{} ({}), seed {}\n", shown(&head.scenario.name), head.profile, head.seed))?;
     screen.lines(&format!("expected: {}\nfound: {replayed}\n", head.verdict))?;
-    Ok(u8::from(!replayed.agrees_with(head)))
+    Ok(u8::from(!replayed.agrees_with(head) || replayed.verdict.is_own_failure()))
+}
+
+/// Says that a trace cannot be judged, and returns the exit status.
+fn not_judged(head: &Trace, screen: &mut Screen) -> Result<u8, Misuse> {
+    let text = format!(
+        "Not decided: the trace states \"{}\", and that cannot be judged.\n{}\n",
+        head.verdict,
+        traces::NOT_JUDGED
+    );
+    screen.with_headline(Severity::Warning).prose(&text).map(|()| 3)
 }
 
 /// Prints everything that happens between two moments, as a trace has it.

@@ -14,7 +14,7 @@ use crate::traces;
 use clap::Args;
 use lease_core::printable::quoted;
 use page::{Explorer, Recording, perfetto};
-use scenarios::{Renamed, Run};
+use scenarios::{Renamed, Replay, Run, Verdict};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -84,11 +84,14 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let file = arguments.trace.file_name().filter(|_| !arguments.anonymise);
     let again = format!("leaselab replay {}", file.map_or("TRACE".to_owned(), |file| quoted(&file.to_string_lossy())));
     let again = again + if arguments.anonymise && real.is_some() { " --sanlock PATH" } else { sanlock::given() };
-    output.write_text(&page_with(runs[0], explorer, &About::new(&again))?)?;
+    let head = runs[0].head();
+    let doubt = (head.way_of_replay() == Replay::Impossible)
+        .then(|| format!("Not decided: the trace states \"{}\", and that cannot be judged", head.verdict));
+    output.write_text(&page_with(runs[0], explorer, &About { doubt, ..About::new(&again) })?)?;
     screen.say(&format!("Page: {}\n", output.path().display()))?;
     if let Some(perfetto_file) = perfetto_file {
         perfetto_file.write(|file| file.write_all(&perfetto::trace(&recordings[0])))?;
         screen.say(&format!("For https://ui.perfetto.dev: {}\n", perfetto_file.path().display()))?;
     }
-    Ok(0)
+    Ok(u8::from(recordings.iter().any(|recording| recording.verdict.word == Verdict::CHECKER)))
 }

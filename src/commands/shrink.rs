@@ -1,6 +1,7 @@
 //! `shrink`: finds a shorter trace (a recorded run) that violates the same property as a given trace.
 
 use crate::arguments::{Detail, Force, duration};
+use crate::budget::Budget;
 use crate::described;
 use crate::destination::{Content, Destination};
 use crate::interrupt;
@@ -8,12 +9,11 @@ use crate::misuse::Misuse;
 use crate::run_files::refresh_story;
 use crate::sanlock::{self, RealPrograms};
 use crate::screen::Screen;
-use crate::stopwatch::Stopwatch;
 use crate::traces;
 use clap::Args;
 use lease_core::printable::{quoted, shown};
 use reports::account::Account;
-use scenarios::{Line, Shrunk, Trace, shrink};
+use scenarios::{Line, Replay, Shrunk, Trace, shrink};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -43,22 +43,25 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let real = arguments.real.open()?;
     let file = arguments.trace.display().to_string();
     let trace = traces::read(&arguments.trace, real.as_ref())?;
+    if trace.way_of_replay() == Replay::Impossible {
+        return Err(Misuse::new(format_args!("{file}: expected a trace that can be judged. {}", traces::NOT_JUDGED)));
+    }
     let destination = Destination::new(
         &arguments.output.clone().unwrap_or_else(|| default_output(&arguments.trace)),
         Content::Trace,
     )?;
 
     interrupt::listen();
-    let watch = Stopwatch::start();
-    let mut go_on = || watch.elapsed() < arguments.budget && !interrupt::interrupted();
-    let shrunk = shrink(&trace, &mut go_on).map_err(|why| Misuse::new(format_args!("{file}: {why}")))?;
+    let budget = Budget::start(Some(arguments.budget));
+    let shrunk =
+        shrink(&trace, &mut || budget.may_begin()).map_err(|why| Misuse::new(format_args!("{file}: {why}")))?;
     let mut small = shrunk.trace.clone();
     refresh_story(&mut small);
     destination.write_text(&small.to_string())?;
     let account = Account::of_run(&small, &interrupt::may_go_on).map_err(Misuse::new)?;
     described::print(&account, &described::engine_of(&small), &small.story, arguments.detail, screen)?;
     screen.prose(&describe_shrinking(&trace, &small, &shrunk, destination.path()))?;
-    Ok(0)
+    Ok(u8::from(account.verdict.is_own_failure()))
 }
 
 /// Returns the path for the shrunk trace if the user gives none: `a/b.shrunk.trace` for `a/b.trace`.
@@ -71,6 +74,9 @@ fn default_output(trace: &Path) -> PathBuf {
 fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk, path: &Path) -> String {
     let mut text =
         format!("{} ({}), seed {}: {}\n", shown(&small.scenario.name), small.profile, small.seed, small.verdict);
+    if old.scenario.text != small.scenario.text {
+        text += "The actions alone do not show this verdict, so the scenario was shrunk. The new trace contains it.\n";
+    }
     text += &format!("steps: {} -> {}\n", shrunk.actions_before, small.actions);
     text += &format!("hosts: {} -> {}\n", hosts_used(old), hosts_used(small));
     text += &format!("simulated time: {} s -> {} s\n", shrunk.ended_before, shrunk.ended);

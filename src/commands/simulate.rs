@@ -14,6 +14,7 @@ use crate::answers::{self, Answers, Finished};
 use crate::arguments::property;
 use crate::arguments::{Detail, Jobs, ResultFiles, duration, seeds};
 use crate::behaviours::BehaviourOptions;
+use crate::budget::Budget;
 use crate::campaigns::{CampaignOptions, Seeds};
 use crate::canary;
 use crate::destination::{Content, Destination};
@@ -30,7 +31,7 @@ use lease_core::mutants::Mutant;
 use model::history::Property;
 use reports::outcome;
 use reports::parts::{Header, Shard};
-use reports::results::{Expectation, worst};
+use reports::results::{CheckResult, Expectation, worst};
 use reports::scope::{Scope, Skipped};
 use scenarios::{ProfileName, Route, Scenario};
 use std::collections::BTreeSet;
@@ -98,7 +99,8 @@ pub(crate) struct Arguments {
     count: bool,
     #[command(flatten)]
     jobs: Jobs,
-    /// Stop after this time (60s, 5m); without --seeds, run as many seeds as possible until then
+    /// Stop after this time (60s, 5m); without --seeds, run as many seeds as possible until then. A run that has
+    /// begun gets one more second
     #[arg(long, value_name = "D", value_parser = duration)]
     budget: Option<Duration>,
     /// Write the trace of a violation, or of the single seed: to a file, or to SCENARIO-SEED.trace in a folder (by
@@ -212,7 +214,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let profiles = scenarios.iter().map(|scenario| arguments.profile_of(scenario)).collect::<BTreeSet<_>>();
     let profiles = profiles.into_iter().filter(|_| arguments.seed.is_none()).collect::<Vec<_>>();
     let canaries = canary::run(&profiles, options.jobs, options.blind);
-    let trials = engines::run(&scenarios, arguments, &options);
+    let budget = Budget::start(options.budget);
+    let trials = engines::run(&scenarios, arguments, &options, budget);
     let mut scope = Scope::without(skipped);
     if arguments.shard.is_some() {
         part::note(&mut scope, arguments, &options, trials.iter().map(|trial| &trial.deciding.judged));
@@ -228,7 +231,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let answers = Answers { options: &options, run_files: &run_files, detail: arguments.detail, is_alone };
     print_answers(&mut trials, &answers, screen)?;
     if options.generated {
-        generated::keep_small_scenario(&trials[0].deciding, &options, scenario_file.as_ref(), screen)?;
+        generated::keep_small_scenario(&trials[0].deciding, &options, budget, scenario_file.as_ref(), screen)?;
     }
     if let (Some(image), [trial]) = (&image, &trials[..]) {
         keep_image(&trial.deciding, image, screen)?;
@@ -236,9 +239,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
     // Write the remaining files, and sum up.
     let deciding = trials.iter().map(|trial| trial.deciding.judged.clone());
-    let judged = deciding.chain(failed_canaries.clone().cloned()).collect::<Vec<_>>();
     let in_production = trials.iter().flat_map(|trial| &trial.in_production).map(|it| it.judged.clone());
-    let in_production = in_production.collect::<Vec<_>>();
+    // A failure of leaselab itself decides under either engine.
+    let (failed, in_production) = in_production.partition::<Vec<_>, _>(CheckResult::has_own_failure);
+    let judged = deciding.chain(failed).chain(failed_canaries.clone().cloned()).collect::<Vec<_>>();
     let shown = trials.iter_mut().map(|trial| trial.shown(&options).judged.clone());
     let shown = shown.chain(failed_canaries.cloned()).collect::<Vec<_>>();
     run_files.write_verdicts(&shown, &scenarios, arguments.property, screen)?;

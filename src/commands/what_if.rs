@@ -132,7 +132,11 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         if let Some((seed, _)) =
             (start..end).zip(&runs).chain((start..end).zip(&logged)).find(|(_, run)| run.has_asserted)
         {
-            return screen.prose(&format!("The lease engine stopped itself in seed {seed} ({settings}).")).map(|()| 1);
+            return screen
+                .prose(&format!(
+                    "An assertion of the lease engine or of leaselab itself failed in seed {seed} ({settings})."
+                ))
+                .map(|()| 1);
         }
         if comparison.has_volumes && runs.iter().all(|run| !run.has_used_volume) {
             return screen

@@ -2,7 +2,7 @@
 
 #![cfg(target_os = "linux")]
 
-use crate::support::{LEASELAB, command, depth, folder, unwrapped};
+use crate::support::{LEASELAB, command, depth, folder, json, printed, sample, shell, unwrapped};
 use std::path::Path;
 use std::process::{Child, Command, Output};
 
@@ -67,6 +67,53 @@ fn an_interrupt_ends_a_run_with_what_is_known() {
         let output = interrupted(arguments, "-INT");
         assert_eq!(output.status.code(), Some(3), "{arguments:?}: {}{}", text(&output.stdout), text(&output.stderr));
     }
+}
+
+/// Runs a command that must end within so many seconds of processor time, however busy the computer is. Returns its exit
+/// status and its output.
+fn working_at_most(seconds: u32, folder: &Path, line: &str) -> (i32, String) {
+    let output = shell(folder, &format!("ulimit -t {seconds} && exec leaselab {line}"));
+    (output.status.code().unwrap_or_else(|| panic!("{line} has not ended in time")), unwrapped(&printed(&output)))
+}
+
+#[test]
+fn a_budget_ends_a_run_that_has_begun() {
+    let folder = folder("budget-of-a-run");
+    let file = storm(&folder, 32, 1_000_000);
+    for more in sample(["", "--estimate", "--shard 1/2 --json part.json", "--root-causes", "--guided --seeds 9"], 2) {
+        let line = format!("simulate {file} --profile sanlock_3_8_5 --property I-PACE --budget 100ms -j 1 {more}");
+        let (status, said) = working_at_most(10, &folder, &line);
+        assert!(status == 3 || more == "--root-causes" && status == 1, "{line}: {said}");
+    }
+    let part = json(&folder.join("part.json"));
+    assert_eq!((&part["results"][0]["actions"], &part["finished"][0]["ranges"]), (&0.into(), &serde_json::json!([])));
+}
+
+#[test]
+fn a_budget_ends_the_shrinking_of_a_long_trace() {
+    let folder = folder("budget-of-shrink");
+    let line =
+        "simulate contenders-at-high-rate --profile sanlock_3_8_5 --seed 41 --property I-PROG --trace long.trace";
+    assert!(working_at_most(60, &folder, line).1.contains("I-PROG is violated"));
+    let (status, said) = working_at_most(30, &folder, "shrink long.trace --budget 100ms");
+    assert!(status == 0 && said.contains("stopped before the end"), "{said}");
+    assert_eq!(working_at_most(30, &folder, "replay long.shrunk.trace").0, 0);
+}
+
+#[test]
+fn the_highest_seeds_are_like_any_others() {
+    let (folder, last) = (folder("highest-seeds"), u64::MAX);
+    for (scenarios, named) in [("--generated", format!("generated-{last}")), ("power-loss", "power-loss".to_owned())] {
+        let (_, said) = working_at_most(10, &folder, &format!("simulate {scenarios} --seed {last} --json run.json"));
+        assert!(!said.contains("interrupt") && said.contains(&format!("Again: leaselab simulate {named} ")), "{said}");
+        assert_eq!(json(&folder.join("run.json"))["results"][0]["seeds"], 1);
+    }
+    // More threads than seeds must not begin again at seed 0.
+    let seeds = format!("--seeds {}..{last}", last - 1);
+    let (_, said) = working_at_most(10, &folder, &format!("simulate power-loss {seeds} -j 4"));
+    assert!(said.starts_with("No rule was broken in 1 run."), "{said}");
+    let (_, said) = working_at_most(10, &folder, &format!("simulate --generated --guided {seeds} --budget 100ms -j 1"));
+    assert!(said.contains(" guided runs") && !said.contains(" 0 guided runs"), "{said}");
 }
 
 /// Runs the program with a limit for its virtual memory, in KiB. Its code and stacks count as well.

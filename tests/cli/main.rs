@@ -24,6 +24,7 @@ mod mutants;
 mod names;
 mod no_text;
 mod one_answer;
+mod one_verdict;
 mod operators_disks;
 mod operators_explain;
 mod operators_hosts;

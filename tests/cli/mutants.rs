@@ -8,7 +8,7 @@ fn every_mutant_is_listed_and_says_whether_it_can_be_run() {
     let told = stdout(&leaselab("list mutants --verbose"));
     let lines = told.lines().skip_while(|line| !line.starts_with("MUTANT ")).skip(1);
     let rows = lines.take_while(|line| !line.is_empty()).collect::<Vec<_>>();
-    assert_eq!(rows.len(), 90, "88 and the two that grant everything and fence nothing");
+    assert_eq!(rows.len(), 91, "89 and the two that grant everything and fence nothing");
     for row in rows {
         let place = row.split("  ").filter(|cell| !cell.is_empty()).nth(2).expect("four columns").trim();
         let known = ["engine", "host"].contains(&place) || place.starts_with("not built: needs ");

@@ -1,5 +1,6 @@
 //! Each property and each outcome has a page whose headline fits its case, and the terminal begins with the same words.
 
+use crate::one_verdict::all_agree;
 use crate::support::{
     LEASELAB, SANLOCK, command, folder, leaselab_in, output, read, root, sample, sanlock_is_installed,
 };
@@ -37,7 +38,8 @@ I-XLEASE  pool-torn-index sanlock_3_8_5 0 Host B lost the lease of a VM
 I-VOLUME  pool-job-fenced without_leases 0 Two storage jobs changed the same volume
 ";
 
-/// The same for the properties that only a mutant violates.
+/// For further properties: a mutant that violates it, and the headline of its stored trace.
+#[cfg(feature = "mutants")]
 const OF_MUTANTS: [(&str, &str, &str); 5] = [
     ("I-HOSTID", "B12", "Host A renewed a host id that it no longer owned"),
     ("I-LIFE", "B33", "Host B had two writes to one sector in flight"),
@@ -61,20 +63,34 @@ const OF_LVM: [(&str, &str, &str); 3] = [
     ),
 ];
 
+/// Returns the properties that the tests of this file take through [`all_agree`].
+pub(crate) fn simulated_properties() -> impl Iterator<Item = &'static str> {
+    OF_SCENARIOS.lines().filter_map(|line| line.split_whitespace().next()).chain(OF_LVM.map(|(id, ..)| id))
+}
+
+/// Returns the text that a reader sees of a page before its explorer.
+pub(crate) fn visible_text(page: &str) -> String {
+    let body = page.split("<header>").nth(1).and_then(|body| body.split("<details id=explorer").next());
+    let parts = body.unwrap_or_default().split('<').filter_map(|part| part.split_once('>'));
+    parts.map(|(_, text)| text).collect()
+}
+
 /// Runs a command in which `ROOT` is the checkout. Returns its output, and the text that a reader sees of `page.html`.
 fn run(folder: &Path, command: &str) -> (String, String) {
     let _ = std::fs::remove_file(folder.join("page.html"));
     let output = leaselab_in(folder, command);
     assert!(matches!(output.status.code(), Some(0 | 1 | 3)), "{command}: {output:?}");
     let page = std::fs::read_to_string(folder.join("page.html")).unwrap_or_default();
-    let body = page.split("<header>").nth(1).and_then(|body| body.split("<details id=explorer").next());
-    let parts = body.unwrap_or_default().split('<').filter_map(|part| part.split_once('>'));
-    (String::from_utf8(output.stdout).expect("it is UTF-8"), parts.map(|(_, text)| text).collect())
+    (String::from_utf8(output.stdout).expect("it is UTF-8"), visible_text(&page))
 }
 
 /// Checks that terminal and page have this headline, and that the terminal's lines fit. Returns both texts.
 fn headed(folder: &Path, command: &str, headline: &str) -> (String, String) {
-    let (terminal, page) = run(folder, &format!("{command} --report page.html"));
+    with_headline(run(folder, &format!("{command} --report page.html")), command, headline)
+}
+
+/// Does the same with the texts that a command has given.
+fn with_headline((terminal, page): (String, String), command: &str, headline: &str) -> (String, String) {
     assert_eq!(terminal.lines().next(), Some(format!("{headline}.").as_str()), "{command}");
     assert_eq!(page.lines().nth(2), Some(headline), "{command}");
     let wide = terminal.lines().find(|line| line.chars().count() > 80 && !line.starts_with("Again: "));
@@ -84,13 +100,12 @@ fn headed(folder: &Path, command: &str, headline: &str) -> (String, String) {
 
 #[test]
 fn each_property_has_its_headline_and_three_to_five_steps() {
-    let (folder, mut seen) = (folder("pages-properties"), OF_MUTANTS.map(|(id, ..)| id).to_vec());
-    seen.extend(OF_SCENARIOS.lines().filter_map(|line| line.split_whitespace().next()));
+    let folder = folder("pages-properties");
     for line in sample(OF_SCENARIOS.trim().lines(), 4) {
         let words = line.split_whitespace().collect::<Vec<_>>();
         let [id, scenario, profile, seed, headline @ ..] = &words[..] else { panic!("{line}") };
         let command = format!("simulate {scenario} --profile {profile} --seed {seed}");
-        let (terminal, page) = headed(&folder, &command, &headline.join(" "));
+        let (terminal, page) = with_headline(all_agree(&folder, &command, id), &command, &headline.join(" "));
         assert!(
             terminal.contains("\n  3. ") && !terminal.contains("\n  6. ") && terminal.lines().count() <= 24,
             "{terminal}"
@@ -103,16 +118,13 @@ fn each_property_has_its_headline_and_three_to_five_steps() {
             "{page}"
         );
     }
-    seen.extend(OF_LVM.map(|(id, ..)| id));
-    assert_eq!(Property::ALL.iter().find(|property| !seen.contains(&property.id())), None);
 }
 
 #[test]
 fn each_property_of_lvm_has_its_headline_and_advice() {
     let folder = folder("pages-lvm");
     for (id, scenario, headline) in OF_LVM {
-        let (terminal, page) =
-            run(&folder, &format!("simulate {scenario} --seed 0 --property {id} --report page.html"));
+        let (terminal, page) = all_agree(&folder, &format!("simulate {scenario} --seed 0 --property {id}"), id);
         assert!(terminal.replace('\n', " ").starts_with(headline) && page.contains(headline), "{terminal}");
         assert!(terminal.contains("\n  3. ") && !terminal.contains("\n  9. "), "{terminal}");
         assert!(terminal.contains("Simulate it:") && page.contains(&format!("The property is {id}:")), "{page}");

@@ -7,6 +7,7 @@ mod headlines;
 mod lvm;
 mod lvm_releases;
 mod lvm_worlds;
+mod own_failure;
 #[path = "../support/mod.rs"]
 mod support;
 mod timings;

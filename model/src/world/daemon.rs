@@ -95,7 +95,9 @@ impl World {
         let Some(engine) = &mut self.hosts[usize::from(host.0)].engine else {
             return self.feed_external(host, input(), sink);
         };
+        self.is_in_daemon = true;
         engine.step(self.clocks[usize::from(host.0)].at(self.now), input(), &mut self.outputs);
+        self.is_in_daemon = false;
         self.after_input(host, sink);
     }
 
@@ -150,7 +152,9 @@ impl World {
         let now = self.clock(host);
         match (&mut self.hosts[usize::from(host.0)].engine, input) {
             (Some(engine), Input::Request { id, client, request }) => {
+                self.is_in_daemon = true;
                 engine.ask_on_registered(now, id, client, request, is_closed, &mut self.outputs);
+                self.is_in_daemon = false;
                 self.after_input(host, sink);
             }
             (_, input) => {
@@ -230,8 +234,10 @@ impl World {
         if self.host(host).programs.is_some() {
             return self.stimulate(host, Stimulus::StartDaemon(config), sink);
         }
+        self.is_in_daemon = true;
         // A start has no outputs.
         self.host_mut(host).engine = Some(Engine::boot(config, last_life, self.clock(host), &mut Outputs::new()));
+        self.is_in_daemon = false;
         self.take_feedback(host, sink);
     }
 

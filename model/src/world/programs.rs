@@ -67,10 +67,12 @@ impl World {
         sink: &mut dyn Sink,
         call: impl FnOnce(&mut dyn ExternalHost, &[Part]) -> Vec<Effect>,
     ) {
-        let state = self.host(host);
+        let state = &self.hosts[usize::from(host.0)];
         let Some(programs) = &state.programs else { return };
         let stalled: Vec<_> = state.stalled.iter().map(|(part, _)| *part).collect();
+        self.is_in_daemon = true;
         let effects = call(programs.lock().as_mut(), &stalled);
+        self.is_in_daemon = false;
         for effect in effects {
             self.carry_out_effect(host, effect, sink);
         }

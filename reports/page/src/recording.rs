@@ -11,7 +11,7 @@ use crate::recorder::{Recorder, sector_at};
 use crate::survey::{Parts, Surveyed, select_parts};
 use reports::account::Clock;
 use scenarios::status::listen_further;
-use scenarios::{BadTrace, Case, Run, Verdict};
+use scenarios::{BadTrace, Case, Replay, Run, Verdict};
 use serde::Serialize;
 
 /// The data about one run. The page's script reads it as JSON. All times are in microseconds.
@@ -65,10 +65,13 @@ pub struct Recording {
     pub writes: Vec<(usize, usize, i32, String)>,
 }
 
+/// Takes the place of an all-clear for a trace that is [`Replay::Impossible`].
+pub(crate) const NOT_JUDGED: &str = "The violation that the trace states was not judged.";
+
 /// The verdict about a run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct VerdictText {
-    /// `holds`, `violated` or `assertion`.
+    /// `holds`, `violated`, `undecided`, `assertion`, or `checker` if leaselab itself has failed.
     pub word: &'static str,
     /// The name and the title of the violated property.
     pub property: Option<(&'static str, &'static str)>,
@@ -92,7 +95,8 @@ impl VerdictText {
                 at: Some(violation.at.0),
             },
             Verdict::Asserted { at, what } => {
-                VerdictText { word: "assertion", property: None, what: what.clone(), at: Some(at.0) }
+                let word = if verdict.is_own_failure() { Verdict::CHECKER } else { Verdict::ASSERTION };
+                VerdictText { word, property: None, what: what.clone(), at: Some(at.0) }
             }
         }
     }
@@ -150,8 +154,13 @@ impl Recording {
         let end = ended.0.max(recorder.steps.last().map_or(0, |(at, ..)| *at));
 
         // The summary ends at the violation. The later steps of the account say how that ended.
-        let story = recorder.story.timed_lines(&replayed.verdict).into_iter();
-        let story = story.map(|line| (line.at.map(|(at, _)| at), line.text));
+        let (mut story, mut verdict) =
+            (recorder.story.timed_lines(&replayed.verdict), VerdictText::new(&replayed.verdict, clock));
+        if replayed.verdict.holds() && run.head().way_of_replay() == Replay::Impossible {
+            (verdict.word, verdict.what) = ("undecided", NOT_JUDGED.to_owned());
+            story.last_mut().into_iter().for_each(|line| NOT_JUDGED.clone_into(&mut line.text));
+        }
+        let story = story.into_iter().map(|line| (line.at.map(|(at, _)| at), line.text));
         let later = account.finding.steps.iter().filter(|step| !aftermath.is_empty() && step.at > replayed.ended);
         let later = later.map(|step| (Some(step.at), format!("{}  {}", clock.exact_time(step.at), step.sentences())));
         // In whole milliseconds, as in the text of the line.
@@ -176,7 +185,7 @@ impl Recording {
             profile: trace.profile.id(),
             seed: trace.seed,
             digest: format!("{:016x}", replayed.digest),
-            verdict: VerdictText::new(&replayed.verdict, clock),
+            verdict,
             end,
             actions: total.saturating_sub(aftermath.len() as u64),
             gaps,

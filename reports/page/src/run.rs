@@ -251,6 +251,9 @@ impl RunPage<'_> {
                 self.account.clock.reword(&violation.what)
             ),
             Verdict::Asserted { what, .. } => html!("<h3>The failed assertion</h3><p>{}</p>", what),
+            Verdict::Holds if self.head.way_of_replay() == scenarios::Replay::Impossible => {
+                html!("<h3>The properties</h3><p>{}</p>", crate::recording::NOT_JUDGED)
+            }
             Verdict::Holds => match self.head.wanted {
                 Some(only) => html!(
                     "<h3>The properties</h3><p>The property {} was not violated. Other properties were ignored.</p>",

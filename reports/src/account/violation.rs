@@ -11,6 +11,7 @@ use super::observer::RunRecord;
 use super::steps::{Focus, causes};
 use super::words::instant_of;
 use super::{Clock, Finding, Names, Phrase, Severity, Span, State, Subject, rule};
+use crate::outcome::OWN_FAILURE;
 use lease_core::printable::shown;
 use model::Instant;
 use model::history::{Property, Symptom, Violation};
@@ -25,12 +26,19 @@ pub(super) fn lasts(property: Property, setup: &Setup) -> bool {
 }
 
 /// Returns the finding of a run that ended because an assertion failed at `at`. `what` is its message.
-pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: &str) -> Finding {
+/// `is_own`: whether it is one of leaselab itself.
+pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: &str, is_own: bool) -> Finding {
     let why = shown(what.lines().next().unwrap_or_default()).to_string();
     // Up to four causes, and the assertion as the last step.
     let mut steps = causes(&record.facts, &Focus { at, hosts: &[], subject: None, property: None }, 4);
     let (time, engine) = (record.clock.time(at), super::engine(case));
     let (kind, step, headline, lead) = match case.scenario.external {
+        _ if is_own => (
+            "Failure of leaselab",
+            "leaselab stopped the run",
+            OWN_FAILURE.to_owned(),
+            vec![format!("At {time}, {why}. This is a bug of leaselab. The run says nothing about {engine}.")],
+        ),
         // The message names the program. Its further lines have the stack and the end of the log.
         Some(_) => {
             let report = what.lines().skip(1).map(|line| shown(line).to_string());

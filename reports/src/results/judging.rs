@@ -6,12 +6,10 @@
 
 use super::{CampaignVerdict, CheckResult, Counts, Expectation, Guided, ViolatedProperty, WitnessAdvice, described};
 use crate::confidence::Share;
+use model::history::Property;
 use model::{Instant, Limits};
 use scenarios::{Expected, ProfileName, Witness};
 use text::number::counted;
-
-/// Takes the place of a property's name if an assertion of the engine or the world has failed.
-const ASSERTION: &str = "assertion";
 
 /// How many of the requested seeds a campaign has run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -180,7 +178,8 @@ impl CampaignEvidence<'_> {
         }
         // A scenario may never expect a failed assertion, nor a violation under `hardened` within the fault model.
         let may_be_expected = self.profile != ProfileName::Hardened.id() || !self.limits.within_fault_model;
-        (may_be_expected && unnamed.all(|breach| breach.property != ASSERTION)).then_some(WitnessAdvice::Unnamed)
+        (may_be_expected && unnamed.all(|breach| Property::from_id(&breach.property).is_some()))
+            .then_some(WitnessAdvice::Unnamed)
     }
 
     /// Returns the advice about the scenario file as the end of a sentence. Empty if there is none.

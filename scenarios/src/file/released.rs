@@ -8,6 +8,8 @@
 use crate::file::behaviours::Behaviours;
 use crate::file::faults::current_name;
 use crate::file::scenario::Scenario;
+use model::history::Property;
+use model::lvm::LvmVerb;
 use std::borrow::Cow;
 use std::ops::Range;
 use toml::de::{DeTable, DeValue};
@@ -154,6 +156,18 @@ pub(crate) fn mode(text: &str) -> &str {
 /// tolerance".
 pub(crate) fn is_limits_of_first_release(line: &str) -> bool {
     line.contains(" the tolerance")
+}
+
+/// Returns whether the last note of a trace states a violation that an audit has found. Up to 0.3.0, only these stored
+/// words show that.
+pub(crate) fn is_verdict_of_audit(note: &str, property: Property) -> bool {
+    let what = note.split_once(": ").map_or("", |(_, what)| what);
+    let is_command = |(_, verb): &(&str, LvmVerb)| what.starts_with(&format!("{} ", verb.words()));
+    match property {
+        Property::Calm => what.starts_with("the manager "),
+        Property::Answers => LvmVerb::ALL.iter().any(is_command),
+        _ => false,
+    }
 }
 
 /// Returns the scenario without the behaviours that `hardened` got after the first release. They change the course of a

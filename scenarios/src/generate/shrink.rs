@@ -3,6 +3,9 @@
 //! The shrinker removes tables and keys and simplifies values, one at a time. It keeps a change if a run of the changed
 //! scenario has the same symptom. A change also changes what a seed draws, so other seeds are tried, too. Its limit is
 //! an amount of work and not a time, so the result depends only on the case.
+//!
+//! The route of a guided run counts actions, so it fits a changed scenario only in part. The shrinker tries to do
+//! without it. Otherwise it keeps the tactics of the route, and tries other random choices after its last branch.
 
 use super::draft::{Draft, Table, duration};
 use crate::file::behaviours::Behaviours;
@@ -10,6 +13,7 @@ use crate::file::cluster::default_label;
 use crate::file::durations::parse_duration;
 use crate::file::profile::ProfileName;
 use crate::file::released::translated;
+use crate::file::route::Route;
 use crate::file::scenario::Scenario;
 use crate::run::case::Case;
 use crate::run::simulate::{Outcome, Verdict, run_while};
@@ -22,15 +26,34 @@ const SETUP_ACTIONS: u64 = 200;
 const REAL_IS_SLOWER: u64 = 20;
 /// How many other seeds are tried for a change, in each stage. Cheap stages come first.
 const OTHER_SEEDS: [u64; 3] = [0, 4, 24];
+/// How many plain seeds may take the place of a guided run, and with how much work.
+const PLAIN_SEEDS: u64 = 200;
+const PLAIN_ACTIONS: u64 = ACTIONS / 8;
 
 /// A small scenario with the violation of a larger one.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct SmallScenario {
-    /// Its text opens with the violation and the seed, and its `[expect]` names that seed.
+    /// Its text opens with the violation and the seed, and its `[expect]` names that seed if it needs no route.
     pub scenario: Scenario,
     /// The run that shows the violation, with its seed.
     pub outcome: Outcome,
+    /// The route that leads from that seed to the violation.
+    pub route: Route,
+    /// How many runs were tried.
+    pub(crate) tried: u64,
+}
+
+impl SmallScenario {
+    /// Returns the case that shows the violation. `large` is the case that was shrunk.
+    pub fn case_like(&self, large: &Case<'_>) -> Case<'_> {
+        case_like(large, &self.scenario, self.outcome.seed, &self.route)
+    }
+}
+
+/// Returns a case with the engine and the wanted property of `large`.
+fn case_like<'a>(large: &Case<'_>, scenario: &'a Scenario, seed: u64, route: &Route) -> Case<'a> {
+    Case { wanted: large.wanted, route: route.clone(), ..Case::new(scenario, large.profile, seed).with(large.mutant) }
 }
 
 /// Shrinks the scenario of a case while a run under the case's profile and mutant has the same violation. Once `go_on`
@@ -41,10 +64,23 @@ pub fn shrink_scenario(case: &Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Smal
     // What the large scenario expects says nothing about the small one.
     draft.0.retain(|table| table.header != "[expect]");
     draft.add(Table::new("[expect]").flag("beyond", case.scenario.beyond));
-    let mut shrinker = Shrinker { case, go_on, draft, outcome, other_seeds: 0, actions: 0, blames_engine: false };
-    shrinker.blames_engine = shrinker.hardened_holds(case.scenario, case.seed);
+    let (route, actions_max) = (case.route.clone(), outcome.actions);
+    let mut shrinker = Shrinker {
+        case,
+        go_on,
+        draft,
+        outcome,
+        route,
+        actions_max,
+        other_seeds: 0,
+        actions: 0,
+        tried: 0,
+        blames_engine: false,
+    };
+    shrinker.blames_engine = shrinker.hardened_holds(case);
 
     for other_seeds in OTHER_SEEDS {
+        shrinker.simplify_route();
         shrinker.other_seeds = other_seeds;
         loop {
             let before = shrinker.draft.clone();
@@ -56,7 +92,8 @@ pub fn shrink_scenario(case: &Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Smal
             }
         }
     }
-    Some(shrinker.finish())
+    shrinker.simplify_route();
+    shrinker.finish()
 }
 
 struct Shrinker<'a> {
@@ -65,9 +102,13 @@ struct Shrinker<'a> {
     /// The smallest scenario so far, and its run with the violation.
     draft: Draft,
     outcome: Outcome,
+    route: Route,
+    /// The length of the original run.
+    actions_max: u64,
     other_seeds: u64,
-    /// The work so far.
+    /// The work so far, and the number of its runs.
     actions: u64,
+    tried: u64,
     /// Whether plain `hardened` holds in the case. It must then hold in the small scenario, too. Otherwise a change
     /// could keep the symptom by making the scenario itself impossible to survive.
     blames_engine: bool,
@@ -126,40 +167,71 @@ impl Shrinker<'_> {
         }
     }
 
-    /// Continues with this draft if it is a valid scenario and a seed shows the violation. Returns whether it does.
-    fn try_draft(&mut self, draft: Draft) -> bool {
-        let has_time = |shrinker: &Self| shrinker.actions < ACTIONS && (shrinker.go_on)();
-        let Some(scenario) = has_time(self).then(|| self.read(&draft, "")).flatten() else { return false };
-        for seed in [self.outcome.seed].into_iter().chain(0..self.other_seeds) {
-            if !has_time(self) {
-                break;
-            }
-            let case = Case { wanted: self.case.wanted, ..Case::new(&scenario, self.case.profile, seed) };
-            let case = case.with(self.case.mutant);
-            if case.lacks().is_some() {
-                break;
-            }
-            let outcome = self.run(&case);
-            if is_same_failure(&outcome.verdict, &self.outcome.verdict)
-                && (!self.blames_engine || self.hardened_holds(&scenario, seed))
-            {
-                (self.draft, self.outcome) = (draft, outcome);
-                return true;
+    /// Tries to replace a guided run by a plain one, or else to leave out branches of its route.
+    fn simplify_route(&mut self) {
+        let Some(scenario) = (!self.route.is_plain()).then(|| self.read(&self.draft, "")).flatten() else { return };
+        let until = self.actions + PLAIN_ACTIONS;
+        for seed in [self.outcome.seed].into_iter().chain(0..PLAIN_SEEDS) {
+            if self.actions < until && self.try_run(&scenario, seed, Route::default()) {
+                return;
             }
         }
-        false
+        for index in (0..self.route.branches.len()).rev() {
+            let mut route = self.route.clone();
+            route.branches.remove(index);
+            self.try_run(&scenario, self.outcome.seed, route);
+        }
     }
 
-    /// Whether the seed has no violation under `hardened` with all its behaviours and without a mutant.
-    fn hardened_holds(&mut self, scenario: &Scenario, seed: u64) -> bool {
-        let plain = Scenario { behaviours: Behaviours::default(), external: None, ..scenario.clone() };
-        self.run(&Case::new(&plain, ProfileName::Hardened, seed)).verdict.holds()
+    /// Continues with this draft if it is a valid scenario and a seed shows the violation. Returns whether it does.
+    fn try_draft(&mut self, draft: Draft) -> bool {
+        let Some(scenario) = self.has_time().then(|| self.read(&draft, "")).flatten() else { return false };
+        let (seed, route) = (self.outcome.seed, self.route.clone());
+        let others = (0..self.other_seeds).map(|other| {
+            let mut route = route.clone();
+            route.branches.last_mut().into_iter().for_each(|last| last.noise = other as u32);
+            (if route.is_plain() { other } else { seed }, route)
+        });
+        let mut runs = [(seed, route.clone())].into_iter().chain(others);
+        let is_found = runs.any(|(seed, route)| self.try_run(&scenario, seed, route));
+        if is_found {
+            self.draft = draft;
+        }
+        is_found
+    }
+
+    /// Keeps this run if it shows the violation. Returns whether it does.
+    fn try_run(&mut self, scenario: &Scenario, seed: u64, route: Route) -> bool {
+        let case = self.has_time().then(|| case_like(self.case, scenario, seed, &route));
+        let Some(case) = case.filter(|case| case.lacks().is_none()) else { return false };
+        let outcome = self.run(&case);
+        // If a replay needs the seed, nothing else makes its trace shorter.
+        let is_found = is_same_failure(&outcome.verdict, &self.outcome.verdict)
+            && (outcome.actions <= self.actions_max || !outcome.verdict.needs_seed())
+            && (!self.blames_engine || self.hardened_holds(&case));
+        if is_found {
+            (self.outcome, self.route) = (outcome, route);
+        }
+        is_found
+    }
+
+    fn has_time(&self) -> bool {
+        self.actions < ACTIONS && (self.go_on)()
+    }
+
+    /// Whether seed and route of a case have no violation under `hardened` with all its behaviours and without a mutant.
+    fn hardened_holds(&mut self, case: &Case<'_>) -> bool {
+        let plain = Scenario { behaviours: Behaviours::default(), external: None, ..case.scenario.clone() };
+        let outcome =
+            self.run(&Case { route: case.route.clone(), ..Case::new(&plain, ProfileName::Hardened, case.seed) });
+        outcome.verdict.holds() && !outcome.stopped
     }
 
     /// Runs a case, and counts its work.
     fn run(&mut self, case: &Case<'_>) -> Outcome {
         let outcome = run_while(case, &mut (), &mut |_| (self.go_on)());
         let factor = if case.scenario.external.is_some() { REAL_IS_SLOWER } else { 1 };
+        self.tried += 1;
         self.actions += factor * (SETUP_ACTIONS + outcome.actions);
         outcome
     }
@@ -171,7 +243,7 @@ impl Shrinker<'_> {
     }
 
     /// Writes the violation and its seed into the smallest scenario.
-    fn finish(self) -> SmallScenario {
+    fn finish(self) -> Option<SmallScenario> {
         let Case { scenario, profile, mutant, .. } = *self.case;
         let Outcome { seed, ref verdict, ref passed, .. } = self.outcome;
         let what = match verdict {
@@ -179,7 +251,9 @@ impl Shrinker<'_> {
             other => other.to_string().replace(char::is_control, " "),
         };
         let bug = mutant.map_or(String::new(), |mutant| format!(" with the mutant {}", mutant.name()));
-        let comment = format!("{what}.\n\nShrunk from {}. Seed {seed} shows this under {profile}{bug}.", scenario.name);
+        let route = if self.route.is_plain() { String::new() } else { format!(", with --route {}", self.route) };
+        let comment =
+            format!("{what}.\n\nShrunk from {}. Seed {seed} shows this under {profile}{bug}{route}.", scenario.name);
 
         let mut plain = self.draft.clone();
         plain.0.retain(|table| !table.keys.is_empty() || table.header.starts_with("[[") || table.header.contains('.'));
@@ -189,6 +263,8 @@ impl Shrinker<'_> {
         }
         // A weak point is expected to show again. A bug of `hardened` must be fixed, and its seed must then hold.
         match verdict {
+            // `[expect]` names only plain seeds.
+            _ if !self.route.is_plain() => {}
             Verdict::Violated(last) if self.blames_engine && mutant.is_none() && scenario.external.is_none() => {
                 let witnesses = passed.iter().chain([&last.property]).map(|property| format!("{property} = {seed}"));
                 draft.set("[expect]", profile.id(), format_args!("{{ {} }}", witnesses.collect::<Vec<_>>().join(", ")));
@@ -196,15 +272,17 @@ impl Shrinker<'_> {
             _ => draft.set("[expect]", "pinned", format_args!("[{seed}]")),
         }
         // TOML has no integers for the upper half of all seeds, and `without_leases` cannot be named without VMs.
-        let scenario = self.read(&draft, &comment).or_else(|| self.read(&plain, &comment));
-        SmallScenario { scenario: scenario.expect("the draft was read before"), outcome: self.outcome }
+        let scenario = self.read(&draft, &comment).or_else(|| self.read(&plain, &comment))?;
+        Some(SmallScenario { scenario, outcome: self.outcome, route: self.route, tried: self.tried })
     }
 }
 
 fn is_same_failure(one: &Verdict, other: &Verdict) -> bool {
     match (one, other) {
+        // One symptom stands for all rules of an audit.
+        _ if other.needs_seed() => one.without_digits() == other.without_digits(),
         (Verdict::Violated(one), Verdict::Violated(other)) => one.symptom == other.symptom,
-        (Verdict::Asserted { .. }, Verdict::Asserted { .. }) => true,
+        (Verdict::Asserted { .. }, Verdict::Asserted { .. }) => one.property() == other.property(),
         _ => false,
     }
 }

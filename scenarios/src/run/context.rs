@@ -12,11 +12,12 @@ use crate::run::case::Case;
 use crate::run::guided::redraw::Draws;
 use crate::run::guided::tactic::Steering;
 use crate::run::marks::{Mark, PlacedMark};
-use crate::run::outcome::Verdict;
+use crate::run::outcome::{AUDITED, Verdict};
 use crate::run::queue::{Entry, EventQueue};
 use crate::run::steps::{QueuedStep, Undo};
 use crate::run::tape::{Observer, RunSink};
 use lease_core::api::{LsId, Signal, Task};
+use model::history::{Property, Violation};
 use model::setup::Host;
 use model::{Action, Due, Illegal, Instant, World};
 
@@ -134,7 +135,7 @@ pub(crate) struct Context<'a, A> {
     pub(crate) marks: Vec<PlacedMark>,
     /// How many actions the world has carried out.
     pub(crate) actions: u64,
-    /// Whether code of the world is running. A panic then becomes the verdict.
+    /// Whether code of the world is running, so that a replay would repeat a panic.
     pub(crate) in_step: bool,
     /// The result of the run. `None` until the run ends.
     pub(crate) verdict: Option<Verdict>,
@@ -202,7 +203,6 @@ impl<'a, A: Actors> Context<'a, A> {
     /// its events before returning.
     #[inline(always)]
     pub(crate) fn act(&mut self, action: Action) -> Result<(), Illegal> {
-        // A panic while this flag is set becomes the verdict of the run.
         self.in_step = true;
         let result = self.world.step(self.now, &action, &mut self.run_sink);
         self.in_step = false;
@@ -211,6 +211,20 @@ impl<'a, A: Actors> Context<'a, A> {
             A::react(self);
         }
         result
+    }
+
+    /// Ends the run with a violation that the simulator has found itself, unless the case ignores its property or the
+    /// run has a verdict already.
+    pub(crate) fn report(&mut self, violation: Violation) {
+        // A missed deadline has its mark. Any other violation would be lost in a replay unless it is listed.
+        assert!(
+            violation.property == Property::Progress || AUDITED.contains(&violation.symptom),
+            "AUDITED lacks {:?}",
+            violation.symptom
+        );
+        if !self.case.blind && self.case.wanted.is_none_or(|wanted| wanted == violation.property) {
+            self.verdict.get_or_insert(Verdict::Violated(violation));
+        }
     }
 
     /// Carries out the action of an entry. If the world refuses it, reschedules the entry.

@@ -15,7 +15,6 @@ use crate::run::marks::{Mark, late_recovery};
 use crate::run::outcome::{Verdict, wanted_violation};
 use crate::run::steps::QueuedStep;
 use crate::run::{absence, injection, io_outcomes, lvm};
-use model::history::Property;
 use model::setup::{Host, ResourceIx};
 use model::{Action, Instant};
 
@@ -140,10 +139,8 @@ pub(crate) fn on_bound_reached(cx: &mut Simulation<'_>) {
         }
     };
     cx.mark(missing.map_or(Mark::Restless, Mark::Late));
-    let violation = late_recovery(&cx.case.setup, missing, cx.actors.healed_at, cx.now);
-    // The world does not make this check, so the settings of the case about checks are applied here.
-    let is_reported = !cx.case.blind && cx.case.wanted.is_none_or(|wanted| wanted == Property::Progress);
-    cx.verdict = Some(if is_reported { Verdict::Violated(violation) } else { Verdict::Holds });
+    cx.report(late_recovery(&cx.case.setup, missing, cx.actors.healed_at, cx.now));
+    cx.verdict.get_or_insert(Verdict::Holds);
 }
 
 /// Runs the final checks, that no request is open and nothing is owned on disk, and ends the run. Is due when all
@@ -153,7 +150,6 @@ pub(crate) fn check_quiescent(cx: &mut Simulation<'_>) {
         state::end_when_idle(cx);
         return;
     }
-    // As in a step of the world, a failed assertion in these checks becomes the verdict.
     cx.in_step = true;
     cx.world.check_quiescent(cx.now, &mut cx.run_sink);
     cx.in_step = false;

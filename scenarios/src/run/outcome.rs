@@ -6,9 +6,17 @@ use crate::file::profile::ProfileName;
 use crate::file::route::Route;
 use crate::run::losses::Loss;
 use lease_core::api::Coverage;
-use model::history::{Counts, Property, Violation};
+use model::history::{Counts, Property, Symptom, Violation};
 use model::{Instant, World};
 use std::fmt;
+
+/// The symptoms that only the *audits* find. These are checks of the simulator, which see what no action of the world
+/// shows: the commands of LVM, and the orders of the manager.
+pub const AUDITED: [Symptom; 2] = [Symptom::CommandBreaksRule, Symptom::ManagerActsWithoutNeed];
+
+// `Verdict` can get no new field. So the message of an assertion outside the daemons begins with one of these tags.
+const IN_WORLD: &str = "leaselab's own checker failed: ";
+const IN_SIMULATOR: &str = "leaselab's own simulator failed: ";
 
 /// The result of a run.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -17,7 +25,7 @@ pub enum Verdict {
     Holds,
     /// An invariant was violated.
     Violated(Violation),
-    /// An assertion in the engine or the world failed.
+    /// An assertion failed: in the engine, in a real program, or in leaselab itself.
     Asserted {
         /// When it failed.
         at: Instant,
@@ -27,17 +35,56 @@ pub enum Verdict {
 }
 
 impl Verdict {
+    /// Takes the place of a property's name if an assertion of the engine has failed, or a real program.
+    #[doc(hidden)]
+    pub const ASSERTION: &str = "assertion";
+    /// Takes the place of a property's name if leaselab itself has failed.
+    #[doc(hidden)]
+    pub const CHECKER: &str = "checker";
+
+    /// Returns the verdict for a panic with this message in a step of `world`.
+    pub(crate) fn of_panic_in(world: &World, at: Instant, what: String) -> Verdict {
+        Verdict::Asserted { at, what: if world.has_daemon_panicked() { what } else { format!("{IN_WORLD}{what}") } }
+    }
+
+    /// Returns the verdict for a panic with this message between the steps of the world.
+    pub(crate) fn of_panic_in_simulator(at: Instant, what: &str) -> Verdict {
+        Verdict::Asserted { at, what: format!("{IN_SIMULATOR}{what}") }
+    }
+
+    /// Whether leaselab itself has failed: its checks, its world or its simulator. The run then says nothing about the
+    /// engine.
+    #[doc(hidden)]
+    pub fn is_own_failure(&self) -> bool {
+        matches!(self, Verdict::Asserted { what, .. } if what.starts_with(IN_WORLD) || what.starts_with(IN_SIMULATOR))
+    }
+
+    /// Whether the verdict arises between the steps of the world, so that the actions of its run do not lead to it.
+    pub(crate) fn needs_seed(&self) -> bool {
+        match self {
+            Verdict::Holds => false,
+            Verdict::Violated(violation) => AUDITED.contains(&violation.symptom),
+            Verdict::Asserted { what, .. } => what.starts_with(IN_SIMULATOR),
+        }
+    }
+
+    /// Returns the text of the verdict without its digits, so that failures compare equal whatever their numbers.
+    pub(crate) fn without_digits(&self) -> String {
+        self.to_string().chars().filter(|char| !char.is_ascii_digit()).collect()
+    }
+
     pub fn holds(&self) -> bool {
         matches!(self, Verdict::Holds)
     }
 
-    /// Returns the name of the violated invariant in result files. A failed assertion is called `assertion`. `None`:
-    /// all invariants held.
+    /// Returns the name of the violated invariant in result files. A failed assertion of the engine is called
+    /// `assertion`, and one of leaselab itself `checker`. `None`: all invariants held.
     pub fn property(&self) -> Option<&'static str> {
         match self {
             Verdict::Holds => None,
             Verdict::Violated(violation) => Some(violation.property.id()),
-            Verdict::Asserted { .. } => Some("assertion"),
+            Verdict::Asserted { .. } if self.is_own_failure() => Some(Verdict::CHECKER),
+            Verdict::Asserted { .. } => Some(Verdict::ASSERTION),
         }
     }
 

@@ -2,7 +2,8 @@
 //!
 //! The result of a campaign does not depend on the number of threads. The threads begin the seeds in order and finish
 //! each seed that they have begun. So when a campaign ends, it has run all seeds from the first one to some last one.
-//! Only a caller that cannot wait ([`run_campaign_while`]) stops seeds before their end.
+//! Only a caller that cannot wait ([`run_campaign_while`]) stops seeds before their end. A campaign that counts
+//! violations then leaves out all later seeds, too.
 //!
 //! A *case* has the settings of one seed's run. A *digest* is a hash of all events of a run. A *profile* says whether
 //! the hosts behave as sanlock 3.8.5 or as the hardened engine.
@@ -70,7 +71,7 @@ pub struct Summary {
     /// How many seeds were run to their end, counted from the first seed of the campaign.
     pub seeds: u64,
     /// The first seed that was stopped before its end, and the simulated time that it had reached. The counts of seeds
-    /// omit that seed, but the sums of actions, times and events include it.
+    /// omit that seed. The sums of actions, times and events include it, unless the campaign counts violations.
     pub stopped: Option<(u64, Instant)>,
     /// Whether all requested seeds were run, or the first violation ended the campaign as requested.
     pub complete: bool,
@@ -169,8 +170,9 @@ pub(super) fn run_each(
     let work = |sender: mpsc::SyncSender<(u64, (Outcome, Option<Unrepeatable>))>| {
         while !enough.load(Ordering::Relaxed) && keep_going() {
             // The threads take the seeds in order, and each thread finishes the seed that it has taken.
-            let seed = next_seed.fetch_add(1, Ordering::Relaxed);
-            if seed >= campaign.seeds.end || sender.send((seed, run(seed))).is_err() {
+            let take = |seed| (seed < campaign.seeds.end).then(|| seed + 1);
+            let Ok(seed) = next_seed.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take) else { break };
+            if sender.send((seed, run(seed))).is_err() {
                 break;
             }
         }
@@ -197,7 +199,13 @@ pub(super) fn run_each(
                 if builder.is_over {
                     continue;
                 }
-                if !outcome.stopped {
+                // Counts end before the first stopped seed, so that the parts of a campaign add up.
+                if !campaign.stop_at_violation && (outcome.stopped || builder.summary.stopped.is_some()) {
+                    builder.summary.stopped.get_or_insert((seed_to_merge - 1, Instant(outcome.micros)));
+                    continue;
+                }
+                // The finished runs of an expedition count even if it was stopped.
+                if !outcome.stopped || outcome.guidance.is_some() {
                     each(&outcome);
                 }
                 builder.add(seed_to_merge - 1, outcome, unrepeatable);
@@ -213,7 +221,14 @@ pub(super) fn run_each(
 /// Runs only the first seed of a campaign, and returns its outcome and a summary of that one run. `sink` receives all
 /// its events.
 pub fn run_first_seed(campaign: &Campaign<'_>, sink: &mut dyn Sink, go_on: GoOn<'_>) -> (Outcome, Summary) {
-    let (outcome, unrepeatable) = run_seed(campaign, campaign.seeds.start, sink, go_on);
+    with_summary(campaign, run_seed(campaign, campaign.seeds.start, sink, go_on))
+}
+
+/// Returns the outcome of a campaign's only run, and its summary.
+pub(super) fn with_summary(
+    campaign: &Campaign<'_>,
+    (outcome, unrepeatable): (Outcome, Option<Unrepeatable>),
+) -> (Outcome, Summary) {
     let mut builder = SummaryBuilder::new(campaign);
     builder.add(outcome.seed, outcome.clone(), unrepeatable);
     (outcome, builder.finish())
@@ -301,6 +316,11 @@ impl SummaryBuilder {
         outcome.losses.iter().for_each(|loss| summary.next_owner.add(loss.wait));
         summary.killed += outcome.killed;
         summary.fired.add(&outcome.fired);
+        if !outcome.stopped || outcome.guidance.is_some() {
+            for (sum, happened) in summary.happened.iter_mut().zip(&outcome.happened) {
+                *sum += u64::from(*happened);
+            }
+        }
         if outcome.stopped {
             summary.stopped.get_or_insert((seed, Instant(outcome.micros)));
             return;
@@ -312,9 +332,6 @@ impl SummaryBuilder {
         }
         summary.with_takeover += u64::from(outcome.counts.takeovers > 0);
         summary.with_rejoin += u64::from(outcome.counts.rejoins > 0);
-        for (sum, happened) in summary.happened.iter_mut().zip(&outcome.happened) {
-            *sum += u64::from(*happened);
-        }
         for (sum, count) in summary.coverage.iter_mut().zip(&outcome.coverage) {
             *sum += u64::from(*count > 0);
         }

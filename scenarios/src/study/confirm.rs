@@ -3,11 +3,11 @@
 
 use crate::conversations::{answer_in_words, sector_text};
 use crate::run::case::Case;
-use crate::run::simulate::{Verdict, run_case};
+use crate::run::simulate::{Verdict, run_while};
 use crate::trace::record::record;
-use crate::trace::replay::Player;
+use crate::trace::replay::{Player, replay};
 use crate::trace::transfer::transfer;
-use crate::trace::{Claim, Trace};
+use crate::trace::{Claim, Replay, Trace};
 use lease_core::api::DiskId;
 use lease_core::format::SectorKind;
 use model::external::External;
@@ -83,7 +83,8 @@ pub fn confirm(trace: &Trace, real: &External, seeds: u64, go_on: &dyn Fn() -> b
 
     // Repeat other runs in which the engine shows this violation.
     let case = |scenario, seed| Case { wanted: Some(property), ..Case::new(scenario, trace.profile, seed) };
-    let shows_violation = |case: &Case<'_>| Claim::of(&run_case(case, &mut ()).verdict) == trace.verdict;
+    let shows_violation =
+        |case: &Case<'_>| Claim::of(&run_while(case, &mut (), &mut |_| go_on()).verdict) == trace.verdict;
     // A scenario with a `[check]` part describes a state space, and its seeds do nothing.
     let may_search = || trace.scenario.check.is_none() && go_on();
     let others =
@@ -145,10 +146,15 @@ impl SideBySide {
         let [(first_verdict, first_disks, first_log), (second_verdict, second_disks, second_log)] =
             runs.each_ref().map(|run| {
                 let mut log = AnswerLog::default();
-                let mut player = Player::new(&run.case(), &mut log);
+                let mut player = Player::of_trace(run, &run.case(), &mut log);
                 run.binding().all(|line| player.play_line(line, Instant::NEVER));
                 let disks = player.world().disks().to_vec();
-                (player.finish().0.verdict, disks, log)
+                let verdict = player.finish().0.verdict;
+                (
+                    if run.replay == Replay::BySeed { replay(run, &run.case(), &mut ()).verdict } else { verdict },
+                    disks,
+                    log,
+                )
             });
 
         // The n-th answers to the same request share a row.

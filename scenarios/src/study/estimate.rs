@@ -47,17 +47,20 @@ pub struct Tree {
     pub runs: u64,
     /// How many of them have a violation.
     pub violating: u64,
-    /// The first of these, with the route that leads from the seed to it.
+    /// The first of these with a failed assertion, or else the first of all, with the route that leads from the seed to it.
     pub example: Option<(Route, Verdict)>,
     /// The work at each level that a plain run would have had, in actions.
     work: [f64; LEVELS],
 }
 
 impl Splitting {
+    /// Splits no run, so that each tree is one plain run.
+    pub const NONE: Splitting = Splitting { copies: [1; LEVELS] };
+
     /// Chooses the numbers of copies so that no level gets much more work than another. `case_of` makes the
     /// case of a seed. The seeds that are tried are far from those of campaigns. `None`: `go_on` has returned false.
     pub fn fit<'a>(case_of: &dyn Fn(u64) -> Case<'a>, go_on: &dyn Fn() -> bool) -> Option<Splitting> {
-        let (mut splitting, mut work) = (Splitting { copies: [1; LEVELS] }, [0.0; LEVELS]);
+        let (mut splitting, mut work) = (Splitting::NONE, [0.0; LEVELS]);
         let mut weights = 0.0;
         for round in 0..PILOT_ROUNDS {
             for seed in round * PILOT_SEEDS..(round + 1) * PILOT_SEEDS {
@@ -141,6 +144,8 @@ impl Growth<'_> {
                 Some(Verdict::Holds) => return Some(()),
                 Some(verdict) => {
                     (self.tree.weight, self.tree.violating) = (self.tree.weight + weight, self.tree.violating + 1);
+                    let has_asserted = |verdict: &Verdict| matches!(verdict, Verdict::Asserted { .. });
+                    self.tree.example.take_if(|(_, first)| has_asserted(&verdict) && !has_asserted(first));
                     self.tree.example.get_or_insert_with(|| (route.clone(), verdict));
                     return Some(());
                 }

@@ -2,8 +2,9 @@
 
 use crate::generate::generated_like;
 use crate::run::simulate::Outcome;
-use crate::study::campaign::{Campaign, GoOn, Summary, run_each, run_seed};
+use crate::study::campaign::{Campaign, GoOn, Summary, Unrepeatable, run_each, run_seed, with_summary};
 use crate::study::guided::run_expedition;
+use model::Sink;
 use std::borrow::Cow;
 
 /// Runs a campaign like [`run_campaign_while`](crate::run_campaign_while), in which each seed runs the scenario that it
@@ -14,12 +15,23 @@ pub fn run_generated_campaign(
     go_on: GoOn<'_>,
     each: &mut dyn FnMut(&Outcome),
 ) -> Summary {
-    let run = |seed| {
-        let scenario = &generated_like(campaign.scenario, seed);
-        let (outcome, unrepeatable) = run_seed(&Campaign { scenario, ..campaign.clone() }, seed, &mut (), go_on);
-        (with_fired_faults(outcome), unrepeatable)
-    };
-    run_each(campaign, keep_going, &run, each)
+    run_each(campaign, keep_going, &|seed| run_generated_seed(campaign, seed, &mut (), go_on), each)
+}
+
+/// Does what [`run_first_seed`](crate::run_first_seed) does, with the scenario that the seed draws.
+pub fn run_first_generated_seed(campaign: &Campaign<'_>, sink: &mut dyn Sink, go_on: GoOn<'_>) -> (Outcome, Summary) {
+    with_summary(campaign, run_generated_seed(campaign, campaign.seeds.start, sink, go_on))
+}
+
+fn run_generated_seed(
+    campaign: &Campaign<'_>,
+    seed: u64,
+    sink: &mut dyn Sink,
+    go_on: GoOn<'_>,
+) -> (Outcome, Option<Unrepeatable>) {
+    let scenario = &generated_like(campaign.scenario, seed);
+    let (outcome, unrepeatable) = run_seed(&Campaign { scenario, ..campaign.clone() }, seed, sink, go_on);
+    (with_fired_faults(outcome), unrepeatable)
 }
 
 /// Runs a guided search like [`run_guided_campaign`](crate::run_guided_campaign), in which each seed of an expedition

@@ -103,7 +103,7 @@ pub(super) fn run_expedition<'s>(
     campaign: &Campaign<'_>,
     number: u64,
     scenario_of: &dyn Fn(u64) -> Cow<'s, Scenario>,
-    go_on: GoOn<'_>,
+    go_on: &dyn Fn(u64, Instant) -> bool,
 ) -> Outcome {
     // Runs borrow their cases, and cases their scenarios, so both need places that never move.
     let scenarios = (0..SEEDS).map(|_| OnceCell::<Box<_>>::new()).collect::<Vec<_>>();
@@ -149,7 +149,9 @@ pub(super) fn run_expedition<'s>(
     }
 
     let total = Outcome { stopped, actions: it.work, ..it.total.expect("an expedition has at least one run") };
-    let guidance = |route, is_known| Some(Guidance { runs: it.runs, route, is_known });
+    // The caller may have stopped the last run in its middle.
+    let runs = it.runs - u64::from(stopped && found.is_none());
+    let guidance = |route, is_known| Some(Guidance { runs, route, is_known });
     let Some((Outcome { seed, scenario, verdict, passed, .. }, route, is_known)) = found else {
         return Outcome { seed: number, guidance: guidance(Route::default(), false), ..total };
     };

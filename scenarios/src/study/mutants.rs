@@ -10,14 +10,15 @@
 use crate::file::profile::ProfileName;
 use crate::file::scenario::{Expected, Scenario};
 use crate::run::case::Case;
-use crate::run::simulate::run_case;
-use crate::trace::Claim;
+use crate::run::simulate::run_while;
 use lease_core::mutants::Mutant;
 
 /// The number of seeds in a campaign. The next campaign begins with the seed after them.
 const SEEDS_OF_A_CAMPAIGN: u64 = 1_000_000;
 /// The number of `swarm` seeds in one round.
 const SWARM_SEEDS: u64 = 8;
+/// The length of a scenario is measured up to about so many thousand actions.
+const MEASURED_SLICES: u64 = 500;
 
 /// The scenarios that a search runs.
 #[derive(Clone, Debug)]
@@ -29,7 +30,7 @@ pub struct MutantTargets {
 /// A run that has revealed a mutant.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Caught {
-    /// The name of the violated invariant, or `assertion`.
+    /// The name of the violated invariant, `assertion` or `checker`.
     pub property: String,
     /// The name of the scenario.
     pub story: String,
@@ -49,23 +50,30 @@ pub struct MutantSearch {
 }
 
 impl MutantTargets {
-    /// Selects the scenarios without virtual machines in which the hardened engine must hold. Runs seed 0 of each, and
+    /// Selects the scenarios in which the hardened engine must hold. Runs seed 0 of each, and
     /// sorts them by their number of actions.
     pub fn new(stories: Vec<Scenario>) -> MutantTargets {
-        // Virtual machines ask an engine only for what other clients ask for, too.
-        let holds =
-            |story: &Scenario| story.vms.is_empty() && *story.expected(ProfileName::Hardened) == Expected::Holds;
+        let holds = |story: &Scenario| *story.expected(ProfileName::Hardened) == Expected::Holds;
         let mut by_actions = Vec::new();
         for story in stories.into_iter().filter(holds) {
-            let outcome = run_case(&Case::new(&story, ProfileName::Hardened, 0), &mut ());
+            let mut slices = 0..MEASURED_SLICES;
+            let outcome =
+                run_while(&Case::new(&story, ProfileName::Hardened, 0), &mut (), &mut |_| slices.next().is_some());
             by_actions.push((outcome.actions, story));
         }
         by_actions.sort_by_key(|(actions, _)| *actions);
         MutantTargets { stories: by_actions.into_iter().map(|(_, story)| story).collect() }
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.stories.is_empty()
+    /// Whether no scenario suits the search for this mutant.
+    pub fn lack(&self, mutant: Mutant) -> bool {
+        self.suited_to(mutant).next().is_none()
+    }
+
+    /// Returns the scenarios with virtual machines for the mutant of the manager, and the others for any other mutant.
+    /// Virtual machines ask an engine only for what other clients ask for, too.
+    fn suited_to(&self, mutant: Mutant) -> impl Iterator<Item = &Scenario> {
+        self.stories.iter().filter(move |story| story.vms.is_empty() != (mutant == Mutant::ManagerIgnoresGrace))
     }
 
     /// Returns the selected scenario with this name.
@@ -97,7 +105,7 @@ impl MutantSearch {
     /// first run that reveals the mutant. `None`: no run did, or the round was stopped. Only a round that ran to its
     /// end counts as complete.
     pub fn round(&mut self, targets: &MutantTargets, go_on: &mut dyn FnMut() -> bool) -> Option<Caught> {
-        for story in &targets.stories {
+        for story in targets.suited_to(self.mutant) {
             let seeds = if story.name == "swarm" { SWARM_SEEDS } else { 1 };
             for seed in self.round * seeds..(self.round + 1) * seeds {
                 if !go_on() {
@@ -105,12 +113,8 @@ impl MutantSearch {
                 }
                 let case = Case::new(story, ProfileName::Hardened, self.base + seed).with(Some(self.mutant));
                 self.seeds += 1;
-                let outcome = run_case(&case, &mut ());
-                let property = match Claim::of(&outcome.verdict) {
-                    Claim::Holds => continue,
-                    Claim::Violated(property) => property.id().to_owned(),
-                    Claim::Asserted => "assertion".to_owned(),
-                };
+                let outcome = run_while(&case, &mut (), &mut |_| go_on());
+                let Some(property) = outcome.verdict.property().map(str::to_owned) else { continue };
                 return Some(Caught { property, story: story.name.clone(), seed: self.base + seed });
             }
         }

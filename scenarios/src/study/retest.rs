@@ -3,18 +3,24 @@
 //! A replay alone cannot tell. An engine that was changed may wake at other times or issue other I/Os. The choices of
 //! the trace then no longer fit, and the replay holds although the bug is still there. So the choices are also adapted
 //! to the engine ([`transfer_to`]), and the seed of the trace is simulated again.
+//!
+//! The violation of an audit depends on the seed, and any change may lead that seed another way. So if it no longer
+//! shows the violation, a guided search looks for it in the scenario of the trace.
 
 use crate::file::profile::ProfileName;
 use crate::file::scenario::Scenario;
 use crate::run::case::Case;
 use crate::run::simulate::Verdict;
+use crate::study::campaign::Campaign;
 use crate::study::confirm::confirm;
-use crate::trace::record::record;
+use crate::study::guided::run_expedition;
+use crate::trace::record::record_while;
 use crate::trace::replay::replay_and_record;
 use crate::trace::transfer::transfer_to;
-use crate::trace::{Claim, Trace};
+use crate::trace::{Claim, Replay, Trace};
 use model::external::External;
 use model::history::Property;
+use std::borrow::Cow;
 
 /// For how many seeds of a real sanlock [`confirm`] searches if the run of the trace does not show the violation.
 const SEEDS: u64 = 5;
@@ -33,7 +39,7 @@ pub enum EngineUnderTest {
 
 /// Repeats a trace with an engine. Returns a run with the violation that the trace states, if one is found. Otherwise
 /// returns the run that comes closest to the trace. Violations of other properties are ignored, unless the trace states
-/// that all hold. `go_on` can stop the search with real programs.
+/// that all hold. `go_on` can stop the search, whose result then proves nothing if it holds.
 pub fn retest(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool) -> Trace {
     let (profile, mutant, external) = match engine {
         EngineUnderTest::Recorded => (trace.profile, trace.mutant, trace.scenario.external.clone()),
@@ -43,11 +49,21 @@ pub fn retest(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool)
     let is_same_kind = profile == trace.profile && external.is_some() == trace.scenario.external.is_some();
     let wanted = if let Claim::Violated(property) = trace.verdict { Some(property) } else { trace.wanted };
     let scenario = Scenario { external, ..trace.scenario.clone() }.with_leases_of(trace.profile);
-    let case = Case { wanted, limits: trace.limits, ..Case::new(&scenario, profile, trace.seed).with(mutant) };
+    let case = Case::new(&scenario, profile, trace.seed).with(mutant);
+    let case = Case { wanted, limits: trace.limits, route: trace.route.clone(), ..case };
+    let record = |case: &Case<'_>| record_while(case, &mut (), go_on).1;
+    if trace.replay != Replay::ByActions {
+        let run = record(&case);
+        let found = (run.verdict == Claim::Holds).then(|| search_for_audit(&case, go_on)).flatten();
+        return found.map_or(run, |case| record(&case));
+    }
 
     // A replay counts only if all choices fit. Otherwise I/Os hang, which could itself cause a violation.
     if is_same_kind {
-        let (replayed, run) = replay_and_record(trace, &case, &mut ());
+        // Without its digest, a deadline that only the simulator can judge is left to the seed.
+        let mut actions = trace.clone();
+        actions.digest = 0;
+        let (replayed, run) = replay_and_record(&actions, &case, &mut ());
         let fits = replayed.skipped == 0 && replayed.by_itself == 0;
         if fits && (!replayed.verdict.holds() || trace.verdict == Claim::Holds) {
             return run;
@@ -58,7 +74,7 @@ pub fn retest(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool)
     let is_about_deadline = matches!(wanted, Some(Property::Progress | Property::Up));
     let has_other_agents = profile != trace.profile && !scenario.vms.is_empty();
     if (is_about_deadline || has_other_agents) && scenario.external.is_none() && scenario.check.is_none() {
-        return record(&case).1;
+        return record(&case);
     }
     // A run of the engine gets several attempts with real programs, whose timing differs more.
     let adapted = match (&scenario.external, &trace.scenario.external) {
@@ -66,12 +82,27 @@ pub fn retest(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool)
             let [_, with_real] = confirm(trace, real, SEEDS, go_on).runs;
             with_real
         }
-        _ => transfer_to(trace, Trace::head(&case, &Verdict::Holds, 0, 0)),
+        _ => transfer_to(trace, Trace::head(&case, &Verdict::Holds, 0, 0), go_on),
     };
     // The seeds of a state space do nothing.
     if adapted.verdict != Claim::Holds || scenario.check.is_some() || !go_on() {
         return adapted;
     }
-    let (_, simulated) = record(&case);
+    let simulated = record(&case);
     if simulated.verdict == Claim::Holds { adapted } else { simulated }
+}
+
+/// Makes one expedition of a guided search with the scenario and the engine of a case. Returns the case of the first run
+/// that fails, if an audit has found that or the simulator has failed.
+fn search_for_audit<'a>(case: &Case<'a>, go_on: &dyn Fn() -> bool) -> Option<Case<'a>> {
+    let Case { scenario, profile, mutant, wanted, limits, .. } = *case;
+    let prepare = |other: &mut Case<'_>| {
+        other.mutate(mutant);
+        (other.wanted, other.limits) = (wanted, limits);
+    };
+    let campaign =
+        Campaign { scenario, profile, seeds: 0..1, jobs: 1, stop_at_violation: true, prepare: Some(&prepare) };
+    let found = run_expedition(&campaign, 0, &|_| Cow::Borrowed(scenario), &|_, _| go_on());
+    let route = found.guidance.filter(|_| found.verdict.needs_seed())?.route;
+    Some(Case { route, ..campaign.case(scenario, found.seed) })
 }

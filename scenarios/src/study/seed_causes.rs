@@ -119,6 +119,10 @@ impl Evidence for CauseSearch<'_> {
     ) -> Result<Option<Fix<Self>>, String> {
         let Some(found) = result.violations.first() else { return Ok(None) };
         let cause = self.find_cause(&self.scenario_with(enabled_behaviours)?, found, enabled_behaviours, candidates)?;
+        // A search that was stopped has not shown that there is no fix.
+        if cause.closed_by.is_empty() && !(self.bounds.go_on)() {
+            return Ok(None);
+        }
         Ok(Some(Fix { behaviours: cause.closed_by.clone(), cause, result: None }))
     }
 
@@ -252,8 +256,11 @@ impl CauseSearch<'_> {
 
     /// Returns whether the trace still ends with its own verdict when it is replayed with these behaviours. If the
     /// violation is a missed deadline, a replay cannot answer this, because the trace itself states that nothing
-    /// happened in time. Then the seed is run again.
+    /// happened in time. Then the seed is run again. Once the caller has stopped the analysis, nothing counts as a fix.
     fn still_violates(&self, trace: &Trace, enabled_behaviours: &[&str]) -> Result<bool, String> {
+        if !(self.bounds.go_on)() {
+            return Ok(true);
+        }
         let trace = trace.with_scenario(self.scenario_with(enabled_behaviours)?);
         if trace.verdict == Claim::Violated(Property::Progress) {
             let outcome = run_case(&Case::new(&trace.scenario, trace.profile, trace.seed), &mut ());

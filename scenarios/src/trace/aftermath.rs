@@ -35,7 +35,7 @@ pub fn run_past_trace(
 ) -> Result<Instant, BadTrace> {
     let (exits, transferred, volumes, writes) = Default::default();
     let mut plans = Plans { case, sink, exits, transferred, volumes, writes };
-    let mut player = Player::new(case, &mut plans);
+    let mut player = Player::of_trace(run.head(), case, &mut plans);
     player.play(run, Instant::NEVER)?;
     player.go_past_violation();
     let end = player.world().now();

@@ -11,8 +11,10 @@
 //! mutant B04a                                              a mutant in all hosts; usually missing
 //! leases caw                                               of volume groups without caw or nocaw; missing if classic
 //! seed 17
+//! route 0:1f-c2                                            of a guided run; usually missing
 //! verdict violated I-EX                                    or: holds, or: asserted
 //! wanted I-EX                                              the run continued after other violations; usually missing
+//! replay by seed                                           the actions do not show the verdict; usually missing
 //! digest 0123456789abcdef                                  of all events
 //! actions 1234
 //! limits within the fault model: damage 0                  or: beyond it; budgets that are not named are unlimited
@@ -27,7 +29,8 @@
 //! ```
 //!
 //! [`Case::new`] builds the world from the scenario, the profile and the seed. Everything after that is in the file. So
-//! a replay draws no random numbers, and a change in how faults are drawn affects no trace.
+//! a replay draws no random numbers, and a change in how faults are drawn affects no trace. Only if the
+//! simulator itself has found the failure, as its audits do, a replay repeats seed and route instead: see [`Replay`].
 //!
 //! The reader does not guess. If it does not understand a line, it returns an error with the position, the expected
 //! text and the text found. Lines that begin with a number sign are for people, in the head as well as in the body. The
@@ -90,8 +93,22 @@ pub struct Trace {
     pub lines: Vec<Line>,
     /// The cluster to which the names in the lines refer.
     setup: Setup,
-    /// The route of a guided run, with which it can be simulated again. A file has the actions instead.
+    /// The route of a guided run, with which its seed can be simulated again.
     pub(crate) route: Route,
+    pub(crate) replay: Replay,
+}
+
+/// How a replay comes to the result that a trace states.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Replay {
+    /// It repeats the actions, and the history judges them.
+    ByActions,
+    /// It runs the seed along its route, because an audit has found the violation or the simulator has failed.
+    BySeed,
+    /// It cannot. An audit has found the violation, and the release that wrote the trace kept no route. A replay repeats
+    /// the actions, and that they break no rule says nothing about that violation.
+    Impossible,
 }
 
 /// A line of the body of a trace.
@@ -106,6 +123,10 @@ pub enum Line {
 }
 
 impl Line {
+    fn is_blank(&self) -> bool {
+        matches!(self, Line::Note(text) if text.trim().is_empty())
+    }
+
     /// Returns the line as it is in the file. `setup` has the names of hosts and leases.
     pub(crate) fn text(&self, setup: &Setup) -> String {
         match self {
@@ -123,7 +144,7 @@ pub enum Claim {
     Holds,
     /// This invariant was violated.
     Violated(Property),
-    /// An assertion in the engine or the world failed.
+    /// An assertion failed: in the engine, in a real program, or in leaselab itself.
     Asserted,
 }
 
@@ -163,6 +184,12 @@ impl Trace {
     /// Returns the profile under which a real sanlock repeats the run: that of the run, if it is a release of sanlock.
     pub fn sanlock_profile(&self) -> ProfileName {
         if self.profile.is_sanlock() { self.profile } else { self.scenario.sanlock_profile() }
+    }
+
+    /// Returns how a replay comes to the result that the trace states.
+    #[doc(hidden)]
+    pub fn way_of_replay(&self) -> Replay {
+        self.replay
     }
 
     /// Returns the case of the trace: the settings from which a replay builds the world before the first action.
@@ -206,7 +233,19 @@ impl Trace {
         while let Some(line) = reader.read_line(&trace.setup)? {
             trace.lines.push(line);
         }
+        if let Some(last) = trace.lines.iter().rfind(|line| !line.is_blank()).cloned() {
+            trace.note_last_line(&last);
+        }
         Ok(trace)
+    }
+
+    /// Recognises the violation of an audit in a trace of an earlier release, whose head does not tell.
+    fn note_last_line(&mut self, last: &Line) {
+        if let (Replay::ByActions, Claim::Violated(property), Line::Note(note)) = (self.replay, self.verdict, last)
+            && released::is_verdict_of_audit(note, property)
+        {
+            self.replay = Replay::Impossible;
+        }
     }
 }
 
@@ -233,9 +272,15 @@ impl fmt::Display for Head<'_> {
             writeln!(f, "leases caw")?;
         }
         writeln!(f, "seed {}", head.seed)?;
+        if !head.route.is_plain() {
+            writeln!(f, "route {}", head.route)?;
+        }
         writeln!(f, "verdict {}", head.verdict)?;
         if let Some(wanted) = head.wanted {
             writeln!(f, "wanted {wanted}")?;
+        }
+        if head.replay == Replay::BySeed {
+            writeln!(f, "replay by seed")?;
         }
         writeln!(f, "digest {:016x}", head.digest)?;
         writeln!(f, "actions {}", head.actions)?;

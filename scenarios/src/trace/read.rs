@@ -5,11 +5,13 @@
 //! (comments for people). The parent module shows the format.
 
 use crate::file::released;
+use crate::file::route::Route;
 use crate::file::scenario::Scenario;
 use crate::run::case::Case;
 use crate::run::marks::Mark;
+use crate::trace::record::{Detail, stream_lines};
 use crate::trace::run::Run;
-use crate::trace::{BEYOND, BadTrace, Claim, Head, Line, Trace, VERSION, WITHIN, parse_limits, parse_moment};
+use crate::trace::{BEYOND, BadTrace, Claim, Head, Line, Replay, Trace, VERSION, WITHIN, parse_limits, parse_moment};
 use lease_core::mutants::Mutant;
 use model::external::External;
 use model::history::Property;
@@ -48,9 +50,13 @@ impl<'a> TraceFile<'a> {
     pub fn new(file: &str, open: impl Fn() -> Result<TextLines<'a>, String> + 'a) -> Result<TraceFile<'a>, BadTrace> {
         let lines = open().map_err(|what| BadTrace { file: file.to_owned(), line: 1, what })?;
         let mut reader = Reader::new(file, lines);
-        let head = reader.read_head()?;
+        let mut head = reader.read_head()?;
         let head_line_count = reader.next;
-        while reader.read_line(&head.setup)?.is_some() {}
+        let mut last = None;
+        while let Some(line) = reader.read_line(&head.setup)? {
+            last = Some(line).filter(|line| !line.is_blank()).or(last);
+        }
+        last.iter().for_each(|last| head.note_last_line(last));
         Ok(TraceFile { file: file.to_owned(), open: Box::new(open), head, head_line_count })
     }
 
@@ -88,8 +94,13 @@ impl Run for TraceFile<'_> {
         &self.head
     }
 
-    /// Reads the body of the file again, and passes its choices and marks to `take`, until `take` returns false.
+    /// Reads the body of the file again, and passes its choices and marks to `take`, until `take` returns false. If a
+    /// replay repeats the seed, passes those of the seed, so that all views of the trace show one run.
     fn lines(&self, take: &mut dyn FnMut(&Line) -> bool) -> Result<(), BadTrace> {
+        if self.head.replay == Replay::BySeed {
+            stream_lines(&self.head.case(), Detail::Binding, &mut (), &mut |line| take(&line));
+            return Ok(());
+        }
         let mut reader = self.reader()?;
         while let Some(line) = reader.read_line(&self.head.setup)? {
             if !matches!(line, Line::Note(_)) && !take(&line) {
@@ -187,6 +198,10 @@ impl<'a> Reader<'a> {
             self.read_field("leases", "caw", |text| (text == "caw").then_some(()))?;
         }
         let seed = self.read_field("seed", "a number", |text| text.parse().ok())?;
+        let route = match self.peek().is_some_and(|line| line.starts_with("route ")) {
+            true => self.read_field("route", "a route such as 0:1f-c2,840:7-9e", |text| text.parse().ok())?,
+            false => Route::default(),
+        };
         let claims = "holds, asserted or violated and a property";
         let verdict = self.read_field("verdict", claims, |text| match text {
             "holds" => Some(Claim::Holds),
@@ -196,6 +211,10 @@ impl<'a> Reader<'a> {
         let wanted = match self.peek().is_some_and(|line| line.starts_with("wanted ")) {
             true => Some(self.read_field("wanted", "a property", Property::from_id)?),
             false => None,
+        };
+        let replay = match self.peek().is_some_and(|line| line.starts_with("replay ")) {
+            true => self.read_field("replay", "\"by seed\"", |text| (text == "by seed").then_some(Replay::BySeed))?,
+            false => Replay::ByActions,
         };
         let digest = self.read_field("digest", "16 hexadecimal digits", |text| {
             (text.len() == 16).then(|| u64::from_str_radix(text, 16).ok())?
@@ -225,7 +244,6 @@ impl<'a> Reader<'a> {
             return Err(self.error_at(limits_line, format!("limits that the scenario keeps: {what}")));
         }
         let (setup, lines) = (case.setup, Vec::new());
-        let route = Default::default();
         Ok(Trace {
             story,
             scenario,
@@ -240,6 +258,7 @@ impl<'a> Reader<'a> {
             lines,
             setup,
             route,
+            replay,
         })
     }
 

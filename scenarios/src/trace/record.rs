@@ -8,7 +8,7 @@ use crate::run::actors::Simulation;
 use crate::run::case::Case;
 use crate::run::marks::PlacedMark;
 use crate::run::simulate::{Outcome, Verdict};
-use crate::trace::{Claim, Line, Mark, Trace};
+use crate::trace::{Claim, Line, Mark, Replay, Trace};
 use model::setup::Setup;
 use model::{Event, Instant, Sink};
 use std::cell::RefCell;
@@ -34,10 +34,15 @@ pub fn record(case: &Case<'_>) -> (Outcome, Trace) {
 
 /// Simulates a case, and returns the outcome and the trace of the run. `sink` receives all events, too.
 pub fn record_with(case: &Case<'_>, sink: &mut dyn Sink) -> (Outcome, Trace) {
+    record_while(case, sink, &|| true)
+}
+
+/// Does what [`record_with`] does, but stops the run when `go_on` returns false.
+pub(crate) fn record_while(case: &Case<'_>, sink: &mut dyn Sink, go_on: &dyn Fn() -> bool) -> (Outcome, Trace) {
     let mut lines = Vec::new();
     let outcome = stream_lines(case, Detail::All, sink, &mut |line| {
         lines.push(line);
-        true
+        go_on()
     });
     let trace = Trace { lines, ..Trace::head(case, &outcome.verdict, outcome.digest, outcome.actions) };
     (outcome, trace)
@@ -203,6 +208,7 @@ impl Trace {
             lines: Vec::new(),
             setup: case.setup.clone(),
             route: case.route.clone(),
+            replay: if verdict.needs_seed() { Replay::BySeed } else { Replay::ByActions },
         }
     }
 }

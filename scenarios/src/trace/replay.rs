@@ -11,21 +11,24 @@
 //!
 //! As in any run, the first violation ends the replay, unless the case wants the violation of one certain invariant. A
 //! failed assertion of the engine is a verdict, too.
+//!
+//! The audits are part of the simulator, which a replay of choices does not run. So the trace of their violation is
+//! replayed by its seed ([`Replay::BySeed`]), and its choices only explain it.
 
 use crate::run::case::Case;
 use crate::run::digest::Digest;
 use crate::run::marks::{Mark, PlacedMark, late_recovery};
 use crate::run::outcome::wanted_violation;
 use crate::run::panics;
-use crate::run::simulate::Verdict;
-use crate::trace::read::{TraceFile, lines_of};
-use crate::trace::record::{Detail, MarkInserter, Recorder};
+use crate::run::simulate::{Outcome, Verdict, run_case};
+use crate::trace::read::{Reader, TraceFile, lines_of};
+use crate::trace::record::{Detail, MarkInserter, Recorder, record_with, stream_lines};
 use crate::trace::run::Run;
-use crate::trace::{BadTrace, Claim, Head, Line, Trace};
+use crate::trace::{BadTrace, Claim, Head, Line, Replay, Trace};
 use lease_core::api::{Answer, Request};
 use model::history::{Property, Violation};
 use model::illegal::{Due, Illegal};
-use model::setup::Setup;
+use model::setup::{ResourceIx, Setup};
 use model::world::World;
 use model::{Action, Event, Instant, Sink};
 use std::collections::VecDeque;
@@ -52,6 +55,11 @@ pub struct Replayed {
 }
 
 impl Replayed {
+    /// Returns the result of a replay that has run the seed.
+    fn of_seed(Outcome { verdict, digest, actions, micros, .. }: Outcome) -> Replayed {
+        Replayed { verdict, digest, actions, skipped: 0, first_skipped: None, by_itself: 0, ended: Instant(micros) }
+    }
+
     /// Returns whether the replay had the result that the trace states: the stated invariant violated, a failed
     /// assertion, or no failure.
     pub fn agrees_with(&self, trace: &Trace) -> bool {
@@ -105,15 +113,27 @@ pub fn replay(trace: &Trace, case: &Case<'_>, sink: &mut dyn Sink) -> Replayed {
 ///
 /// If the lines cannot be read.
 pub fn replay_run(run: &dyn Run, case: &Case<'_>, mut sink: &mut dyn Sink) -> Result<Replayed, BadTrace> {
-    let mut player = Player::new(case, &mut sink);
+    if let Some(case) = case_of_seed(run.head(), case) {
+        return Ok(Replayed::of_seed(run_case(&case, sink)));
+    }
+    let mut player = Player::of_trace(run.head(), case, &mut sink);
     player.play(run, Instant::NEVER)?;
     Ok(player.finish().0)
 }
 
+/// Returns `case` with the route of a trace that is replayed by its seed. `None`: its actions are repeated.
+fn case_of_seed<'a>(head: &Trace, case: &Case<'a>) -> Option<Case<'a>> {
+    (head.replay == Replay::BySeed).then(|| Case { route: head.route.clone(), ..case.clone() })
+}
+
 /// Replays a trace leniently. Returns the result, and the trace as the current program would write it.
 pub fn replay_and_record(trace: &Trace, case: &Case<'_>, sink: &mut dyn Sink) -> (Replayed, Trace) {
+    if let Some(case) = case_of_seed(trace, case) {
+        let (outcome, written) = record_with(&case, sink);
+        return (Replayed::of_seed(outcome), Trace { story: trace.story.clone(), ..written });
+    }
     let mut recorder = Recorder::new(&case.setup, Detail::All, sink);
-    let mut player = Player::new(case, &mut recorder);
+    let mut player = Player::of_trace(trace, case, &mut recorder);
     // `all` only serves to stop when the run ends.
     trace.binding().all(|line| player.play_line(line, Instant::NEVER));
     let (replayed, marks) = player.finish();
@@ -152,38 +172,19 @@ pub fn replay_file_strictly(
     case: &Case<'_>,
     sink: &mut dyn Sink,
 ) -> Result<Result<Replayed, Difference>, BadTrace> {
-    let mut recorder = Recorder::new(&case.setup, Detail::All, sink);
-    let recorded = recorder.lines();
-    let mut player = Player::new(case, &mut recorder);
-    let mut inserter = MarkInserter::default();
     let mut reader = file.reader()?;
     let mut comparison =
         TextComparison { file: file.name(), next: reader.next, old: VecDeque::new(), new: VecDeque::new() };
-
-    // Play each line of the body, and compare the lines that the replay records with those of the file.
-    loop {
-        let text = reader.ahead.as_deref().map(str::to_owned);
-        let line = reader.read_line(&case.setup)?;
-        comparison.old.extend(text);
-        let Some(line) = line else { break };
-        player.play_line(&line, Instant::NEVER);
-        inserter.marks.extend(player.marks.drain(..));
-        for line in recorded.take() {
-            inserter.pass_on(line, &mut |line| comparison.push_replayed(&line, &case.setup));
-        }
-        // `false`: both texts may still go on.
-        if let Some(difference) = comparison.first_difference(false) {
-            return Ok(Err(difference));
-        }
-        if comparison.old.len() > LAG {
-            // The run has ended long before the end of the file.
-            break;
-        }
-    }
+    let compared = match case_of_seed(file.head(), case) {
+        Some(case) => comparison.run_seed(&mut reader, &case, sink),
+        None => comparison.play_lines(&mut reader, file.head(), case, sink)?,
+    };
+    let replayed = match compared {
+        Ok(replayed) => replayed,
+        difference => return Ok(difference),
+    };
 
     // Compare the end of the body.
-    let (replayed, _) = player.finish();
-    inserter.finish(&replayed.verdict, &mut |line| comparison.push_replayed(&line, &case.setup));
     comparison.new.push_back("end".to_owned());
     if let Some(difference) = comparison.first_difference(true) {
         return Ok(Err(difference));
@@ -214,6 +215,66 @@ struct TextComparison<'a> {
 }
 
 impl TextComparison<'_> {
+    /// Plays each line of the body, and compares the lines that the replay records with those of the file. The last
+    /// lines of both stay queued.
+    fn play_lines(
+        &mut self,
+        reader: &mut Reader<'_>,
+        head: &Trace,
+        case: &Case<'_>,
+        sink: &mut dyn Sink,
+    ) -> Result<Result<Replayed, Difference>, BadTrace> {
+        let mut recorder = Recorder::new(&case.setup, Detail::All, sink);
+        let recorded = recorder.lines();
+        let mut player = Player::of_trace(head, case, &mut recorder);
+        let mut inserter = MarkInserter::default();
+        loop {
+            let text = reader.ahead.as_deref().map(str::to_owned);
+            let line = reader.read_line(&case.setup)?;
+            self.old.extend(text);
+            let Some(line) = line else { break };
+            player.play_line(&line, Instant::NEVER);
+            inserter.marks.extend(player.marks.drain(..));
+            for line in recorded.take() {
+                inserter.pass_on(line, &mut |line| self.push_replayed(&line, &case.setup));
+            }
+            // `false`: both texts may still go on.
+            if let Some(difference) = self.first_difference(false) {
+                return Ok(Err(difference));
+            }
+            if self.old.len() > LAG {
+                // The run has ended long before the end of the file.
+                break;
+            }
+        }
+        let (replayed, _) = player.finish();
+        inserter.finish(&replayed.verdict, &mut |line| self.push_replayed(&line, &case.setup));
+        Ok(Ok(replayed))
+    }
+
+    /// Runs the seed, and compares its lines with those of the file. The next line of the file stays queued.
+    fn run_seed(
+        &mut self,
+        reader: &mut Reader<'_>,
+        case: &Case<'_>,
+        sink: &mut dyn Sink,
+    ) -> Result<Replayed, Difference> {
+        let mut next_of_file = || {
+            let text = reader.ahead.as_deref().map(str::to_owned);
+            reader.advance();
+            text
+        };
+        let mut difference = None;
+        let outcome = stream_lines(case, Detail::All, sink, &mut |line| {
+            self.old.extend(next_of_file());
+            self.push_replayed(&line, &case.setup);
+            difference = self.first_difference(true);
+            difference.is_none()
+        });
+        self.old.extend(next_of_file());
+        difference.map_or_else(|| Ok(Replayed::of_seed(outcome)), Err)
+    }
+
     /// Queues a line of the replay for comparison. Always returns true, which asks the caller for more lines.
     fn push_replayed(&mut self, line: &Line, setup: &Setup) -> bool {
         self.new.push_back(line.text(setup));
@@ -258,7 +319,7 @@ pub fn lines_between(
     let mut recorder = Recorder::new(&case.setup, Detail::All, &mut nobody);
     recorder.from = from;
     let recorded = recorder.lines();
-    let mut player = Player::new(case, &mut recorder);
+    let mut player = Player::of_trace(run.head(), case, &mut recorder);
     run.lines(&mut |line| {
         let goes_on = player.play_line(line, to);
         // The recorder sees only events, and `Mark::Rest` is the only mark that is an event. So the other marks are
@@ -298,6 +359,10 @@ pub(crate) struct Player<'a, S> {
     marks: Vec<PlacedMark>,
     /// The failure that has ended the replay. `None`: it goes on.
     verdict: Option<Verdict>,
+    /// The number of actions and the digest that the trace states. `None`: the choices come from elsewhere.
+    recorded: Option<(u64, u64)>,
+    /// The missed deadline that the last mark states, if the world alone does not show that it was missed.
+    stated_deadline: Option<Violation>,
     /// Whether the replay continues after any violation.
     past_violations: bool,
 }
@@ -348,8 +413,15 @@ impl<'a, S: Sink> Player<'a, S> {
             healed_at: Instant::START,
             marks: Vec::new(),
             verdict: None,
+            recorded: None,
+            stated_deadline: None,
             past_violations: false,
         }
+    }
+
+    /// Creates a replay of the lines of the trace with this head.
+    pub(crate) fn of_trace(head: &Trace, case: &Case<'_>, sink: &'a mut S) -> Player<'a, S> {
+        Player { recorded: Some((head.actions, head.digest)), ..Player::new(case, sink) }
     }
 
     /// Plays the choices and marks of a run up to the time `until`, or fewer if the replay ends earlier.
@@ -361,10 +433,16 @@ impl<'a, S: Sink> Player<'a, S> {
     /// run has ended, does nothing and returns false.
     pub(crate) fn play_line(&mut self, line: &Line, until: Instant) -> bool {
         let (Line::Choice { at, .. } | Line::Mark { at, .. }) = line else { return true };
+        // The simulator finishes an entry of its queue, so a trace may have more choices at the moment of its violation.
+        let is_of_same_entry = matches!(line, Line::Choice { .. })
+            && *at == self.world.now()
+            && self.recorded.is_some_and(|(actions, _)| self.actions < actions);
+        let violated = self.verdict.take_if(|verdict| is_of_same_entry && matches!(verdict, Verdict::Violated(_)));
         let goes_on = self.verdict.is_none() && *at <= until;
         if goes_on {
             self.carry_out(line);
         }
+        self.verdict = self.verdict.take().or(violated);
         goes_on
     }
 
@@ -416,7 +494,8 @@ impl<'a, S: Sink> Player<'a, S> {
     }
 
     /// Ends the replay, and returns its result and the marks that it has kept. A replay without a failure holds.
-    pub(crate) fn finish(self) -> (Replayed, Vec<PlacedMark>) {
+    pub(crate) fn finish(mut self) -> (Replayed, Vec<PlacedMark>) {
+        self.trust_stated_deadline();
         let replayed = Replayed {
             verdict: self.verdict.unwrap_or(Verdict::Holds),
             digest: self.replay_sink.digest.value(),
@@ -462,7 +541,7 @@ impl<'a, S: Sink> Player<'a, S> {
             }
             Ok(Err(why)) => Err(why),
             Err(what) => {
-                self.verdict = Some(Verdict::Asserted { at, what });
+                self.verdict = Some(Verdict::of_panic_in(&self.world, at, what));
                 Ok(())
             }
         }
@@ -496,9 +575,7 @@ impl<'a, S: Sink> Player<'a, S> {
             }
             // The original run missed a deadline here. The replay fails only if it misses that, too.
             Mark::Late(resource) => {
-                if !self.replay_sink.granted[usize::from(resource.0)] {
-                    self.end_as_late(late_recovery(&self.replay_sink.setup, Some(resource), self.healed_at, at));
-                }
+                self.reach_deadline(at, Some(resource), !self.replay_sink.granted[usize::from(resource.0)]);
             }
             // At this deadline, no process may still wait, use a resource, be disconnected or have a signal.
             Mark::Restless => {
@@ -508,17 +585,34 @@ impl<'a, S: Sink> Player<'a, S> {
                         process.waiting > 0 || !process.uses.is_empty() || !is_intact
                     })
                 });
-                if restless {
-                    self.end_as_late(late_recovery(&self.replay_sink.setup, None, self.healed_at, at));
-                }
+                self.reach_deadline(at, None, restless);
             }
             Mark::Rest => {
                 let (world, replay_sink) = (&mut self.world, &mut self.replay_sink);
                 match panics::quietly(|| world.check_quiescent(at, replay_sink)) {
                     Ok(()) => self.end_if_violated(),
-                    Err(what) => self.verdict = Some(Verdict::Asserted { at, what }),
+                    Err(what) => self.verdict = Some(Verdict::of_panic_in(&self.world, at, what)),
                 }
             }
+        }
+    }
+
+    /// Ends the replay at the deadline for a resource or for the whole cluster, if the world shows that it `is_missed`.
+    fn reach_deadline(&mut self, at: Instant, resource: Option<ResourceIx>, is_missed: bool) {
+        let violation = late_recovery(&self.replay_sink.setup, resource, self.healed_at, at);
+        match is_missed {
+            true => self.end_as_late(violation),
+            false => self.stated_deadline = Some(violation),
+        }
+    }
+
+    /// Ends a replay that has had exactly the events of its trace with the missed deadline that the trace states. The
+    /// simulator also waits for agents and LVM commands, which the world does not know.
+    fn trust_stated_deadline(&mut self) {
+        let is_same_run = self.verdict.is_none()
+            && self.recorded.is_some_and(|(_, digest)| digest == self.replay_sink.digest.value());
+        if let Some(violation) = self.stated_deadline.take_if(|_| is_same_run) {
+            self.end_as_late(violation);
         }
     }
 

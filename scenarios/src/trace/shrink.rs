@@ -21,6 +21,9 @@
 //! wrong time. A rest only counts if nothing is broken that worked in the original run, and if no client was busy for
 //! long enough. If a deadline was missed, all commands from the healing on must stay.
 //!
+//! If only the simulator finds the violation, as its audits do, no walk can tell whether a candidate has it. Then the
+//! scenario is shrunk instead ([`crate::generate::shrink`]), and the result is the trace of its run.
+//!
 //! The search uses no random numbers and no clock. The same trace gives the same result, unless the caller stops the
 //! search.
 
@@ -29,17 +32,20 @@ mod lvm;
 mod plan;
 mod walk;
 
+use crate::generate::shrink::shrink_scenario;
 use crate::run::case::Case;
 use crate::run::marks::Mark;
 use crate::run::simulate::Verdict;
-use crate::trace::replay::replay_and_record;
-use crate::trace::{Claim, Line, Trace};
+use crate::trace::record::record;
+use crate::trace::replay::{replay, replay_and_record};
+use crate::trace::{Claim, Line, Replay, Trace};
 use causes::Causes;
 use lvm::Conduct;
 use model::Instant;
 use model::history::Property;
 use model::setup::Host;
 use plan::{Command, IoKind, Nth, Plan, StepKind};
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use walk::{ShrinkAttempt, Unrest, WalkLimit, along_lines, along_plan};
@@ -89,8 +95,8 @@ pub fn shrink(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<Shrunk, 
     let case = trace.case();
     let lines = trace.binding().collect::<Vec<_>>();
     let walked = along_lines(&lines, &case);
-    if walked.claim() != trace.verdict {
-        return Err(NotShrinkable::Differs { expected: trace.verdict, found: walked.verdict.to_string() });
+    if trace.replay == Replay::BySeed || walked.claim() != trace.verdict {
+        return shrink_by_seed(trace, go_on);
     }
     let (actions_before, ended_before) = (walked.actions, walked.ended);
     let mut search = Search::new(&case, walked, go_on);
@@ -104,6 +110,33 @@ pub fn shrink(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<Shrunk, 
     let (_, written) = replay_and_record(&bare, &case, &mut ());
     let ended = best.walked.ended;
     Ok(Shrunk { trace: written, ended_before, ended, actions_before, tried, finished: !stopped })
+}
+
+/// Shrinks the scenario of a trace whose actions alone do not show its violation.
+fn shrink_by_seed(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<Shrunk, NotShrinkable> {
+    let case = trace.case();
+    let (before, written) = replay_and_record(trace, &case, &mut ());
+    if !before.agrees_with(trace) {
+        return Err(NotShrinkable::Differs { expected: trace.verdict, found: before.verdict.to_string() });
+    }
+    let (go_on, stopped) = (RefCell::new(go_on), Cell::new(false));
+    let small = shrink_scenario(&case, &|| {
+        stopped.set(stopped.get() || !go_on.borrow_mut()());
+        !stopped.get()
+    });
+    let tried = small.as_ref().map_or(0, |small| small.tried);
+    let smaller = small.map(|small| record(&small.case_like(&case)).1);
+    let smaller = smaller.filter(|small| small.verdict == trace.verdict && small.actions <= before.actions);
+    let trace = Trace { story: Vec::new(), ..smaller.unwrap_or(written) };
+    let ended = replay(&trace, &trace.case(), &mut ()).ended;
+    Ok(Shrunk {
+        trace,
+        ended_before: before.ended,
+        ended,
+        actions_before: before.actions,
+        tried,
+        finished: !stopped.get(),
+    })
 }
 
 /// The size of a run. The first field that differs decides which run is smaller, and therefore better.
@@ -208,7 +241,7 @@ impl<'a> Search<'a> {
             DetectionPoint::Deadline => walked.exact.commands.len() - heal_index.unwrap_or(0),
             _ => 0,
         };
-        let words = without_digits(&walked.verdict);
+        let words = walked.verdict.without_digits();
         let allowed = walked.causes.clone();
         let has_manager = !case.setup.vms.is_empty() && case.scenario.check.is_none();
         let required = match &walked.verdict {
@@ -241,7 +274,7 @@ impl<'a> Search<'a> {
     /// form three groups, and a group runs only if the groups before it have gained nothing.
     fn run(&mut self) {
         self.try_default_steps();
-        loop {
+        while !self.stopped {
             let before = self.best.size;
             self.try_without_hosts();
             self.try_fewer_commands();
@@ -258,7 +291,7 @@ impl<'a> Search<'a> {
                 continue;
             }
             self.try_round_numbers();
-            if self.stopped || self.best.size == before {
+            if self.best.size == before {
                 return;
             }
         }
@@ -308,7 +341,7 @@ impl<'a> Search<'a> {
     /// found at the same kind of point, and with causes of the original.
     fn has_same_violation(&self, walked: &ShrinkAttempt) -> bool {
         walked.claim() != Claim::Holds
-            && without_digits(&walked.verdict) == self.words
+            && walked.verdict.without_digits() == self.words
             && self.is_detected_alike(walked)
             && walked.causes.are_among(&self.allowed)
             && self.required.are_among(&walked.causes)
@@ -389,6 +422,9 @@ impl<'a> Search<'a> {
     /// Tries, for each host, to remove all its commands except those that must stay for a deadline.
     fn try_without_hosts(&mut self) {
         for host in self.hosts() {
+            if self.stopped {
+                return;
+            }
             let mut plan = self.best.plan.clone();
             let is_of_host = |index: &usize| matches!(&plan.commands[*index].what, StepKind::Choice(action) if action.host() == Some(host));
             let of_host = (0..self.removable_commands()).filter(is_of_host).collect();
@@ -441,7 +477,7 @@ impl<'a> Search<'a> {
             |search| search.best.plan.fates.len(),
             |search, range| {
                 let mut plan = search.best.plan.clone();
-                let names = plan.fates.keys().skip(range.start).take(range.len()).copied().collect::<Vec<_>>();
+                let names = plan.fates.keys().skip(range.start).take(range.len()).copied().collect::<BTreeSet<_>>();
                 plan.fates.retain(|name, _| !names.contains(name));
                 plan
             },
@@ -454,7 +490,7 @@ impl<'a> Search<'a> {
             |search| search.best.plan.routines.len(),
             |search, range| {
                 let mut plan = search.best.plan.clone();
-                let names = plan.routines.keys().skip(range.start).take(range.len()).copied().collect::<Vec<_>>();
+                let names = plan.routines.keys().skip(range.start).take(range.len()).copied().collect::<BTreeSet<_>>();
                 plan.routines.retain(|name, _| !names.contains(name));
                 plan
             },
@@ -473,7 +509,7 @@ impl<'a> Search<'a> {
         while piece > 0 && !self.stopped {
             let mut end = count(self);
             let mut helped = false;
-            while end > 0 {
+            while end > 0 && !self.stopped {
                 let start = end.saturating_sub(piece);
                 let plan = without(self, start..end);
                 helped |= self.attempt(plan);
@@ -498,10 +534,8 @@ impl<'a> Search<'a> {
             let before = index.checked_sub(1).map_or(Instant::START, |index| self.best.plan.commands[index].at);
             let gap = at.micros_since(before);
             let end_of_gap = |micros: u64| Instant(at.0 - micros)..at;
-            let shorter = shortenings(gap).find(|micros| {
-                let plan = self.cut_out(end_of_gap(*micros));
-                self.attempt(plan)
-            });
+            let shorter =
+                shortenings(gap).find(|micros| !self.stopped && self.attempt(self.cut_out(end_of_gap(*micros))));
             // After a success, try to shorten the same gap again.
             if shorter.is_none() {
                 index += 1;
@@ -524,6 +558,9 @@ impl<'a> Search<'a> {
             };
             let frozen = self.frozen_from();
             for micros in shortenings(first.0) {
+                if self.stopped {
+                    return;
+                }
                 let mut plan = self.best.plan.clone();
                 for command in plan.commands.iter_mut().filter(|command| of_host(command) && command.at < frozen) {
                     command.at = Instant(command.at.0 - micros);
@@ -601,6 +638,9 @@ impl<'a> Search<'a> {
     /// down or up, and the delays of an I/O's steps are rounded up.
     fn try_round_numbers(&mut self) {
         for index in 0..self.removable_commands() {
+            if self.stopped {
+                return;
+            }
             for unit in [1_000_000, 100_000, 1_000] {
                 let Some(at) = self.best.plan.commands.get(index).map(|command| command.at.0) else { break };
                 let rounder = [at - at % unit, at.next_multiple_of(unit)];
@@ -616,6 +656,9 @@ impl<'a> Search<'a> {
             }
         }
         for name in self.best.plan.fates.keys().copied().collect::<Vec<Nth<IoKind>>>() {
+            if self.stopped {
+                return;
+            }
             for unit in [1_000_000, 100_000, 1_000] {
                 let mut plan = self.best.plan.clone();
                 let Some(moves) = plan.fates.get_mut(&name) else { break };
@@ -628,11 +671,6 @@ impl<'a> Search<'a> {
             }
         }
     }
-}
-
-/// Returns the text of a verdict without its digits, so that violations compare equal whatever their numbers.
-fn without_digits(verdict: &Verdict) -> String {
-    verdict.to_string().chars().filter(|char| !char.is_ascii_digit()).collect()
 }
 
 /// Returns the amounts by which to try to shorten a gap, in microseconds: all of it, half of it, and so on, down to
@@ -682,7 +720,9 @@ fn renumbered<K: Ord + Copy, T>(
     cut: &Range<Instant>,
 ) -> BTreeMap<Nth<K>, T> {
     let time_of = times.iter().copied().collect::<BTreeMap<_, _>>();
-    let count_in_cut = |kind: K| times.iter().filter(|(name, at)| name.kind == kind && cut.contains(at)).count() as u32;
+    let mut in_cut = BTreeMap::<K, u32>::new();
+    times.iter().filter(|(_, at)| cut.contains(at)).for_each(|(name, _)| *in_cut.entry(name.kind).or_default() += 1);
+    let count_in_cut = |kind: K| in_cut.get(&kind).copied().unwrap_or(0);
     let renumber = |(name, value): (Nth<K>, T)| match time_of.get(&name) {
         Some(at) if cut.contains(at) => None,
         Some(at) if *at >= cut.end => Some((Nth { kind: name.kind, nth: name.nth - count_in_cut(name.kind) }, value)),

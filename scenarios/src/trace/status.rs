@@ -223,7 +223,7 @@ pub fn listen_further(
 ) -> Result<Replayed, BadTrace> {
     let hosts = (0..case.setup.hosts.len()).map(|index| HostLog::new(case, Host(index as u8)));
     let mut logs = HostLogs { hosts: hosts.collect(), listener };
-    let mut player = Player::new(case, &mut logs);
+    let mut player = Player::of_trace(run.head(), case, &mut logs);
     run.lines(&mut |line| play_and_report(&mut player, line))?;
     if !aftermath.is_empty() {
         player.go_past_violation();

@@ -15,8 +15,9 @@ pub(crate) mod whole;
 use crate::run::case::Case;
 use crate::run::marks::Mark;
 use crate::run::outcome::Verdict;
+use crate::trace::record::record_while;
 use crate::trace::replay::{Player, replay_and_record};
-use crate::trace::{Claim, Line, Trace};
+use crate::trace::{Claim, Line, Replay, Trace};
 use lease_core::api::{DiskId, EngineEvent, Request, Task};
 use model::external::External;
 use model::history::Property;
@@ -49,12 +50,18 @@ const LATENCY: u64 = 1_000;
 pub fn transfer(trace: &Trace, to: Option<External>) -> Trace {
     let mut head = Trace { story: Vec::new(), lines: Vec::new(), ..trace.clone() };
     head.scenario.external = to;
-    transfer_to(trace, head)
+    transfer_to(trace, head, &|| true)
 }
 
 /// Does the same as [`transfer`], with the engine that `moved` names. That is the head of the new trace, and has the
-/// scenario and the seed of `trace`.
-pub(crate) fn transfer_to(trace: &Trace, mut moved: Trace) -> Trace {
+/// scenario and the seed of `trace`. No further attempt begins once `go_on` has returned false.
+pub(crate) fn transfer_to(trace: &Trace, mut moved: Trace, go_on: &dyn Fn() -> bool) -> Trace {
+    // Only the violation of the original may end the new run.
+    moved.wanted = if let Claim::Violated(property) = trace.verdict { Some(property) } else { trace.wanted };
+    if trace.replay == Replay::BySeed {
+        return record_while(&moved.case(), &mut (), go_on).1;
+    }
+
     // Replay the original to get its steps. Marks are no events, so they are added here.
     let mut original = RunLog::default();
     let mut player = Player::new(&trace.case(), &mut original);
@@ -67,9 +74,8 @@ pub(crate) fn transfer_to(trace: &Trace, mut moved: Trace) -> Trace {
     }
     drop(player);
 
-    // Follow these steps with the other daemon. Only the violation of the original may end that run.
-    moved.wanted = if let Claim::Violated(property) = trace.verdict { Some(property) } else { trace.wanted };
-    moved.lines = closest_run(&original, &moved.case(), trace.verdict, &|_| true).1;
+    // Follow these steps with the other daemon.
+    moved.lines = closest_run(&original, &moved.case(), trace.verdict, &|_| true, go_on).1;
     replay_and_record(&moved, &moved.case(), &mut ()).1
 }
 
@@ -82,6 +88,7 @@ fn closest_run(
     case: &Case<'_>,
     wanted: Claim,
     fits: &dyn Fn(&Verdict) -> bool,
+    go_on: &dyn Fn() -> bool,
 ) -> (bool, Vec<Line>) {
     let (mut best_score, mut best_lines) = ((false, 0), Vec::new());
     let affordable = (STEPS_OF_VARIANTS / original.steps.len().max(1) as u64).clamp(1, VARIANTS);
@@ -110,6 +117,9 @@ fn closest_run(
             // An attempt with varied timing counts only if it has the wanted result.
             if score > best_score && (variant == 0 || has_wanted_result) {
                 (best_score, best_lines) = (score, lines);
+            }
+            if !go_on() {
+                return (best_score.0, best_lines);
             }
             if in_vain.is_empty() {
                 break;

@@ -31,7 +31,7 @@ pub fn world_at(trace: &Trace, case: &Case<'_>, at: Instant) -> String {
 /// If the lines cannot be read.
 pub fn world_of(run: &dyn Run, case: &Case<'_>, at: Instant) -> Result<String, BadTrace> {
     let mut nobody = ();
-    let mut player = Player::new(case, &mut nobody);
+    let mut player = Player::of_trace(run.head(), case, &mut nobody);
     player.play(run, at)?;
     let mut text = String::new();
     let written = write!(text, "At {at}, after {} of {} actions", player.actions(), run.head().actions);

@@ -260,7 +260,7 @@ fn search_space<S: Whole>(
             if expects_violation && plan.followed && mutant.is_none() =>
         {
             let what = format!("the simulator does not follow the path to a violation ({steps} steps): {why}");
-            Some(("assertion".to_owned(), what))
+            Some((scenarios::Verdict::CHECKER.to_owned(), what))
         }
         found => describe_violation(&*space, &outcome, found.as_ref()),
     };
@@ -390,15 +390,15 @@ fn first_path<S: Space>(space: &S, outcome: &Outcome<S>) -> Option<Path<S>> {
     paths.chain(outcome.broken.clone()).find(|path| outcome.broken.is_some() || path.end(space).is_some())
 }
 
-/// Returns the name of the violated property and a sentence about the violation. The name is `assertion` for a panic.
-/// `None` if the search has found nothing.
+/// Returns the name of the violated property and a sentence about the violation. The name is `assertion` for a panic
+/// of the engine, and `checker` for one of the state space. `None` if the search has found nothing.
 fn describe_violation<S: Space>(
     space: &S,
     outcome: &Outcome<S>,
     found: Option<&Counterexample>,
 ) -> Option<(String, String)> {
     if let Some(Stop::Broken(message)) = &outcome.stopped {
-        return Some(("assertion".to_owned(), format!("the world itself panicked: {message}")));
+        return Some((scenarios::Verdict::CHECKER.to_owned(), format!("the world itself panicked: {message}")));
     }
     let first = outcome.findings.first()?;
     let steps = found.map_or(String::new(), |found| format!(" ({} steps)", found.steps));

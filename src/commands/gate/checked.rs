@@ -5,9 +5,10 @@
 
 use super::minimum::GateOptions;
 use super::plan::{OWN_ACTIONS, SEARCH};
+use crate::budget::Budget;
 use crate::campaigns::{Seeds, Subject};
 use crate::commands::check::Answer;
-use crate::described::{DescribedRun, violating_case};
+use crate::described::{DescribedRun, violating_case, wanted_past_others};
 use crate::interrupt;
 use crate::progress::Progress;
 use crate::run_files::again;
@@ -72,7 +73,7 @@ impl<'a> GateCheck<'a> {
         if matters && self.judged.guided.is_none() && worse::may_hide_one(&self.judged, &options) {
             let most = if is_own(self.scenario) { SEARCH } else { SEEDS_OF_CATALOGUE };
             let seeds = 0..most.min(subject.runs_within(OWN_ACTIONS, &self.judged));
-            worse::search(subject, &mut self.judged, seeds, &options, &|| true, progress);
+            worse::search(subject, &mut self.judged, seeds, &options, Budget::start(None), progress);
         }
     }
 
@@ -89,6 +90,7 @@ impl<'a> GateCheck<'a> {
                 // one.
                 let is_worst = |property: &Property| *property == Property::Exclusion && judged.past_others().is_none();
                 case.wanted = judged.property.as_deref().and_then(Property::from_id).filter(|it| !is_worst(it));
+                case.wanted = case.wanted.or(wanted_past_others(judged));
                 again(&case)
             }
             // No single seed shows what is wrong, so name all seeds that the gate may have run.

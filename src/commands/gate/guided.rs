@@ -5,6 +5,7 @@
 use super::checked::GateCheck;
 use super::minimum::GateOptions;
 use super::plan::{Generated, Selection, is_general};
+use crate::budget::Budget;
 use crate::campaigns::{self, CampaignOptions, Seeds, Subject};
 use crate::progress::Progress;
 use reports::results::{CampaignVerdict, CheckResult};
@@ -90,8 +91,9 @@ pub(super) fn fixed<'a>(selection: &'a Selection, gate: GateOptions, progress: &
 /// runs, which try more of them. Those for sanlock 5 get as much as the others.
 pub(super) fn spend(selection: &Selection, gate: GateOptions, budget: Duration) -> Searched<'_> {
     let (mut searched, progress) = (Searched::default(), Progress::new("seeds", None));
+    let whole = Budget::start(Some(budget));
     let options = |part: u32| CampaignOptions {
-        budget: Some(budget / part),
+        budget: whole.left().min(Some(budget / part)),
         ..guided(gate, Seeds::timed_from(MORE_EXPEDITIONS))
     };
     searched.search(&subjects(selection), options(if selection.generated.is_some() { 2 } else { 1 }), &progress);

@@ -10,7 +10,7 @@ use crate::screen::Screen;
 use crate::traces;
 use real::Sanlock;
 use reports::account::{Account, Severity};
-use scenarios::{Claim, EngineUnderTest, ProfileName, Trace, retest};
+use scenarios::{Claim, EngineUnderTest, ProfileName, Replay, Trace, retest};
 
 /// The result that the user expects.
 #[derive(clap::ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
@@ -22,7 +22,8 @@ pub(super) enum Expect {
 }
 
 /// Repeats the trace with the chosen engine, and prints the result. Returns the exit status: 0 if the result is the
-/// expected one, 1 if it is not, and 3 if an interrupt has ended the search for the violation.
+/// expected one, 1 if it is not, and 3 if an interrupt has ended the search for the violation, or if the trace
+/// cannot be judged.
 pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Screen) -> Result<u8, Misuse> {
     let trace = traces::read_as_recorded(&arguments.trace, real)?;
     let engine_to_test = engine_under_test(arguments, &trace, real)?;
@@ -32,9 +33,19 @@ pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Sc
     if holds && interrupt::interrupted() {
         return screen.prose("Not decided: the replay was interrupted.\n").map(|()| 3);
     }
+    if holds && trace.way_of_replay() == Replay::Impossible {
+        return super::not_judged(&trace, screen);
+    }
 
+    let mut is_own_failure = false;
     let engine = described::engine_of(&run);
     match trace.verdict {
+        Claim::Violated(property) if holds && trace.way_of_replay() == Replay::BySeed => {
+            screen.with_headline(Severity::Good).prose(&format!(
+                "The violation of this trace does not happen: {property} holds.\n{engine}\
+                 Neither its seed nor a guided search in its scenario leads to it with this engine.\n\n"
+            ))?;
+        }
         // The run has ignored other properties, so its account must not say that no rule was broken.
         Claim::Violated(property) if holds => screen.with_headline(Severity::Good).prose(&format!(
             "The violation of this trace does not happen: {property} holds.\n{engine}\
@@ -44,6 +55,8 @@ pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Sc
             refresh_story(&mut run);
             let account = Account::of_run(&run, &interrupt::may_go_on).map_err(Misuse::new)?;
             described::print(&account, &engine, &run.story, arguments.detail, screen)?;
+            screen.prose(&traces::note_about_seed(&trace, run.digest))?;
+            is_own_failure = account.verdict.is_own_failure();
         }
     }
     let (expected, is_expected) = match arguments.expect {
@@ -51,11 +64,15 @@ pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Sc
         Some(Expect::Violated) if trace.verdict == Claim::Holds => ("violated".to_owned(), !holds),
         Some(Expect::Violated) | None => (trace.verdict.to_string(), run.verdict == trace.verdict),
     };
-    if !holds && matches!(engine_to_test, EngineUnderTest::Recorded) && run.profile != ProfileName::Hardened {
+    if !holds
+        && !is_own_failure
+        && matches!(engine_to_test, EngineUnderTest::Recorded)
+        && run.profile != ProfileName::Hardened
+    {
         screen.prose("To test a fix, add --sanlock PATH for a build of sanlock, or --profile hardened.\n")?;
     }
     screen.lines(&format!("expected: {expected}\nfound: {}\n", run.verdict))?;
-    Ok(u8::from(!is_expected))
+    Ok(u8::from(!is_expected || is_own_failure))
 }
 
 /// Returns the engine that the arguments choose. Fails if it cannot run the trace.

@@ -7,10 +7,10 @@
 use super::Arguments;
 use crate::answers::Finished;
 use crate::behaviours;
+use crate::budget::Budget;
 use crate::campaigns::{self, CampaignOptions, Seeds, Subject};
 use crate::progress::Progress;
 use crate::selection::is_own;
-use crate::stopwatch::Stopwatch;
 use crate::worse;
 use reports::outcome;
 use reports::results::{Expectation, ViolatedProperty};
@@ -26,7 +26,8 @@ pub(super) struct Trial<'a> {
 }
 
 impl<'a> Trial<'a> {
-    /// Whether the answer shows the engine in production. It shows the more harmful violation, or else a doubt about
+    /// Whether the answer shows the engine in production. It shows a failure of leaselab itself, or else the
+    /// more harmful violation, or else a doubt about
     /// the exit status, or else what real hosts do. The deciding engine wins a tie between violations, and also gives
     /// the run of `--seed` if neither engine has a violation and the scenario is no incident. Neither applies to a
     /// scenario with volume groups.
@@ -35,6 +36,8 @@ impl<'a> Trial<'a> {
         let is_lvm = !production.subject.scenario.lvm.is_empty();
         let harm = |it: &Finished<'_>| it.judged.violations.iter().map(ViolatedProperty::rank).min();
         match (harm(production), harm(&self.deciding)) {
+            _ if self.deciding.judged.has_own_failure() => false,
+            _ if production.judged.has_own_failure() => true,
             (Some(of_production), Some(of_deciding)) => {
                 of_production < of_deciding || is_lvm && of_production == of_deciding
             }
@@ -101,8 +104,12 @@ pub(super) fn subjects_of<'a>(
 }
 
 /// Runs the campaigns of all scenarios, which share the budget, and returns them in the order of the scenarios.
-pub(super) fn run<'a>(scenarios: &'a [Scenario], arguments: &Arguments, options: &CampaignOptions) -> Vec<Trial<'a>> {
-    let watch = Stopwatch::start();
+pub(super) fn run<'a>(
+    scenarios: &'a [Scenario],
+    arguments: &Arguments,
+    options: &CampaignOptions,
+    budget: Budget,
+) -> Vec<Trial<'a>> {
     let subjects = scenarios.iter().flat_map(|scenario| subjects_of(scenario, arguments, options)).collect::<Vec<_>>();
 
     // The single seed of a single scenario is described while it runs, so that an interrupt leaves an account.
@@ -117,7 +124,7 @@ pub(super) fn run<'a>(scenarios: &'a [Scenario], arguments: &Arguments, options:
         let mut finished = Finished { subject: *subject, judged, run, searched_on: None };
         // The parts of a campaign must have the results of the whole. And the template has no runs of its own.
         if arguments.shard.is_none() && !options.generated {
-            search_on(&mut finished, options, &watch);
+            search_on(&mut finished, options, budget);
         }
         finished
     });
@@ -131,7 +138,7 @@ pub(super) fn run<'a>(scenarios: &'a [Scenario], arguments: &Arguments, options:
 
 /// Searches the requested seeds for a worse violation than the one that has ended a campaign. A scenario of the
 /// catalogue that has the violation it was written for is left as it is.
-fn search_on(finished: &mut Finished<'_>, options: &CampaignOptions, watch: &Stopwatch) {
+fn search_on(finished: &mut Finished<'_>, options: &CampaignOptions, budget: Budget) {
     let Finished { subject, judged, .. } = finished;
     let is_settled = judged.standing != Expectation::Unexpected && !is_own(subject.scenario);
     if is_settled || !worse::may_hide_one(judged, options) {
@@ -144,9 +151,8 @@ fn search_on(finished: &mut Finished<'_>, options: &CampaignOptions, watch: &Sto
         (_, Some(_)) => seeds.end,
         (_, None) => seeds.end.min(seeds.start.saturating_add(subject.runs_within(WORSE_ACTIONS, judged))),
     };
-    let in_time = || options.budget.is_none_or(|budget| watch.elapsed() < budget);
     let (first, progress) = (judged.property.clone(), Progress::new("seeds", None));
-    finished.searched_on = worse::search(*subject, judged, seeds.start..end, options, &in_time, &progress);
+    finished.searched_on = worse::search(*subject, judged, seeds.start..end, options, budget, &progress);
     if judged.property != first {
         finished.run = None;
     }

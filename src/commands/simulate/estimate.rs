@@ -1,6 +1,7 @@
 //! `simulate --estimate`: the probability of a violation that is too rare for plain seeds.
 
 use super::{Arguments, engines};
+use crate::budget::Budget;
 use crate::campaigns::{CampaignOptions, Subject};
 use crate::colour::severity_if;
 use crate::destination::{Content, Destination};
@@ -9,7 +10,6 @@ use crate::misuse::Misuse;
 use crate::progress::Progress;
 use crate::run_files::again;
 use crate::screen::Screen;
-use crate::stopwatch::Stopwatch;
 use reports::estimate::{self, Estimate, Trees};
 use reports::outcome;
 use reports::results::Expectation;
@@ -29,13 +29,14 @@ pub(super) fn run(scenarios: &[Scenario], arguments: &Arguments, screen: &mut Sc
     let options = arguments.campaign_options();
     let subjects = scenarios.iter().flat_map(|scenario| engines::subjects_of(scenario, arguments, &options));
     let subjects = subjects.collect::<Vec<_>>();
-    let budget = options.budget.map(|budget| budget / subjects.len().max(1) as u32);
+    let budget = Budget::start(options.budget);
     interrupt::listen();
 
     let (mut estimates, mut worst) = (Vec::new(), Expectation::Expected);
-    for subject in &subjects {
-        let (estimate, standing) = estimate(*subject, &options, budget);
-        if subject.profile == arguments.profile_of(subject.scenario) {
+    for (index, subject) in subjects.iter().enumerate() {
+        let share = budget.left().map(|left| left / (subjects.len() - index) as u32);
+        let (estimate, standing, has_own_failure) = estimate(*subject, &options, share);
+        if has_own_failure || subject.profile == arguments.profile_of(subject.scenario) {
             worst = worst.max(standing);
         }
         screen.say(if estimates.is_empty() { "" } else { "\n" })?;
@@ -46,6 +47,11 @@ pub(super) fn run(scenarios: &[Scenario], arguments: &Arguments, screen: &mut Sc
         let (headline, engine) = (estimate.headline(), outcome::engine_line(subject.profile, None));
         let severity = severity_if(standing == Expectation::Unexpected, standing == Expectation::Undecided);
         screen.with_headline(severity).prose(&format!("{headline}.\n{engine}{}", estimate.evidence()))?;
+        screen.prose(&if has_own_failure {
+            format!("{} in one of these runs.\n", outcome::OWN_FAILURE)
+        } else {
+            String::new()
+        })?;
         estimates.push(estimate);
     }
     screen.prose(&engines::whose_status(scenarios, arguments, &options))?;
@@ -55,30 +61,31 @@ pub(super) fn run(scenarios: &[Scenario], arguments: &Arguments, screen: &mut Sc
     Ok(screen.status(worst.exit_status()))
 }
 
-/// Grows the trees of a subject's seeds. Returns their estimate, and whether their violations are expected.
+/// Grows the trees of a subject's seeds. Returns their estimate, whether their violations are expected, and
+/// whether leaselab itself has failed.
 fn estimate(
     subject: Subject<'_>,
     options: &CampaignOptions,
-    budget: Option<Duration>,
-) -> (Option<Estimate>, Expectation) {
-    let (Subject { scenario, profile }, seeds, watch) = (subject, options.seeds.range(), Stopwatch::start());
-    let progress = Progress::new("seeds", budget.is_none().then(|| seeds.end - seeds.start));
+    limit: Option<Duration>,
+) -> (Option<Estimate>, Expectation, bool) {
+    let (Subject { scenario, profile }, seeds, budget) = (subject, options.seeds.range(), Budget::start(limit));
+    let progress = Progress::new("seeds", limit.is_none().then(|| seeds.end - seeds.start));
     progress.set_step(subject.to_string());
     let case_of = |seed| {
         let mut case = Case::new(scenario, profile, seed);
         options.prepare(&mut case);
         case
     };
-    let Some(splitting) = Splitting::fit(&case_of, &interrupt::may_begin) else {
-        return (None, Expectation::Undecided);
-    };
+    // If half of the budget is not enough to fit the splitting, plain runs still give an estimate.
+    let for_fitting = Budget::start(limit.map(|limit| limit / 2));
+    let splitting = Splitting::fit(&case_of, &|| for_fitting.may_begin()).unwrap_or(Splitting::NONE);
 
-    // The budget never ends a tree that has begun. That would leave out large trees, which have most violations.
-    let may_begin = || interrupt::may_begin() && budget.is_none_or(|budget| watch.elapsed() < budget);
+    // Trees get their grace, because the large ones have most violations. The first tree that is stopped ends the sample.
+    let (may_begin, mut has_own_failure) = (|| budget.may_begin(), false);
     let (mut trees, mut example, mut standing) = (Trees::default(), None, Expectation::Expected);
     while may_begin() && trees.seeds < seeds.end - seeds.start {
         let first = seeds.start + trees.seeds;
-        let grow = |seed| splitting.grow(&case_of(seed), &interrupt::may_go_on).inspect(|_| progress.add(1));
+        let grow = |seed| splitting.grow(&case_of(seed), &|| budget.may_go_on()).inspect(|_| progress.add(1));
         let batch = map_in_parallel(first..seeds.end.min(first.saturating_add(BATCH)), options.jobs, &may_begin, grow);
         for (seed, tree) in (first..).zip(batch.into_iter().map_while(|tree| tree)) {
             trees.add(&tree);
@@ -86,11 +93,14 @@ fn estimate(
             if !verdict.property().is_some_and(|property| scenario.expected(profile).names(property)) {
                 standing = Expectation::Unexpected;
             }
+            if verdict.is_own_failure() && !has_own_failure {
+                (has_own_failure, example) = (true, None);
+            }
             example.get_or_insert_with(|| again(&Case { route, ..case_of(seed) }));
         }
     }
     if interrupt::interrupted() || trees.seeds == 0 {
         standing = standing.max(Expectation::Undecided);
     }
-    (Estimate::new((scenario, profile), options.property, &trees, example), standing)
+    (Estimate::new((scenario, profile), options.property, &trees, example), standing, has_own_failure)
 }

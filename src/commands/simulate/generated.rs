@@ -3,6 +3,7 @@
 //! In campaigns and results, one empty scenario, the *template*, stands for all generated ones.
 
 use crate::answers::Finished;
+use crate::budget::Budget;
 use crate::campaigns::CampaignOptions;
 use crate::destination::{Content, Destination, is_standard_output};
 use crate::interrupt;
@@ -56,30 +57,35 @@ pub(super) fn scenario_to_show(finished: &Finished<'_>) -> Option<Scenario> {
 pub(super) fn keep_small_scenario(
     finished: &Finished<'_>,
     options: &CampaignOptions,
+    budget: Budget,
     file: Option<&Destination>,
     screen: &mut Screen,
 ) -> Result<(), Misuse> {
-    if finished.judged.property.is_some() && options.guided {
-        // A route counts actions, so it does not fit a changed scenario.
-        let sentence = "The scenario of a guided run is not shrunk. Keep the run with --trace, and shrink that.\n";
-        return if file.is_some() { screen.explain_missing_file(sentence) } else { screen.prose(sentence) };
-    }
     let (large, profile) = (finished.subject.scenario, finished.subject.profile);
-    let small = finished.judged.seed.filter(|_| finished.judged.property.is_some()).and_then(|seed| {
-        let progress = Progress::new("seeds", None);
-        progress.set_step(format!("shrinking {}", large.name));
+    let found = finished.judged.seed.filter(|_| finished.judged.property.is_some()).map(|seed| {
         let mut case = Case::new(large, profile, seed);
         options.prepare(&mut case);
-        shrink_scenario(&case, &interrupt::may_begin)
+        if options.guided {
+            case.route = finished.judged.route();
+        }
+        case
     });
-    let Some(small) = small else {
-        let why = if interrupt::interrupted() { "the search was interrupted" } else { "no run broke a rule" };
+    let small = found.as_ref().and_then(|case| {
+        let (progress, budget) = (Progress::new("seeds", None), budget.rest());
+        progress.set_step(format!("shrinking {}", large.name));
+        shrink_scenario(case, &|| budget.may_go_on() && interrupt::may_begin())
+    });
+    let (Some(found), Some(small)) = (&found, &small) else {
+        let why = match found {
+            _ if interrupt::interrupted() => "the search was interrupted",
+            Some(_) => "the budget was spent",
+            None => "no run broke a rule",
+        };
         return file
             .map_or(Ok(()), |_| screen.explain_missing_file(&format!("No scenario is written, because {why}.\n")));
     };
 
-    let mut case = Case::new(&small.scenario, profile, small.outcome.seed);
-    options.prepare(&mut case);
+    let case = small.case_like(found);
     let lines =
         |scenario: &Scenario| scenario.text.lines().filter(|line| line.starts_with(char::is_alphabetic)).count();
     let size = format!("{} of the {} of {}", lines(&small.scenario), counted(lines(large) as u64, "key"), large.name);

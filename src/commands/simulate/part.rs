@@ -30,7 +30,7 @@ pub(super) fn note<'a>(
     shared.mutant = options.mutant.map(|mutant| mutant.name().to_owned());
     shared.open_ended = arguments.seeds.is_none();
     scope.options = Some(shared);
-    // A budget lets each seed end that has begun, so the finished seeds have no gap. An interrupt does not.
+    // An interrupted part must be run again.
     if options.budget.is_some() && !interrupt::interrupted() {
         let first = options.seeds.range().start;
         let finished = |it: &CheckResult| FinishedSeeds::new(&it.scenario, Some(first..first + it.counts.seeds));

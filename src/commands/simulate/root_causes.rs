@@ -13,7 +13,7 @@ use crate::run_files::refresh_story;
 use crate::screen::Screen;
 use crate::stopwatch::Stopwatch;
 use reports::seed_causes::markdown;
-use scenarios::{Scenario, SeedAnalysis, SeedBounds, root_causes_by_seeds};
+use scenarios::{Scenario, SeedAnalysis, SeedBounds, Verdict, root_causes_by_seeds};
 use std::ops::Range;
 use std::path::Path;
 
@@ -30,7 +30,7 @@ pub(super) struct RootCauseArguments {
 }
 
 /// Runs `simulate --root-causes`: analyses these seeds of each scenario, and writes the report. Returns the exit
-/// status: 1 if a violation has no fix or `hardened` has a violation, too; 3 if the analysis was cut short; otherwise
+/// status: 1 if a violation has no fix, `hardened` has a violation, too, or leaselab itself fails; 3 if the analysis was cut short; otherwise
 /// 0.
 pub(super) fn run(
     scenarios: &[Scenario],
@@ -71,7 +71,12 @@ pub(super) fn run(
         Some(file) => file.write_text(&text)?,
         None => screen.say(&text)?,
     }
+    let has_own_failure = |analysis: &SeedAnalysis| {
+        analysis.before.contains_key(Verdict::CHECKER)
+            || analysis.causes.iter().any(|it| it.property == Verdict::CHECKER)
+    };
     Ok(match () {
+        () if analyses.iter().any(has_own_failure) => 1,
         () if analyses.iter().any(|analysis| analysis.open > 0 || analysis.hardened > 0) => 1,
         () if analyses.len() < scenarios.len() || analyses.iter().any(|analysis| !analysis.finished) => 3,
         () => 0,

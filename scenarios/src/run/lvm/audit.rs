@@ -3,7 +3,7 @@
 //!
 //! The audit reads the calls of each host with their replies, and shares no state with lvmlockd. The liveness phase
 //! reboots a host that is stuck, so without the audit a leaked lock or lockspace would go unnoticed. The beginning of a
-//! command is no action of the world. So a run reports a breach, but the replay of its trace does not.
+//! command is no action of the world. So the replay of a breach repeats its seed.
 
 use crate::file::lvm::LvmPlan;
 use lease_core::Refusal;

@@ -7,12 +7,11 @@ use crate::run::case::Case;
 use crate::run::clients::state::HasClients;
 use crate::run::context::Context;
 use crate::run::machines::copies::HasMachines;
-use crate::run::outcome::Verdict;
 use crate::run::queue::{Entry, EventQueue};
 use crate::run::steps::{LvmTurn, QueuedStep};
 use lease_core::api::Request;
 use model::Instant;
-use model::history::{Property, Symptom, Violation};
+use model::history::{Symptom, Violation};
 use model::lvm::{LvmCommand, LvmVerb, Lvmlockd};
 use model::setup::{Host, Process, ResourceIx};
 use std::collections::VecDeque;
@@ -145,11 +144,10 @@ pub(super) fn audit(
     else {
         return;
     };
-    // The world does not make this check, so the settings of the case about checks are applied here. A mutant must
-    // show the harm that it does.
+    // A mutant must show the harm that it does, unless the user asks for this property.
     let (case, setup) = (cx.case, &cx.case.setup);
-    if !case.blind && case.mutant.is_none() && case.wanted.is_none_or(|wanted| wanted == Property::Answers) {
+    if case.mutant.is_none() || case.wanted.is_some() {
         let what = format!("{} on {} {breach}", command.words(setup), setup.label(host));
-        cx.verdict.get_or_insert(Verdict::Violated(Violation::new(Symptom::CommandBreaksRule, cx.now, &[host], what)));
+        cx.report(Violation::new(Symptom::CommandBreaksRule, cx.now, &[host], what));
     }
 }

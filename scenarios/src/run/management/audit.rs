@@ -2,7 +2,7 @@
 //! for a reason.
 //!
 //! The audit sees what the manager receives and what it orders, and shares none of its beliefs. Orders are no actions of
-//! the world, so the history cannot make this check. A run reports it, but the replay of its trace does not.
+//! the world, so the history cannot make this check. So the replay of a violation repeats its seed.
 
 use crate::file::vms::ManagerPlan;
 use crate::run::messages::{Input, Operation, Order, Output, PoolOrder, Reply, VmReport};

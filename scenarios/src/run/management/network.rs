@@ -18,11 +18,10 @@ use crate::run::management::audit::Audit;
 use crate::run::management::manager::beliefs::Manager;
 use crate::run::management::pool::{self, HasPool};
 use crate::run::messages::{Input, Operation, Order, Output, Reply, Timer};
-use crate::run::outcome::Verdict;
 use crate::run::queue::{Entry, EventQueue};
 use crate::run::steps::{NetworkStep, QueuedStep};
 use model::action::HostReport;
-use model::history::{Property, Symptom, Violation};
+use model::history::{Symptom, Violation};
 use model::setup::Host;
 use model::{Action, Illegal, Instant};
 use std::collections::{BTreeMap, VecDeque};
@@ -291,17 +290,9 @@ fn execute_output(cx: &mut Context<'_, impl HasNetwork>, output: Output) {
 
 /// Ends the run with a violation of I-CALM if an output of the manager does harm without a reason.
 fn audit(cx: &mut Context<'_, impl HasNetwork>, output: Output) {
-    let found = cx.actors.network_mut().audit.on_output(cx.now, output);
-    // The world does not make this check, so the settings of the case about checks are applied here.
-    let is_reported = !cx.case.blind && cx.case.wanted.is_none_or(|wanted| wanted == Property::Calm);
-    if let Some((host, harm)) = found.filter(|_| is_reported) {
+    if let Some((host, harm)) = cx.actors.network_mut().audit.on_output(cx.now, output) {
         let what = format!("the manager {harm} ({})", cx.case.setup.label(host));
-        cx.verdict.get_or_insert(Verdict::Violated(Violation::new(
-            Symptom::ManagerActsWithoutNeed,
-            cx.now,
-            &[host],
-            what,
-        )));
+        cx.report(Violation::new(Symptom::ManagerActsWithoutNeed, cx.now, &[host], what));
     }
 }
 

@@ -62,7 +62,7 @@ impl WholeRun {
             Verdict::Holds => return false,
         };
         let is_alike = |verdict: &Verdict| verdict.signature() == failure.signature();
-        closest_run(&self.log_until(at), &Case { wanted, ..other.clone() }, Claim::of(failure), &is_alike).0
+        closest_run(&self.log_until(at), &Case { wanted, ..other.clone() }, Claim::of(failure), &is_alike, &|| true).0
     }
 
     /// Returns the steps of the run up to and including the time `end`.

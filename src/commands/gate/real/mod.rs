@@ -24,13 +24,13 @@ mod summary;
 mod verdicts;
 
 use super::minimum::GateOptions;
+use crate::budget::Budget;
 use crate::canary;
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
 use crate::sanlock;
 use crate::selection::{is_own, word};
-use crate::stopwatch::Stopwatch;
 use accepted::Accepted;
 use cache::Cache;
 use clap::Args;
@@ -170,24 +170,28 @@ impl RealGate {
         let self_test = self.only.is_empty().then(|| self.test_the_checks(&progress));
         let mut results = Results { self_test, ..Results::default() };
         if !(self.options.fail_fast && results.is_red()) {
-            self.make_all(checks.into_iter(), &progress, &mut results);
+            self.make_all(checks.into_iter(), Budget::start(None), &progress, &mut results);
         }
         drop(progress);
-        if let Some(budget) = budget.filter(|_| !results.is_red()) {
-            let watch = Stopwatch::start();
-            let in_time = self.plan.further().take_while(|_| watch.elapsed() < budget);
-            self.make_all(in_time, &Progress::new("seeds", None), &mut results);
+        if budget.is_some() && !results.is_red() {
+            self.make_all(self.plan.further(), Budget::start(budget), &Progress::new("seeds", None), &mut results);
         }
         results
     }
 
     /// Makes checks on all threads, and adds their results in order. With `--fail-fast`, ends after the first one that
     /// makes the gate red.
-    fn make_all(&self, checks: impl Iterator<Item = Check> + Send, progress: &Progress, results: &mut Results) {
+    fn make_all(
+        &self,
+        checks: impl Iterator<Item = Check> + Send,
+        budget: Budget,
+        progress: &Progress,
+        results: &mut Results,
+    ) {
         let is_over = AtomicBool::new(false);
-        let go_on = || interrupt::may_begin() && !is_over.load(Ordering::Relaxed);
+        let go_on = || budget.may_begin() && !is_over.load(Ordering::Relaxed);
         let made = scenarios::map_in_parallel(checks, self.options.jobs, &go_on, |check| {
-            let (run, finding) = self.make(&check)?;
+            let (run, finding) = self.make(&check, budget)?;
             let is_last = self.options.fail_fast && (finding.is_red() || run.as_ref().is_some_and(JudgedRun::is_wrong));
             is_over.fetch_or(is_last, Ordering::Relaxed);
             progress.add(1);
@@ -208,12 +212,12 @@ impl RealGate {
         }
     }
 
-    /// Makes one check, and applies `--strict` and `--accepted` to its finding. `None`: the user has interrupted it.
-    fn make(&self, check: &Check) -> Option<(Option<JudgedRun>, Finding)> {
+    /// Makes one check, and applies `--strict` and `--accepted` to its finding. `None`: it was stopped.
+    fn make(&self, check: &Check, budget: Budget) -> Option<(Option<JudgedRun>, Finding)> {
         let (run, mut finding) = match check {
             Check::Conversation(conversation) => (None, self.converse(conversation)),
             Check::Drill(drill) => (None, self.drill(drill)),
-            Check::Run(seed) => self.judge_run(seed).map(|(run, finding)| (Some(run), finding))?,
+            Check::Run(seed) => self.judge_run(seed, budget).map(|(run, finding)| (Some(run), finding))?,
         };
         let is_accepted = self.accepts_all || self.accepted.as_ref().is_some_and(|file| file.names(&finding));
         match finding.standing {

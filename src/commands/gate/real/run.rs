@@ -10,6 +10,7 @@ use super::conduct::Conduct;
 use super::finding::{Finding, Standing};
 use super::plan::{Seed, name_of_run};
 use super::{Baseline, CRASH, RealGate};
+use crate::budget::Budget;
 use crate::interrupt;
 use lease_core::api::Request;
 use model::external::External;
@@ -44,7 +45,12 @@ struct Observed {
 impl Observed {
     /// Runs a case to its end. `None`: the user has interrupted it.
     fn of(case: &Case<'_>) -> Option<Observed> {
-        let run = WholeRun::of(case, &interrupt::may_go_on);
+        Observed::within(case, Budget::start(None))
+    }
+
+    /// Runs a case to its end. `None`: an interrupt or the budget has stopped it.
+    fn within(case: &Case<'_>, budget: Budget) -> Option<Observed> {
+        let run = WholeRun::of(case, &|| budget.may_go_on());
         (!run.outcome.stopped).then(|| Observed { conduct: Conduct::of(&run.events, &case.setup), run })
     }
 
@@ -78,12 +84,12 @@ impl Baseline {
 
 impl RealGate {
     /// Makes a run and judges it. The finding is its comparison with the baseline, or a crash that no verdict shows.
-    /// `None`: the user has interrupted it.
-    pub(super) fn judge_run(&self, planned: &Seed) -> Option<(JudgedRun, Finding)> {
+    /// `None`: an interrupt or the budget has stopped it.
+    pub(super) fn judge_run(&self, planned: &Seed, budget: Budget) -> Option<(JudgedRun, Finding)> {
         let (scenario, seed) = (&*planned.scenario, planned.seed);
         let profile = self.plan.profile_in(scenario);
         let case = Case { blind: self.options.blind, ..Case::new(scenario, profile, seed) };
-        let own = Observed::of(&case)?;
+        let own = Observed::within(&case, budget)?;
         let remembered = own.remembered();
         // The next run replaces this report.
         let crash_report = own.run.failures.iter().find_map(|failure| match failure {
@@ -116,7 +122,12 @@ impl RealGate {
                         || is_witnessed(failure, reference.scenario, profile))
                 || own.run.fails_alike(failure, &reference)
         };
-        let new = own.run.failures.iter().enumerate().position(|(index, failure)| !is_known(index, failure));
+        let new = own
+            .run
+            .failures
+            .iter()
+            .enumerate()
+            .position(|(index, failure)| failure.is_own_failure() || !is_known(index, failure));
 
         let name = name_of_run(scenario, seed);
         let mut finding = Finding {
@@ -131,7 +142,7 @@ impl RealGate {
         };
         let mut outcome = own.run.outcome.clone();
         let late_crash = new.filter(|new| *new > 0).and_then(|new| match &own.run.failures[new] {
-            Verdict::Asserted { at, what } => Some((at, what)),
+            failure @ Verdict::Asserted { at, what } if !failure.is_own_failure() => Some((at, what)),
             _ => None,
         });
         if let Some((at, what)) = late_crash {

@@ -10,6 +10,7 @@ use crate::file::vms::ManagerPlan;
 use crate::run::case::Case;
 use crate::run::messages::{Order, Output, Timer};
 use lease_core::api::DiskId;
+use lease_core::mutants::Mutant;
 use model::Instant;
 use model::action::HostReport;
 use model::manager::VmLocation;
@@ -202,8 +203,12 @@ impl Manager {
         });
         // Without machines the manager has nothing to do, so it knows and polls no host.
         let hosts = if case.setup.vms.is_empty() { 0 } else { case.setup.hosts.len() };
+        let mut plan = case.scenario.manager.clone();
+        if cfg!(feature = "mutants") && case.mutant == Some(Mutant::ManagerIgnoresGrace) {
+            plan.settings.grace = 0;
+        }
         Manager {
-            plan: case.scenario.manager.clone(),
+            plan,
             hosts: vec![KnownHost::new(Instant::START); hosts],
             vms: vms.collect(),
             now: Instant::START,

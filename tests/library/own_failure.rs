@@ -1,0 +1,79 @@
+//! A panic outside the engine is a failure of leaselab itself. No check of ours fails, so a sink does it here.
+
+use model::history::Property;
+use model::{Event, Instant, Limits, Sink};
+use reports::account::{Account, Observer};
+use reports::results::{CampaignEvidence, Counts, Expectation, Extent, ViolatedProperty};
+use reports::{json, junit, outcome};
+use scenarios::{Case, Expected, ProfileName, Scenario, Verdict, Witness, record_with, replay, run_case};
+
+/// Panics within a step of the world, as a check of the history would.
+struct FailsInStep;
+
+impl Sink for FailsInStep {
+    fn event(&mut self, _: Instant, event: &Event) {
+        assert!(!matches!(event, Event::Told { .. }), "a cache is stale");
+    }
+}
+
+/// Panics between two steps, as an audit would.
+struct FailsBetweenSteps;
+
+impl Sink for FailsBetweenSteps {
+    fn event(&mut self, _: Instant, _: &Event) {}
+
+    fn healing(&mut self, _: Instant) {
+        panic!("an entry is lost");
+    }
+}
+
+fn assert_is_own_failure(scenario: &Scenario, sink: &mut dyn Sink) -> String {
+    let case = Case::new(scenario, ProfileName::Hardened, 1);
+    let (outcome, trace) = record_with(&case, sink);
+    assert_eq!(outcome.verdict.property(), Some("checker"), "{}", outcome.verdict);
+    let text = Account::of_outcome(&case, Observer::new(&case), &outcome, &|| true).text();
+    assert!(text.starts_with("leaselab's own checker failed.\n") && !text.contains("stopped itself"), "{text}");
+
+    let read = scenarios::Trace::parse("run.trace", &trace.to_string()).expect("it is a trace");
+    assert_eq!(replay(&read, &read.case(), sink).verdict, outcome.verdict);
+    assert!(run_case(&case, &mut ()).verdict.holds());
+    trace.to_string()
+}
+
+#[test]
+fn a_panic_outside_the_engine_is_no_finding_about_it() {
+    let scenario = Scenario::named("power-loss").expect("it is in the catalogue");
+    assert!(!assert_is_own_failure(&scenario, &mut FailsInStep).contains("\nreplay by seed\n"));
+    assert!(assert_is_own_failure(&scenario, &mut FailsBetweenSteps).contains("\nreplay by seed\n"));
+}
+
+#[test]
+fn a_failed_assertion_is_never_expected() {
+    let expected = Expected::Violated(vec![Witness { property: Property::Exclusion, seed: Some(0) }]);
+    for (property, headline) in
+        [(Verdict::CHECKER, "leaselab's own checker failed"), (Verdict::ASSERTION, "The lease engine stopped itself")]
+    {
+        let (after, what) = (Some("I-EX".to_owned()), "a cache is stale".to_owned());
+        let evidence = CampaignEvidence {
+            scenario: "swarm",
+            profile: "sanlock_3_8_5",
+            expected: &expected,
+            breaches: vec![ViolatedProperty { property: property.to_owned(), seed: 53, seeds: 1, after, what }],
+            stale: Vec::new(),
+            extent: Extent::OneSeed,
+            stopped: None,
+            first_seed: 53,
+            digest: 0,
+            unrepeatable: None,
+            limits: Limits::FAULT_MODEL,
+            seconds: 0.0,
+            counts: Counts::default(),
+        };
+        let judged = [evidence.judge()];
+        assert_eq!((judged[0].standing, &judged[0].advice), (Expectation::Unexpected, &None));
+        assert_eq!(outcome::headline(&judged[0]), headline);
+        assert!(!outcome::line(&judged[0]).contains("as expected"));
+        assert!(junit::results(&judged).contains(&format!("<failure type=\"{property}\"")));
+        assert!(json::results(&judged, None).contains(&format!("\"property\": \"{property}\"")));
+    }
+}
