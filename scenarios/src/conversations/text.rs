@@ -93,7 +93,7 @@ pub fn event_text([host, generation, event, data]: [u64; 4], [from, from_generat
 /// Describes an entry of a resource index: its name, or a dash if it has none, and how many areas after the index the
 /// byte `offset` lies.
 pub fn index_text(name: Name, offset: u64, areas: &Areas) -> String {
-    let name = if name == Name::EMPTY { "-".to_owned() } else { name.to_string() };
+    let name = if name.is_empty() { "-".to_owned() } else { name.to_string() };
     format!("{name} at {}", offset.saturating_sub(areas.index().offset) / MIB)
 }
 

@@ -14,7 +14,9 @@ impl Release {
     /// leader is known, and otherwise a read.
     pub(super) fn start_on_leader(&self, task: Task, cx: &mut Cx<'_>) -> Step {
         match &self.last {
-            Some(last) if self.token.is_caw() && !self.doubts => Step::Swap(self.start_swap(task, last, cx)),
+            Some(last) if self.token.is_caw() && !self.doubts && !self.rereads => {
+                Step::Swap(self.start_swap(task, last, cx))
+            }
             _ => self.start_leader_read(task, cx),
         }
     }
