@@ -27,7 +27,8 @@ pub struct Disagreement {
     pub reason: Option<&'static str>,
 }
 
-/// A way in which the engine differs from sanlock 3.8.5 on purpose: a test that recognises it, and the reason.
+/// A way in which the engine differs from sanlock 3.8.5 on purpose: a test that recognises it, and the reason. The
+/// test names the lines that cause the difference, and the two answers that it excuses.
 type KnownDifference = (fn(&Disagreement) -> bool, &'static str);
 const KNOWN: &[KnownDifference] = &[
     (
@@ -36,10 +37,19 @@ const KNOWN: &[KnownDifference] = &[
     ),
     (
         |case| {
-            (case.mentions("spoil index 0 8") || case.mentions("spoil index 0 12"))
+            (case.has_line("spoil index 0 8") || case.has_line("spoil index 0 12"))
                 && (case.has_crashed || case.real.starts_with("-2"))
         },
         "If the sizes in the header of an index are damaged, sanlock uses them unchecked, and may crash",
+    ),
+    (
+        |case| {
+            case.has_line("spoil index 0 16")
+                && case.asks(" at ")
+                && case.engine == "-277"
+                && (case.real == "0" || case.real.contains(" at "))
+        },
+        "If the header of an index states too few entries, sanlock still takes an offset beyond them",
     ),
     (
         |case| {
@@ -55,32 +65,100 @@ const KNOWN: &[KnownDifference] = &[
                 && case.mentions(" exit")
                 && case.mentions(" release")
                 && case.count_lines(&[" shared"]) > 1
+                && case.in_either_order(|kept, freed| case.shows_orphan(kept, freed))
         },
         "If a client shares a lease twice, once persistently, its earlier releases decide whether sanlock keeps an orphan",
     ),
     (
-        |case| case.mentions(" request ") && case.mentions(" convert ") && case.mentions("wait"),
+        |case| {
+            // The holder of a shared lease gets no signal.
+            let shows = |spared: &str, signalled: &str| case.shows_signal(spared, signalled);
+            case.mentions(" request ")
+                && case.mentions("wait")
+                && (case.has_converted(" shared") && shows(&case.engine, &case.real)
+                    || case.has_converted(" exclusive") && shows(&case.real, &case.engine))
+        },
         "For a request, sanlock signals by the mode of the acquire, and the engine by the mode after a conversion",
+    ),
+    (
+        |case| {
+            let replaces_event = |host| case.lines.iter().filter(|line| line.starts_with(host)).count() > 1;
+            case.asks(" hears")
+                && case.mentions(" exit")
+                && ["x event ", "y event ", "z event "].into_iter().any(replaces_event)
+                && case.in_either_order(has_one_more_item)
+        },
+        "The two daemons renew at different moments, so only one sends an event that is replaced a second later",
     ),
 ];
 
 /// The same for sanlock 5.1.1, in addition.
-const KNOWN_OF_SANLOCK_5: &[KnownDifference] = &[
-    (
-        |case| {
-            case.mentions("convert shared")
-                && (case.mentions(" exit") || case.count_lines(&["convert shared"]) > 1)
-                && case.count_lines(&[" fails ", " errs ", " hangs "]) > 1
-        },
-        "After a failed conversion, 5.1.1 reads the leader before it frees it, so a second fault hits another I/O",
-    ),
-    (
-        |case| case.real == "-" && case.lines.last().is_some_and(|line| line.contains(" index ")),
-        "The daemon of 5.1.1 has no resource index and does not answer, but the engine keeps one",
-    ),
-];
+const KNOWN_OF_SANLOCK_5: &[KnownDifference] = &[(
+    |case| case.real == "-" && case.asks(" index "),
+    "The daemon of 5.1.1 has no resource index and does not answer, but the engine keeps one",
+)];
+
+/// Whether the list `more` has all items of the list `fewer`, and one other.
+fn has_one_more_item(more: &str, fewer: &str) -> bool {
+    let [more, fewer] = [more, fewer].map(|list| list.split(' ').filter(|item| *item != "-").collect::<Vec<_>>());
+    more.len() == fewer.len() + 1 && fewer.iter().all(|item| more.contains(item))
+}
 
 impl Disagreement {
+    /// Returns why the engine under this profile differs on purpose. `None`: the difference is not a known one.
+    #[doc(hidden)]
+    pub fn known_reason(&self, profile: ProfileName) -> Option<&'static str> {
+        let newer = if profile == ProfileName::Sanlock51 { KNOWN_OF_SANLOCK_5 } else { &[] };
+        newer.iter().chain(KNOWN).find(|(is_meant, _)| is_meant(self)).map(|(_, reason)| *reason)
+    }
+
+    /// Whether the two answers pass `test`, in one order or the other.
+    fn in_either_order(&self, test: impl Fn(&str, &str) -> bool) -> bool {
+        test(&self.engine, &self.real) || test(&self.real, &self.engine)
+    }
+
+    /// Whether `kept` is the answer of a daemon that has a shared orphan, and `freed` that of one that has released it.
+    fn shows_orphan(&self, kept: &str, freed: &str) -> bool {
+        match (kept, freed) {
+            _ if self.asks("disk ") => kept.matches(" shared by ").count() == freed.matches(" shared by ").count() + 1,
+            _ if self.asks(" owners") => has_one_more_item(kept, freed),
+            // The orphan's own host refuses an acquire, and other hosts find a sharer.
+            ("-117", "0") => self.asks(" acquire "),
+            ("-11", "0") => self.asks(" acquire ") || self.asks(" exclusive"),
+            ("0", "-2") => self.asks(" adopt-only"),
+            _ => false,
+        }
+    }
+
+    /// Whether `spared` is the answer of a daemon that has left a requested lease to its holder, and `signalled` that of
+    /// one that has ended the holder.
+    fn shows_signal(&self, spared: &str, signalled: &str) -> bool {
+        let claims = |answer: &str| answer.matches(" held").count() + answer.matches(" shared by ").count();
+        match (spared, signalled) {
+            _ if self.asks("disk ") => claims(spared) == claims(signalled) + 1,
+            _ if self.asks(" owners") => has_one_more_item(spared, signalled),
+            // A further request notifies the host that still owns the lease, which then hears the last event again.
+            _ if self.asks(" hears") => self.count_lines(&[" request "]) > 1 && has_one_more_item(spared, signalled),
+            ("-243" | "-17" | "-11", "0") => self.asks(" acquire "),
+            ("runs", "killed" | "terminated" | "warned") => self.asks(" fate"),
+            _ => false,
+        }
+    }
+
+    /// Whether a conversion to this mode has succeeded.
+    fn has_converted(&self, mode: &str) -> bool {
+        self.lines.iter().any(|line| line.contains(" convert ") && line.contains(mode) && line.ends_with(" = 0"))
+    }
+
+    /// Whether the last line, whose answers differ, contains this text.
+    fn asks(&self, words: &str) -> bool {
+        self.lines.last().is_some_and(|line| line.contains(words))
+    }
+
+    fn has_line(&self, text: &str) -> bool {
+        self.lines.iter().any(|line| line == text)
+    }
+
     /// Returns whether any line of the conversation contains this text.
     fn mentions(&self, words: &str) -> bool {
         self.count_lines(&[words]) > 0
@@ -121,8 +199,7 @@ pub fn compare_leases(seed: u64, format: LeaseFormat, real: &External) -> Option
             (lines, found) = (fewer, other);
         }
     }
-    let newer = if profile_like(real) == ProfileName::Sanlock51 { KNOWN_OF_SANLOCK_5 } else { &[] };
-    found.reason = newer.iter().chain(KNOWN).find(|(is_meant, _)| is_meant(&found)).map(|(_, reason)| *reason);
+    found.reason = found.known_reason(profile_like(real));
     Some(found)
 }
 
