@@ -42,11 +42,34 @@ pub fn results_with(judged: &[CheckResult], in_production: &[CheckResult], shard
     Scope::default().results_json(judged, in_production, shard)
 }
 
+/// A result, with the keys that [`CheckResult`] has no fields for.
+#[derive(Serialize)]
+struct Entry<'a> {
+    #[serde(flatten)]
+    result: WithOldKeys<'a>,
+    /// Of a search: the faults that its file switches on and that never happened.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    never_happened: Option<Vec<String>>,
+}
+
+impl Entry<'_> {
+    /// Moves the missing faults of a search to their own key. Programs rely on it that `not_exercised` is empty where it
+    /// does not affect the verdict.
+    fn new(judged: &CheckResult) -> Entry<'_> {
+        let never_happened = judged.searched.as_ref().map(|_| judged.not_exercised.clone());
+        let mut result = WithOldKeys::new(judged);
+        if never_happened.is_some() {
+            result.judged.to_mut().not_exercised.clear();
+        }
+        Entry { result, never_happened }
+    }
+}
+
 /// The result of a search, with its extent in steps.
 #[derive(Serialize)]
 struct WithSteps<'a> {
     #[serde(flatten)]
-    result: WithOldKeys<'a>,
+    result: Entry<'a>,
     complete_up_to_steps: Option<u64>,
 }
 
@@ -65,13 +88,13 @@ impl Scope {
         in_production: &[CheckResult],
         shard: Option<&Header>,
     ) -> String {
-        self.write(judged.iter().map(WithOldKeys::new).collect(), in_production, shard)
+        self.write(judged.iter().map(Entry::new).collect(), in_production, shard)
     }
 
     /// Writes the document of [`searches`], with the keys of this scope.
     pub fn searches_json(&self, judged: &[CheckResult], steps: &[Option<u64>]) -> String {
         let results = judged.iter().enumerate().map(|(index, judged)| WithSteps {
-            result: WithOldKeys::new(judged),
+            result: Entry::new(judged),
             complete_up_to_steps: steps.get(index).copied().flatten(),
         });
         self.write(results.collect(), &[], None)

@@ -1,6 +1,7 @@
 //! The results of campaigns and searches as JUnit XML, which CI systems can display. A result's `standing` says whether
 //! its verdict is the one that the scenario expects. An unexpected verdict is a failure, an undecided one an error.
 
+use crate::outcome::never_happened;
 use crate::results::{CheckResult, Expectation};
 use scenarios::limits_text;
 use std::fmt::Write as _;
@@ -21,7 +22,7 @@ pub fn results(judged: &[CheckResult]) -> String {
 }
 
 /// Appends the `testcase` element for one result, with a `failure` or an `error` unless the result is as expected. Its
-/// `system-out` has the verdict, the counts and the fault model.
+/// `system-out` has the verdict, the counts, the fault model, and the faults that never happened in a search.
 fn write_test_case(xml: &mut String, judged: &CheckResult) -> std::fmt::Result {
     let (name, class) = (escaped(&judged.scenario), escaped(&judged.engine()));
     writeln!(xml, "    <testcase name=\"{name}\" classname=\"{class}\" time=\"{:.3}\">", judged.seconds)?;
@@ -46,8 +47,9 @@ fn write_test_case(xml: &mut String, judged: &CheckResult) -> std::fmt::Result {
         ),
         None => format!("{} seeds, digest {:016x}", judged.counts.seeds, judged.digest.unwrap_or(0)),
     };
-    let output =
+    let mut output =
         format!("{} ({}){seed}; {counted}; limits: {}", judged.verdict, judged.why, limits_text(&judged.limits));
+    output.extend(never_happened(judged).map(|sentence| format!(". {sentence}")));
     writeln!(xml, "      <system-out>{}</system-out>", escaped(&output))?;
     writeln!(xml, "    </testcase>")
 }

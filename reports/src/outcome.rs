@@ -85,6 +85,15 @@ pub fn doubt(judged: &CheckResult) -> Option<String> {
     (judged.property.is_none() && judged.standing != Expectation::Expected).then(|| headline(judged))
 }
 
+/// Names the faults that a world switches on, and that happened in no step of its search. `None` if there are none, and
+/// for a campaign.
+#[doc(hidden)]
+pub fn never_happened(judged: &CheckResult) -> Option<String> {
+    let searched = judged.searched.as_ref().filter(|_| !judged.not_exercised.is_empty())?;
+    let extent = if searched.complete { "" } else { " before the search stopped" };
+    Some(format!("Not tested: {} never happened{extent}.", judged.not_exercised.join(", ")))
+}
+
 /// Returns the headline of several checks: how many went wrong or are undecided. For a single check, returns
 /// [`headline_about`], to which `only` is passed.
 pub fn headline_of_all(judged: &[CheckResult], only: Option<Property>) -> String {
@@ -96,6 +105,15 @@ pub fn headline_of_all(judged: &[CheckResult], only: Option<Property>) -> String
         (_, 0, open) => format!("Not decided: {open} of {all} verdicts"),
         (_, wrong, _) => format!("{wrong} of {all} verdicts went wrong"),
     }
+}
+
+/// Returns the sentence of [`never_happened`] for each of several checks that has one, after the name of the check.
+#[doc(hidden)]
+pub fn never_happened_in_each<'a>(judged: impl IntoIterator<Item = &'a CheckResult>) -> Vec<String> {
+    let line = |judged: &CheckResult| {
+        Some(format!("{} ({}): {}", shown(&judged.scenario), judged.engine(), never_happened(judged)?))
+    };
+    judged.into_iter().filter_map(line).collect()
 }
 
 /// Returns the headline of a red gate. `wrong` of `all` checks went wrong. If none did, the gate is red because an

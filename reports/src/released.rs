@@ -5,13 +5,14 @@
 
 use crate::results::CheckResult;
 use serde::Serialize;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// A result, followed by the keys that version 1 had for some of its fields.
 #[derive(Serialize)]
 pub(crate) struct WithOldKeys<'a> {
     #[serde(flatten)]
-    judged: &'a CheckResult,
+    pub(crate) judged: Cow<'a, CheckResult>,
     /// The first of `expected_properties`.
     expected_property: Option<&'static str>,
     /// `simulated_micros` in seconds.
@@ -26,7 +27,7 @@ impl WithOldKeys<'_> {
     /// Returns a result with the keys of all versions.
     pub(crate) fn new(judged: &CheckResult) -> WithOldKeys<'_> {
         WithOldKeys {
-            judged,
+            judged: Cow::Borrowed(judged),
             expected_property: judged.expected_properties.first().copied(),
             simulated_seconds: judged.counts.simulated_micros as f64 / 1e6,
             host_seconds: judged.counts.host_micros as f64 / 1e6,

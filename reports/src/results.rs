@@ -99,7 +99,8 @@ pub struct CheckResult {
     pub property: Option<String>,
     /// All violated properties, each with a seed that shows it.
     pub violations: Vec<ViolatedProperty>,
-    /// Faults and events that should have happened but did not. Empty if a property was violated.
+    /// Faults and events that should have happened but did not. Empty if a property was violated. For a search,
+    /// the faults that its file switches on. They do not change its verdict.
     pub not_exercised: Vec<String>,
     /// The seed that violates `property`, or the only seed that was run.
     pub seed: Option<u64>,

@@ -1,6 +1,8 @@
 //! What a command has covered: the scenarios that it has skipped, and the seeds that it has finished within its budget.
 //! JSON has these facts beside the results.
 
+use crate::results::CheckResult;
+use model::checker::StuckReason;
 use model::history::Property;
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
@@ -21,6 +23,10 @@ pub struct Scope {
     /// One entry for each scenario, if a budget has decided how many seeds a part runs. Otherwise empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub finished: Vec<FinishedSeeds>,
+    /// The stuck states of all searches, if the user has asked for them. Only parts of campaigns are read again, and they
+    /// have none.
+    #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
+    pub stuck: Vec<Stuck>,
 }
 
 impl Scope {
@@ -50,6 +56,31 @@ impl Skipped {
     pub fn new(scenario: &scenarios::Scenario, profile: scenarios::ProfileName, why: String) -> Skipped {
         let sanlock = scenario.external.as_ref().map(|real| real.0.name().to_owned());
         Skipped { scenario: scenario.name.clone(), profile: profile.id().to_owned(), sanlock, why }
+    }
+}
+
+/// The states of a search from which, for one reason, no grant can be reached without a crash.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Stuck {
+    /// The name of the scenario.
+    pub scenario: String,
+    /// The name of the profile.
+    pub profile: &'static str,
+    /// The name of the reason. `None`: no reason is known, so these states are not expected.
+    pub reason: Option<&'static str>,
+    /// How many different states have this reason.
+    pub states: u64,
+    /// The steps to the nearest of them, in words.
+    pub steps: Vec<String>,
+}
+
+impl Stuck {
+    /// Describes stuck states of the search with this result.
+    #[doc(hidden)]
+    pub fn new(judged: &CheckResult, reason: Option<StuckReason>, states: u64, steps: Vec<String>) -> Stuck {
+        let (scenario, profile) = (judged.scenario.clone(), judged.profile);
+        Stuck { scenario, profile, reason: reason.map(StuckReason::id), states, steps }
     }
 }
 

@@ -8,6 +8,7 @@
 mod output;
 mod root_causes;
 mod search;
+mod stuck;
 
 pub(crate) use output::{brief_text, verbose_text};
 #[cfg(feature = "mutants")]
@@ -78,7 +79,8 @@ pub(crate) struct Arguments {
     #[cfg(feature = "mutants")]
     #[arg(long, value_name = "MUTANT", value_parser = mutant_named)]
     mutant: Option<Mutant>,
-    /// After a complete search, count the states from which no client can get a lease any more unless a host crashes
+    /// After a complete search, count the states from which no client can get a lease any more unless a host crashes.
+    /// Say whether they are expected, and show the way to the nearest
     #[arg(long, alias = "progress")]
     stuck_states: bool,
     /// Open stateright's Explorer for one scenario, to explore its states by hand
@@ -212,7 +214,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let outputs = Outputs::new(&arguments.files, None)?;
     // `--quiet` allows one headline, which must speak of all searches.
     let only_sums_up = screen.is_quiet && selected.len() > 1;
-    let (mut judged, mut steps) = (Vec::new(), Vec::new());
+    let (mut judged, mut steps, mut stuck) = (Vec::new(), Vec::new(), Vec::new());
     for (scenario, plan) in &selected {
         let subject = Subject { scenario, plan, profile: arguments.profile_of(scenario), mutant: arguments.mutant() };
         let mut answer = search(&subject, &search_options)?;
@@ -225,6 +227,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         }
         screen.say(if selected.len() > 1 && !only_sums_up { "\n" } else { "" })?;
         steps.push(answer.complete_up_to_steps);
+        stuck.extend(answer.stuck.iter().flat_map(|stuck| stuck.for_json(&answer.judged)));
         judged.push(answer.judged);
     }
 
@@ -246,7 +249,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     explain_missing_files(&judged, arguments, screen)?;
     scope::print_skipped(&skipped, arguments.detail.verbose, screen)?;
     screen.prose(&table::verdict_line(&judged))?;
-    if let Err(error) = outputs.write_searches(&judged, &steps, &Scope::without(skipped)) {
+    let mut scope = Scope::without(skipped);
+    scope.stuck = stuck;
+    if let Err(error) = outputs.write_searches(&judged, &steps, &scope) {
         screen.report_write_error(&error);
     }
     Ok(screen.status(worst(&judged).exit_status()))

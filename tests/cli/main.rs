@@ -20,6 +20,7 @@ mod links;
 mod long_runs;
 mod lookups;
 mod lvm_pages;
+mod missing_faults;
 mod mutants;
 mod names;
 mod no_text;
@@ -41,6 +42,7 @@ mod shared_lvm;
 mod shrink;
 mod snapshots;
 mod status;
+mod stuck_states;
 #[path = "../support/mod.rs"]
 mod support;
 mod timed_parts;

@@ -192,6 +192,18 @@ impl Lvmlockd {
         self.groups[usize::from(group.0)].state
     }
 
+    /// Whether lvmlockd has tried in vain to fence this instance of a host.
+    #[doc(hidden)]
+    pub fn has_failed_to_fence(&self, group: LockspaceIx, host_id: HostId, generation: Generation) -> bool {
+        self.groups[usize::from(group.0)].fenced.get(&(host_id, generation)) == Some(&false)
+    }
+
+    /// Whether LVM refuses activations in this group, because lvmlockd lacks the generation of the host's key.
+    #[doc(hidden)]
+    pub fn has_wrong_generation(&self, group: LockspaceIx) -> bool {
+        self.groups[usize::from(group.0)].has_wrong_generation
+    }
+
     /// The command that runs.
     pub fn command(&self) -> Option<LvmCommand> {
         self.command.map(|(command, _)| command)

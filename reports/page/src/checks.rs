@@ -72,7 +72,7 @@ impl ChecksPage<'_> {
         wrong.sort_by_key(|judged| outcome::worst_first(judged));
         let (severity, status, headline) = self.top_verdict(&wrong);
         // The lead explains the only check, or else names the worst one.
-        let lead = match (self.judged, wrong.first()) {
+        let mut lead = match (self.judged, wrong.first()) {
             ([one], _) => {
                 [self.scenario_title(one), outcome::line(one)].into_iter().chain(outcome::recovery(one)).collect()
             }
@@ -85,6 +85,10 @@ impl ChecksPage<'_> {
             }
             (_, None) => Vec::new(),
         };
+        match self.judged {
+            [one] => lead.extend(outcome::never_happened(one)),
+            several => lead.extend(outcome::never_happened_in_each(several)),
+        }
         let worst = self
             .worst
             .map(|account| html!("<p class=small>Times are from the start of the run.</p>{}", steps_list(account)));

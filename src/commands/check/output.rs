@@ -5,23 +5,26 @@
 //! steps that explain it. A state is *stuck* if no client can get the lease from there without a crash.
 
 use super::search::{Answer, Counterexample, PathForm};
+use super::stuck::StuckStates;
 use model::checker::search::Order;
 use reports::account::Account;
 use reports::outcome;
 use reports::searched::Searched;
 use reports::table::short;
 use std::fmt::Write as _;
+use text::number::counted;
 
 /// How many first and last steps are shown of a path that is described in words.
 const FIRST_STEPS: usize = 8;
 const LAST_STEPS: usize = 30;
 
-/// Returns the text that `check` always prints about a search: the answer, its cause, and the limits of the state space
-/// if nothing was found.
+/// Returns the text that `check` always prints about a search: the answer and its cause. If nothing was found, it also
+/// has the faults that never happened and the limits of the state space.
 pub(crate) fn brief_text(answer: &Answer) -> String {
     let judged = &answer.judged;
     let account = answer.trace().and_then(|trace| Account::of_run(trace, &|| true).ok());
     let mut text = account.map_or_else(|| format!("{}.\n", outcome::headline(judged)), |account| account.text() + "\n");
+    text += &outcome::never_happened(judged).map_or(String::new(), |sentence| sentence + "\n");
     text += &outcome::line(judged);
     match &answer.found {
         Some(Counterexample { steps, shortest, form: PathForm::Trace(_) }) => {
@@ -39,7 +42,25 @@ pub(crate) fn brief_text(answer: &Answer) -> String {
         // Without a violation, say what limits the search.
         None => text.extend(answer.bounds.iter().map(|line| format!("{line}\n"))),
     }
-    text + &answer.stuck.as_ref().map_or(String::new(), |stuck| format!("{stuck}\n"))
+    text + &answer.stuck.as_ref().map_or(String::new(), stuck_text)
+}
+
+/// Returns how many states are stuck. For each reason, says whether it is expected, and shows the nearest such state.
+fn stuck_text(stuck: &StuckStates) -> String {
+    let mut text = format!("{}\n", stuck.line());
+    for group in stuck.groups() {
+        let judgement = match group.reason {
+            Some(reason) => format!("Expected in {}: {}", counted(group.states, "stuck state"), reason.words()),
+            None => format!(
+                "Not expected in {}: leaselab knows no reason. This may be a defect of the engine or of the world.",
+                counted(group.states, "stuck state")
+            ),
+        };
+        let _ =
+            writeln!(text, "\n{judgement}\nThe way to the nearest has {}:", counted(group.steps.len() as u64, "step"));
+        write_steps(&mut text, &group.steps, &group.end);
+    }
+    text
 }
 
 /// Returns the text that `--verbose` adds about a search: its verdict, its statistics, and the path to its violation.
@@ -55,7 +76,7 @@ pub(crate) fn verbose_text(answer: &Answer) -> String {
         }
     }
     if let Some(stuck) = &answer.stuck {
-        let _ = writeln!(text, "  {stuck}");
+        let _ = writeln!(text, "  {}", stuck.line());
     }
     if let Some(found) = &answer.found {
         write_path(&mut text, found);
@@ -109,20 +130,25 @@ fn write_path(text: &mut String, found: &Counterexample) {
         }
         PathForm::Words { steps, end, why } => {
             let _ = writeln!(text, "  {kind}, {} steps; the simulator does not follow the path: {why}", found.steps);
-            // Of a long path, show only the first and the last steps.
-            let left_out = steps.len().saturating_sub(FIRST_STEPS + LAST_STEPS);
-            for (index, step) in steps.iter().enumerate() {
-                if left_out > 0 && index == FIRST_STEPS {
-                    let _ = writeln!(text, "        ({left_out} steps)");
-                }
-                if left_out == 0 || index < FIRST_STEPS || index >= FIRST_STEPS + left_out {
-                    let _ = writeln!(text, "  {:>4}. {}", index + 1, step.lines().collect::<Vec<_>>().join(" "));
-                }
-            }
-            let _ = writeln!(text, "  then:");
-            for line in end.lines() {
-                let _ = writeln!(text, "    {line}");
-            }
+            write_steps(text, steps, end);
         }
+    }
+}
+
+/// Appends the numbered steps of a path, and the state at its `end`. Of a long path, shows only the first and the last
+/// steps.
+fn write_steps(text: &mut String, steps: &[String], end: &str) {
+    let left_out = steps.len().saturating_sub(FIRST_STEPS + LAST_STEPS);
+    for (index, step) in steps.iter().enumerate() {
+        if left_out > 0 && index == FIRST_STEPS {
+            let _ = writeln!(text, "        ({left_out} steps)");
+        }
+        if left_out == 0 || index < FIRST_STEPS || index >= FIRST_STEPS + left_out {
+            let _ = writeln!(text, "  {:>4}. {}", index + 1, step.lines().collect::<Vec<_>>().join(" "));
+        }
+    }
+    let _ = writeln!(text, "  then:");
+    for line in end.lines() {
+        let _ = writeln!(text, "    {line}");
     }
 }

@@ -6,6 +6,7 @@
 //! can get the lease from there without a crash. A *reduction* lets a search skip equivalent states. stateright is
 //! another model checker, which can search the same spaces as a second opinion.
 
+use super::stuck::StuckStates;
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::progress;
@@ -13,6 +14,7 @@ use crate::stopwatch::Stopwatch;
 use lease_core::mutants::Mutant;
 use model::checker::ballots::Ballots;
 use model::checker::cluster::Cluster;
+use model::checker::faults::PlannedFault;
 use model::checker::lvm::Lvm;
 use model::checker::plan::Plan;
 use model::checker::pool::Pool;
@@ -87,8 +89,8 @@ pub(crate) struct Answer {
     pub(crate) found: Option<Counterexample>,
     /// A line about each limit that keeps the search finite.
     pub(crate) bounds: Vec<String>,
-    /// A line about states from which no client can acquire the lease, if the user has asked for it.
-    pub(crate) stuck: Option<String>,
+    /// The stuck states, if the user has asked for them and the search was complete.
+    pub(super) stuck: Option<StuckStates>,
 }
 
 impl Answer {
@@ -245,11 +247,10 @@ fn search_space<S: Whole>(
         }
     }
     let seconds = watch.elapsed().as_secs_f64();
-    let (mut stuck_states, mut stuck_words) = (None, None);
-    if search_options.stuck && outcome.is_complete() && outcome.findings.is_empty() {
-        let (states, words) = count_stuck_states(&*space, &options, search_options, &title);
-        (stuck_states, stuck_words) = (states, Some(words));
-    }
+    let missing_faults = PlannedFault::all_of(&plan.plan).into_iter().filter(|fault| !space.has_happened(*fault));
+    let missing_faults = missing_faults.map(|fault| fault.name().to_owned()).collect();
+    let counts_stuck = search_options.stuck && outcome.is_complete() && outcome.findings.is_empty();
+    let stuck = counts_stuck.then(|| StuckStates::count(&*space, &options, search_options, &title));
 
     // Follow the path to the violation in the simulator.
     let found = first_path(&*space, &outcome).map(|path| counterexample(&*space, &path, case, shortest));
@@ -289,7 +290,7 @@ fn search_space<S: Whole>(
         // `with_odds` computes this below.
         collision_odds: 0.0,
         owning: Owners::new(&outcome.owning, labels),
-        stuck_states,
+        stuck_states: stuck.as_ref().and_then(StuckStates::total),
         reached: space.reached().into_iter().collect(),
         world,
     };
@@ -303,33 +304,14 @@ fn search_space<S: Whole>(
         searched: searched.with_odds(),
     }
     .judge_up_to(complete_up_to_steps);
+    // A search ends at its first violation, so it does not show then which faults can happen.
+    if judged.property.is_none() {
+        judged.not_exercised = missing_faults;
+    }
     if let Some(Counterexample { form: PathForm::Trace(trace), .. }) = &found {
         judged.digest = Some(trace.digest);
     }
-    Answer { judged, order, complete_up_to_steps, found, bounds, stuck: stuck_words }
-}
-
-/// Counts the states from which no client can acquire the lease without a crash. Returns their number (`None` if the
-/// count was cut short), and a line that describes the result. `title` names the search in the progress display.
-fn count_stuck_states<S: Whole>(
-    space: &S,
-    options: &Options,
-    search_options: &SearchOptions,
-    title: &str,
-) -> (Option<u64>, String) {
-    let counted = with_stop_flag(search_options, title, |stop, progress| space.stuck(options, progress, stop));
-    let words = match (counted.states, &counted.example, &counted.stopped) {
-        (Some(0), ..) => "from every state a grant can be reached without a crash".to_owned(),
-        (Some(states), example, _) => {
-            let example = example.as_ref().map_or(0, |path| path.actions.len());
-            format!("from {states} states no grant can be reached without a crash; the nearest is {example} steps away")
-        }
-        (None, _, stopped) => {
-            let why = stopped.as_ref().map_or_else(String::new, |stop| stop_reason(stop, search_options));
-            format!("not known whether a grant can always be reached: {why} after {} states", counted.unique)
-        }
-    };
-    (counted.states, words)
+    Answer { judged, order, complete_up_to_steps, found, bounds, stuck }
 }
 
 /// Runs `work`, and passes it a stop flag and a callback for its progress, which is shown with `title`. Another thread
@@ -372,7 +354,7 @@ pub(super) fn with_stop_flag<R>(
 }
 
 /// Says why a search ended early.
-fn stop_reason(stop: &Stop, search_options: &SearchOptions) -> String {
+pub(super) fn stop_reason(stop: &Stop, search_options: &SearchOptions) -> String {
     match stop {
         // The user's interrupt and the end of the budget set the same flag.
         Stop::Interrupted if interrupt::interrupted() => "interrupted".to_owned(),
@@ -443,18 +425,23 @@ fn counterexample<S: Whole>(space: &S, path: &Path<S>, case: &Case<'_>, shortest
             PathForm::Trace(Box::new(trace))
         }
         Err(why) => {
-            // Walk the path in the state space instead, and describe each step there.
-            let mut state = path.start;
-            let mut steps = Vec::with_capacity(path.actions.len());
-            for action in &path.actions {
-                steps.push(space.describe_action(&state, *action));
-                let Some(next) = space.next(&state, *action) else { break };
-                state = next;
-            }
-            PathForm::Words { steps, end: space.describe_state(&state), why }
+            let (steps, end) = path_in_words(space, path);
+            PathForm::Words { steps, end, why }
         }
     };
     Counterexample { steps, shortest, form }
+}
+
+/// Walks a path in the state space. Returns the description of each step, and that of the last state.
+pub(super) fn path_in_words<S: Space>(space: &S, path: &Path<S>) -> (Vec<String>, String) {
+    let mut state = path.start;
+    let mut steps = Vec::with_capacity(path.actions.len());
+    for action in &path.actions {
+        steps.push(space.describe_action(&state, *action));
+        let Some(next) = space.next(&state, *action) else { break };
+        state = next;
+    }
+    (steps, space.describe_state(&state))
 }
 
 /// Formats a number of bytes in the largest unit in which it is a whole number.

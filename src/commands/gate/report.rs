@@ -42,6 +42,9 @@ pub(super) fn green(
     let mut text = format!("GREEN after {seconds} s: all {} verdicts are as expected.\n", checked.len());
     let _ = writeln!(text, "They took {runs}, and model checking of {}.", counted(worlds as u64, "world"));
     text += &accepted_violations(checked).unwrap_or_default();
+    for line in outcome::never_happened_in_each(checked.iter().map(|checked| &checked.judged)) {
+        let _ = writeln!(text, "{line}");
+    }
     let all = conversations();
     let (all, partly) = (all.len(), all.into_iter().filter(Conversation::has_known_difference).count());
     let _ = writeln!(text, "The engine answered {all} conversations as sanlock 3.8.5 did, {partly} only in part.");
@@ -163,7 +166,8 @@ fn summary(checked: &GateCheck<'_>) -> Vec<String> {
 /// Returns the totals of all checks with the reason for each unexpected result, and then the summary and the
 /// reproducing command for each wrong verdict. `judged` has copies of the verdicts of `checked`.
 pub(super) fn reasons(checked: &[GateCheck<'_>], judged: &[CheckResult]) -> String {
-    let mut text = table::digest(judged);
+    let mut text = outcome::never_happened_in_each(judged).into_iter().map(|line| line + "\n").collect::<String>();
+    text += &table::digest(judged);
     for checked in checked.iter().filter(|checked| checked.is_wrong()) {
         let _ = write!(text, "\n{}", outcome::line(&checked.judged));
         for line in summary(checked) {

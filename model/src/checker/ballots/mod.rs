@@ -44,16 +44,17 @@ pub use self::row::Row;
 
 use self::brief::{Brief, VersionsKey};
 use self::canon::Shape;
-use self::host::{BallotHost, Effects, FlightOp, Position, ResourceContext, Target};
+use self::host::{BallotHost, Client, Effects, FlightOp, Position, ResourceContext, Target};
 use self::monitor::{Broken, Leases, Monitor};
 use self::parts::{HostPart, Looks, Offer, Prepared, RefereePart, Scratch, SectorPart, StepKey, Stepped, Versions};
 use self::renaming::Renaming;
 use self::row::Draft;
 use self::sets::Sets;
 use self::sizes::HOSTS;
+use super::faults::{Happened, PlannedFault};
 use super::intern::{ById, Interner, Memo};
 use super::plan::{BallotPlan, BrokenDisk};
-use super::{Finding, FollowError, Space};
+use super::{Finding, FollowError, Space, StuckReason};
 use crate::event::Sink;
 use crate::history::Property;
 use crate::setup::{ResourceIx, Setup};
@@ -194,6 +195,7 @@ pub struct Ballots {
     panics: Interner<String>,
     /// The situations of `monitor::MARKS` that any step has reached, one bit each.
     reached: AtomicU32,
+    happened: Happened,
 }
 
 impl Ballots {
@@ -262,6 +264,7 @@ impl Ballots {
             settled: Memo::new(),
             panics: Interner::new(),
             reached: AtomicU32::new(0),
+            happened: Happened::default(),
         })
     }
 
@@ -620,6 +623,15 @@ impl Space for Ballots {
         action.kind.is_crash()
     }
 
+    fn stuck_reason(&self, state: &Row) -> Option<StuckReason> {
+        let is_answered = |client: Client| client == Client::Idle || client.is_holding();
+        if self.hosts_of(&state.parts).all(|part| part.host.acquires == Some(0) && is_answered(part.host.client)) {
+            return Some(StuckReason::RequestsUsedUp);
+        }
+        let mut blocks = state.parts[BLOCKS..][..self.host_count()].iter();
+        blocks.any(|id| matches!(self.sectors.get(*id).sector, Sector::Other(_))).then_some(StuckReason::DamagedBlock)
+    }
+
     fn describe_state(&self, state: &Row) -> String {
         self.describe_row(state)
     }
@@ -634,6 +646,10 @@ impl Space for Ballots {
 
     fn follow(&self, start: &Row, path: &[Move], world: &mut World, sink: &mut dyn Sink) -> Result<(), FollowError> {
         self.follow_path(start, path, world, sink)
+    }
+
+    fn has_happened(&self, fault: PlannedFault) -> bool {
+        self.happened.has(fault)
     }
 
     /// Returns each situation of `monitor::MARKS` that this kind of lease has, and whether a step has reached it.

@@ -9,6 +9,7 @@
 use super::host::{self, BallotHost, Effects, FlightOp, NOON, Position, Target};
 use super::parts::{HostPart, Looks, Scratch, StepKey, Stepped};
 use super::{BLOCKS, Ballots, Kind, LEADER, NO_PART, NOWHERE, PARTS};
+use crate::checker::faults::PlannedFault;
 use crate::checker::intern::content_hash;
 use crate::checker::plan::BrokenDisk;
 use crate::checker::search::panic_message;
@@ -169,10 +170,11 @@ impl Ballots {
         self.steps.get_or_lately(&mut scratch.steps, key, |key| self.compute_step(key))
     }
 
-    /// Computes the step that the key describes. A panic of the engine becomes its result. Also notes the situations
-    /// that the step has reached.
+    /// Computes the step that the key describes. A panic of the engine becomes its result. Also notes the faults of
+    /// the step, and the situations that it has reached.
     fn compute_step(&self, key: &StepKey) -> Stepped {
         let part = self.hosts.get(key.host);
+        self.note_faults(&part.host, key.kind);
         let mut host = part.host.as_ref().clone();
         let mut effects = Effects::default();
         let landed = match self.catch_panic(|| self.execute_step(&mut host, part.me, key, &mut effects)) {
@@ -184,6 +186,20 @@ impl Ballots {
         // each conclusion.
         let conclusion = content_hash(&(part.me, &host, &effects, &landed));
         self.settled.get_or(conclusion, |_| self.settle(part, host, effects, landed, key.kind))
+    }
+
+    /// Notes the faults that happen when `host` takes this step.
+    fn note_faults(&self, host: &BallotHost, kind: Kind) {
+        let lands_after_rejoin = matches!(kind, Kind::LateLands | Kind::LateTorn)
+            && host.engine.is_some()
+            && host.late_write().is_some_and(host::Flight::is_ghost);
+        let breaks_promise = lands_after_rejoin || matches!(kind, Kind::Lose(_) | Kind::Erase | Kind::Initialise);
+        self.happened.note_if(PlannedFault::Crash, kind.is_crash());
+        self.happened.note_if(PlannedFault::LateWrite, kind.is_late());
+        self.happened.note_if(PlannedFault::TornBlock, kind == Kind::LateTorn);
+        self.happened.note_if(PlannedFault::Error, kind.is_error());
+        self.happened.note_if(PlannedFault::SilentHost, kind == Kind::FallSilent);
+        self.happened.note_if(PlannedFault::BrokenDisk, breaks_promise);
     }
 
     /// Runs code of the engine. If the engine panics, returns as the error a step result with the id of the message in

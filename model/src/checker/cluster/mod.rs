@@ -19,7 +19,8 @@ mod tests;
 
 pub use self::state::{Action, State};
 
-use self::state::{ClusterStep, Fault};
+use self::state::{ClusterStep, Copied, Fault, Step, Turn};
+use super::faults::{Happened, PlannedFault};
 use super::plan::ClusterPlan;
 use super::small::{self, Reached};
 use super::{Bound, Finding, FollowError, Space};
@@ -62,6 +63,7 @@ pub struct Cluster {
     /// Each action that a state may have, in the order in which a search tries them.
     candidates: Vec<Action>,
     reached: Reached,
+    happened: Happened,
 }
 
 impl Cluster {
@@ -70,7 +72,20 @@ impl Cluster {
         assert!(setup.hosts.len() == HOSTS && !setup.vms.is_empty(), "such a world has {HOSTS} hosts and a VM");
         let of_host = |host| ClusterStep::ALL.map(|what| Action { host, what });
         let candidates = (0..HOSTS as u8).rev().flat_map(of_host).collect();
-        Cluster { setup, plan, candidates, reached: Reached::default() }
+        Cluster { setup, plan, candidates, reached: Reached::default(), happened: Happened::default() }
+    }
+
+    /// Notes the faults that happen when an action with these `marks` is taken in `state`.
+    fn note_faults(&self, state: &State, Action { host, what }: Action, marks: u32) {
+        let host = &state.hosts[usize::from(host)];
+        let reports_running_host = |turn| what == ClusterStep::Manager(turn) && host.on;
+        let resumes_source = what == ClusterStep::Machine(Step::GoOn) && host.copy == Copied::HandedOver;
+        self.happened.note_if(PlannedFault::FalseConfirmation, reports_running_host(Turn::Confirm));
+        self.happened.note_if(PlannedFault::OldDatabase, what == ClusterStep::Manager(Turn::Restore));
+        self.happened.note_if(PlannedFault::FailedMigration, resumes_source);
+        let lies = reports_running_host(Turn::Fence) && marks & marks::FENCED == 0;
+        self.happened.note_if(PlannedFault::LyingPowerManagement, lies);
+        self.happened.note_if(PlannedFault::StartTakenForFailed, marks & marks::ANSWER_LOST != 0);
     }
 }
 
@@ -87,11 +102,12 @@ impl Space for Cluster {
         self.each_next(state, &mut (), &mut |action, _| actions.push(action));
     }
 
-    /// Returns the state after an action, and notes the situations that it has reached. `None` if the action is not
-    /// possible or changes nothing.
+    /// Returns the state after an action, and notes its faults and the situations that it has reached. `None` if the
+    /// action is not possible or changes nothing.
     fn next(&self, state: &State, action: Action) -> Option<State> {
         let (next, marks) = state.after(&self.plan, action)?;
         self.reached.note(marks);
+        self.note_faults(state, action, marks);
         Some(next)
     }
 
@@ -154,6 +170,10 @@ impl Space for Cluster {
             ),
             bound("a copy that the manager has destroyed ends at once", marks::DESTROYED),
         ]
+    }
+
+    fn has_happened(&self, fault: PlannedFault) -> bool {
+        self.happened.has(fault)
     }
 
     /// Returns the situations that the plan makes possible, and whether the search has reached each.

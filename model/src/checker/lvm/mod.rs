@@ -8,6 +8,7 @@
 //! | `calls` | carries out the calls of a command, and checks I-LV and I-VG |
 //! | `sanlock` | the ideal sanlock |
 //! | `parts` | lvmlockd and the disks, behind ids |
+//! | `stuck` | the known reasons why a volume stays blocked |
 //! | `describe` | states and steps in words |
 //! | `follow` | repeats a path in the simulator's world |
 
@@ -17,13 +18,15 @@ mod follow;
 mod parts;
 mod sanlock;
 mod state;
+mod stuck;
 
 pub use state::{Action, State};
 
+use super::faults::{Happened, PlannedFault};
 use super::intern::content_hash;
 use super::plan::LvmPlan;
 use super::small::{self, Reached};
-use super::{Finding, FollowError, Space};
+use super::{Finding, FollowError, Space, StuckReason};
 use crate::event::Sink;
 use crate::history::Property;
 use crate::lvm::{LvmRelease, LvmVerb};
@@ -32,7 +35,7 @@ use crate::world::World;
 use lease_core::api::{DiskId, Mode};
 use lease_core::numbers::HostId;
 use parts::Parts;
-use state::Step;
+use state::{Step, Turn};
 use std::sync::Arc;
 
 const HOSTS_MAX: usize = 3;
@@ -75,6 +78,7 @@ pub struct Lvm {
     /// Each action that a state may have, in the order in which a search tries them.
     candidates: Vec<Action>,
     reached: Reached,
+    happened: Happened,
 }
 
 impl Lvm {
@@ -103,8 +107,8 @@ impl Lvm {
             );
         }
         let parts = Parts::new(Arc::clone(&setup), release);
-        let mut space =
-            Lvm { setup, plan, release, volumes, parts, candidates: Vec::new(), reached: Reached::default() };
+        let (candidates, reached, happened) = Default::default();
+        let mut space = Lvm { setup, plan, release, volumes, parts, candidates, reached, happened };
         space.candidates = space.all_actions();
         Ok(space)
     }
@@ -145,6 +149,17 @@ impl Lvm {
         self.reached.note(situation.mark());
     }
 
+    /// Notes the faults of a step that has led from one state to the next.
+    fn note_faults(&self, state: &State, step: Step, next: &State) {
+        let starts_carelessly = matches!(step, Step::Run { turn: Turn::CarelessStart, .. });
+        self.happened.note_if(PlannedFault::FailedRequest, matches!(step, Step::Run { fails: true, .. }));
+        self.happened.note_if(PlannedFault::PowerLoss, step == Step::LosePower);
+        self.happened.note_if(PlannedFault::Cut, matches!(step, Step::Cut(_)));
+        self.happened.note_if(PlannedFault::LvmlockdKill, step == Step::KillLvmlockd);
+        self.happened.note_if(PlannedFault::CarelessStart, starts_carelessly);
+        self.happened.note_if(PlannedFault::ForgottenKeys, step == Step::ForgetKeys && next.disks != state.disks);
+    }
+
     /// Returns the initial state, and the calls that lead to it: all hosts boot and start the group, and each volume is
     /// activated on its first host.
     fn opening(&self, log: state::Log<'_>) -> State {
@@ -175,7 +190,9 @@ impl Space for Lvm {
 
     /// Returns the state after an action. `None` if the action is not possible or changes nothing.
     fn next(&self, state: &State, action: Action) -> Option<State> {
-        state.after(self, action, &mut |_, _, _| ()).filter(|next| next != state)
+        let next = state.after(self, action, &mut |_, _, _| ()).filter(|next| next != state)?;
+        self.note_faults(state, action.step, &next);
+        Some(next)
     }
 
     fn room(&self) {}
@@ -209,6 +226,10 @@ impl Space for Lvm {
         action.step == Step::LosePower
     }
 
+    fn stuck_reason(&self, state: &State) -> Option<StuckReason> {
+        state.stuck_reason(self)
+    }
+
     fn describe_state(&self, state: &State) -> String {
         describe::state(self, state)
     }
@@ -233,6 +254,10 @@ impl Space for Lvm {
 
     fn watched(&self) -> &'static [Property] {
         if self.plan.changes { &[Property::ActiveVolume, Property::GroupMetadata] } else { &[Property::ActiveVolume] }
+    }
+
+    fn has_happened(&self, fault: PlannedFault) -> bool {
+        self.happened.has(fault)
     }
 
     /// Returns the situations that plan and setup make possible, and whether the search has reached each.

@@ -12,10 +12,11 @@ mod state;
 
 pub use state::{Action, State};
 
+use super::faults::{Happened, PlannedFault};
 use super::intern::content_hash;
 use super::plan::{PoolPlan, Starts};
 use super::small::{self, Reached};
-use super::{Finding, FollowError, Space};
+use super::{Finding, FollowError, Space, StuckReason};
 use crate::event::Sink;
 use crate::history::Property;
 use crate::pool::PoolTask;
@@ -46,6 +47,7 @@ pub struct Pool {
     candidates: Vec<Action>,
     known: Mutex<Known>,
     reached: Reached,
+    happened: Happened,
 }
 
 /// What the threads of a search have computed so far.
@@ -76,7 +78,8 @@ impl Pool {
         let steps = || Step::OTHERS.into_iter().chain((0..tasks.len()).map(Step::Begin));
         let of_host = |host| steps().map(move |step| Action { host, step });
         let candidates = (0..setup.hosts.len() as u8).map(Host).flat_map(of_host).collect();
-        Ok(Pool { setup, pool, plan, lease, tasks, candidates, known: Mutex::default(), reached: Reached::default() })
+        let (known, reached, happened) = Default::default();
+        Ok(Pool { setup, pool, plan, lease, tasks, candidates, known, reached, happened })
     }
 
     /// Locks what the threads of a search share: the stores and the computed steps.
@@ -116,7 +119,10 @@ impl Space for Pool {
 
     /// Returns the state after an action. `None` if the action is not possible or changes nothing.
     fn next(&self, state: &State, action: Action) -> Option<State> {
-        state.after(self, action).filter(|next| next != state)
+        let next = state.after(self, action).filter(|next| next != state)?;
+        let is_false = action.step == Step::Confirm && state.has_role[usize::from(action.host.0)];
+        self.happened.note_if(PlannedFault::FalseConfirmation, is_false);
+        Some(next)
     }
 
     fn room(&self) {}
@@ -141,6 +147,10 @@ impl Space for Pool {
     /// Whether the action ends a pool manager, which counts as the crash of this space.
     fn is_crash(&self, action: Action) -> bool {
         action.step == Step::End
+    }
+
+    fn stuck_reason(&self, state: &State) -> Option<StuckReason> {
+        state.has_role.contains(&true).then_some(StuckReason::RoleKept)
     }
 
     /// Describes the role and the unfinished task of each host, and whether the machine runs.
@@ -191,6 +201,10 @@ impl Space for Pool {
 
     fn watched(&self) -> &'static [Property] {
         &[Property::PoolManager, Property::Xlease]
+    }
+
+    fn has_happened(&self, fault: PlannedFault) -> bool {
+        self.happened.has(fault)
     }
 
     /// Returns the situations that plan and setup make possible, and whether the search has reached each.

@@ -22,7 +22,7 @@ mod walk;
 
 pub use other_paths::other_paths;
 pub use outcome::{Found, Outcome, OwnerCounts, Path, Stop, collision_odds};
-pub use stuck::{Stuck, stuck};
+pub use stuck::{Stuck, StuckGroup, stuck, stuck_by_reason};
 pub use walk::{explore, explore_nearest_first};
 
 #[doc(hidden)]

@@ -6,12 +6,15 @@
 //! difference between two numbers. Then it marks the states from which a grant can be reached. It passes over all
 //! states, backwards and forwards in turn, until nothing changes. A backward pass quickly follows transitions to higher
 //! numbers, and a forward pass those to lower numbers.
+//!
+//! The same passes hand the reasons of stuck states back to the stuck states that lead to them. So a state stays without
+//! a reason only if no state with one can be reached from it.
 
 use super::frontier::{Gauge, Stack};
 use super::outcome::{Path, Stop, panic_message};
 use super::{OnProgress, Options, Progress};
-use crate::checker::Space;
 use crate::checker::table::Table;
+use crate::checker::{Space, StuckReason};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -37,25 +40,56 @@ pub struct Stuck<S: Space> {
     pub bytes: u64,
 }
 
+/// The stuck states that have one reason.
+#[non_exhaustive]
+pub struct StuckGroup<S: Space> {
+    /// `None`: the space knows no reason, so these states are not expected.
+    pub reason: Option<StuckReason>,
+    pub states: u64,
+    /// A shortest path to one of them.
+    pub nearest: Path<S>,
+}
+
 /// Counts the states from which no grant can be reached without a crash. A grant is a transition after which a host
 /// owns the resource that did not own it before.
 ///
 /// Of the options, only the limits apply. The search always uses one thread and goes breadth-first.
 pub fn stuck<S: Space>(space: &S, options: &Options, progress: OnProgress<'_>, stop: &AtomicBool) -> Stuck<S> {
+    stuck_by_reason(space, options, progress, stop).0
+}
+
+/// Counts as [`stuck`] does, and groups the stuck states by their [`Space::stuck_reason`]. The group with the nearest
+/// state comes first. There are no groups if the search ended early.
+pub fn stuck_by_reason<S: Space>(
+    space: &S,
+    options: &Options,
+    progress: OnProgress<'_>,
+    stop: &AtomicBool,
+) -> (Stuck<S>, Vec<StuckGroup<S>>) {
     let gauge = Gauge::default();
     let mut graph = StateGraph::new(space);
     let explored = catch_unwind(AssertUnwindSafe(|| graph.explore(&gauge, options, progress, stop)));
     let stopped = explored.unwrap_or_else(|panic| Some(Stop::Broken(panic_message(&*panic))));
-    let stopped = stopped.or_else(|| graph.mark_reaching_grant(stop));
+    let stopped = stopped.or_else(|| graph.spread(StateGraph::inherit_grant, stop));
+    let stopped = stopped.or_else(|| graph.spread(StateGraph::inherit_reason, stop));
     let bytes = graph.bytes() + gauge.most_bytes::<S::State>();
     let unique = graph.prospects.len() as u64;
     if stopped.is_some() {
-        return Stuck { stopped, unique, states: None, example: None, bytes };
+        return (Stuck { stopped, unique, states: None, example: None, bytes }, Vec::new());
     }
     // A state that is still unmarked reaches no grant. The first one is nearest to the beginning.
-    let stuck = graph.prospects.iter().filter(|prospect| **prospect == Prospect::Unknown).count() as u64;
-    let first = graph.prospects.iter().position(|prospect| *prospect == Prospect::Unknown);
-    Stuck { stopped, unique, states: Some(stuck), example: first.map(|first| graph.path_to(first)), bytes }
+    let mut groups = Vec::<StuckGroup<S>>::new();
+    for (number, reason) in graph.reasons.iter().copied().enumerate() {
+        if graph.prospects[number] == Prospect::Unknown {
+            match groups.iter_mut().find(|group| group.reason == reason) {
+                Some(group) => group.states += 1,
+                None => groups.push(StuckGroup { reason, states: 1, nearest: graph.path_to(number) }),
+            }
+        }
+    }
+    let states = Some(groups.iter().map(|group| group.states).sum());
+    let example = groups.first().map(|group| group.nearest.clone());
+    (Stuck { stopped, unique, states, example, bytes }, groups)
 }
 
 /// What the search knows about a state.
@@ -81,6 +115,10 @@ struct Origin {
 /// The `state` in the origin of an initial state. Its `action` is then the index among the initial states.
 const BEGINNING: u32 = u32::MAX;
 
+/// Lets a state take something over from its successors, and returns whether it has changed. It receives the graph, the
+/// number of the state, and where the list of its transitions begins.
+type Inherit<Graph> = fn(&mut Graph, usize, usize) -> bool;
+
 /// All states by number, and the transitions between them.
 struct StateGraph<'a, S: Space> {
     space: &'a S,
@@ -88,6 +126,8 @@ struct StateGraph<'a, S: Space> {
     table: Table<u32>,
     /// For each state: whether it is known to reach a grant. A *marked* state has `Prospect::Grant`.
     prospects: Vec<Prospect>,
+    /// For each state: its [`Space::stuck_reason`], or that of a state to which it leads.
+    reasons: Vec<Option<StuckReason>>,
     /// For each state: from where it was first reached.
     origins: Vec<Origin>,
     /// For each state, in order: the number of its transitions, and the target of each as a difference to the state's
@@ -104,6 +144,7 @@ impl<'a, S: Space> StateGraph<'a, S> {
             space,
             table: Table::new(),
             prospects: Vec::new(),
+            reasons: Vec::new(),
             origins: Vec::new(),
             steps: Vec::new(),
             groups: Vec::new(),
@@ -113,8 +154,9 @@ impl<'a, S: Space> StateGraph<'a, S> {
     /// Returns the memory of the graph, without the space and without the states that wait to be expanded.
     fn bytes(&self) -> u64 {
         let rows = self.prospects.capacity() * size_of::<Prospect>() + self.origins.capacity() * size_of::<Origin>();
+        let reasons = self.reasons.capacity() * size_of::<Option<StuckReason>>();
         let steps = self.steps.capacity() + self.groups.capacity() * size_of::<u64>();
-        self.table.bytes() + (rows + steps) as u64
+        self.table.bytes() + (rows + reasons + steps) as u64
     }
 
     /// Finds all states and their transitions, breadth-first. Returns why it stopped early, or `None` if it has found
@@ -224,21 +266,22 @@ impl<'a, S: Space> StateGraph<'a, S> {
             return known;
         }
         self.prospects.push(if self.space.finding(&state).is_some() { Prospect::Ended } else { Prospect::Unknown });
+        self.reasons.push(self.space.stuck_reason(&state));
         self.origins.push(origin);
         found.push(state);
         fresh
     }
 
-    /// Marks the states from which a grant can be reached, until nothing changes. Returns `None`, unless the caller has
-    /// stopped the search.
-    fn mark_reaching_grant(&mut self, stop: &AtomicBool) -> Option<Stop> {
+    /// Applies `inherit` to the unmarked states, until nothing changes. Returns `None`, unless the caller has stopped the
+    /// search.
+    fn spread(&mut self, inherit: Inherit<Self>, stop: &AtomicBool) -> Option<Stop> {
         let mut lists = Vec::new();
         let mut backwards = true;
         loop {
             let mut changed = false;
             for turn in 0..self.groups.len() {
                 let group = if backwards { self.groups.len() - 1 - turn } else { turn };
-                changed |= self.mark_group(group, backwards, &mut lists);
+                changed |= self.spread_in_group(inherit, group, backwards, &mut lists);
                 if turn % STRIDE == 0 && stop.load(Ordering::Relaxed) {
                     return Some(Stop::Interrupted);
                 }
@@ -251,9 +294,15 @@ impl<'a, S: Space> StateGraph<'a, S> {
         }
     }
 
-    /// Marks those of the [`GROUP`] states of one group that have a transition to a state that reaches a grant. Visits
-    /// the highest number first if `backwards`. Returns whether it has marked any state. `lists` is a scratch buffer.
-    fn mark_group(&mut self, group: usize, backwards: bool, lists: &mut Vec<(usize, usize)>) -> bool {
+    /// Applies `inherit` to the unmarked ones among the [`GROUP`] states of one group. Visits the highest number first if
+    /// `backwards`. Returns whether any state has changed. `lists` is a scratch buffer.
+    fn spread_in_group(
+        &mut self,
+        inherit: Inherit<Self>,
+        group: usize,
+        backwards: bool,
+        lists: &mut Vec<(usize, usize)>,
+    ) -> bool {
         let first = group * GROUP;
         let end = (first + GROUP).min(self.prospects.len());
         if !self.prospects[first..end].contains(&Prospect::Unknown) {
@@ -274,22 +323,34 @@ impl<'a, S: Space> StateGraph<'a, S> {
         }
         let mut changed = false;
         for (number, at) in lists.iter() {
-            if self.prospects[*number] == Prospect::Unknown && self.leads_to_grant(*number, *at) {
-                self.prospects[*number] = Prospect::Grant;
-                changed = true;
-            }
+            changed |= self.prospects[*number] == Prospect::Unknown && inherit(self, *number, *at);
         }
         changed
     }
 
-    /// Whether the state `number` has a transition to a state that is known to reach a grant. The list of its
-    /// transitions begins at `at` in `steps`.
-    fn leads_to_grant(&self, number: usize, mut at: usize) -> bool {
-        let count = read_number(&self.steps, &mut at);
-        (0..count).any(|_| {
-            let target = number as i64 + unzigzag(read_number(&self.steps, &mut at));
-            self.prospects[target as usize] == Prospect::Grant
-        })
+    /// Marks a state if it has a transition to a state that is known to reach a grant.
+    fn inherit_grant(&mut self, number: usize, at: usize) -> bool {
+        let leads_to_grant = self.targets(number, at).any(|target| self.prospects[target] == Prospect::Grant);
+        if leads_to_grant {
+            self.prospects[number] = Prospect::Grant;
+        }
+        leads_to_grant
+    }
+
+    /// Gives a stuck state without a reason that of the first state with one to which it has a transition.
+    fn inherit_reason(&mut self, number: usize, at: usize) -> bool {
+        if self.reasons[number].is_some() {
+            return false;
+        }
+        let reason = self.targets(number, at).find_map(|target| self.reasons[target]);
+        self.reasons[number] = reason;
+        reason.is_some()
+    }
+
+    /// Returns the targets of the transitions of the state `number`, whose list begins at `at` in `steps`.
+    fn targets(&self, number: usize, mut at: usize) -> impl Iterator<Item = usize> {
+        let (count, steps) = (read_number(&self.steps, &mut at), &self.steps);
+        (0..count).map(move |_| (number as i64 + unzigzag(read_number(steps, &mut at))) as usize)
     }
 
     /// Returns a shortest path to a state: follows the origins back to an initial state, and takes their actions again.

@@ -7,6 +7,7 @@
 
 use super::host::{Client, Guest, HostState, IoKind};
 use super::{ALL_HOSTS, Action, HostStep, JOINS_BESIDE_OLD_WRITES, State, Timed, canon};
+use crate::checker::faults::PlannedFault;
 use crate::checker::plan::Libvirt;
 use lease_core::Engine;
 use lease_core::format::Sector;
@@ -172,8 +173,10 @@ impl Timed {
             }
             return;
         }
+        let first = actions.len();
         for index in (0..self.hosts()).filter(|index| self.ticks(state, *index)) {
             if state.ticked & 1 << index == 0 {
+                self.happened.note_if(PlannedFault::Jitter, actions.len() > first);
                 actions.push(Action { host: index as u8, what: HostStep::Tick });
                 // A host that is off has no clock that could miss a tick.
                 let missed_in_a_row = || self.host(state, index).on.as_ref().map_or(u8::MAX, |on| on.lost);

@@ -10,6 +10,7 @@ use super::host::{HostState, IoKind};
 use super::machine::{Machine, marks};
 use super::summary::{Offer, Scratch};
 use super::{ALL_HOSTS, Action, Effect, HostStep, Key, Looks, State, Timed, ViolationKind, canon, host};
+use crate::checker::faults::PlannedFault;
 use crate::checker::intern::Ids;
 use crate::checker::search;
 use lease_core::Engine;
@@ -71,7 +72,7 @@ impl Timed {
 
     /// Returns the remembered effect of a step, or computes it. If the step reads no sector, its `offer` keeps the
     /// effect. Otherwise, or if the step has no offer, a table keeps it under the sectors that the step reads. Notes
-    /// the situations that a computed step has reached.
+    /// the faults of a computed step, and the situations that it has reached.
     #[inline(never)]
     fn look_up_effect(
         &self,
@@ -85,6 +86,7 @@ impl Timed {
         let compute = || {
             let effect = self.compute_effect(state, index, what, looks);
             self.reached.fetch_or(effect.marks, Ordering::Relaxed);
+            self.note_faults(self.host(state, index), what, effect.marks);
             effect
         };
         if let Some(offer) = offer
@@ -101,6 +103,24 @@ impl Timed {
             resource: if looks.resource { state.resource } else { 0 },
         };
         self.steps.get_or_lately(&mut scratch.steps, key, |_| compute())
+    }
+
+    /// Notes the faults that happen when `host` takes a step with these `marks`.
+    fn note_faults(&self, host: &HostState, what: HostStep, marks: u32) {
+        let on = host.on.as_ref();
+        let awaits_io = on.is_some_and(|on| !on.paused && !on.ios.is_empty());
+        let lands_late = marks & marks::LATE_LANDING != 0;
+        // A host whose daemon was killed has ghost writes, too. They end when the next daemon starts.
+        let has_booted = on.is_some_and(|on| on.engine.is_some());
+        let is_overdue = matches!(what, HostStep::LandGhost(ghost)
+            if has_booted || host.ghosts[usize::from(ghost)].left == 0);
+        self.happened.note_if(PlannedFault::SlowIo, what == HostStep::Tick && awaits_io);
+        self.happened.note_if(PlannedFault::Stall, matches!(what, HostStep::StopDaemon | HostStep::StopWdmd));
+        self.happened.note_if(PlannedFault::DaemonKill, what == HostStep::KillDaemon);
+        self.happened.note_if(PlannedFault::LateRenewal, lands_late);
+        self.happened.note_if(PlannedFault::PauseWithClock, what == HostStep::Pause);
+        self.happened.note_if(PlannedFault::LateForEver, lands_late && is_overdue);
+        self.happened.note_if(PlannedFault::LostTick, what == HostStep::Miss);
     }
 
     /// Runs a step on a copy of the host, and interns what it has changed. A panic of the engine becomes its effect.

@@ -62,6 +62,7 @@ use self::host::{Guest, HostState, RunningHost};
 use self::machine::{Machine, marks};
 use self::setting::{HOSTS, Setting};
 use self::summary::{Offer, Offers, Scratch, Summary};
+use super::faults::{Happened, PlannedFault};
 use super::intern::{ById, Ids, Interner, Memo};
 use super::plan::{Libvirt, TimedPlan};
 use super::{Bound, Finding, FollowError, Space};
@@ -235,6 +236,7 @@ pub struct Timed {
     start: Vec<State>,
     /// The [`marks`] of all steps so far.
     reached: AtomicU32,
+    happened: Happened,
     /// Whether [`JOINS_BESIDE_OLD_WRITES`] has ever kept a host from booting.
     bound_reached: AtomicBool,
 }
@@ -292,6 +294,7 @@ impl Timed {
             faded: Memo::new(),
             start: Vec::new(),
             reached: AtomicU32::new(0),
+            happened: Happened::default(),
             bound_reached: AtomicBool::new(false),
         };
         timed.create_initial_state();
@@ -558,6 +561,10 @@ impl Space for Timed {
         let may_be_reached = self.setting.generations_may_return || self.setting.plan.late_for_ever;
         let what = format!("at most {JOINS_BESIDE_OLD_WRITES} joins of a host id beside an outstanding older write");
         (may_be_reached || reached).then_some(Bound { what, reached }).into_iter().collect()
+    }
+
+    fn has_happened(&self, fault: PlannedFault) -> bool {
+        self.happened.has(fault)
     }
 
     /// Returns each situation, and whether a step has reached it. The situations of virtual machines appear only in a

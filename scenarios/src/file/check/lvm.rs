@@ -4,6 +4,7 @@
 use super::CheckPlan;
 use crate::file::lvm::LvmPlan as Groups;
 use crate::file::reader::{BadScenario, Reader};
+use model::checker::faults::PlannedFault;
 use model::checker::plan::{LvmPlan, Plan};
 use model::setup::Host;
 
@@ -11,12 +12,12 @@ use model::setup::Host;
 type Choice = (&'static str, &'static str, fn(&mut LvmPlan) -> &mut bool);
 
 const FAULTS: &[Choice] = &[
-    ("io-error", "a request fails", |plan| &mut plan.errors),
-    ("power-loss", "a host loses power", |plan| &mut plan.power_losses),
-    ("cut", "a path fails", |plan| &mut plan.cuts),
-    ("kill-lvmlockd", "lvmlockd is killed", |plan| &mut plan.lvmlockd_kills),
-    ("start-group", "the group is started while it is in use", |plan| &mut plan.careless_starts),
-    ("forget-keys", "the disks forget their keys", |plan| &mut plan.forgotten_keys),
+    (PlannedFault::FailedRequest.name(), "a request fails", |plan| &mut plan.errors),
+    (PlannedFault::PowerLoss.name(), "a host loses power", |plan| &mut plan.power_losses),
+    (PlannedFault::Cut.name(), "a path fails", |plan| &mut plan.cuts),
+    (PlannedFault::LvmlockdKill.name(), "lvmlockd is killed", |plan| &mut plan.lvmlockd_kills),
+    (PlannedFault::CarelessStart.name(), "the group is started while it is in use", |plan| &mut plan.careless_starts),
+    (PlannedFault::ForgottenKeys.name(), "the disks forget their keys", |plan| &mut plan.forgotten_keys),
 ];
 
 const COMMANDS: &[Choice] = &[

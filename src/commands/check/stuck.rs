@@ -1,0 +1,80 @@
+//! Counts the stuck states for `check --stuck-states`. A state is *stuck* if no client can get the lease from there
+//! without a crash.
+
+use super::search::{SearchOptions, path_in_words, stop_reason, with_stop_flag};
+use model::checker::search::Options;
+use model::checker::{Searched, StuckReason};
+use reports::results::CheckResult;
+use reports::scope::Stuck;
+use text::number::counted;
+
+/// The result of the count.
+pub(super) enum StuckStates {
+    /// One group for each reason. The group with the nearest state comes first.
+    Counted(Vec<Group>),
+    /// The count has ended early, after this many states.
+    Stopped { why: String, states: u64 },
+}
+
+/// The stuck states that have one reason.
+pub(super) struct Group {
+    /// `None`: no reason is known, so these states are not expected.
+    pub(super) reason: Option<StuckReason>,
+    pub(super) states: u64,
+    /// The steps to the nearest of these states, in words.
+    pub(super) steps: Vec<String>,
+    /// That state in words.
+    pub(super) end: String,
+}
+
+impl StuckStates {
+    /// Counts the stuck states of a space. `title` names the search in the progress display.
+    pub(super) fn count<S: Searched>(
+        space: &S,
+        options: &Options,
+        search_options: &SearchOptions,
+        title: &str,
+    ) -> StuckStates {
+        let (all, groups) =
+            with_stop_flag(search_options, title, |stop, progress| space.stuck_by_reason(options, progress, stop));
+        if let Some(stop) = &all.stopped {
+            return StuckStates::Stopped { why: stop_reason(stop, search_options), states: all.unique };
+        }
+        let groups = groups.iter().map(|group| {
+            let (steps, end) = path_in_words(space, &group.nearest);
+            Group { reason: group.reason, states: group.states, steps, end }
+        });
+        StuckStates::Counted(groups.collect())
+    }
+
+    /// Returns the number of stuck states. `None`: the count has ended early.
+    pub(super) fn total(&self) -> Option<u64> {
+        matches!(self, StuckStates::Counted(_)).then(|| self.groups().iter().map(|group| group.states).sum())
+    }
+
+    pub(super) fn groups(&self) -> &[Group] {
+        match self {
+            StuckStates::Counted(groups) => groups,
+            StuckStates::Stopped { .. } => &[],
+        }
+    }
+
+    /// Describes the result in one line.
+    pub(super) fn line(&self) -> String {
+        match (self, self.total().zip(self.groups().first())) {
+            (StuckStates::Stopped { why, states }, _) => {
+                format!("not known whether a grant can always be reached: {why} after {states} states")
+            }
+            (_, None) => "from every state a grant can be reached without a crash".to_owned(),
+            (_, Some((states, nearest))) => {
+                let steps = counted(nearest.steps.len() as u64, "step");
+                format!("from {states} states no grant can be reached without a crash; the nearest is {steps} away")
+            }
+        }
+    }
+
+    /// Returns the groups for the JSON of a search with this result.
+    pub(super) fn for_json(&self, judged: &CheckResult) -> Vec<Stuck> {
+        self.groups().iter().map(|group| Stuck::new(judged, group.reason, group.states, group.steps.clone())).collect()
+    }
+}
