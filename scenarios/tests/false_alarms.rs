@@ -1,6 +1,8 @@
 //! Runs of the correct engine that a property could take for violations.
 
 use model::history::Property;
+use model::lvm::{LvmStep, LvmVerb, Outcome};
+use model::{Event, Instant, Sink};
 use scenarios::{Case, ProfileName, Scenario, Verdict, catalogue, run_case, simulate};
 
 #[test]
@@ -26,4 +28,42 @@ fn a_violated_property_leaves_no_deadline_behind() {
     let case = Case { wanted: Some(Property::Answers), ..Case::new(&scenario, ProfileName::Sanlock385, 53) };
     let verdict = run_case(&case, &mut ()).verdict;
     assert!(!matches!(verdict, Verdict::Asserted { .. }), "{verdict}");
+}
+
+/// Counts the adoptions that find their group not started.
+struct FailedAdoptions(usize);
+
+impl Sink for FailedAdoptions {
+    fn event(&mut self, _: Instant, event: &Event) {
+        if let Event::Lvm { step: LvmStep::End { command, outcome: Outcome::NotStarted }, .. } = event {
+            self.0 += usize::from(command.verb == LvmVerb::Adopt);
+        }
+    }
+}
+
+/// lvmlockd is killed just before the end of a command that has stopped its group, or has failed to adopt it.
+#[test]
+fn a_group_that_lvmlockd_has_forgotten_is_not_adopted() {
+    let scenario = Scenario::parse("adoption", "adoption.toml", include_str!("data/adoption.toml")).unwrap();
+    for (seed, route) in [
+        (9_000_230_672, "0:6b2b8a80-890"),
+        (20_045, "0:c093290d-2c51"),
+        (30_015, "0:2c39caa1-debd"),
+        (40_000, "0:9f7ed72f-a6b6,44:56d6510b-1b0,112:902da0a7-f042"),
+    ] {
+        let case = Case { route: route.parse().unwrap(), ..Case::new(&scenario, ProfileName::Hardened, seed) };
+        let mut failed = FailedAdoptions(0);
+        let verdict = run_case(&case, &mut failed).verdict;
+        assert!(verdict.holds() && failed.0 > 0, "{seed}: {verdict}, {} failed adoptions", failed.0);
+    }
+}
+
+/// A process with a killpath has leases in two lockspaces, which fail in the same second or in two.
+#[test]
+fn a_killpath_runs_once_for_two_lockspaces() {
+    let scenario = Scenario::parse("two", "two.toml", include_str!("data/killpath-and-two-lockspaces.toml")).unwrap();
+    for seed in 0..20 {
+        let verdict = simulate(&scenario, ProfileName::Hardened, seed, &mut ()).verdict;
+        assert!(verdict.holds(), "{seed}: {verdict}");
+    }
 }

@@ -5,7 +5,7 @@
 //! check ends for the entry when the request is made. The same applies to a resource that is created while such a
 //! request is in progress.
 //!
-//! Entries have no version, so nothing can refuse a write that lands after its host has given the lockspace up or has
+//! Entries and fresh areas have no version, so nothing can refuse a write that lands after its host has given the lockspace up or has
 //! gone down. That is a limit of the format, and the check accepts what such a write leaves.
 //!
 //! The *index* is sanlock's resource index: a table on disk whose *entries* give the name and the offset of each
@@ -53,7 +53,7 @@ struct PendingRequest {
     /// Where the index begins.
     index: Place,
     operation: IndexOperation,
-    /// For a create: whether a request that may destroy the new entry was in progress at the same time.
+    /// For a create: whether a request or a late write that may destroy the new entry came at the same time.
     spoiled: bool,
 }
 
@@ -115,20 +115,28 @@ impl Indices {
                 self.outliving.extend(writes.map(|io| (io.disk, io.io, io.issued)));
             }
             Event::Landed { host, disk, io, offset, ghost, .. } => {
-                let touched = facts.setup.index_at(*disk, *offset);
-                // Only the first area contains the entries. The leases follow it.
-                if let Some(index) = touched.filter(|index| *offset < index.place.offset + index.geometry.align()) {
-                    let mut under_way =
-                        ledger.host(*host).under_way.iter().filter(|it| (it.disk, it.io) == (*disk, *io));
-                    if *ghost || under_way.any(|it| self.outliving.contains(&(it.disk, it.io, it.issued))) {
-                        self.owed.retain(|owed| owed.index != index.place || owed.is_on_disk(index, facts));
-                    }
+                let Some(index) = facts.setup.index_at(*disk, *offset) else { return Ok(()) };
+                let mut under_way = ledger.host(*host).under_way.iter().filter(|it| (it.disk, it.io) == (*disk, *io));
+                // Only the first area contains the entries. The private lease and the areas of the resources follow it.
+                let area = (offset - index.place.offset) / index.geometry.align();
+                let is_late = *ghost || under_way.any(|it| self.outliving.contains(&(it.disk, it.io, it.issued)));
+                if is_late && area != 1 {
+                    self.accept_late_write(index, *offset, facts);
+                }
+                if area == 0 {
                     return self.check_entries_remain(at, *host, index, facts);
                 }
             }
             _ => {}
         }
         Ok(())
+    }
+
+    /// Stops checking the entries that a late write at `offset` has replaced, or whose area it has formatted again: a
+    /// rebuild takes the name from there. The write may also have hit a resource that is being created.
+    fn accept_late_write(&mut self, index: &IndexSetup, offset: u64, facts: &Facts<'_>) {
+        self.owed.retain(|owed| owed.index != index.place || owed.offset != offset && owed.is_on_disk(index, facts));
+        self.asked.iter_mut().filter(|asked| asked.index == index.place).for_each(|asked| asked.spoiled = true);
     }
 
     /// Remembers a request to an index, and stops checking the entries that it may destroy, including the entries that

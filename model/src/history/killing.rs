@@ -144,6 +144,10 @@ fn check_within_grace_period(
     if is_sigterm && client.is_some_and(|client| client.restricted.kill) {
         return Ok(());
     }
+    // A signal because of a request record is not part of a recovery.
+    if ledger.host(host).acts_on_request(at) {
+        return Ok(());
+    }
     let what_comes = if is_sigterm { "gets SIGTERM" } else { "has its program run" };
     // The instances that kill this process, each with the end of its grace period. The signal is late only if all these
     // periods are over.
@@ -289,7 +293,12 @@ fn next_signal(hold: &Hold, instance: &HostInstance, host: &HostLedger, facts: &
             if killed || client.signals >= limit {
                 return None;
             }
-            let first_signal = (client.last_signal < since).then_some((since, Due::FirstSignal));
+            // The recovery of another lockspace may have done this already: the program runs only once, and SIGTERM comes
+            // only once a second.
+            let is_warned = client.last_signal >= since
+                || client.killpath_ran
+                || client.signals > 0 && client.last_signal.second() == since.second();
+            let first_signal = (!is_warned).then_some((since, Due::FirstSignal));
             Some(first_signal.unwrap_or((kill_from, Due::Kill)))
         }
         Phase::Joined if !instance.format.has_timeout() => Some((instance.lost?, Due::FirstSignal)),

@@ -123,10 +123,17 @@ pub(super) struct HostInstance {
     pub(super) removal: Option<Time>,
     /// When the instance ended, on the host's clock. `None` also after a stall or a clock fault.
     pub(super) ended: Option<Time>,
+    /// The second in which the join failed or the daemon left, on the host's clock. Zero before that.
+    pub(super) last_second: Second,
+    /// Whether a write to a resource was in flight at that moment.
+    pub(super) ended_under_writes: bool,
 }
 
 /// An I/O that takes this long excuses everything that may have waited for it. In microseconds.
 const HUNG: u64 = 2_500_000;
+
+/// The longest pause between two I/Os of a command, with a margin. In microseconds.
+const WORKER_PAUSE: u64 = 1_100_000;
 
 /// An I/O that ends within this time before io_timeout may count as timed out. In microseconds.
 pub(super) const NEARLY: u64 = 50_000;
@@ -157,8 +164,7 @@ impl HostInstance {
     }
 
     /// Whether the instance is so new that fewer than two of its successes (the join and each renewal) were followed by
-    /// a scan. Such an instance tolerates little slow I/O: its join waited by the longest io_timeout in the cluster,
-    /// which may have used up most of the failure age.
+    /// a scan. Its join has used up a part of the failure age, so it has no time to wait for a late read.
     pub(super) fn is_young(&self) -> bool {
         self.looked_after.contains(&Second::NEVER)
     }
@@ -225,6 +231,8 @@ pub(super) struct PendingIo {
     pub(super) writes: Option<(DiskId, u64)>,
     /// The byte offset of a read. `None` for a write.
     pub(super) reads: Option<u64>,
+    /// Since when the host has written to the sector without a gap. For a read, the same as `issued`.
+    busy_since: Instant,
 }
 
 /// A request without an answer.
@@ -259,7 +267,11 @@ pub(super) struct Work {
 pub(super) struct LandedRecord {
     pub(super) generation: Generation,
     pub(super) timestamp: Stamp,
+    /// The shortest io_timeout of the records with this generation and stamp. Hosts with one host id can write several
+    /// such records, and an observer keeps the io_timeout of the first that it reads.
     pub(super) io_timeout: u64,
+    /// The longest io_timeout of those records.
+    pub(super) longest_io_timeout: u64,
     /// When this generation first appeared.
     pub(super) born: Instant,
     /// When the record last changed.
@@ -304,6 +316,18 @@ pub(super) struct HostLedger {
     pub(super) work: Work,
     /// When an I/O last completed that had taken [`HUNG`] or longer.
     pub(super) hung: Instant,
+    /// The write that completed last, and when.
+    last_write: Option<(PendingIo, Instant)>,
+    /// When a write last completed whose sector had been busy for [`HUNG`] or longer.
+    congested: Instant,
+    /// By worker: when its last I/O completed.
+    worker_io_ended: Vec<Instant>,
+    /// The compare-and-writes in flight that were issued while their path was not open. Multipath may hold them, and
+    /// their time-out then begins only when the path is back (sanlock-5 §6, D6).
+    held: Vec<(DiskId, IoId)>,
+    /// Until when a worker may be busy with an I/O that the io_timeouts of the lockspaces do not limit: one of `held`, or
+    /// a read that it has issued without a lockspace, which has the default io_timeout.
+    pub(super) worker_waits_until: Instant,
     /// Whether this is the first daemon since the host booted.
     first_daemon: bool,
     /// The new host name, if the host was reinstalled under another name.
@@ -364,6 +388,22 @@ impl HostLedger {
     /// `at`.
     pub(super) fn hung_since(&self, since: Instant, at: Instant) -> bool {
         self.hung > since || self.under_way.iter().any(|io| at.micros_since(io.issued) >= HUNG)
+    }
+
+    /// Whether the host's writes, one after the other, have kept a sector busy for [`HUNG`] or longer between `since` and
+    /// `at`. An I/O that waits for that sector may have timed out without being issued.
+    pub(super) fn was_congested_since(&self, since: Instant, at: Instant) -> bool {
+        let is_long = |from: Instant, to: Instant| to.micros_since(from.max(since)) >= HUNG;
+        is_long(since, self.congested) || self.under_way.iter().any(|io| is_long(io.busy_since, at))
+    }
+
+    /// Returns how many workers may be in a command with I/O at `at`, whether or not its client still exists.
+    fn active_workers(&self, at: Instant) -> usize {
+        let has_io = |worker: u8| self.under_way.iter().any(|io| io.task == Task::Worker(worker));
+        let is_pausing =
+            |(worker, ended): &(u8, &Instant)| at.micros_since(**ended) <= WORKER_PAUSE && !has_io(*worker);
+        let pausing = (0..=u8::MAX).zip(&self.worker_io_ended).filter(is_pausing).count();
+        pausing + self.under_way.iter().filter(|io| matches!(io.task, Task::Worker(_))).count()
     }
 
     /// Returns the host's instance in a lockspace that has not ended. `None` if the host is not joining, in or leaving
@@ -519,7 +559,15 @@ impl HostLedger {
     fn end_instance(&mut self, now: Time, id: LsId, phase: Phase) {
         if let Some(index) = self.instances.iter().position(|instance| instance.id == Some(id)) {
             let instance = self.instances.remove(index);
-            self.instances.push(HostInstance { id: None, ended: Some(now), phase, ..instance });
+            let is_to_resource = |io: &PendingIo| io.writes.is_some() && !matches!(io.task, Task::Lockspace(_));
+            self.instances.push(HostInstance {
+                id: None,
+                ended: Some(now),
+                last_second: now.second(),
+                ended_under_writes: self.under_way.iter().any(is_to_resource),
+                phase,
+                ..instance
+            });
         }
     }
 }

@@ -85,8 +85,12 @@ fn check_removal_answered(at: Instant, host: Host, name: &Name, ledger: &Ledger,
 }
 
 /// Checks that the daemon confirms a shutdown within [`SOON`] and three io_timeouts. That time counts from the request
-/// or from the end of the daemon's last instance, whichever is later.
+/// or from the end of the daemon's last instance, whichever is later. The daemon may also wait for a worker whose I/O
+/// has a longer timeout, or none.
 fn check_shutdown_answered(at: Instant, host: Host, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
+    if at.micros_since(ledger.host(host).worker_waits_until) <= SOON.micros() {
+        return Ok(());
+    }
     let instances = &ledger.host(host).instances;
     // A daemon without instances has no I/O to wait for, and no `last_end`, so nothing is checked.
     let longest_io_timeout = instances.iter().map(|instance| instance.io_timeout).max().unwrap_or(0);

@@ -16,8 +16,8 @@ use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx};
 use lease_core::api::{EngineEvent, Task};
 use lease_core::format::Leader;
-use lease_core::numbers::{Lver, Second};
-use lease_core::profile::{AbortedJoin, ReleaseRetry};
+use lease_core::numbers::{Lver, Second, Stamp};
+use lease_core::profile::{AbortedJoin, Config, FreeUnderWrites, LateFree, ReleaseRetry, RenewalAge};
 
 pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::Engine]);
 
@@ -140,19 +140,24 @@ pub(super) fn on_event(at: Instant, event: &Event, ledger: &Ledger, facts: &Fact
     let now = facts.now(*host, at);
     let has_just_failed = |instance: &&HostInstance| instance.phase == Phase::JoinFailed && instance.ended == Some(now);
     let Some(instance) = state.instances.iter().rev().find(has_just_failed) else { return Ok(()) };
-    let Some(record) = facts.delta(*host, instance.lockspace, instance.host_id) else { return Ok(()) };
-    // At the failure age, a host no longer writes "free", because the record may be another host's by then.
-    let is_past_failure_age =
-        now.second().since(Second(record.timestamp.0)) >= config.parameters.failure_age(instance.io_timeout);
-    if !sets_free || has_io_in_flight || is_past_failure_age {
-        Ok(())
-    } else {
-        check_host_id_freed(at, *host, instance, ledger, facts)
-    }
+    if !sets_free || has_io_in_flight { Ok(()) } else { check_host_id_freed(at, *host, instance, ledger, facts) }
+}
+
+/// Whether the profile forbids the write that frees the host id of an instance that has ended. `stamp` is that of its
+/// record on disk.
+fn must_keep_host_id(instance: &HostInstance, stamp: Stamp, config: &Config) -> bool {
+    let (profile, has_left) = (&config.profile, instance.phase == Phase::Left);
+    // A renewal that has landed does not count if the daemon learns of that too late.
+    let renewed = if has_left { instance.last_success } else { Second(stamp.0) };
+    let is_too_old = instance.last_second.since(renewed) >= config.parameters.failure_age(instance.io_timeout);
+    // At the failure age, the record may become another host's. A renewal that is refused then is a failed one.
+    let minds_age = profile.late_free == LateFree::Withheld || has_left && profile.renewal_age == RenewalAge::Checked;
+    is_too_old && minds_age
+        || has_left && instance.ended_under_writes && profile.free_under_writes == FreeUnderWrites::Withheld
 }
 
 /// Checks that the delta lease no longer names this instance as its owner, after its join has failed or it has left the
-/// lockspace. Not checked if an I/O of the instance failed or timed out.
+/// lockspace. Not checked if an I/O of the instance failed or timed out, or if the daemon must not free the host id.
 fn check_host_id_freed(
     at: Instant,
     host: Host,
@@ -168,7 +173,12 @@ fn check_host_id_freed(
     let Some(record) = facts.delta(host, instance.lockspace, instance.host_id) else { return Ok(()) };
     let name = ledger.name_of(host, facts);
     let mine = record.owner_generation == instance.generation && record.owner_name.same(&name);
-    if !mine || record.timestamp.is_free() || record.is_marked_dead() {
+    let config = &facts.setup.hosts[usize::from(host.0)].config;
+    if !mine
+        || record.timestamp.is_free()
+        || record.is_marked_dead()
+        || must_keep_host_id(instance, record.timestamp, config)
+    {
         return Ok(());
     }
     let (label, space) = (facts.label(host), facts.lockspace_name(instance.lockspace));

@@ -198,6 +198,10 @@ impl DaemonView {
             let Some(record) = ledger.last_record(self.lockspace, *host_id) else { continue };
             let failure_age = config.parameters.failure_age(record.io_timeout) * 1_000_000;
             let dead_age = failure_age + config.parameters.watchdog_fire_timeout * 1_000_000;
+            let (latest_failure, latest_death) = (
+                config.parameters.failure_age(record.longest_io_timeout) * 1_000_000,
+                config.dead_age(record.longest_io_timeout) * 1_000_000,
+            );
             // How long the host has really been silent, and how long the reporting host has observed that: zero if no
             // scan has seen the last record yet.
             let silent = at.micros_since(record.at);
@@ -217,9 +221,9 @@ impl DaemonView {
                 // Wrong if it is too early for that, or if the host should be called dead by now.
                 HostState::Fail => {
                     until_last_look && read_since_revival && silent + SLACK < failure_age
-                        || record.has_timeout && seen_silent > config.dead_age(record.io_timeout) * 1_000_000 + SLACK
+                        || record.has_timeout && seen_silent > latest_death + SLACK
                 }
-                HostState::Live | HostState::Unknown => seen_silent > failure_age + SLACK,
+                HostState::Live | HostState::Unknown => seen_silent > latest_failure + SLACK,
                 HostState::Free => false,
             };
             if is_wrong {

@@ -384,7 +384,8 @@ fn in_plain_words(what: &str, names: Names<'_>, clock: Clock) -> String {
 }
 
 /// Terms of the protocol in descriptions, and the words of an account for them.
-const TERMS: [(&str, &str); 9] = [
+const TERMS: [(&str, &str); 10] = [
+    (" a leader ", " an owner record "),
     (" leader ", " owner record "),
     (" resource ", " lease "),
     (" delta lease ", " host id record "),

@@ -13,7 +13,7 @@ use lease_core::Refusal;
 use lease_core::api::{Place, Request};
 use lease_core::format::{Geometry, LeaseFormat, Name};
 use lease_core::numbers::HostId;
-use lease_core::profile::{Formats, Parameters, Profile};
+use lease_core::profile::{Formats, OutstandingWrite, Parameters, Profile};
 
 /// The shortest io_timeout of the fault model, in seconds. With a shorter one, an I/O times out before it counts as hung.
 const SHORTEST_IO_TIMEOUT: u64 = 3;
@@ -275,10 +275,17 @@ impl Case<'_> {
             || self.state.instances.iter().any(|instance| instance.io_timeout < SHORTEST_IO_TIMEOUT)
     }
 
+    /// Whether the time for an I/O may have run out while it waited for the host's earlier writes to its sector.
+    fn may_have_waited_for_sector(&self) -> bool {
+        self.profile().outstanding_write == OutstandingWrite::Awaited
+            && self.state.was_congested_since(self.asked, self.at)
+    }
+
     /// Whether an I/O since the request arrived may have ended with this error. -2 also means that no I/O slot was free
     /// (daemon §1).
     pub(super) fn is_io_error(&self, why: Refusal) -> bool {
         match why {
+            Refusal::AioTimeout if self.may_have_waited_for_sector() => true,
             Refusal::AioTimeout | Refusal::NotFound | Refusal::CawError => {
                 self.had_io_trouble() || self.may_have_timed_out()
             }

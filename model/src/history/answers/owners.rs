@@ -101,5 +101,5 @@ fn may_have_lived((host_id, generation): Instance, resource: ResourceIx, case: &
         return true;
     }
     // Otherwise the owner counts as alive until the dead age, by the longer io_timeout of the two hosts.
-    asked.micros_since(record.at) <= config.dead_age(record.io_timeout.max(own_io_timeout)) * 1_000_000
+    asked.micros_since(record.at) <= config.dead_age(record.longest_io_timeout.max(own_io_timeout)) * 1_000_000
 }

@@ -44,16 +44,29 @@ impl Ledger {
                         area.place.offset == *offset && area.geometry.align() == *length
                     });
                 let (slot, disk, io, task, reads) = (*slot, *disk, *io, *task, Some(*offset));
-                let under_way = PendingIo { slot, disk, io, task, issued: at, area_read, writes: None, reads };
-                self.host_mut(*host).under_way.push(under_way);
+                let under_way =
+                    PendingIo { slot, disk, io, task, issued: at, area_read, writes: None, reads, busy_since: at };
+                let host = self.host_mut(*host);
+                host.under_way.push(under_way);
+                if matches!(task, Task::Worker(_)) && host.instances.iter().all(HostInstance::is_over) {
+                    host.worker_waits_until = at.after_micros(DEFAULT_IO_TIMEOUT * 1_000_000);
+                }
             }
             Event::WriteIssued { host, task, slot, disk, io, offset, .. } => {
                 self.find_or_begin_instance(at, *host, *task, *disk, *offset, facts);
                 let (slot, disk, io, task, writes) = (*slot, *disk, *io, *task, Some((*disk, *offset)));
-                let under_way = PendingIo { slot, disk, io, task, issued: at, area_read: None, writes, reads: None };
-                self.host_mut(*host).under_way.push(under_way);
+                let host = self.host_mut(*host);
+                let previous = host.last_write.filter(|(write, ended)| (write.writes, *ended) == (writes, at));
+                let busy_since = previous.map_or(at, |(write, _)| write.busy_since);
+                let under_way =
+                    PendingIo { slot, disk, io, task, issued: at, area_read: None, writes, reads: None, busy_since };
+                host.under_way.push(under_way);
             }
-            Event::Compares { .. } => self.has_compared = true,
+            Event::Compares { host, disk, io } => {
+                self.has_compared = true;
+                let host = self.host_mut(*host);
+                host.held.extend(host.closed_paths.contains(disk).then_some((*disk, *io)));
+            }
             Event::Completed { host, slot, disk, io, completion, took, .. } => {
                 ended.io = self.on_completed(at, *host, (*slot, *disk, *io), completion, *took, facts);
             }
@@ -229,12 +242,19 @@ impl Ledger {
     ) -> Option<PendingIo> {
         let threads_await_io =
             || facts.setup.hosts[usize::from(host.0)].config.profile.thread_end == ThreadEnd::AwaitsIo;
-        let awaited_until = (took >= HUNG && threads_await_io()).then(|| facts.now(host, at));
+        let was_held = self.host_mut(host).held.extract_if(.., |held| *held == (disk, io)).count() > 0;
+        let awaited_until = (took >= HUNG && (was_held || threads_await_io())).then(|| facts.now(host, at));
         let host = self.host_mut(host);
         let is_this_io = |under_way: &PendingIo| (under_way.slot, under_way.disk, under_way.io) == (slot, disk, io);
         let completed = host.under_way.iter().position(is_this_io).map(|index| host.under_way.swap_remove(index));
         if took >= HUNG {
             host.hung = at;
+        }
+        if let Some(write) = completed.filter(|io| io.writes.is_some()) {
+            host.last_write = Some((write, at));
+            if at.micros_since(write.busy_since) >= HUNG {
+                host.congested = at;
+            }
         }
         match completed.map(|io| io.task) {
             Some(Task::Lockspace(id)) => {
@@ -245,7 +265,15 @@ impl Ledger {
                     instance.leaves = instance.leaves.map(|since| awaited_until.unwrap_or(since));
                 }
             }
-            Some(Task::Worker(_)) => host.work.io += took,
+            Some(Task::Worker(worker)) => {
+                host.work.io += took;
+                if was_held {
+                    host.worker_waits_until = host.worker_waits_until.max(at);
+                }
+                let (ended, worker) = (&mut host.worker_io_ended, usize::from(worker));
+                ended.resize(ended.len().max(worker + 1), Instant::START);
+                ended[worker] = at;
+            }
             _ => {}
         }
         completed
@@ -281,7 +309,8 @@ impl Ledger {
         let host = self.host_mut(host);
         // Releases for exited clients occupy workers, too. So each client may stand for a busy worker.
         let clients = host.clients.last_key_value().map_or(0, |(process, _)| usize::from(process.0) + 1);
-        let queued = host.requests.len() + clients >= usize::from(workers);
+        // Several processes with one number may each have left a command behind.
+        let queued = host.requests.len() + clients.max(host.active_workers(at)) >= usize::from(workers);
         let equal = host.requests.iter().find(|asked| asked.process == process && asked.request == *request);
         let earliest = equal.map_or(at, |asked| asked.earliest);
         let asked = PendingRequest { process, request: request.clone(), at, earliest, work: host.work, queued };
@@ -418,9 +447,21 @@ impl Ledger {
         let (has_timeout, marked) =
             (record.format().has_timeout(), if record.is_marked_dead() { at } else { Instant::NEVER });
         let (born, revived) = (at, at);
-        let new = LandedRecord { generation, timestamp, io_timeout, born, at, revived, has_timeout, marked };
+        let new = LandedRecord {
+            generation,
+            timestamp,
+            io_timeout,
+            longest_io_timeout: io_timeout,
+            born,
+            at,
+            revived,
+            has_timeout,
+            marked,
+        };
         let last = self.records[usize::from(lockspace.0)].get_or_insert(host_id, new);
         if (last.generation, last.timestamp) == (generation, timestamp) {
+            last.io_timeout = last.io_timeout.min(io_timeout);
+            last.longest_io_timeout = last.longest_io_timeout.max(io_timeout);
             // A dead mark is no sign of life.
             last.marked = if record.is_marked_dead() { last.marked.min(at) } else { Instant::NEVER };
         } else {
@@ -571,6 +612,7 @@ impl Ledger {
         host.first_daemon = false;
         host.daemon = false;
         host.under_way.clear();
+        host.held.clear();
         host.requests.clear();
         host.orphans.clear();
         for instance in host.instances.iter_mut().filter(|instance| !instance.is_over()) {

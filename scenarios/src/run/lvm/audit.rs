@@ -35,7 +35,8 @@ fn require(holds: bool, breach: &'static str) -> Checked {
 pub(super) struct Audit {
     /// The groups that lvmlockd has started, each with whether sanlock has run its kill path since.
     started: BTreeMap<LockspaceIx, bool>,
-    /// The groups that were started when lvmlockd was last killed.
+    /// The groups that a new lvmlockd must adopt: they were started when lvmlockd was killed, and no command has stopped
+    /// them or failed to start them since (lvmlockd §5).
     left_behind: BTreeSet<LockspaceIx>,
     /// The locks that lvmlockd was granted, and has not given up.
     held: BTreeMap<ResourceIx, Mode>,
@@ -87,7 +88,11 @@ impl Audit {
     }
 
     pub(super) fn on_killed(&mut self) {
-        self.left_behind.extend(std::mem::take(&mut self.started).into_keys());
+        // The command that runs may have stopped its group already.
+        let is_stopped = |group: &LockspaceIx| {
+            self.command.calls.iter().any(|(call, _)| *call == Call::Disconnect(LvmSetup::connection(*group)))
+        };
+        self.left_behind.extend(std::mem::take(&mut self.started).into_keys().filter(|group| !is_stopped(group)));
         (self.held, self.removed, self.adopted) = Default::default();
         (self.is_dead, self.command.is_disturbed) = (true, true);
     }
@@ -149,6 +154,9 @@ impl Audit {
             Call::Step(step) => self.on_step(view, *step, &reply),
             _ => Ok(()),
         };
+        if forgets_group(view, &call, &reply) {
+            self.left_behind.remove(&group_of(view.command.lock, view.world.setup()));
+        }
         self.command.calls.push((call, reply));
         checked
     }
@@ -441,6 +449,19 @@ impl Record {
             _ => has_error || self.has_failed_write,
         };
         require(has_reason, "fails without a reason")
+    }
+}
+
+/// Whether a call stops the group of its command, or fails its start. No later lvmlockd adopts that group, even if this
+/// one is killed before the command ends.
+fn forgets_group(view: View<'_>, call: &Call, reply: &Reply) -> bool {
+    let verb = view.command.verb;
+    match (call, reply) {
+        (Call::Disconnect(_), _) => true,
+        // An adoption goes on after these refusals.
+        (Call::Ask(_, Request::Acquire { .. } | Request::Release { .. }), _) => false,
+        (_, Err(Refusal::Exists)) if matches!(verb, LvmVerb::Adopt | LvmVerb::StartAdopting) => false,
+        _ => verb.starts_group() && reply.is_err(),
     }
 }
 
