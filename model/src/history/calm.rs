@@ -233,20 +233,9 @@ fn is_slow(io: &PendingIo, took: u64, host: &HostLedger, parameters: &Parameters
         let waits_longer = instance.claims_host_id() && !instance.is_young() && instance.io_timeout >= 5;
         let extend = if waits_longer { parameters.renewal_read_extend.unwrap_or(instance.io_timeout) } else { 0 };
         // A longer wait lets the daemon use later reads, but two of those can add up to the failure age.
-        let mut limit = (instance.io_timeout + extend.min(instance.io_timeout)) * 1_000_000;
-        if instance.is_young() {
-            limit = limit.min(time_for_io_of_join(instance.io_timeout, parameters));
-        }
+        let limit = (instance.io_timeout + extend.min(instance.io_timeout)) * 1_000_000;
         took + NEARLY >= limit
     })
-}
-
-/// Returns how long each I/O may take between the stamp of a join and the end of the first renewal, in microseconds.
-/// The failure age must cover four I/Os, two seconds of pauses, and the wait before the join is confirmed. Beside a slower
-/// host that wait is up to 5N, which leaves less than N for each I/O.
-fn time_for_io_of_join(io_timeout: u64, parameters: &Parameters) -> u64 {
-    let wait = parameters.join_confirmation(parameters.peer_io_timeout.max(io_timeout)).min(5 * io_timeout);
-    parameters.failure_age(io_timeout).saturating_sub(wait + 2) * 1_000_000 / 4
 }
 
 /// Whether a path of the host is not open, a part other than a process has stalled for longer than [`EVERYDAY_STALL`],

@@ -278,13 +278,6 @@ impl Cluster {
         2 * self.slowest().n() + 3 * SECOND + 4 * self.latency
     }
 
-    /// Whether each host is sure to reach its first renewal. Beside a slower host, it waits up to 5N before it confirms
-    /// its join, and four I/Os and two seconds of pauses must fit into the rest of its failure age (fault-model.md).
-    pub(super) fn has_time_to_join(&self) -> bool {
-        let n = self.fastest().n();
-        (2 * self.slowest().n()).min(5 * n) + 4 * self.latency + 2 * SECOND < 8 * n
-    }
-
     /// Returns 8N + W: so long after its last renewal, other hosts may take the leases of a host.
     pub(super) fn dead_age(&self, host: &Host) -> u64 {
         8 * host.n() + self.watchdog

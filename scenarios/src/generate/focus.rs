@@ -107,7 +107,7 @@ impl Author<'_> {
             self.add_faults(length);
         }
 
-        let heals = self.heals && self.cluster.has_time_to_join() && !dice.one_in(4);
+        let heals = self.heals && !dice.one_in(4);
         let run = Table::new("[run]").time("duration", (self.cluster.joined() + length).next_multiple_of(SECOND));
         self.add(run.maybe("heal", (!heals && !self.focus.has_vms()).then_some(false)));
         // Equal host ids break assumption A9, but `hardened` is built to keep such hosts apart.
