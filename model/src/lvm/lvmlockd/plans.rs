@@ -24,6 +24,8 @@ impl Lvmlockd {
         self.command = Some((command, Outcome::Done));
         match self.plan_of(command, global, setup) {
             Ok(plan) => self.plan = plan.into_iter().chain([CleanUp]).collect(),
+            // LVM refuses this before it asks lvmlockd, so even a lock that protects nothing stays.
+            Err(why @ Outcome::WrongGeneration) => (self.command, self.plan) = (Some((command, why)), [End].into()),
             Err(why) => self.fail(why),
         }
         self.decide(setup);
