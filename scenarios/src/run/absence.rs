@@ -60,10 +60,12 @@ pub(crate) fn keep_one_host_down(cx: &mut Simulation<'_>) {
         // `None`: the stall does not end.
         Absence::Stopped => hosts::stall(cx, host, Part::Daemon, None),
     };
-    // The limits may allow no more such faults. The host then takes part like all others.
-    if matches!(result, Err(Illegal::Spent(_))) {
+    // The limits may allow no more such faults. And the path of a host whose access is still revoked cannot be cut, but
+    // that access is about to come back. The host then takes part like all others.
+    let regains_access = absence == Absence::Cut && result == Err(Illegal::SoAlready) && cx.world.is_up(host);
+    if matches!(result, Err(Illegal::Spent(_))) || regains_access {
         cx.absent = None;
-        // The limit may have been reached after the first of several paths.
+        // The first of several paths may have been cut.
         for disk in 0..cx.case.setup.disks.len() as u8 {
             if cx.world.disk(DiskId(disk)).path(PathId(host.0)) == Ok(PathState::Hung) {
                 let _ = injection::set_paths(cx, host, Some(disk), PathState::Open);
