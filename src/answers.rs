@@ -14,6 +14,8 @@ use crate::misuse::Misuse;
 use crate::run_files::{RunFiles, again, write_run_files};
 use crate::screen::Screen;
 use crate::selection::{is_own, word};
+use model::excuse::Excused;
+use reports::excuses::{self, ExcusedIn};
 use reports::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
 use reports::{outcome, table};
 use scenarios::{Case, ProfileName, Run as _, SEARCHED, Scenario};
@@ -26,6 +28,7 @@ const WINDOWS_MAX: usize = 3;
 pub(crate) struct Finished<'a> {
     pub(crate) subject: Subject<'a>,
     pub(crate) judged: CheckResult,
+    pub(crate) excused: Excused,
     /// The run of `--seed`, if it was kept and still shows what `judged` describes.
     pub(crate) run: Option<DescribedRun>,
     /// How many seeds were searched in vain for a split brain after a lesser violation. `None`: there was no such
@@ -130,13 +133,17 @@ impl Answers<'_> {
     /// Returns what supports the headline: the verdict, how far the search went, and for a scenario without a violation
     /// what its runs have tested.
     fn evidence(&self, finished: &Finished<'_>) -> String {
-        let Finished { subject, judged, run, searched_on } = finished;
+        let Finished { subject, judged, excused, run, searched_on } = finished;
         let (scenario, first_seed) = (subject.scenario, self.options.seeds.range().start);
         // The headline says all of a result that simply holds.
         let mut text = match self.is_alone && holds_as_expected(judged) {
             true => outcome::rarity(judged).map_or(String::new(), |text| text + "\n"),
             false => outcome::line(judged),
         };
+        // The account of a single run says that itself.
+        if judged.property.is_none() && (run.is_none() || judged.runs() > 1) {
+            text.extend(excuses::sentence(excused, self.options.property, judged.runs()).map(|text| text + "\n"));
+        }
         if let Some(seeds) = searched_on.filter(|seeds| *seeds > 1) {
             let unit = if judged.guided.is_some() { "guided runs" } else { "seeds" };
             text += &format!("The search went on past that violation, and found no split brain in {seeds} {unit}.\n");
@@ -200,9 +207,15 @@ pub(crate) fn catalogue_file(name: &str) -> String {
 }
 
 /// Prints the last lines: with `--verbose` the tables, and for several results how many are as expected.
-pub(crate) fn print_conclusion(judged: &[CheckResult], detail: Detail, screen: &mut Screen) -> Result<(), Misuse> {
+pub(crate) fn print_conclusion(
+    judged: &[CheckResult],
+    excused: &[ExcusedIn],
+    detail: Detail,
+    screen: &mut Screen,
+) -> Result<(), Misuse> {
     if detail.verbose {
         print_tables(judged, screen)?;
+        screen.lines(&excuses::table(&ExcusedIn::sum(excused)))?;
         return screen.lines(&table::summary(judged));
     }
     if judged.len() > 1 { screen.prose(&table::verdict_line(judged)) } else { Ok(()) }

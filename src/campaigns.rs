@@ -15,13 +15,13 @@ use crate::interrupt;
 use crate::progress::Progress;
 use crate::stopwatch::Stopwatch;
 use lease_core::mutants::Mutant;
+use model::excuse::Excused;
 use model::history::Property;
 use model::{Instant, Sink};
 use reports::results::{CampaignEvidence, CheckResult, Counts, Extent, Guided, OneSeed, ViolatedProperty};
 use scenarios::{
     Campaign, Case, Expected, Outcome, ProfileName, Route, SEARCHED, Scenario, Summary, Unrepeatable, Witness,
-    run_campaign_while, run_first_generated_seed, run_first_seed, run_generated_campaign, run_guided_campaign,
-    run_guided_generated_campaign,
+    run_campaign_with_excuses, run_first_generated_seed, run_first_seed,
 };
 use std::collections::BTreeSet;
 use std::fmt;
@@ -193,9 +193,12 @@ const FIRST_TURN: u64 = 2;
 /// of the other scenarios.
 const TURN_ACTIONS: u64 = 50_000;
 
+/// The result of a campaign, and what its checks have not judged.
+pub(crate) type Judged = (CheckResult, Excused);
+
 /// Runs a campaign for each subject, and shows their progress in a new display. Returns their results in the same
 /// order.
-pub(crate) fn run(subjects: &[Subject<'_>], options: &CampaignOptions) -> Vec<CheckResult> {
+pub(crate) fn run(subjects: &[Subject<'_>], options: &CampaignOptions) -> Vec<Judged> {
     let range = options.seeds.range();
     // With a budget, the number of seeds is not known in advance.
     let total = match (&options.seeds, options.budget) {
@@ -212,7 +215,7 @@ pub(crate) fn run(subjects: &[Subject<'_>], options: &CampaignOptions) -> Vec<Ch
 
 /// Runs a campaign for each subject, and shows the progress in `progress`, which may belong to a larger task. Returns
 /// their results in the same order.
-pub(crate) fn run_with(subjects: &[Subject<'_>], options: &CampaignOptions, progress: &Progress) -> Vec<CheckResult> {
+pub(crate) fn run_with(subjects: &[Subject<'_>], options: &CampaignOptions, progress: &Progress) -> Vec<Judged> {
     interrupt::listen();
     let budget = Budget::start(options.budget);
     let keep_going = || budget.may_begin();
@@ -220,7 +223,9 @@ pub(crate) fn run_with(subjects: &[Subject<'_>], options: &CampaignOptions, prog
     let mut series = subjects.iter().map(|subject| Series::new(*subject, seeds.start, budget)).collect::<Vec<_>>();
     if let Seeds::One(_) = options.seeds {
         for series in series.iter_mut().take_while(|_| keep_going()) {
-            series.run_next(options, &mut (), progress);
+            let mut excused = Excused::default();
+            series.run_next(options, &mut excused, progress);
+            series.excused = excused;
             progress.add(1);
         }
         return series.into_iter().map(|series| series.judge(options)).collect();
@@ -254,13 +259,14 @@ pub(crate) fn run_with(subjects: &[Subject<'_>], options: &CampaignOptions, prog
 
 /// Runs one seed of one subject and judges it. The seed is the first of `options`. Also returns the run, with its
 /// account for operators and its summary for engineers.
-pub(crate) fn run_one(subject: Subject<'_>, options: &CampaignOptions) -> (CheckResult, DescribedRun) {
+pub(crate) fn run_one(subject: Subject<'_>, options: &CampaignOptions) -> (Judged, DescribedRun) {
     interrupt::listen();
     let mut series = Series::new(subject, options.seeds.range().start, Budget::start(None));
     let mut case = Case::new(subject.scenario, subject.profile, series.next);
     options.prepare(&mut case);
     let mut listener = Listener::new(&case);
     let outcome = series.run_next(options, &mut listener, &Progress::new("seeds", Some(1)));
+    series.excused.clone_from(&listener.excused);
     (series.judge(options), DescribedRun::new(&case, &outcome, listener))
 }
 
@@ -329,7 +335,7 @@ impl<'a> GrowingCampaign<'a> {
     }
 
     /// Judges the seeds so far.
-    pub(crate) fn result(&self) -> CheckResult {
+    pub(crate) fn result(&self) -> Judged {
         self.series.clone().judge(&self.options)
     }
 }
@@ -362,6 +368,7 @@ struct Series<'a> {
     /// The real time that the turns have taken.
     seconds: f64,
     counts: Counts,
+    excused: Excused,
 }
 
 impl<'a> Series<'a> {
@@ -382,6 +389,7 @@ impl<'a> Series<'a> {
             stopped: None,
             seconds: 0.0,
             counts: Counts::default(),
+            excused: Excused::default(),
         }
     }
 
@@ -457,17 +465,13 @@ impl<'a> Series<'a> {
         let (watch, budget) = (Stopwatch::start(), self.budget.rest());
         let go_on = |seed, at| subject.report_and_continue(seed, at, budget, progress);
         let keep_going = &|| keep_going() && budget.may_go_on();
-        let run = match (options.guided, options.generated) {
-            (false, false) => run_campaign_while,
-            (false, true) => run_generated_campaign,
-            (true, false) => run_guided_campaign,
-            (true, true) => run_guided_generated_campaign,
-        };
-        let summary = run(&campaign, keep_going, &go_on, &mut |outcome| {
+        let kind = (options.generated, options.guided);
+        let (summary, excused) = run_campaign_with_excuses(&campaign, kind, keep_going, &go_on, &mut |outcome| {
             progress.add(1);
             self.add_outcome(outcome, options);
         });
         self.seconds += watch.elapsed().as_secs_f64();
+        self.excused.add(&excused);
         self.add_summary(summary);
     }
 
@@ -544,7 +548,7 @@ impl<'a> Series<'a> {
     }
 
     /// Compares all results of the series with the expectation of its scenario.
-    fn judge(self, options: &CampaignOptions) -> CheckResult {
+    fn judge(self, options: &CampaignOptions) -> Judged {
         let (extent, first_seed) = (self.extent(options), options.seeds.range().start);
         let Subject { scenario, profile } = self.subject;
         // A single seed reports the digest of its run, as its trace does. Several report the sum over all.
@@ -567,9 +571,7 @@ impl<'a> Series<'a> {
             seconds: self.seconds,
             counts: self.counts,
         };
-        CheckResult {
-            sanlock: scenario.external.as_ref().map(|real| real.0.name().to_owned()),
-            ..evidence.judge_with(guided)
-        }
+        let sanlock = scenario.external.as_ref().map(|real| real.0.name().to_owned());
+        (CheckResult { sanlock, ..evidence.judge_with(guided) }, self.excused)
     }
 }

@@ -27,7 +27,8 @@ pub(crate) fn run(profiles: &[ProfileName], jobs: usize, blind: bool) -> Vec<Che
     let profile_to_run = |profile| if profile == ProfileName::WithoutLeases { ProfileName::Hardened } else { profile };
     let subjects = profiles.iter().map(|profile| Subject { scenario: &canary, profile: profile_to_run(*profile) });
     let options = CampaignOptions { together: true, blind, ..CampaignOptions::new(Seeds::Range(SEEDS), jobs) };
-    let mut judged = campaigns::run(&subjects.collect::<Vec<_>>(), &options);
+    let results = campaigns::run(&subjects.collect::<Vec<_>>(), &options);
+    let mut judged = results.into_iter().map(|(judged, _)| judged).collect::<Vec<_>>();
     for judged in &mut judged {
         if judged.standing != Expectation::Expected && !interrupt::interrupted() {
             judged.standing = Expectation::Unexpected;

@@ -10,6 +10,7 @@ use crate::misuse::Misuse;
 use crate::screen::Screen;
 use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
+use model::excuse::Excused;
 use model::history::Property;
 use model::{Event, Instant, Sink};
 use reports::account::{Account, Observer};
@@ -24,12 +25,13 @@ pub(crate) struct Listener<'a> {
     pub(crate) story: Story,
     /// Collects what the account needs.
     pub(crate) observer: Observer<'a>,
+    pub(crate) excused: Excused,
 }
 
 impl<'a> Listener<'a> {
     /// Creates a listener for a case, before its first event.
     pub(crate) fn new(case: &'a Case<'_>) -> Listener<'a> {
-        Listener { story: Story::new(&case.setup), observer: Observer::new(case) }
+        Listener { story: Story::new(&case.setup), observer: Observer::new(case), excused: Excused::default() }
     }
 }
 
@@ -42,6 +44,11 @@ impl Sink for Listener<'_> {
     fn healing(&mut self, at: Instant) {
         self.story.healing(at);
         self.observer.healing(at);
+    }
+
+    fn excused(&mut self, excused: &Excused) {
+        self.observer.excused(excused);
+        self.excused.clone_from(excused);
     }
 }
 

@@ -111,7 +111,7 @@ fn search_guided(
     // An active volume can have two writers although its lock has one owner.
     let wanted = if subject.scenario.lvm.is_empty() { Property::Exclusion } else { Property::ActiveVolume };
     let options = CampaignOptions { property: Some(wanted), guided: true, count: false, seeds, ..options.clone() };
-    let further = campaigns::run_with(&[subject], &options, progress).remove(0);
+    let further = campaigns::run_with(&[subject], &options, progress).remove(0).0;
     let Some(found) = further.violations.iter().find(|found| is_split_brain(found.rank()) || found.is_own_failure())
     else {
         return Some(further.runs());

@@ -5,6 +5,7 @@
 //! events. A *ghost* is an I/O in flight whose host or daemon is gone.
 
 use crate::action::{Action, Part};
+use crate::excuse::Excused;
 use crate::instant::Instant;
 use crate::lvm::{LvmStep, WriteStage};
 use crate::notice::Notice;
@@ -352,6 +353,10 @@ pub trait Sink {
     /// Called when the faults of the scenario end, and the test of the recovery begins. The repairs and faults that
     /// follow at this very moment are the simulator's, not the scenario's. This is no event, so no digest contains it.
     fn healing(&mut self, _at: Instant) {}
+
+    /// Called at the end of a run or a replay, with what its checks have not judged.
+    #[doc(hidden)]
+    fn excused(&mut self, _excused: &Excused) {}
 }
 
 /// Lets code that seldom runs take a `dyn` sink, so that it is not compiled once more for each type of sink.
@@ -366,6 +371,19 @@ impl Sink for &mut dyn Sink {
 
     fn healing(&mut self, at: Instant) {
         (**self).healing(at);
+    }
+
+    fn excused(&mut self, excused: &Excused) {
+        (**self).excused(excused);
+    }
+}
+
+/// Adds up the excuses of runs, and ignores all else.
+impl Sink for Excused {
+    fn event(&mut self, _at: Instant, _event: &Event) {}
+
+    fn excused(&mut self, excused: &Excused) {
+        self.add(excused);
     }
 }
 

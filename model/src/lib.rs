@@ -46,6 +46,8 @@ pub mod checker;
 pub mod clock;
 mod earliest;
 pub mod event;
+#[doc(hidden)]
+pub mod excuse;
 pub mod external;
 #[cfg(feature = "checker")]
 mod few;

@@ -159,6 +159,7 @@ impl Account {
     ) -> Account {
         // The end of the trace, if leaselab has chosen what follows.
         let mut added_from = None;
+        let not_judged = crate::excuses::sentence(&observer.excused, case.wanted, 1).filter(|_| verdict.holds());
         let record = match verdict {
             Verdict::Violated(violation) if violation::lasts(violation.property, &case.setup) => {
                 let new_observer = || {
@@ -187,6 +188,7 @@ impl Account {
             Verdict::Violated(violation) => violation::finding(case, &record, violation),
             Verdict::Asserted { at, what } => violation::assertion(case, &record, *at, what, verdict.is_own_failure()),
         };
+        finding.lead.extend(not_judged);
         finding.lead.extend(added_from.map(|at| {
             format!(
                 "This run was shrunk or edited, so its pauses and faults may be shorter than the scenario says. The trace \

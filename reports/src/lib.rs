@@ -53,6 +53,8 @@ pub mod documents;
 #[doc(hidden)]
 pub mod estimate;
 #[doc(hidden)]
+pub mod excuses;
+#[doc(hidden)]
 pub mod findings;
 pub mod json;
 pub mod junit;

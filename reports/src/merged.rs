@@ -1,5 +1,6 @@
 //! Reads the [parts](crate::parts) of a campaign, checks that they belong together, and adds them up.
 
+use crate::excuses::ExcusedIn;
 use crate::parts::{Header, Shard};
 use crate::results::{CampaignEvidence, CheckResult, Counts, Extent, Guided, ViolatedProperty};
 use crate::scope::{FinishedSeeds, Scope};
@@ -89,6 +90,10 @@ impl Merged {
             let extent = if is_complete { Extent::Complete } else { Extent::Cut("the budget was spent") };
             results.push(merge_scenario((&scenario, profile), extent, &parts, index));
             subjects.push((scenario, profile));
+            // Parts of 0.3.0 and earlier have no such counts.
+            if let Some(all) = parts.iter().map(|part| part.scope.excused.get(index)).collect::<Option<Vec<_>>>() {
+                scope.excused.push(ExcusedIn::new(&story.name, profile.id(), &ExcusedIn::sum(all)));
+            }
             scope.finished.extend(has_budget.then_some(finished));
         }
         Ok(Merged { results, subjects, scope })

@@ -1,6 +1,7 @@
 //! What a command has covered: the scenarios that it has skipped, and the seeds that it has finished within its budget.
 //! JSON has these facts beside the results.
 
+use crate::excuses::ExcusedIn;
 use crate::results::CheckResult;
 use model::checker::StuckReason;
 use model::history::Property;
@@ -27,6 +28,10 @@ pub struct Scope {
     /// have none.
     #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
     pub stuck: Vec<Stuck>,
+    /// What the checks have not judged, for each result of a campaign.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub excused: Vec<ExcusedIn>,
 }
 
 impl Scope {

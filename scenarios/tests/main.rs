@@ -6,6 +6,7 @@ mod conversations;
 mod depth;
 mod digests;
 mod divergence;
+mod excuses;
 mod false_alarms;
 mod files;
 mod generated;

@@ -32,6 +32,7 @@ use crate::stopwatch::Stopwatch;
 use clap::Args;
 use minimum::{Findings, GateOptions};
 use plan::{Depth, Selection};
+use reports::excuses::{self, ExcusedIn};
 use reports::results::CheckResult;
 use reports::scope::Scope;
 use reports::table;
@@ -141,6 +142,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     {
         let searched = guided::spend(&selection, options, budget);
         extra_runs = searched.runs;
+        findings.further_excused.add(&searched.excused);
         findings.checked.extend(searched.wrong);
     }
     let (red_findings, has_wrong_verdict) = (results.red_findings(), findings.has_wrong_verdict());
@@ -150,7 +152,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
 
     // Write the pages and the report. The text below names the report only if it was written.
-    let Findings { checked, different, further_runs, .. } = findings;
+    let Findings { checked, different, further_runs, further_excused: mut excused, .. } = findings;
+    checked.iter().for_each(|checked| excused.add(&checked.excused));
+    let excused = excuses::table(&excused);
     let mut judged = checked.iter().map(|checked| checked.judged.clone()).collect::<Vec<CheckResult>>();
     let other_answers = different.iter().map(ToString::to_string).chain(red_findings.clone()).collect::<Vec<_>>();
     if let Some(folder) = arguments.report.as_deref().filter(|path| is_folder(path))
@@ -159,7 +163,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         screen.report_write_error(&error);
     }
     let written = report.as_ref().is_some_and(|report| {
-        let written = report.write_text(&(results.in_full() + &report::in_full(&checked, &different)));
+        let written = report.write_text(&(results.in_full() + &report::in_full(&checked, &different, &excused)));
         written.map_err(|error| screen.report_write_error(&error)).is_ok()
     });
     let file = report.filter(|_| written);
@@ -187,9 +191,13 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if arguments.detail.verbose {
         screen.table(&table::campaigns(&judged))?;
         screen.table(&table::worlds(&judged))?;
+        screen.lines(&excused)?;
         screen.lines(&report::reasons(&checked, &judged))?;
     }
-    if let Err(error) = outputs.write(&judged, &Scope::without(impossible)) {
+    let mut scope = Scope::without(impossible);
+    let with_runs = checked.iter().filter(|checked| checked.excused.answers > 0);
+    scope.excused = with_runs.map(|it| ExcusedIn::new(&it.judged.scenario, it.judged.profile, &it.excused)).collect();
+    if let Err(error) = outputs.write(&judged, &scope) {
         screen.report_write_error(&error);
     }
     Ok(screen.status(if is_red {

@@ -63,6 +63,8 @@ enum Table {
     Vms,
     /// Messages and result codes, and what they mean
     Messages,
+    /// The excuses for which a check does not judge something
+    Excuses,
     /// What sanlock does wrong, and what helps
     WeakPoints,
     /// The findings that real daemons confirm
@@ -304,6 +306,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             Table::Bugs => documents::bugs(&all),
             Table::Capabilities => documents::capabilities(&all),
             Table::Vms => documents::virtual_machines(&catalogue()),
+            Table::Excuses => reports::excuses::document(),
             Table::WeakPoints => reports::weak_points::document(),
             Table::Confirmed => reports::confirmed::document(),
             Table::Findings => reports::findings::in_full(),

@@ -14,6 +14,7 @@ use crate::selection::{is_generated, word};
 use clap::Args;
 use inputs::Source;
 use lease_core::printable::quoted;
+use reports::excuses::{self, ExcusedIn};
 use reports::merged::Merged;
 use reports::outcome;
 use reports::results::{CampaignVerdict, CheckResult, Expectation, worst};
@@ -64,7 +65,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         };
         let recovery = outcome::recovery(judged).map_or(String::new(), |text| text + "\n");
         let again = again(judged, scenario, *profile, &options).map_or(String::new(), |it| format!("Again: {it}\n"));
-        format!("{headline}.\n{recovery}{}{again}", outcome::line(judged))
+        let excused = scope.excused.iter().filter(|it| it.scenario == judged.scenario && judged.property.is_none());
+        let not_judged = excuses::sentence(&ExcusedIn::sum(excused), options.wanted(), judged.runs());
+        let not_judged = not_judged.map_or(String::new(), |text| text + "\n");
+        format!("{headline}.\n{not_judged}{recovery}{}{again}", outcome::line(judged))
     });
     screen.prose(&answers.collect::<Vec<_>>().join("\n"))?;
     if scope.options_unknown {
@@ -75,7 +79,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     scope::print_finished(&scope.finished, judged.iter().any(|it| it.guided.is_some()), screen)?;
     scope::print_skipped(&scope.skipped, arguments.detail.verbose, screen)?;
-    answers::print_conclusion(&judged, arguments.detail, screen)?;
+    answers::print_conclusion(&judged, &scope.excused, arguments.detail, screen)?;
     outputs.write(&judged, &scope)?;
     Ok(screen.status(worst(&judged).exit_status()))
 }

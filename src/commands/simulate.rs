@@ -29,6 +29,7 @@ use clap::{ArgGroup, Args};
 use engines::Trial;
 use lease_core::mutants::Mutant;
 use model::history::Property;
+use reports::excuses::ExcusedIn;
 use reports::outcome;
 use reports::parts::{Header, Shard};
 use reports::results::{CheckResult, Expectation, worst};
@@ -220,6 +221,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if arguments.shard.is_some() {
         part::note(&mut scope, arguments, &options, trials.iter().map(|trial| &trial.deciding.judged));
     }
+    let finished = trials.iter().map(|trial| &trial.deciding).chain(trials.iter().flat_map(|it| &it.in_production));
+    scope.excused = finished.map(|it| ExcusedIn::new(&it.judged.scenario, it.judged.profile, &it.excused)).collect();
     let drawn = options.generated.then(|| generated::scenario_to_show(&trials[0].deciding)).flatten();
     let mut trials = trials;
     drawn.iter().for_each(|scenario| trials[0].deciding.subject.scenario = scenario);
@@ -257,7 +260,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let is_real = arguments.real.are_given();
     let names_each = arguments.detail.verbose || is_real && !arguments.scenarios.is_empty();
     scope::print_skipped(&scope.skipped, names_each, screen)?;
-    answers::print_conclusion(&judged, arguments.detail, screen)?;
+    answers::print_conclusion(&judged, &scope.excused, arguments.detail, screen)?;
     screen.prose(&engines::whose_status(&scenarios, arguments, &options))?;
     if let Err(error) = outputs.write_with(&judged, &in_production, &scope) {
         screen.report_write_error(&error);

@@ -6,13 +6,14 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The pages below `docs/` that have generated parts, and the arguments of `list --markdown` for these parts.
-const GENERATED: [(&str, &[&str]); 8] = [
+const GENERATED: [(&str, &[&str]); 9] = [
     ("../README.md", &["first-findings"]),
     ("concepts/weak-points.md", &["findings", "weak-points", "confirmed"]),
     ("guides/choose-timeouts.md", &["new-timeout"]),
     ("guides/shared-lvm.md", &["two-writers", "procedures"]),
     ("reference/catalogue.md", &["vms", "scenarios", "bugs", "capabilities"]),
     ("reference/commands.md", &["commands"]),
+    ("reference/excuses.md", &["excuses"]),
     ("reference/messages.md", &["messages"]),
     ("reference/scenario-format.md", &["scenario-format"]),
 ];

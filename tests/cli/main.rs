@@ -8,6 +8,7 @@ mod conventions;
 mod doctor;
 mod doctor_disks;
 mod documents;
+mod excuses;
 mod explain;
 mod gate;
 mod general;

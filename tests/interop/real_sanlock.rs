@@ -2,6 +2,7 @@
 
 mod both_ways;
 mod drills;
+mod excuses;
 mod five;
 mod gate;
 mod long;

@@ -34,9 +34,11 @@ use super::EventContext;
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};
 use super::ledger::{Ledger, io_succeeded};
+use super::property::Property;
 use super::violation::Verdict;
 use crate::action::{Action, Part};
 use crate::event::Event;
+use crate::excuse::{Excuse, Excused};
 use crate::instant::Instant;
 use crate::setup::{Host, Setup};
 use case::Case;
@@ -45,6 +47,7 @@ use disks::Disks;
 use lease_core::Refusal;
 use lease_core::api::{Answer, IndexOperation, Request};
 use lease_core::profile::OutstandingWrite;
+use std::cell::Cell;
 
 pub(super) const EVENTS: Kinds = Kinds::of(&[
     Kind::Completed,
@@ -95,9 +98,9 @@ impl Answers {
         }
     }
 
-    /// Follows an event, and judges each answer. `is_damaged`: whether hosts may have seen wrong records.
+    /// Follows an event, and judges each answer.
     #[inline(always)]
-    pub(super) fn on_event(&mut self, context: &EventContext<'_>, ledger: &Ledger, is_damaged: bool) -> Verdict {
+    pub(super) fn on_event(&mut self, context: &EventContext<'_>, ledger: &Ledger, excused: &mut Excused) -> Verdict {
         let EventContext { at, event, facts, .. } = *context;
         match *event {
             Event::Completed { host, ref completion, .. } if !io_succeeded(completion) => {
@@ -114,7 +117,7 @@ impl Answers {
             Event::Asked { host, process, ref request } => {
                 self.daemon_mut(host).on_asked(at, process, request, ledger.host(host), facts);
             }
-            Event::Told { .. } => return self.on_told(context, ledger, is_damaged),
+            Event::Told { .. } => return self.on_told(context, ledger, excused),
             Event::Engine { host, event } => self.daemon_mut(host).on_engine_event(at, event, ledger.host(host), facts),
             Event::Resumed { part: Part::Process(_), .. } => {}
             Event::Resumed { host, .. } | Event::ClockChanged { host, .. } | Event::PathChanged { host, .. } => {
@@ -129,11 +132,12 @@ impl Answers {
     }
 
     /// Judges an answer, and then follows it.
-    fn on_told(&mut self, context: &EventContext<'_>, ledger: &Ledger, is_damaged: bool) -> Verdict {
+    fn on_told(&mut self, context: &EventContext<'_>, ledger: &Ledger, excused: &mut Excused) -> Verdict {
         let EventContext { at, event, facts, ended, .. } = *context;
         let Event::Told { host, process, ref request, ref result } = *event else { return Ok(()) };
         let (state, resource) = (ledger.host(host), facts.resource_of(request));
         let (daemon, disks, asked) = (self.daemon(host), &self.disks, ended.earliest.unwrap_or(at));
+        let used = &Cell::new(None);
         let case = Case {
             at,
             asked,
@@ -145,18 +149,35 @@ impl Answers {
             state,
             daemon,
             disks,
-            is_damaged,
+            is_lenient: false,
+            used,
             ledger,
             facts,
         };
-        let verdict = match result {
-            Ok(answer) => judge_success(&case, answer),
-            Err(why) => judge_refusal(&case, *why),
+        let judge = |case: &Case<'_>| match result {
+            Ok(answer) => judge_success(case, answer),
+            Err(why) => judge_refusal(case, *why),
         };
+        let mut verdict = judge(&case);
+        // The excuses of a real daemon count only if they are needed.
+        if verdict.is_err() && ledger.real.contains(host) {
+            verdict = judge(&Case { is_lenient: true, ..case });
+        }
+        let is_in_doubt = || resource.is_some() && depends_on_memory(request) && case.lease().is_in_doubt();
+        excused.answers += 1;
+        match used.get().or_else(|| is_in_doubt().then_some(Excuse::LeaseInDoubt)) {
+            Some(excuse) if verdict.is_ok() => _ = excused.count(excuse, Property::Answers),
+            _ => excused.answers_judged += 1,
+        }
         let effect = daemons::Effect::of(&case, result);
         self.daemon_mut(host).follow(effect, at, (host, process), facts);
         verdict
     }
+}
+
+/// Whether the answer to a request about a resource depends on what the daemon holds of it.
+fn depends_on_memory(request: &Request) -> bool {
+    !matches!(request, Request::Call { .. } | Request::ReadOwners { .. })
 }
 
 /// Checks that a request could succeed, and that its answer has the right form and content.
@@ -244,21 +265,17 @@ fn judge_refusal(case: &Case<'_>, why: Refusal) -> Verdict {
         }
         Request::ReadOwners { geometry, .. } => readings::may_refuse_owners(case, *geometry, why),
         Request::ReadLockspace { lockspace, host_id, place } => {
-            // If its first read fails, a real sanlock 5 tries the other sector size (sanlock-5 §7).
-            let has_tried_other_size = matches!(why, Refusal::LeaderMagic | Refusal::LeaderSectorSize)
-                && case.ledger.has_external
-                && case.is_io_error(Refusal::AioTimeout);
-            has_tried_other_size || case.may_refuse_lockspace_area(lockspace, *host_id, *place, why)
+            case.may_refuse_lockspace_area(lockspace, *host_id, *place, why)
         }
         Request::Index { lockspace, place, direct, operation } => {
             indices::Operation::new(case, lockspace, *place, *direct, *operation).may_refuse(why)
         }
     };
-    if has_reason || case.is_connection_error(why) { Ok(()) } else { Err(case.groundless(why)) }
+    if has_reason { Ok(()) } else { Err(case.groundless(why)) }
 }
 
 /// Whether all hosts wait for the result of their last write to a sector before they write there again. Otherwise a
-/// host's writes may overtake each other, and some checks of answers and values do not apply.
-pub(super) fn all_await_their_writes(facts: &Facts<'_>) -> bool {
+/// host's writes may overtake each other, and some checks of answers do not apply.
+fn all_await_their_writes(facts: &Facts<'_>) -> bool {
     facts.setup.hosts.iter().all(|host| host.config.profile.outstanding_write == OutstandingWrite::Awaited)
 }

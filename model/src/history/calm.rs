@@ -9,21 +9,22 @@
 //! id, from its join until it leaves or dies.
 
 use super::EventContext;
-use super::causes::{damages_medium, means_lost_host_id};
-use super::facts::Facts;
+use super::causes::means_lost_host_id;
+use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};
 use super::ledger::{HostLedger, Ledger, NEARLY, PendingIo, io_succeeded};
+use super::property::Property;
 use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use crate::action::Part;
 use crate::event::Event;
+use crate::excuse::{Excuse, Excused};
 use crate::instant::Instant;
 use crate::setup::{DEFAULT_IO_TIMEOUT, Host, HostSetup, Setup};
-use lease_core::api::{EngineEvent, Request, Task};
+use lease_core::api::{EngineEvent, LsId, Request, Task};
 use lease_core::profile::{OutstandingWrite, Parameters};
 
 pub(super) const EVENTS: Kinds = Kinds::of(&[
-    Kind::Damage,
     Kind::Completed,
     Kind::Engine,
     Kind::Asked,
@@ -46,25 +47,15 @@ pub(super) struct Calm {
     excused: Vec<Instant>,
     /// Until when each host may kill its clients because an administrator removes a lockspace.
     removing: Vec<Instant>,
-    /// Whether two hosts have the same name or host id. A record may then differ from what its owner wrote.
-    twice: bool,
     /// How long a reason excuses each host, in microseconds.
     windows: Vec<u64>,
 }
 
 impl Calm {
-    /// Begins with no host excused, unless two hosts have the same name or host id: then all are excused for ever.
     pub(super) fn new(setup: &Setup) -> Calm {
-        let twice = names_or_ids_twice(setup);
-        let excused = if twice { Instant::NEVER } else { Instant::START };
         let hosts = setup.hosts.len();
         let windows = setup.hosts.iter().map(excuse_window).collect();
-        Calm { excused: vec![excused; hosts], removing: vec![Instant::START; hosts], twice, windows }
-    }
-
-    /// Whether hosts may have seen wrong records, because of damage or because two hosts have the same name or host id.
-    pub(super) fn is_damaged(&self, ledger: &Ledger) -> bool {
-        self.twice || ledger.damaged
+        Calm { excused: vec![Instant::START; hosts], removing: vec![Instant::START; hosts], windows }
     }
 
     /// If the event is that a host goes down, excuses the host if it has a fault at that moment. Call this before the
@@ -81,11 +72,10 @@ impl Calm {
     /// Excuses a host after each fault of its environment, and checks that a host which is reset, loses its host id or
     /// kills its clients has an excuse. Nothing excuses a daemon that kills itself.
     #[inline(always)]
-    pub(super) fn on_event(&mut self, context: &EventContext<'_>, ledger: &Ledger) -> Verdict {
+    pub(super) fn on_event(&mut self, context: &EventContext<'_>, ledger: &Ledger, excused: &mut Excused) -> Verdict {
         let EventContext { at, event, facts, ended, .. } = *context;
         match event {
             // --- Reasons ---
-            _ if damages_medium(event) => (0..self.excused.len()).for_each(|host| self.excuse(at, Host(host as u8))),
             Event::Completed { host, completion, took, .. } => {
                 let slow = ended.io.is_some_and(|io| is_slow(&io, *took, ledger.host(*host), parameters(*host, facts)));
                 if slow || !io_succeeded(completion) {
@@ -113,26 +103,28 @@ impl Calm {
                 if *by_watchdog {
                     self.require_excuse(
                         at,
-                        *host,
+                        (*host, None),
                         (Symptom::HealthyHostReset, "is reset by its watchdog"),
                         ledger,
                         facts,
+                        excused,
                     )?;
                 }
                 // Going down is itself a reason for what happens after the boot.
                 self.excuse(at, *host);
             }
-            Event::Engine { host, event: EngineEvent::Killing { failed, .. } } => {
+            Event::Engine { host, event: EngineEvent::Killing { lockspace, failed } } => {
                 let is_removal = |request: &Request| matches!(request, Request::RemLockspace { .. });
                 let has_open_removal =
                     !failed && ledger.host(*host).requests.iter().any(|asked| is_removal(&asked.request));
                 if !has_open_removal && self.removing[usize::from(host.0)] <= at {
                     self.require_excuse(
                         at,
-                        *host,
+                        (*host, Some(*lockspace)),
                         (Symptom::HealthyHostLosesLeases, "kills its clients"),
                         ledger,
                         facts,
+                        excused,
                     )?;
                 }
             }
@@ -142,15 +134,22 @@ impl Calm {
             {
                 self.excuse(at, *host);
             }
-            Event::Engine { host, event: EngineEvent::RenewalFailed { why, .. } } if means_lost_host_id(*why) => {
+            Event::Engine { host, event: EngineEvent::RenewalFailed { lockspace, why } }
+                if means_lost_host_id(*why) =>
+            {
                 let config = &facts.setup.hosts[usize::from(host.0)].config;
                 // Only the owner writes its record. It issues one write at a time and waits for the result, so it must
                 // recognise the record.
-                if config.profile.outstanding_write == OutstandingWrite::Awaited && !self.is_damaged(ledger) {
+                let area = ledger.instance_of(*host, *lockspace).map(|instance| Area::Lockspace(instance.lockspace));
+                if config.profile.outstanding_write == OutstandingWrite::Awaited
+                    && !area
+                        .is_some_and(|area| excused.covers_own_sectors(Property::Calm, (*host, area), ledger, facts))
+                {
                     let what = format!("{} finds a record that it takes for another's ({why:?})", facts.label(*host));
                     return Err(Violation::new(Symptom::OwnRecordNotRecognised, at, &[*host], what).into());
                 }
-                self.require_excuse(at, *host, (Symptom::HealthyHostLosesLeases, "loses its host id"), ledger, facts)?;
+                let harm = (Symptom::HealthyHostLosesLeases, "loses its host id");
+                self.require_excuse(at, (*host, Some(*lockspace)), harm, ledger, facts, excused)?;
             }
             Event::SelfSignalled { host } => {
                 let what =
@@ -169,20 +168,31 @@ impl Calm {
     }
 
     /// Reports a violation, unless there is a reason that excuses the host. `does` says what the host has done, for the
-    /// message. A fault that lasts at `at` excuses the host, too.
+    /// message. A fault that lasts at `at` excuses the host, too. So does recent damage or a twin in the lockspace with
+    /// the id `concerned`, or without one in any lockspace of the host.
     fn require_excuse(
         &self,
         at: Instant,
-        host: Host,
+        (host, concerned): (Host, Option<LsId>),
         (symptom, does): (Symptom, &str),
         ledger: &Ledger,
         facts: &Facts<'_>,
+        excused: &mut Excused,
     ) -> Verdict {
         let parameters = parameters(host, facts);
         if self.excused[usize::from(host.0)] > at || has_fault_now(at, ledger.host(host), parameters) {
             return Ok(());
         }
-        let seconds = self.windows[usize::from(host.0)] / 1_000_000;
+        let window = self.windows[usize::from(host.0)];
+        let instances = ledger.host(host).instances.iter().filter(|it| concerned.is_none() || it.id == concerned);
+        for lockspace in instances.map(|instance| instance.lockspace) {
+            let is_damaged = ledger.damage.last_in(lockspace).is_some_and(|last| last.after_micros(window) > at);
+            if is_damaged || ledger.twins.contains(host, Area::Lockspace(lockspace), facts.setup) {
+                excused.count(if is_damaged { Excuse::DamagedArea } else { Excuse::SharedHostId }, Property::Calm);
+                return Ok(());
+            }
+        }
+        let seconds = window / 1_000_000;
         let label = facts.label(host);
         let what = format!(
             "{label} {does} although nothing was wrong with its I/O, paths, clock or threads for {seconds} seconds"
@@ -197,21 +207,6 @@ fn excuse_window(host: &HostSetup) -> u64 {
     let io_timeout = host.memberships.iter().map(|member| u64::from(member.io_timeout)).max().unwrap_or(0);
     let io_timeout = if io_timeout == 0 { DEFAULT_IO_TIMEOUT } else { io_timeout };
     (10 * io_timeout + host.config.parameters.watchdog_fire_timeout) * 1_000_000
-}
-
-/// Whether two hosts have the same name or host id. Such hosts take the host id from each other, which excuses both.
-fn names_or_ids_twice(setup: &Setup) -> bool {
-    setup.hosts.iter().enumerate().any(|(index, host)| {
-        setup.hosts[index + 1..].iter().any(|other| {
-            host.config.host_name.same(&other.config.host_name)
-                || host.memberships.iter().any(|mine| {
-                    let is_same_host_id = |theirs: &crate::setup::Membership| {
-                        (theirs.lockspace, theirs.host_id) == (mine.lockspace, mine.host_id)
-                    };
-                    other.memberships.iter().any(is_same_host_id)
-                })
-        })
-    })
 }
 
 /// Returns the timeouts and limits with which the host's daemon is configured.

@@ -23,16 +23,18 @@ use super::EventContext;
 use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};
 use super::ledger::{Client, Hold, Ledger, NEARLY, Phase};
+use super::property::Property;
 use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use super::written::DecodedWrite;
 use crate::event::Event;
+use crate::excuse::{Excuse, Excused};
 use crate::instant::Instant;
 use crate::setup::{Host, LockspaceIx, Process, ResourceIx, Setup};
 use lease_core::api::{DiskId, EngineEvent, EventChange, LsId, Place, ReceivedEvent, Request, Signal, Task};
 use lease_core::format::{Bitmap, DeltaLease, HostEvent, Leader, RequestRecord, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Stamp};
-use lease_core::profile::{CallLifetime, Original};
+use lease_core::profile::CallLifetime;
 use sim_disk::{Completion, IoId};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -198,10 +200,11 @@ impl Events {
         written: &DecodedWrite,
         ledger: &Ledger,
         facts: &Facts<'_>,
+        excused: &mut Excused,
     ) -> Verdict {
         let Sector::Delta { lease, bitmap } = &written.sector else { return Ok(()) };
-        // After damage anything may be written. And without events and bits, there is nothing to check.
-        if ledger.damaged || (self.sent.is_empty() && **bitmap == Bitmap::EMPTY) {
+        // Without events and bits, there is nothing to check.
+        if self.sent.is_empty() && **bitmap == Bitmap::EMPTY {
             return Ok(());
         }
         let (Task::Lockspace(id), Some(lockspace)) = (written.task, written.lockspace) else { return Ok(()) };
@@ -210,6 +213,9 @@ impl Events {
         };
         // This write leaves the lockspace, and is no renewal.
         if lease.timestamp.is_free() {
+            return Ok(());
+        }
+        if excused.covers_damage(Property::Events, Area::Lockspace(lockspace), ledger, facts) {
             return Ok(());
         }
         let wrong = |what: String| {
@@ -246,7 +252,13 @@ impl Events {
             };
             let is_requested =
                 self.answered_requests.iter().any(is_recent_request) || self.open_requests.iter().any(may_be_written);
-            if sent_to_host.peek().is_none() && !is_requested {
+            // A request notifies the owner that it has read, and a damaged resource may name any.
+            let is_damaged = |(place, ..): &(Place, u32, Lver)| {
+                let resource = facts.setup.resource_at(place.disk, place.offset);
+                let resource = resource.filter(|resource| facts.resource(*resource).lockspace == lockspace);
+                resource.is_some_and(|it| excused.covers_damage(Property::Events, Area::Resource(it), ledger, facts))
+            };
+            if sent_to_host.peek().is_none() && !is_requested && !self.requested.iter().any(is_damaged) {
                 return wrong(format!("calls host {host}, whom nothing was for in the last {longest} seconds"));
             }
             if lease.event.event != 0 && !sent_to_host.any(|sent| sent.carries(&lease.event)) {
@@ -257,9 +269,6 @@ impl Events {
         // Each event that is still due must be in the renewal.
         let profile = &facts.setup.hosts[usize::from(written.host.0)].config.profile;
         let waits_for_slow = profile.call_lifetime == CallLifetime::Slowest;
-        // A real sanlock 5 prepares a renewal before its read, which may take an io_timeout (sanlock-5 §7).
-        let prepares_early = ledger.has_external && profile.original == Original::Sanlock5;
-        let prepared = stamp.saturating_sub(if prepares_early { instance.io_timeout } else { 0 });
         for sent in recent {
             // A receiver reads once in two of its own io_timeouts. The sender knows the receiver's io_timeout if the
             // sender joined later. Otherwise that io_timeout counts as 0.
@@ -270,12 +279,15 @@ impl Events {
             // Event 0 means none. A renewal in the second of the sending may have been prepared before it.
             let due = !sent.over
                 && sent.event.event != 0
-                && sent.second < prepared
+                && sent.second < stamp
                 && stamp - sent.second <= LIFETIME * instance.io_timeout.max(receiver_io_timeout);
             let reached = |host: HostId| bitmap.get(host) && sent.carries(&lease.event);
             if due
                 && let Some(to) = sent.to.filter(|to| *to != instance.host_id)
                 && !reached(to)
+                // The read of a renewal may take an io_timeout (sanlock-5 §7).
+                && !(stamp - sent.second <= instance.io_timeout
+                    && excused.covers(Excuse::RenewalPreparedEarly, written.host, ledger, facts))
             {
                 let HostEvent { event, data, .. } = sent.event;
                 return wrong(format!("does not tell host {to} event {event} data {data}, which is for it"));
@@ -288,7 +300,7 @@ impl Events {
 
     /// Follows events and requests from their sender over the disk to their receiver, and checks each delivery.
     #[inline(always)]
-    pub(super) fn on_event(&mut self, context: &EventContext<'_>, ledger: &Ledger) -> Verdict {
+    pub(super) fn on_event(&mut self, context: &EventContext<'_>, ledger: &Ledger, excused: &mut Excused) -> Verdict {
         let EventContext { at, event, facts, ended, .. } = *context;
         match event {
             // --- The sender ---
@@ -316,13 +328,13 @@ impl Events {
             }
             // --- The receiver ---
             Event::Notified { host, process, told } => {
-                return self.check_was_sent(at, *host, *process, told, ledger, facts);
+                return self.check_was_sent(at, (*host, *process), told, ledger, facts, excused);
             }
             Event::Engine { host, event: EngineEvent::Heeded { place, wanted, force_mode, .. } } => {
-                return self.check_request_exists(at, *host, (*place, *wanted, *force_mode), ledger, facts);
+                return self.check_request_exists(at, *host, (*place, *wanted, *force_mode), ledger, facts, excused);
             }
             Event::Engine { host, event: EngineEvent::Scanned { lockspace } } => {
-                return self.check_delivered(at, *host, *lockspace, ledger, facts);
+                return self.check_delivered(at, *host, *lockspace, ledger, facts, excused);
             }
             // A renewal reads the records, and so finds the events that have landed by now.
             Event::ReadIssued { host, task: Task::Lockspace(_), .. } if !self.deliveries.is_empty() => {
@@ -345,7 +357,7 @@ impl Events {
                 let is_this_read = |read: &RequestRead| (read.host, read.disk, read.io) == (*host, *disk, *io);
                 if let Some(index) = self.request_reads.iter().position(is_this_read) {
                     let resource = self.request_reads.swap_remove(index).resource;
-                    self.expect_signals(resource, context, ledger);
+                    self.expect_signals(resource, context, ledger, excused);
                 }
                 if !self.deliveries.is_empty()
                     && let Some(lockspace) = ended.io.and_then(|io| io.area_read)
@@ -570,15 +582,26 @@ impl Events {
 
     /// Checks that the listeners have received the events that the daemon has just scanned, and ends the host's pending
     /// deliveries in this lockspace.
-    fn check_delivered(&mut self, at: Instant, host: Host, id: LsId, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
+    fn check_delivered(
+        &mut self,
+        at: Instant,
+        host: Host,
+        id: LsId,
+        ledger: &Ledger,
+        facts: &Facts<'_>,
+        excused: &mut Excused,
+    ) -> Verdict {
         let Some(lockspace) = ledger.instance_of(host, id).map(|instance| instance.lockspace) else { return Ok(()) };
         let is_scanned = |delivery: &PendingDelivery| (delivery.host, delivery.lockspace) == (host, lockspace);
         let (scanned, left): (Vec<PendingDelivery>, Vec<PendingDelivery>) =
             self.deliveries.drain(..).partition(is_scanned);
         self.deliveries = left;
+        if scanned.is_empty() || excused.covers_damage(Property::Events, Area::Lockspace(lockspace), ledger, facts) {
+            return Ok(());
+        }
         // A read that began before the record landed may have returned the old record. So nothing is required in this
         // case.
-        for delivery in scanned.iter().filter(|delivery| delivery.read == Read::Done && !ledger.damaged) {
+        for delivery in scanned.iter().filter(|delivery| delivery.read == Read::Done) {
             let heard = (delivery.from, delivery.from_generation, delivery.event);
             let has_missed_it = |listener: &&Listener| {
                 (listener.host, listener.lockspace) == (host, lockspace) && !listener.heard.contains(&heard)
@@ -600,11 +623,11 @@ impl Events {
     fn check_was_sent(
         &mut self,
         at: Instant,
-        host: Host,
-        process: Process,
+        (host, process): (Host, Process),
         received: &ReceivedEvent,
         ledger: &Ledger,
         facts: &Facts<'_>,
+        excused: &mut Excused,
     ) -> Verdict {
         let Some(instance) = ledger.instance_of(host, received.lockspace) else { return Ok(()) };
         let lockspace = instance.lockspace;
@@ -614,7 +637,7 @@ impl Events {
         if let Some(listener) = self.listeners.iter_mut().find(listens) {
             listener.heard.push((received.from, received.from_generation, received.event));
         }
-        if ledger.damaged {
+        if excused.covers_damage(Property::Events, Area::Lockspace(lockspace), ledger, facts) {
             return Ok(());
         }
         let HostEvent { generation, event, data } = received.event;
@@ -642,7 +665,13 @@ impl Events {
     /// Notes the signals that are due after a daemon has read the request for a resource. The daemon must signal each
     /// process that holds a lower version than the requested one, or run the program that the process has named. A
     /// process that accepts no signals receives none.
-    fn expect_signals(&mut self, resource: ResourceIx, context: &EventContext<'_>, ledger: &Ledger) {
+    fn expect_signals(
+        &mut self,
+        resource: ResourceIx,
+        context: &EventContext<'_>,
+        ledger: &Ledger,
+        excused: &mut Excused,
+    ) {
         let EventContext { at, facts, .. } = *context;
         let Event::Completed { host, completion: Completion::Read(runs), took, .. } = context.event else { return };
         let (host, took) = (*host, *took);
@@ -654,6 +683,9 @@ impl Events {
         // The daemon may have given up a read that took longer.
         let in_time = took + NEARLY < instance.io_timeout * 1_000_000;
         if !is_known_mode || !in_time || instance.phase != Phase::Joined {
+            return;
+        }
+        if excused.covers_damage(Property::Events, Area::Resource(resource), ledger, facts) {
             return;
         }
         for hold in ledger.holds_of(host).filter(|hold| hold.resource == resource && record.lver > hold.lver) {
@@ -682,13 +714,13 @@ impl Events {
 
     /// Checks that daemons have sent all signals that a request made due before `at`.
     #[inline]
-    pub(super) fn check_overdue(&self, at: Instant, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
-        if self.awaits_signal() { self.report_first_overdue(at, ledger, facts) } else { Ok(()) }
+    pub(super) fn check_overdue(&self, at: Instant, facts: &Facts<'_>) -> Verdict {
+        if self.awaits_signal() { self.report_first_overdue(at, facts) } else { Ok(()) }
     }
 
-    /// Reports the first signal that was due before `at` and has not been sent, unless a medium was damaged.
-    fn report_first_overdue(&self, at: Instant, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
-        let Some(due) = self.due_signals.iter().find(|due| due.at < at && !ledger.damaged) else { return Ok(()) };
+    /// Reports the first signal that was due before `at` and has not been sent.
+    fn report_first_overdue(&self, at: Instant, facts: &Facts<'_>) -> Verdict {
+        let Some(due) = self.due_signals.iter().find(|due| due.at < at) else { return Ok(()) };
         let (label, name, who) =
             (facts.label(due.host), facts.resource_name(due.resource), facts.process(due.host, due.process));
         let what = format!("{label} has read that {name} is asked for, and does not signal {who}, which holds it");
@@ -704,12 +736,16 @@ impl Events {
         (place, lver, force_mode): (Place, Lver, u32),
         ledger: &Ledger,
         facts: &Facts<'_>,
+        excused: &mut Excused,
     ) -> Verdict {
         let resource = facts.setup.resource_at(place.disk, place.offset);
+        if resource.is_some_and(|it| excused.covers_damage(Property::Events, Area::Resource(it), ledger, facts)) {
+            return Ok(());
+        }
         let is_current =
             |hold: &&Hold| ledger.instance_behind(hold).is_some_and(|instance| instance.phase == Phase::Joined);
         let mut holds = ledger.holds_of(host).filter(|hold| Some(hold.resource) == resource).filter(is_current);
-        if let Some(hold) = holds.find(|hold| hold.lver >= lver && !ledger.damaged) {
+        if let Some(hold) = holds.find(|hold| hold.lver >= lver) {
             let (label, name) = (facts.label(host), facts.resource_name(hold.resource));
             let what = format!(
                 "{label} acts on a request for version {lver} of {name}, though it holds version {}",
@@ -719,7 +755,7 @@ impl Events {
         }
         let was_requested = |lver: Lver| self.requested.contains(&(place, force_mode, lver));
         // A request for version 0 is for the next version, whichever that is.
-        if ledger.damaged || was_requested(lver) || was_requested(Lver(0)) {
+        if was_requested(lver) || was_requested(Lver(0)) {
             return Ok(());
         }
         let what = format!("{} heeds a request for version {lver} that nobody made", facts.label(host));

@@ -11,13 +11,14 @@
 //! The *index* is sanlock's resource index: a table on disk whose *entries* give the name and the offset of each
 //! resource. The index's *private lease* and the areas of its resources follow it.
 
-use super::causes::damages_medium;
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};
 use super::ledger::Ledger;
+use super::property::Property;
 use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use crate::event::Event;
+use crate::excuse::{Excuse, Excused};
 use crate::instant::Instant;
 use crate::setup::{Host, IndexSetup, Process};
 use lease_core::api::{Answer, DiskId, EngineEvent, IndexChange, IndexOperation, Place, Request};
@@ -25,7 +26,7 @@ use lease_core::format::{Name, RindexEntry};
 use sim_disk::IoId;
 
 pub(super) const EVENTS: Kinds =
-    Kinds::of(&[Kind::Damage, Kind::Landed, Kind::Engine, Kind::Asked, Kind::Told, Kind::Down, Kind::DaemonDown]);
+    Kinds::of(&[Kind::Landed, Kind::Engine, Kind::Asked, Kind::Told, Kind::Down, Kind::DaemonDown]);
 
 /// A resource that was reported as created. It must stay in the index.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -66,8 +67,6 @@ pub(super) struct Indices {
     asked: Vec<PendingRequest>,
     /// The writes that were under way when their hosts began to give a lockspace up, with the times of their issue.
     outliving: Vec<(DiskId, IoId, Instant)>,
-    /// Whether a disk was damaged or edited, or a read returned stale data.
-    damaged: bool,
 }
 
 /// Whether `operation` may remove the entry of `name` at `offset`. `offset` is `None` while the resource is still being
@@ -88,14 +87,23 @@ fn destroys(operation: &IndexOperation, name: &Name, offset: Option<u64>) -> boo
 }
 
 impl Indices {
-    /// Follows the requests to an index and their answers, and checks the index after each create and each write. Notes
-    /// damage to a disk, and forgets the requests of a daemon that ends.
-    pub(super) fn on_event(&mut self, at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
+    /// Follows the requests to an index and their answers, and checks the index after each create and each write.
+    /// Forgets the requests of a daemon that ends.
+    pub(super) fn on_event(
+        &mut self,
+        at: Instant,
+        event: &Event,
+        ledger: &Ledger,
+        facts: &Facts<'_>,
+        excused: &mut Excused,
+    ) -> Verdict {
         if facts.setup.indices.is_empty() {
             return Ok(());
         }
+        let mut is_damaged = |index: &IndexSetup| {
+            ledger.damage.touches_index(index) && excused.count(Excuse::DamagedArea, Property::Index)
+        };
         match event {
-            _ if damages_medium(event) => self.damaged = true,
             Event::Asked { host, process, request: Request::Index { place, operation, .. } } => {
                 self.note_request(*host, *process, *place, *operation);
             }
@@ -104,7 +112,10 @@ impl Indices {
                 if let (IndexOperation::Create { name, .. }, Ok(Answer::Indexed { offset, .. })) = (operation, result)
                     && answered.is_some_and(|asked| !asked.spoiled)
                 {
-                    return self.check_created(at, *host, *place, *name, *offset, facts);
+                    self.check_created(at, *host, *place, *name, *offset, facts)?;
+                    if let Some(index) = facts.setup.index_at(place.disk, place.offset).filter(|it| !is_damaged(it)) {
+                        return self.check_entries_remain(at, *host, index, facts);
+                    }
                 }
             }
             Event::DaemonDown { host } | Event::Down { host, .. } => {
@@ -123,7 +134,7 @@ impl Indices {
                 if is_late && area != 1 {
                     self.accept_late_write(index, *offset, facts);
                 }
-                if area == 0 {
+                if area == 0 && !is_damaged(index) {
                     return self.check_entries_remain(at, *host, index, facts);
                 }
             }
@@ -170,8 +181,7 @@ impl Indices {
         Some(self.asked.remove(found))
     }
 
-    /// Checks that the offset reported for a new resource is not in use, and that its entry is on disk. From then on,
-    /// the entry must stay.
+    /// Checks that the offset reported for a new resource is not in use. From then on, its entry must stay.
     fn check_created(
         &mut self,
         at: Instant,
@@ -188,18 +198,12 @@ impl Indices {
             return Err(Violation::new(Symptom::IndexOffsetReused, at, &[host], what).into());
         }
         self.owed.push(CreatedEntry { index, name, offset });
-        match facts.setup.index_at(index.disk, index.offset) {
-            Some(setup) => self.check_entries_remain(at, host, setup, facts),
-            None => Ok(()),
-        }
+        Ok(())
     }
 
-    /// Checks that every created resource is still in the index, unless a disk was damaged. A violation blames `host`,
-    /// which has just written to the index or answered a create.
+    /// Checks that every created resource is still in the index. A violation blames `host`, which has just written to
+    /// the index or answered a create.
     fn check_entries_remain(&self, at: Instant, host: Host, index: &IndexSetup, facts: &Facts<'_>) -> Verdict {
-        if self.damaged {
-            return Ok(());
-        }
         for owed in self.owed.iter().filter(|owed| owed.index == index.place) {
             let found = entry_on_disk(index, owed.offset, facts);
             if !owed.is_on_disk(index, facts) {

@@ -1,7 +1,7 @@
 //! The kinds of events, and sets of them. The file of each invariant lists in `EVENTS` the kinds that it needs, so that
 //! the history calls its checks only for those events.
 
-use super::causes::damages_medium;
+use super::damage::is_damage;
 use crate::action::Action;
 use crate::event::Event;
 use crate::pool::PoolStep;
@@ -38,7 +38,7 @@ macro_rules! kinds {
                     Event::Chosen(Action::Belief { .. }) => Kind::Belief,
                     Event::Chosen(Action::Ask { .. }) => Kind::Sent,
                     Event::Chosen(Action::ForgetKeys { .. }) => Kind::KeysForgotten,
-                    event if damages_medium(event) => Kind::Damage,
+                    event if is_damage(event) => Kind::Damage,
                     $( Event::$name { .. } => Kind::$name, )*
                 }
             }

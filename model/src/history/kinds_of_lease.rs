@@ -11,9 +11,11 @@
 use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};
 use super::ledger::Ledger;
+use super::property::Property;
 use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use super::written::DecodedWrite;
+use crate::excuse::{Excuse, Excused};
 use crate::instant::Instant;
 use crate::setup::ResourceIx;
 use lease_core::api::{Mode, Request, Task};
@@ -22,23 +24,38 @@ use lease_core::format::{DeltaLease, Leader, LeaseFormat, Sector, SectorKind, fl
 pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::WriteIssued]);
 
 /// Checks a write of a delta lease or a leader against the record that it replaces.
-pub(super) fn check_write(at: Instant, written: &DecodedWrite, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
+pub(super) fn check_write(
+    at: Instant,
+    written: &DecodedWrite,
+    ledger: &Ledger,
+    facts: &Facts<'_>,
+    excused: &mut Excused,
+) -> Verdict {
     let (Some(role), Some(lockspace)) = (written.role, written.lockspace) else { return Ok(()) };
     // Only damage or formatting gives an area another format than that of the setup.
-    if facts.lockspace(lockspace).format == LeaseFormat::Sanlock3 && !ledger.damaged {
+    let is_classic = facts.lockspace(lockspace).format == LeaseFormat::Sanlock3;
+    let is_damaged = ledger.damage.touches(role.area, facts.setup);
+    if is_classic && !is_damaged {
         return Ok(());
     }
     let flaw = match (&written.sector, role.area, role.kind) {
         (Sector::Delta { lease, .. }, _, SectorKind::Delta(id)) => {
-            flaw_of_delta(written, lease, facts.delta(written.host, lockspace, id), ledger)
+            flaw_of_delta(written, lease, facts.delta(written.host, lockspace, id))
                 .or_else(|| flaw_of_compared_delta(written, lease, ledger, facts))
         }
         (Sector::Leader(leader), Area::Resource(resource), SectorKind::Leader) => {
-            flaw_of_leader(written, leader, facts.leader(written.host, resource), ledger)
+            flaw_of_leader(written, leader, facts.leader(written.host, resource))
                 .or_else(|| flaw_of_compared_leader(written, leader, resource, ledger, facts))
         }
         _ => None,
     };
+    // In a damaged area, the old record shows only whether a plain write is allowed.
+    if is_damaged && flaw != Some(PLAIN_WRITE) {
+        if !is_classic || written.expected.is_some() {
+            excused.count(Excuse::DamagedArea, Property::Format);
+        }
+        return Ok(());
+    }
     let Some(flaw) = flaw else { return Ok(()) };
     let what =
         format!("{} writes to byte {} in {} {flaw}", facts.label(written.host), written.offset, written.place(facts));
@@ -50,16 +67,11 @@ const OTHER_KIND: &str = "a record with another version or kind of lease than th
 const OTHER_FIELDS: &str = "a record that differs from the compared one in a field that this write must keep";
 
 /// Says what is wrong with the write of the delta lease `new` over `old`. `None`: nothing is.
-fn flaw_of_delta(
-    written: &DecodedWrite,
-    new: &DeltaLease,
-    old: Option<DeltaLease>,
-    ledger: &Ledger,
-) -> Option<&'static str> {
+fn flaw_of_delta(written: &DecodedWrite, new: &DeltaLease, old: Option<DeltaLease>) -> Option<&'static str> {
     if written.expected.is_none() && old.iter().chain([new]).any(|lease| lease.format().is_caw()) {
         return Some(PLAIN_WRITE);
     }
-    let old = old.filter(|_| !ledger.damaged)?;
+    let old = old?;
     if (old.version, old.format()) != (new.version, new.format()) {
         return Some(OTHER_KIND);
     }
@@ -74,11 +86,11 @@ fn flaw_of_delta(
 }
 
 /// Says what is wrong with the write of the leader `new` over `old`. `None`: nothing is.
-fn flaw_of_leader(written: &DecodedWrite, new: &Leader, old: Option<Leader>, ledger: &Ledger) -> Option<&'static str> {
+fn flaw_of_leader(written: &DecodedWrite, new: &Leader, old: Option<Leader>) -> Option<&'static str> {
     if written.expected.is_none() && old.iter().chain([new]).any(Leader::is_caw) {
         return Some(PLAIN_WRITE);
     }
-    let old = old.filter(|_| !ledger.damaged)?;
+    let old = old?;
     if (old.version, old.is_caw()) != (new.version, new.is_caw()) {
         return Some(OTHER_KIND);
     }
@@ -97,7 +109,7 @@ fn flaw_of_compared_delta(
     ledger: &Ledger,
     facts: &Facts<'_>,
 ) -> Option<&'static str> {
-    let (_, seen) = DeltaLease::peek(written.expected.as_ref().filter(|_| !ledger.damaged)?);
+    let (_, seen) = DeltaLease::peek(written.expected.as_ref()?);
     let Task::Lockspace(id) = written.task else {
         // sanlock 5.1.1 accepts a generation that is yet to come.
         let (flags, owner_generation) = (seen.flags | flag::DEAD_EXT, seen.owner_generation.max(new.owner_generation));
@@ -127,7 +139,7 @@ fn flaw_of_compared_leader(
     ledger: &Ledger,
     facts: &Facts<'_>,
 ) -> Option<&'static str> {
-    let (_, seen) = Leader::peek(written.expected.as_ref().filter(|_| !ledger.damaged)?);
+    let (_, seen) = Leader::peek(written.expected.as_ref()?);
     let (state, writer) = (ledger.host(written.host), (new.write_id, new.write_generation));
     let instance = state.current(facts.resource(resource).lockspace).filter(|instance| instance.may_write());
     if instance.is_some_and(|instance| (instance.host_id, instance.generation) != writer) {

@@ -13,11 +13,12 @@
 mod following;
 
 use super::by_host_id::ByHostId;
-use super::facts::Facts;
+use super::damage::{Damage, Twins};
+use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};
 use crate::action::Part;
 use crate::instant::Instant;
-use crate::setup::{Host, LockspaceIx, Process, ResourceIx, Setup};
+use crate::setup::{DEFAULT_IO_TIMEOUT, Host, HostSet, LockspaceIx, Process, ResourceIx, Setup};
 use lease_core::api::{DiskId, LsId, Mode, Request, Restricted, Slot, Task};
 use lease_core::format::{LeaseFormat, Name};
 use lease_core::numbers::{Generation, HostId, Lver, Second, Stamp, Time};
@@ -27,6 +28,7 @@ use std::collections::BTreeMap;
 
 pub(super) const EVENTS: Kinds = Kinds::of(&[
     Kind::Damage,
+    Kind::Overwritten,
     Kind::Renamed,
     Kind::ReadIssued,
     Kind::WriteIssued,
@@ -233,6 +235,13 @@ pub(super) struct PendingIo {
     pub(super) reads: Option<u64>,
     /// Since when the host has written to the sector without a gap. For a read, the same as `issued`.
     busy_since: Instant,
+}
+
+impl PendingIo {
+    /// Returns the byte at which the I/O begins.
+    pub(super) fn offset(&self) -> u64 {
+        self.writes.map(|(_, offset)| offset).or(self.reads).unwrap_or_default()
+    }
 }
 
 /// A request without an answer.
@@ -442,10 +451,12 @@ pub(super) struct Ledger {
     records: Vec<ByHostId<LandedRecord>>,
     /// By lockspace: the hosts that have ever begun to join with each host id.
     joiners: Vec<ByHostId<Vec<Host>>>,
-    /// Whether a disk was damaged or edited, or a read returned stale data.
-    pub(super) damaged: bool,
-    /// Whether any host runs a real daemon.
-    pub(super) has_external: bool,
+    pub(super) damage: Damage,
+    pub(super) twins: Twins,
+    /// The hosts that run a real daemon.
+    pub(super) real: HostSet,
+    /// Whether all of them run sanlock 5, whatever their profiles say.
+    pub(super) are_all_sanlock_5: bool,
     /// Whether processes ask on their registered connections.
     pub(super) asks_on_registered: bool,
     /// Whether any host has issued a compare-and-write.
@@ -473,8 +484,10 @@ impl Ledger {
             renamed: Vec::new(),
             records: vec![ByHostId::default(); setup.lockspaces.len()],
             joiners: vec![ByHostId::default(); setup.lockspaces.len()],
-            damaged: false,
-            has_external: false,
+            damage: Damage::default(),
+            twins: Twins::new(setup),
+            real: HostSet::default(),
+            are_all_sanlock_5: false,
             asks_on_registered: false,
             has_compared: false,
         }
@@ -497,6 +510,34 @@ impl Ledger {
     /// reinstalled.
     pub(super) fn name_of(&self, host: Host, facts: &Facts<'_>) -> Name {
         self.host(host).name.unwrap_or(facts.setup.hosts[usize::from(host.0)].config.host_name)
+    }
+
+    /// Returns the profile of the host's present daemon.
+    pub(super) fn profile_of<'a>(&'a self, host: Host, facts: &Facts<'a>) -> &'a Profile {
+        self.host(host).upgraded_profile.as_ref().unwrap_or(&facts.setup.hosts[usize::from(host.0)].config.profile)
+    }
+
+    /// Whether a daemon may have given up an I/O by `at`: its time is over, or a stall or a clock fault has come since.
+    pub(super) fn may_have_given_up(&self, at: Instant, host: Host, io: &PendingIo, facts: &Facts<'_>) -> bool {
+        let (state, issued) = (self.host(host), facts.now(host, io.issued));
+        let age = facts.now(host, at).since(issued).micros() + NEARLY;
+        let is_over_in_lockspace = || {
+            let lockspace = match facts.setup.record_at(io.disk, io.offset()) {
+                Some((Area::Lockspace(lockspace), _)) => Some(lockspace),
+                Some((Area::Resource(resource), _)) => Some(facts.resource(resource).lockspace),
+                None => facts.setup.index_at(io.disk, io.offset()).map(|index| index.lockspace),
+            };
+            let mut instances = state.instances.iter().filter(|instance| Some(instance.lockspace) == lockspace);
+            instances.any(|instance| age >= instance.io_timeout * 1_000_000)
+        };
+        // No io_timeout is below a second. Commands without a lockspace have the default.
+        issued <= state.main_runs_since && io.issued < at
+            || age >= 1_000_000 && (age >= DEFAULT_IO_TIMEOUT * 1_000_000 || is_over_in_lockspace())
+    }
+
+    /// Whether a host has ever begun to join a lockspace with another host id than this one.
+    pub(super) fn has_used_other_id(&self, host: Host, lockspace: LockspaceIx, host_id: HostId) -> bool {
+        self.joiners[usize::from(lockspace.0)].iter().any(|(id, hosts)| *id != host_id && hosts.contains(&host))
     }
 
     /// Whether a client has asked to give this name to the resource.

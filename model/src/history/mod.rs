@@ -8,6 +8,8 @@
 //! The history never influences a run. Engines do not see it, and explorers only use it to stop. One violation hides no
 //! other: the history keeps the first violation of each invariant.
 //!
+//! A check that does not judge something names its [`Excuse`](crate::excuse::Excuse), and the history counts each use.
+//!
 //! **How to use it.** For each step of the world:
 //!
 //! 1. Call [`History::pass`] with the time of the step.
@@ -29,11 +31,13 @@ mod calm;
 mod causes;
 mod copies;
 mod counts;
+mod damage;
 mod deadline;
 mod declared;
 mod durable;
 mod events;
 mod exclusion;
+mod excusing;
 mod facts;
 mod format;
 mod generations;
@@ -44,6 +48,7 @@ mod kinds;
 mod kinds_of_lease;
 mod ledger;
 mod life;
+mod mishaps;
 mod needless;
 mod outbid;
 mod own_block;
@@ -77,11 +82,14 @@ pub use volumes::Volumes;
 
 use crate::earliest::{Earliest, checks_caches};
 use crate::event::Event;
+use crate::excuse::Excused;
+use crate::external::ExternalSetup;
 use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx, Setup};
 use kinds::{Kind, Kinds};
 use lease_core::api::{ClientId, Holding, Task, errno};
 use lease_core::format::Name;
+use lease_core::profile::Formats;
 use ledger::{Ended, Ledger};
 use sim_disk::{Completion, Ending};
 use violation::{Verdict, Violations};
@@ -101,7 +109,8 @@ pub struct History {
     value: value::Values,
     indices: index::Indices,
     events: events::Events,
-    damage: own_block::Damage,
+    damaged_reads: own_block::DamagedReads,
+    mishaps: mishaps::Mishaps,
     unclaimed: unclaimed::Unclaimed,
     foreign_records: host_id::ForeignRecords,
     progress: progress::Progress,
@@ -115,6 +124,7 @@ pub struct History {
     reservations: reservations::Reservations,
     reactivation: reactivation::Reactivation,
     counter: counts::Counter,
+    excused: Excused,
     violations: Violations,
     /// Whether the history has stopped checking and counting: see [`History::stop_checking`].
     is_disabled: bool,
@@ -141,7 +151,8 @@ impl History {
             value: value::Values::new(setup),
             indices: index::Indices::default(),
             events: events::Events::new(setup),
-            damage: own_block::Damage::default(),
+            damaged_reads: own_block::DamagedReads::default(),
+            mishaps: mishaps::Mishaps::new(setup),
             unclaimed: unclaimed::Unclaimed::new(setup),
             foreign_records: host_id::ForeignRecords::default(),
             progress: progress::Progress::default(),
@@ -155,6 +166,7 @@ impl History {
             reservations: reservations::Reservations::default(),
             reactivation: reactivation::Reactivation::new(setup),
             counter: counts::Counter::new(setup),
+            excused: Excused::default(),
             violations: Violations::default(),
             is_disabled: false,
             keeps_exclusion: false,
@@ -206,6 +218,12 @@ impl History {
 
     pub fn counts(&self) -> &Counts {
         &self.counter.counts
+    }
+
+    /// What the checks have not judged so far.
+    #[doc(hidden)]
+    pub fn excused(&self) -> &Excused {
+        &self.excused
     }
 
     /// Advances time to `to`, and reports each deadline that passes on the way, `to` included. No event may happen in
@@ -345,8 +363,7 @@ impl History {
     fn dispatch_any(&mut self, kind: Kind, at: Instant, event: &Event, facts: &Facts<'_>) {
         // Tests never take this shortcut, so that `dispatch` can verify the lists of kinds.
         if !LISTENED_KINDS.contains(kind) && !self.is_verifying() {
-            let verdicts =
-                [self.events.check_overdue(at, &self.ledger, facts), self.vm_downtime.check_overdue(at, facts)];
+            let verdicts = [self.events.check_overdue(at, facts), self.vm_downtime.check_overdue(at, facts)];
             return self.violations.note_all(verdicts);
         }
         self.dispatch(kind, at, event, facts);
@@ -383,10 +400,10 @@ impl History {
         assert!(history == *self, "EVENTS of an invariant lacks {kind:?}");
     }
 
-    /// Records whether any host runs a real sanlock instead of the engine. I-STATUS, the check of a daemon's reports
-    /// about other hosts, then knows less about which read a report is based on.
-    pub(crate) fn set_external(&mut self, has_external: bool) {
-        self.ledger.has_external = has_external;
+    /// Records which hosts run a real sanlock instead of the engine. Some excuses apply only to them.
+    pub(crate) fn set_external(&mut self, external: Option<&ExternalSetup>) {
+        self.ledger.real = external.map(|external| external.hosts).unwrap_or_default();
+        self.ledger.are_all_sanlock_5 = external.is_some_and(|it| !it.programs.0.has_build_with(Formats::Sanlock3));
     }
 
     /// Records whether processes ask on their registered connections. sanlock then grants a persistent acquire although
@@ -411,8 +428,7 @@ impl History {
     }
 
     /// Checks the disk after a daemon has given up a resource. The host's ballot blocks may only claim resources for
-    /// which `claims` returns true: those that the daemon acquires, holds or releases. Skipped if hosts may have seen
-    /// wrong records.
+    /// which `claims` returns true: those that the daemon acquires, holds or releases.
     pub fn check_released(
         &mut self,
         at: Instant,
@@ -420,10 +436,11 @@ impl History {
         claims: impl Fn(&Name, &Name) -> bool,
         facts: &Facts<'_>,
     ) {
-        if !self.is_disabled && !self.calm.is_damaged(&self.ledger) {
+        if !self.is_disabled {
             let (ledger, agreement) = (&self.ledger, &self.agreement);
             let decided = |resource, lver| agreement.is_decided_for_another(resource, lver, host, ledger, facts);
-            let verdict = own_block::check_released(at, host, claims, decided, &mut self.unclaimed, ledger, facts);
+            let (unclaimed, excused) = (&mut self.unclaimed, &mut self.excused);
+            let verdict = own_block::check_released((at, host), claims, decided, unclaimed, ledger, facts, excused);
             self.violations.note(verdict);
         }
     }
@@ -493,7 +510,7 @@ macro_rules! listeners {
 
 // All listeners, in the order in which they check an event. Those above the ledger see the state before the event.
 listeners! { |h, e|
-    life::EVENTS => life::check_issued_io(e.at, e.event, &h.ledger, e.facts),
+    life::EVENTS => life::check_issued_io(e.at, e.event, &h.mishaps, &h.ledger, e.facts, &mut h.excused),
     progress::EVENTS => progress::check_leaves_in_time(e.at, e.event, &h.ledger, e.facts),
     killing::EVENTS => killing::check_killpath(e.at, e.event, &h.ledger, e.facts),
     zombie::EVENTS => e.check_write(|written| zombie::check_write(e.at, written, &h.ledger, e.facts)),
@@ -519,24 +536,28 @@ listeners! { |h, e|
         Ok(())
     },
     own_block::EVENTS => {
-        h.damage.on_event(e.event, e.ended.io, e.facts);
+        h.damaged_reads.on_event(e.event, e.ended.io, e.facts);
+        Ok(())
+    },
+    mishaps::EVENTS => {
+        h.mishaps.on_event(e, &h.ledger);
         Ok(())
     },
     host_id::EVENTS => {
         h.foreign_records.on_event(e.event, &h.ledger, e.facts);
         Ok(())
     },
-    Kinds::ALL => h.events.check_overdue(e.at, &h.ledger, e.facts),
+    Kinds::ALL => h.events.check_overdue(e.at, e.facts),
     sectors::EVENTS => e.check_write(|written| sectors::check_write(e.at, written, &h.ledger, e.facts)),
     format::EVENTS => e.check_write(|written| format::check_write(e.at, written, &h.ledger, e.facts)),
-    kinds_of_lease::EVENTS => e.check_write(|written| kinds_of_lease::check_write(e.at, written, &h.ledger, e.facts)),
-    events::EVENTS => e.check_write(|written| h.events.check_write(e.at, written, &h.ledger, e.facts)),
+    kinds_of_lease::EVENTS =>
+        e.check_write(|written| kinds_of_lease::check_write(e.at, written, &h.ledger, e.facts, &mut h.excused)),
+    events::EVENTS => e.check_write(|written| h.events.check_write(e.at, written, &h.ledger, e.facts, &mut h.excused)),
     agreement::EVENTS => e.check_write(|written| h.agreement.check_write(e.at, written, &h.ledger, e.facts)),
-    own_block::EVENTS => match h.calm.is_damaged(&h.ledger) {
-        true => Ok(()),
-        false => e.check_write(|written| own_block::check_write(e.at, written, &h.ledger, e.facts)),
-    },
-    own_block::EVENTS => e.check_write(|written| h.damage.check_write(e.at, written, &h.ledger, e.facts)),
+    own_block::EVENTS =>
+        e.check_write(|written| own_block::check_write(e.at, written, &h.mishaps, &h.ledger, e.facts, &mut h.excused)),
+    own_block::EVENTS =>
+        e.check_write(|written| h.damaged_reads.check_write(e.at, written, &h.ledger, e.facts, &mut h.excused)),
     host_id::EVENTS => e.check_write(|written| h.foreign_records.check_write(e.at, written, &h.ledger, e.facts)),
     exclusion::EVENTS => exclusion::on_event(e.at, e.event, &h.ledger, e.facts),
     host_id::EVENTS => host_id::on_event(e.at, e.event, &h.ledger, e.facts),
@@ -545,13 +566,13 @@ listeners! { |h, e|
     agreement::EVENTS => h.agreement.on_event(e.at, e.event, &h.ledger, e.facts),
     killing::EVENTS => killing::on_event(e.at, e.event, &h.ledger, e.facts),
     durable::EVENTS => durable::on_event(e.at, e.event, &h.ledger, e.facts),
-    calm::EVENTS => h.calm.on_event(e, &h.ledger),
-    status::EVENTS => h.status.on_event(e, &h.ledger),
-    answers::EVENTS => h.answers.on_event(e, &h.ledger, h.calm.is_damaged(&h.ledger)),
+    calm::EVENTS => h.calm.on_event(e, &h.ledger, &mut h.excused),
+    status::EVENTS => h.status.on_event(e, &h.ledger, &mut h.excused),
+    answers::EVENTS => h.answers.on_event(e, &h.ledger, &mut h.excused),
     needless::EVENTS => h.needless.on_event(e.at, e.event, &h.answers, &h.ledger, e.facts),
-    watchdog::EVENTS => h.watchdogs.on_event(e.at, e.event, &h.ledger, e.facts),
+    watchdog::EVENTS => h.watchdogs.on_event(e.at, e.event, &h.ledger, e.facts, &mut h.excused),
     value::EVENTS => h.value.on_event(e.at, e.event, &h.ledger, e.facts),
-    index::EVENTS => h.indices.on_event(e.at, e.event, &h.ledger, e.facts),
+    index::EVENTS => h.indices.on_event(e.at, e.event, &h.ledger, e.facts, &mut h.excused),
     copies::EVENTS => h.copies.on_event(e.at, e.event, e.facts),
     beliefs::EVENTS => h.beliefs.on_event(e.at, e.event, e.facts),
     pool::EVENTS => h.pool.check_one_manager(e.at, e.event, e.facts),
@@ -566,7 +587,7 @@ listeners! { |h, e|
     reservations::EVENTS => h.reservations.on_event(e.at, e.event, e.facts),
     reactivation::EVENTS => h.reactivation.on_event(e.at, e.event, e.facts),
     pace::EVENTS => pace::check_renewal_time(e.at, e.event, &h.ledger, e.facts),
-    events::EVENTS => h.events.on_event(e, &h.ledger),
+    events::EVENTS => h.events.on_event(e, &h.ledger, &mut h.excused),
     progress::EVENTS => {
         h.progress.on_event(e.at, e.event);
         Ok(())
@@ -574,8 +595,9 @@ listeners! { |h, e|
     pace::EVENTS => pace::check_duration(e.at, e.event, e.ended, &h.ledger, e.facts),
     outbid::EVENTS => h.outbid.on_event(e.at, e.event, e.facts),
     declared::EVENTS => h.declared.on_event(e.at, e.event, &h.ledger, e.facts),
-    value::WRITES => e.check_write(|written| value::check_write(e.at, written, &h.ledger, e.facts)),
-    residue::EVENTS => residue::on_event(e.at, e.event, &h.ledger, e.facts),
+    value::WRITES =>
+        e.check_write(|written| value::check_write(e.at, written, &h.mishaps, &h.ledger, e.facts, &mut h.excused)),
+    residue::EVENTS => residue::on_event(e.at, e.event, &h.ledger, e.facts, &mut h.excused),
     deadline::EVENTS => e.event.host().map_or(Ok(()), |host| deadline::check_host(e.at, host, &h.ledger, e.facts)),
 }
 

@@ -9,9 +9,9 @@
 //! * **No claims after a release.** When a daemon has given up a resource, its own block must not claim the resource.
 //!   Otherwise another host that has adopted the vote might still commit it later.
 //!
-//! `hardened` keeps these rules, and 3.8.5 keeps none of them. A rule is only checked for a host whose profile has no
-//! behaviour that breaks it. If a medium was damaged or returned stale data, no host can keep the first and the last
-//! rule.
+//! `hardened` keeps these rules. sanlock breaks the first two in known cases, each of which has its excuse. It does not
+//! promise the last, so I-RESIDUE judges its claims only at the end of a run. In a damaged area, no host can keep the
+//! first and the last rule.
 //!
 //! A *block* is one host's sector for ballots in a resource, and the *leader* is the sector that names the owner. In a
 //! block, `mbal` is the highest ballot that the host has begun (its *promise*), `bal` the ballot of its *vote* or zero,
@@ -19,22 +19,25 @@
 //! behaviours its daemon has, such as those of sanlock 3.8.5. An *instance* is one daemon's use of a host id, from its
 //! join until it leaves or dies. A *worker* is a thread of the daemon that runs ballots.
 
+use super::excusing::known_profile;
 use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};
 use super::ledger::{HostInstance, Ledger, PendingIo, Phase};
+use super::mishaps::Mishaps;
+use super::property::Property;
 use super::symptom::Symptom;
 use super::unclaimed::{Unclaimed, VERIFIED_MAX};
 use super::violation::{Verdict, Violation};
 use super::written::DecodedWrite;
 use crate::event::Event;
+use crate::excuse::{Excuse, Excused};
 use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx};
 use lease_core::api::Task;
 use lease_core::format::{HostBlock, Leader, Name, Sector, SectorKind};
 use lease_core::numbers::{HostId, Lver};
 use lease_core::profile::{
-    CawUnanswered, DamagedBlock, OutstandingWrite, OwnVote, Profile, RegressedLeader, ReleaseRetry, Retract,
-    SharedFailure,
+    CawUnanswered, Original, OutstandingWrite, OwnVote, Profile, RegressedLeader, ReleaseRetry, Retract, SharedFailure,
 };
 use sim_disk::{Completion, Run};
 
@@ -42,7 +45,7 @@ pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::WriteIssued, Kind::Completed,
 
 /// The workers, each with its host, whose last read of a whole resource found a damaged block.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub(super) struct Damage(Vec<(Host, Task)>);
+pub(super) struct DamagedReads(Vec<(Host, Task)>);
 
 /// Whether the profile promises that blocks only grow: it has the safe choice for each behaviour that could overwrite a
 /// version, a promise or a vote.
@@ -82,14 +85,21 @@ fn forbidden_change(old: &HostBlock, new: &HostBlock) -> Option<&'static str> {
     }
 }
 
-/// Checks that a host's write to its own block loses no version, promise or vote of the block on disk, if its profile
-/// promises that.
-pub(super) fn check_write(at: Instant, written: &DecodedWrite, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
+/// Checks that a host's write to its own block loses no version, promise or vote of the block on disk.
+pub(super) fn check_write(
+    at: Instant,
+    written: &DecodedWrite,
+    mishaps: &Mishaps,
+    ledger: &Ledger,
+    facts: &Facts<'_>,
+    excused: &mut Excused,
+) -> Verdict {
     let Some(role) = written.role else { return Ok(()) };
     let (Area::Resource(resource), SectorKind::HostBlock(id)) = (role.area, role.kind) else { return Ok(()) };
-    let profile = &facts.setup.hosts[usize::from(written.host.0)].config.profile;
     let mine = ledger.host(written.host).current(facts.resource(resource).lockspace);
-    if !blocks_only_grow(profile) || mine.is_none_or(|instance| instance.host_id != id) {
+    if mine.is_none_or(|instance| instance.host_id != id)
+        || excused.covers_own_sectors(Property::Agreement, (written.host, role.area), ledger, facts)
+    {
         return Ok(());
     }
     let new = match &written.sector {
@@ -100,6 +110,9 @@ pub(super) fn check_write(at: Instant, written: &DecodedWrite, ledger: &Ledger, 
     let Some(old) = facts.block(written.host, resource, id) else { return Ok(()) };
     match forbidden_change(&old, &new) {
         None => Ok(()),
+        Some(_) if is_known_change(at, (written.host, resource), [&old, &new], mishaps, ledger, facts, excused) => {
+            Ok(())
+        }
         Some(why) => {
             let (label, name) = (facts.label(written.host), facts.resource_name(resource));
             let what = format!(
@@ -112,13 +125,39 @@ pub(super) fn check_write(at: Instant, written: &DecodedWrite, ledger: &Ledger, 
     }
 }
 
+/// Whether a forbidden change of a host's block is one that its release is known to make after what has happened.
+fn is_known_change(
+    at: Instant,
+    (host, resource): (Host, ResourceIx),
+    [old, new]: [&HostBlock; 2],
+    mishaps: &Mishaps,
+    ledger: &Ledger,
+    facts: &Facts<'_>,
+    excused: &mut Excused,
+) -> bool {
+    let mishap = mishaps.of(at, host, resource, ledger, facts);
+    let begins_ballot = new.mbal.0 != 0 && new.bal.0 == 0 && !new.released();
+    let is_erased = *new == HostBlock { flags: HostBlock::RELEASED, ..HostBlock::default() };
+    let follows_3 = known_profile(host, ledger, facts).original == Original::Sanlock3;
+    let known = [
+        (Excuse::VoteForgotten, begins_ballot && new.lver == old.lver && new.mbal > old.mbal),
+        (Excuse::VoteErasedBySharer, is_erased && mishap.asked_to_share),
+        (Excuse::VoteErasedAfterError, is_erased && mishap.io_failed && follows_3),
+        (Excuse::BallotForOldVersion, begins_ballot && new.lver < old.lver && mishaps.has_regressed(resource)),
+        (Excuse::BlockBeforeConversion, new.released() && new.lver < old.lver && !is_erased && mishap.asked_to_convert),
+        (Excuse::BlockAfterLateWrite, new.mbal.0 != 0 && mishap.block_write_failed),
+    ];
+    known.into_iter().any(|(excuse, applies)| applies && excused.covers(excuse, host, ledger, facts))
+        || mishap.converted_twice && new.mbal.0 != 0 && excused.covers(Excuse::ConversionsAtOnce, host, ledger, facts)
+}
+
 /// Describes a block, for the message of a violation.
 fn describe_block(block: &HostBlock) -> String {
     let released = if block.released() { " released" } else { "" };
     format!("version {} mbal {} bal {} inp {}{released}", block.lver, block.mbal, block.bal, block.inp)
 }
 
-impl Damage {
+impl DamagedReads {
     /// Notes whether a worker's read from the beginning of a resource has found a damaged block. That replaces the
     /// result of the worker's previous read. `io` is the I/O that the event completes, if any. Forgets the workers of a
     /// daemon that ends.
@@ -143,19 +182,18 @@ impl Damage {
         }
     }
 
-    /// Checks that a worker that has read a damaged block writes neither a new vote nor a leader with an owner, if its
-    /// profile promises that.
+    /// Checks that a worker that has read a damaged block writes neither a new vote nor a leader with an owner.
     pub(super) fn check_write(
         &self,
         at: Instant,
         written: &DecodedWrite,
         ledger: &Ledger,
         facts: &Facts<'_>,
+        excused: &mut Excused,
     ) -> Verdict {
-        let profile = &facts.setup.hosts[usize::from(written.host.0)].config.profile;
         let has_read_damage = self.0.contains(&(written.host, written.task));
         // A compare-and-write lease has no votes that a damaged block could hide.
-        if !has_read_damage || written.expected.is_some() || profile.damaged_block != DamagedBlock::Refused {
+        if !has_read_damage || written.expected.is_some() {
             return Ok(());
         }
         let Some(role) = written.role else { return Ok(()) };
@@ -174,6 +212,9 @@ impl Damage {
             }
             _ => return Ok(()),
         };
+        if excused.covers(Excuse::DamagedBlockSkipped, written.host, ledger, facts) {
+            return Ok(());
+        }
         let (label, name) = (facts.label(written.host), facts.resource_name(resource));
         let what = format!("{label} {what} a version of {name} although it has just read a damaged block of it");
         Err(Violation::new(Symptom::DamagedBlockIgnored, at, &[written.host], what).about(resource).into())
@@ -212,13 +253,13 @@ fn members<'a>(resource: ResourceIx, facts: &Facts<'a>) -> impl Iterator<Item = 
 /// `decided_for_another` returns whether a version was decided for another host. Only checked if the profile retries
 /// releases, and in lockspaces that the host is not leaving.
 pub(super) fn check_released(
-    at: Instant,
-    host: Host,
+    (at, host): (Instant, Host),
     claims: impl Fn(&Name, &Name) -> bool,
     decided_for_another: impl Fn(ResourceIx, Lver) -> bool,
     unclaimed: &mut Unclaimed,
     ledger: &Ledger,
     facts: &Facts<'_>,
+    excused: &mut Excused,
 ) -> Verdict {
     let profile = &facts.setup.hosts[usize::from(host.0)].config.profile;
     if !retries_release(profile) {
@@ -231,6 +272,11 @@ pub(super) fn check_released(
         let is_only_instance = joined().filter(|other| other.lockspace == instance.lockspace).count() == 1;
         let find_claim = |resource| find_claim(host, instance, resource, ledger, facts);
         for (resource, area) in (0..=u16::MAX).map(ResourceIx).zip(&facts.setup.resources) {
+            if area.lockspace == instance.lockspace
+                && excused.covers_own_sectors(Property::Residue, (host, Area::Resource(resource)), ledger, facts)
+            {
+                continue;
+            }
             if unclaimed.contains(resource, host) {
                 debug_assert!(
                     !is_verified || area.lockspace != instance.lockspace || find_claim(resource).is_none(),

@@ -12,12 +12,14 @@ use super::ledger::{HostInstance, Ledger, Phase};
 use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use crate::event::Event;
+use crate::excuse::{Excuse, Excused};
 use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx};
+use lease_core::Refusal;
 use lease_core::api::{EngineEvent, Task};
 use lease_core::format::Leader;
 use lease_core::numbers::{Lver, Second, Stamp};
-use lease_core::profile::{AbortedJoin, Config, FreeUnderWrites, LateFree, ReleaseRetry, RenewalAge};
+use lease_core::profile::{Config, FreeUnderWrites, LateFree, ReleaseRetry, RenewalAge};
 
 pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::Engine]);
 
@@ -127,20 +129,34 @@ fn find_claim(
     None
 }
 
-/// Checks that a join that has just failed without I/O trouble has freed its delta lease, if the host's profile of
-/// behaviours promises that. Ignores all other events.
-pub(super) fn on_event(at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
-    let Event::Engine { host, event: EngineEvent::JoinFailed { lockspace: id, .. } } = event else { return Ok(()) };
+/// Checks that a join that has just failed without I/O trouble has freed its delta lease. Ignores all other events.
+pub(super) fn on_event(
+    at: Instant,
+    event: &Event,
+    ledger: &Ledger,
+    facts: &Facts<'_>,
+    excused: &mut Excused,
+) -> Verdict {
+    let Event::Engine { host, event: EngineEvent::JoinFailed { lockspace: id, why } } = event else { return Ok(()) };
     let state = ledger.host(*host);
-    let config = &facts.setup.hosts[usize::from(host.0)].config;
-    let sets_free = config.profile.aborted_join == AbortedJoin::SetFree;
     let has_io_in_flight = state.under_way.iter().any(|io| io.task == Task::Lockspace(*id));
     // Finds the instance that ended with this event. Other joins of this host may have failed at the same time, in
     // other lockspaces.
     let now = facts.now(*host, at);
     let has_just_failed = |instance: &&HostInstance| instance.phase == Phase::JoinFailed && instance.ended == Some(now);
     let Some(instance) = state.instances.iter().rev().find(has_just_failed) else { return Ok(()) };
-    if !sets_free || has_io_in_flight { Ok(()) } else { check_host_id_freed(at, *host, instance, ledger, facts) }
+    if has_io_in_flight {
+        return Ok(());
+    }
+    let verdict = check_host_id_freed(at, *host, instance, ledger, facts);
+    // sanlock also gives up if the record that it reads back differs in bytes outside the checksum.
+    let has_decayed = *why == Refusal::HostIdBusy && ledger.damage.last_in(instance.lockspace).is_some();
+    let was_aborted = instance.unwanted || *why == Refusal::AioTimeout || has_decayed;
+    if verdict.is_err() && was_aborted && excused.covers(Excuse::AbortedJoin, *host, ledger, facts) {
+        Ok(())
+    } else {
+        verdict
+    }
 }
 
 /// Whether the profile forbids the write that frees the host id of an instance that has ended. `stamp` is that of its

@@ -9,12 +9,15 @@
 
 use super::EventContext;
 use super::by_host_id::ByHostId;
-use super::facts::Facts;
+use super::excusing::is_in_scope;
+use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};
 use super::ledger::{Ledger, PendingIo};
+use super::property::Property;
 use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use crate::event::Event;
+use crate::excuse::{Excuse, Excused};
 use crate::instant::Instant;
 use crate::setup::{Host, LockspaceIx, Setup};
 use lease_core::api::{Answer, EngineEvent, HostState, HostStatus, Request, Task};
@@ -55,8 +58,8 @@ struct DaemonView {
     lockspace: LockspaceIx,
     /// The daemon's own host id.
     me: HostId,
-    /// Whether the history knows which data each scan has used. Once false, it stays false.
-    certain: bool,
+    /// Why the history does not know which data each scan has used. `None`: the view is certain.
+    doubt: Option<Excuse>,
     /// The time of the first scan, on the daemon's clock. `Second::NEVER`: there was no scan yet.
     first_check: Second,
     /// The table: each record as of the last scan, by the host id in whose sector it is.
@@ -96,7 +99,7 @@ impl Status {
     /// Follows the reads and scans of each daemon, and checks its reports about other hosts against them. A daemon's
     /// view of a lockspace begins with its join, and ends with the daemon.
     #[inline(always)]
-    pub(super) fn on_event(&mut self, context: &EventContext<'_>, ledger: &Ledger) -> Verdict {
+    pub(super) fn on_event(&mut self, context: &EventContext<'_>, ledger: &Ledger, excused: &mut Excused) -> Verdict {
         let EventContext { at, event, facts, ended, .. } = *context;
         match event {
             Event::Engine { host, event: EngineEvent::Joined { lockspace, host_id, .. } } => {
@@ -114,8 +117,10 @@ impl Status {
                     let is_write_of_renewal = |io: &PendingIo| {
                         io.task == Task::Lockspace(*lockspace) && io.writes.is_some() && io.issued == view.read.1
                     };
-                    if ledger.has_external && ledger.host(*host).under_way.iter().any(is_write_of_renewal) {
-                        view.certain = false;
+                    if ledger.host(*host).under_way.iter().any(is_write_of_renewal)
+                        && is_in_scope(Excuse::ScanDuringRenewal, *host, ledger, facts)
+                    {
+                        view.doubt.get_or_insert(Excuse::ScanDuringRenewal);
                     }
                     view.apply_scan(facts.now(*host, at).second());
                     view.note_signs_of_life(at, ledger);
@@ -131,7 +136,7 @@ impl Status {
                     .sector_size()
                     == facts.lockspace(lockspace).geometry.sector();
                 if *took + NEARLY >= limit || !sector_sizes_match {
-                    view.certain = false;
+                    view.doubt = Some(Excuse::UncertainScan);
                 }
                 if let Completion::Read(runs) = completion {
                     view.read = (ended.io.map_or(at, |io| io.issued), at);
@@ -147,8 +152,14 @@ impl Status {
                 if let Some(lockspace) = facts.lockspace_named(name)
                     && let Some(view) = self.view_mut(*host, lockspace)
                 {
+                    if let Some(doubt) = view.doubt {
+                        excused.count(doubt, Property::Status);
+                        return Ok(());
+                    }
                     view.check_against_table(at, reported, facts)?;
-                    return view.check_states(at, reported, ledger, facts);
+                    if !excused.covers_damage(Property::Status, Area::Lockspace(lockspace), ledger, facts) {
+                        return view.check_states(at, reported, ledger, facts);
+                    }
                 }
             }
             Event::DaemonDown { host } | Event::Down { host, .. } => self.0[usize::from(host.0)].clear(),
@@ -166,7 +177,7 @@ impl Status {
 impl DaemonView {
     /// Returns the view of a daemon that has just joined as host id `me`: its table is empty, and certain.
     fn new(host: Host, lockspace: LockspaceIx, me: HostId) -> DaemonView {
-        DaemonView { host, lockspace, me, certain: true, ..DaemonView::default() }
+        DaemonView { host, lockspace, me, ..DaemonView::default() }
     }
 
     /// Records a scan at `at`. For each host id whose last sign of life had landed before the scanned read was issued,
@@ -185,11 +196,8 @@ impl DaemonView {
 
     /// Checks the states that the daemon reports for other hosts. A host that renews in time is neither failing nor
     /// dead. A host whose record the daemon has seen unchanged for long enough must be reported as failing, and later
-    /// as dead. Skipped if the view is uncertain or a disk was damaged.
+    /// as dead.
     fn check_states(&self, at: Instant, reported: &[HostStatus], ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
-        if !self.certain || ledger.damaged {
-            return Ok(());
-        }
         let config = &facts.setup.hosts[usize::from(self.host.0)].config;
         // 3.8.5 counts up to the present. So a host that has lost its path reports others as failing, but it must not
         // report them as dead.
@@ -257,7 +265,7 @@ impl DaemonView {
             }
             let (found_magic, lease) = DeltaLease::peek(bytes);
             if found_magic != magic::DELTA || !lease.space_name.same(name) {
-                self.certain = false;
+                self.doubt = Some(Excuse::UncertainScan);
                 continue;
             }
             let record =
@@ -276,7 +284,7 @@ impl DaemonView {
     fn apply_scan(&mut self, now: Second) {
         // Without a new read, it is unknown which data the daemon has scanned.
         if !std::mem::take(&mut self.has_image) {
-            self.certain = false;
+            self.doubt = Some(Excuse::UncertainScan);
         }
         if self.first_check == Second::NEVER {
             self.first_check = now;
@@ -291,9 +299,9 @@ impl DaemonView {
     }
 
     /// Checks that the daemon reports exactly the owned records of the table, in order, with their generations and
-    /// stamps. Skipped if the view is uncertain, or before the first scan.
+    /// stamps. Skipped before the first scan.
     fn check_against_table(&self, at: Instant, reported: &[HostStatus], facts: &Facts<'_>) -> Verdict {
-        if !self.certain || self.first_check == Second::NEVER {
+        if self.first_check == Second::NEVER {
             return Ok(());
         }
         let now = facts.now(self.host, at).second();

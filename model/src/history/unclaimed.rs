@@ -3,7 +3,7 @@
 //!
 //! Whether a resource claims a host depends only on the bytes of its area, on the host id and generation of the host,
 //! and on whether any host has used compare-and-write. So each event that can change one of these forgets what it
-//! concerns. Damage needs no case here, because it ends that check for the rest of the run.
+//! concerns. Damage needs no case here, because it ends that check for its area.
 
 use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};

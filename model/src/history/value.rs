@@ -13,14 +13,16 @@
 //! can detect that. So no engine can prevent such a change, and the value that such a write leaves is accepted. But the
 //! write must have been issued while its host owned the lease.
 
-use super::answers::all_await_their_writes;
 use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};
 use super::ledger::{Ledger, Phase};
+use super::mishaps::Mishaps;
+use super::property::Property;
 use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use super::written::DecodedWrite;
 use crate::event::Event;
+use crate::excuse::{Excuse, Excused};
 use crate::instant::Instant;
 use crate::setup::{Host, Process, ResourceIx, Setup};
 use lease_core::api::{Answer, Mode, Request};
@@ -186,14 +188,28 @@ impl Values {
 
 /// Checks that a host issues no write of the value once its ballot block says RELEASED, which means that the host has
 /// released the lease or only shares it.
-pub(super) fn check_write(at: Instant, written: &DecodedWrite, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
+pub(super) fn check_write(
+    at: Instant,
+    written: &DecodedWrite,
+    mishaps: &Mishaps,
+    ledger: &Ledger,
+    facts: &Facts<'_>,
+    excused: &mut Excused,
+) -> Verdict {
     let Some((Area::Resource(resource), SectorKind::Lvb)) = written.role.map(|role| (role.area, role.kind)) else {
         return Ok(());
     };
     let instance = ledger.host(written.host).current(facts.resource(resource).lockspace);
     let block = instance.and_then(|instance| facts.block(written.host, resource, instance.host_id));
-    // If writes may overtake each other, the flag may be that of an earlier hold.
-    if ledger.damaged || !block.is_some_and(|block| block.released()) || !all_await_their_writes(facts) {
+    if excused.covers_damage(Property::Value, Area::Resource(resource), ledger, facts)
+        || !block.is_some_and(|block| block.released())
+    {
+        return Ok(());
+    }
+    let mishap = mishaps.of(at, written.host, resource, ledger, facts);
+    if mishap.value_write_failed && excused.covers(Excuse::ValueWrittenAgain, written.host, ledger, facts)
+        || mishap.block_write_failed && excused.covers(Excuse::ValueAfterLateWrite, written.host, ledger, facts)
+    {
         return Ok(());
     }
     let (label, name) = (facts.label(written.host), facts.resource_name(resource));

@@ -11,6 +11,7 @@ use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use crate::action::Part;
 use crate::event::Event;
+use crate::excuse::{Excuse, Excused};
 use crate::instant::Instant;
 use crate::setup::{Host, Setup};
 use lease_core::api::{LsId, WatchdogMessage};
@@ -44,7 +45,7 @@ struct Wdmd {
     /// When the last test was, if it has passed.
     passed: Option<Instant>,
     pinged: Instant,
-    /// When a stall on the host of a real wdmd last ended. It then tests before it has read all messages that wait.
+    /// When a stall on the host last ended, or its clock changed.
     resumed: Option<Instant>,
 }
 
@@ -59,11 +60,19 @@ impl Watchdogs {
 
     /// Follows the messages to wdmd and the pings, and checks each test.
     #[inline(always)]
-    pub(super) fn on_event(&mut self, at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
+    pub(super) fn on_event(
+        &mut self,
+        at: Instant,
+        event: &Event,
+        ledger: &Ledger,
+        facts: &Facts<'_>,
+        excused: &mut Excused,
+    ) -> Verdict {
         match *event {
             Event::Watchdog { host, lockspace, message } => {
                 // A connection to a real wdmd is reported when it is made, which may be before earlier messages are.
-                let is_early = ledger.has_external && message == WatchdogMessage::Connect && is_stalled(host, ledger);
+                let is_early =
+                    message == WatchdogMessage::Connect && ledger.real.contains(host) && is_stalled(host, ledger);
                 self.of(host).is_unknown |= is_early;
                 self.of(host).receive(lockspace, message);
             }
@@ -77,11 +86,11 @@ impl Watchdogs {
             }
             Event::Resumed { host, .. } | Event::ClockChanged { host, .. } => {
                 let wdmd = self.of(host);
-                (wdmd.failed, wdmd.resumed) = (None, ledger.has_external.then_some(at));
+                (wdmd.failed, wdmd.resumed) = (None, Some(at));
             }
             Event::Tested { host, failing } => {
                 let wdmd = self.of(host);
-                let flaw = wdmd.flaw(at, host, failing.is_some(), ledger, facts);
+                let flaw = wdmd.flaw(at, host, failing.is_some(), ledger, facts, excused);
                 (wdmd.failed, wdmd.passed) = (failing.map(|_| at), failing.is_none().then_some(at));
                 if let Some(flaw) = flaw {
                     let what = format!("the watchdog of {} is at risk without need: {flaw}", facts.label(host));
@@ -122,7 +131,15 @@ impl Wdmd {
     }
 
     /// Returns what is wrong at a test, in words. `None`: nothing is.
-    fn flaw(&self, at: Instant, host: Host, fails: bool, ledger: &Ledger, facts: &Facts<'_>) -> Option<&'static str> {
+    fn flaw(
+        &self,
+        at: Instant,
+        host: Host,
+        fails: bool,
+        ledger: &Ledger,
+        facts: &Facts<'_>,
+        excused: &mut Excused,
+    ) -> Option<&'static str> {
         let setup = &facts.setup.hosts[usize::from(host.0)];
         if self.passed.is_some_and(|passed| self.pinged < passed) {
             return Some("wdmd has not pinged it after a test that passed");
@@ -130,7 +147,7 @@ impl Wdmd {
         if self.failed.is_some_and(|failed| at.micros_since(failed) > RETEST) {
             return Some("wdmd has not tested again a second after a test that failed");
         }
-        if self.is_unknown {
+        if self.is_unknown && excused.covers(Excuse::StalledWdmd, host, ledger, facts) {
             return None;
         }
         // A connection fails one test interval before its expiry.
@@ -138,18 +155,15 @@ impl Wdmd {
         if fails && !self.first_expiry().is_some_and(is_near) {
             return Some("a test of wdmd fails although no lockspace is about to expire");
         }
-        if self.resumed == Some(at) {
-            return None;
-        }
-        self.connections.iter().find_map(|(id, expiry)| match ledger.instance_of(host, *id) {
-            // A real daemon closes a connection that it has never armed without a message.
-            _ if ledger.has_external && *expiry == Second::NEVER => None,
+        let flaw = self.connections.iter().find_map(|(id, expiry)| match ledger.instance_of(host, *id) {
             Some(instance) if instance.claims_host_id() => {
                 let due = instance.last_success.after(setup.config.parameters.failure_age(instance.io_timeout));
                 (*expiry != Second::NEVER && *expiry < due).then_some("wdmd has not been told of the last renewal")
             }
             Some(instance) if instance.phase == Phase::Joining => None,
+            _ if *expiry == Second::NEVER && excused.covers(Excuse::UnarmedConnection, host, ledger, facts) => None,
             _ => Some("the daemon has not closed the connection of a lockspace that it has given up"),
-        })
+        });
+        flaw.filter(|_| self.resumed != Some(at) || !excused.covers(Excuse::TestBeforeMessages, host, ledger, facts))
     }
 }

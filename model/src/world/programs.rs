@@ -24,7 +24,7 @@ impl World {
     /// Lets some hosts run external programs from their next boot on. `None`: all hosts run the engine. A clone of such
     /// a world shares the programs with the original, so only one of the two worlds may take further steps.
     pub fn with_external(mut self, external: Option<ExternalSetup>) -> World {
-        self.history.set_external(external.is_some());
+        self.history.set_external(external.as_ref());
         World { external, ..self }
     }
 

@@ -5,6 +5,7 @@
 
 mod answers;
 mod events;
+mod excuses;
 mod index;
 mod own_block;
 mod residue;
@@ -558,7 +559,7 @@ fn the_innocent_are_left_alone() {
             s.tell(Event::Resumed { host: A, part: Part::Wdmd, stood: 1_000_001 });
         }),
         ("a dead wdmd", |s| s.tell(Event::WdmdDown { host: A })),
-        ("a rollback", |s| s.tell(Event::MediumChanged { disk: DISK })),
+        ("a rollback", |s| s.tell(Event::Chosen(Action::Rollback { disk: DISK }))),
         ("a stale read", |s| {
             let sampling = Sampling::Stale { snapshot: SnapshotId(0), from: 0, count: 1 };
             s.tell(Event::Chosen(Action::Sample { disk: DISK, io: IoId(0), sampling }));

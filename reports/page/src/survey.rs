@@ -176,6 +176,10 @@ impl Sink for Survey<'_> {
         self.observer.healing(at);
     }
 
+    fn excused(&mut self, excused: &model::excuse::Excused) {
+        self.observer.excused(excused);
+    }
+
     /// Passes an event to the digest, the account, the summary and the conflicts. Counts the steps, and keeps the digest
     /// at each checkpoint. Remembers the first and the last [`CONFLICTS`] steps in which a conflict begins or ends.
     fn event(&mut self, at: Instant, event: &Event) {

@@ -8,6 +8,7 @@ use super::facts::{Fact, Kind, Narrator};
 use super::spans::{Span, Spans, State};
 use super::{Clock, Names, SECOND, Subject};
 use lease_core::api::EngineEvent;
+use model::excuse::Excused;
 use model::setup::Host;
 use model::{Event, Instant, Sink};
 use scenarios::{Case, IncidentClock};
@@ -39,6 +40,7 @@ pub struct Observer<'a> {
     has_two_copies: bool,
     /// When the test of the recovery began.
     healed_at: Option<Instant>,
+    pub(super) excused: Excused,
 }
 
 /// All that an observer has kept.
@@ -67,6 +69,7 @@ impl<'a> Observer<'a> {
             has_lost_leases: false,
             has_two_copies: false,
             healed_at: None,
+            excused: Excused::default(),
         }
     }
 
@@ -163,5 +166,9 @@ impl Sink for Observer<'_> {
 
     fn healing(&mut self, at: Instant) {
         self.healed_at = Some(at);
+    }
+
+    fn excused(&mut self, excused: &Excused) {
+        self.excused.clone_from(excused);
     }
 }

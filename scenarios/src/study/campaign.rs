@@ -16,6 +16,7 @@ use crate::run::simulate::{Outcome, run_case, run_while};
 use crate::study::waits::Waits;
 use crate::trace::bisect::{Divergence, first_divergence};
 use lease_core::api::Coverage;
+use model::excuse::Excused;
 use model::history::Counts;
 use model::{Instant, Sink};
 use std::collections::BTreeMap;
@@ -153,21 +154,29 @@ pub fn run_campaign_while(
     go_on: GoOn<'_>,
     each: &mut dyn FnMut(&Outcome),
 ) -> Summary {
-    run_each(campaign, keep_going, &|seed| run_seed(campaign, seed, &mut (), go_on), each)
+    run_each(campaign, keep_going, &|seed, excused| run_seed(campaign, seed, excused, go_on), each).0
 }
 
-/// Calls `run` for the seeds of a campaign on its threads, and sums up the outcomes in order.
+/// Runs a seed as [`run_seed`] does, and adds its excuses to the second argument.
+type RunSeed<'a> = &'a (dyn Fn(u64, &mut Excused) -> (Outcome, Option<Unrepeatable>) + Sync);
+
+/// Calls `run` for the seeds of a campaign on its threads, and sums up the outcomes and the excuses in order.
 pub(super) fn run_each(
     campaign: &Campaign<'_>,
     keep_going: &(dyn Fn() -> bool + Sync),
-    run: &(dyn Fn(u64) -> (Outcome, Option<Unrepeatable>) + Sync),
+    run: RunSeed<'_>,
     each: &mut dyn FnMut(&Outcome),
-) -> Summary {
+) -> (Summary, Excused) {
+    let run = |seed| {
+        let mut excused = Excused::default();
+        (run(seed, &mut excused), excused)
+    };
+    let mut all_excused = Excused::default();
     let next_seed = AtomicU64::new(campaign.seeds.start);
     let enough = AtomicBool::new(false);
     let jobs = campaign.jobs.max(1);
     let mut builder = SummaryBuilder::new(campaign);
-    let work = |sender: mpsc::SyncSender<(u64, (Outcome, Option<Unrepeatable>))>| {
+    let work = |sender: mpsc::SyncSender<_>| {
         while !enough.load(Ordering::Relaxed) && keep_going() {
             // The threads take the seeds in order, and each thread finishes the seed that it has taken.
             let take = |seed| (seed < campaign.seeds.end).then(|| seed + 1);
@@ -192,7 +201,7 @@ pub(super) fn run_each(
         let mut seed_to_merge = campaign.seeds.start;
         for (seed, result) in receiver {
             waiting.insert(seed, result);
-            while let Some((outcome, unrepeatable)) = waiting.remove(&seed_to_merge) {
+            while let Some(((outcome, unrepeatable), excused)) = waiting.remove(&seed_to_merge) {
                 seed_to_merge += 1;
                 // Seeds after the one that has ended the campaign are dropped, so that the number of threads does not
                 // matter.
@@ -208,6 +217,7 @@ pub(super) fn run_each(
                 if !outcome.stopped || outcome.guidance.is_some() {
                     each(&outcome);
                 }
+                all_excused.add(&excused);
                 builder.add(seed_to_merge - 1, outcome, unrepeatable);
                 if builder.is_over {
                     enough.store(true, Ordering::Relaxed);
@@ -215,7 +225,7 @@ pub(super) fn run_each(
             }
         }
     });
-    builder.finish()
+    (builder.finish(), all_excused)
 }
 
 /// Runs only the first seed of a campaign, and returns its outcome and a summary of that one run. `sink` receives all

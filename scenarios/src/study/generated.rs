@@ -2,9 +2,10 @@
 
 use crate::generate::generated_like;
 use crate::run::simulate::Outcome;
-use crate::study::campaign::{Campaign, GoOn, Summary, Unrepeatable, run_each, run_seed, with_summary};
+use crate::study::campaign::{Campaign, GoOn, Summary, run_each, run_seed, with_summary};
 use crate::study::guided::run_expedition;
 use model::Sink;
+use model::excuse::Excused;
 use std::borrow::Cow;
 
 /// Runs a campaign like [`run_campaign_while`](crate::run_campaign_while), in which each seed runs the scenario that it
@@ -15,23 +16,14 @@ pub fn run_generated_campaign(
     go_on: GoOn<'_>,
     each: &mut dyn FnMut(&Outcome),
 ) -> Summary {
-    run_each(campaign, keep_going, &|seed| run_generated_seed(campaign, seed, &mut (), go_on), each)
+    run_campaign_with_excuses(campaign, (true, false), keep_going, go_on, each).0
 }
 
 /// Does what [`run_first_seed`](crate::run_first_seed) does, with the scenario that the seed draws.
 pub fn run_first_generated_seed(campaign: &Campaign<'_>, sink: &mut dyn Sink, go_on: GoOn<'_>) -> (Outcome, Summary) {
-    with_summary(campaign, run_generated_seed(campaign, campaign.seeds.start, sink, go_on))
-}
-
-fn run_generated_seed(
-    campaign: &Campaign<'_>,
-    seed: u64,
-    sink: &mut dyn Sink,
-    go_on: GoOn<'_>,
-) -> (Outcome, Option<Unrepeatable>) {
-    let scenario = &generated_like(campaign.scenario, seed);
+    let (seed, scenario) = (campaign.seeds.start, &generated_like(campaign.scenario, campaign.seeds.start));
     let (outcome, unrepeatable) = run_seed(&Campaign { scenario, ..campaign.clone() }, seed, sink, go_on);
-    (with_fired_faults(outcome), unrepeatable)
+    with_summary(campaign, (with_fired_faults(outcome), unrepeatable))
 }
 
 /// Runs a guided search like [`run_guided_campaign`](crate::run_guided_campaign), in which each seed of an expedition
@@ -42,8 +34,28 @@ pub fn run_guided_generated_campaign(
     go_on: GoOn<'_>,
     each: &mut dyn FnMut(&Outcome),
 ) -> Summary {
-    let scenario_of = |seed| Cow::Owned(generated_like(campaign.scenario, seed));
-    let run = |number| (with_fired_faults(run_expedition(campaign, number, &scenario_of, go_on)), None);
+    run_campaign_with_excuses(campaign, (true, true), keep_going, go_on, each).0
+}
+
+/// Runs a campaign of any kind, and also returns what its checks have not judged.
+pub fn run_campaign_with_excuses(
+    campaign: &Campaign<'_>,
+    (is_generated, is_guided): (bool, bool),
+    keep_going: &(dyn Fn() -> bool + Sync),
+    go_on: GoOn<'_>,
+    each: &mut dyn FnMut(&Outcome),
+) -> (Summary, Excused) {
+    let scenario_of = |seed| match is_generated {
+        true => Cow::Owned(generated_like(campaign.scenario, seed)),
+        false => Cow::Borrowed(campaign.scenario),
+    };
+    let run = |seed, excused: &mut Excused| {
+        let (outcome, unrepeatable) = match is_guided {
+            true => (run_expedition(campaign, seed, &scenario_of, excused, go_on), None),
+            false => run_seed(&Campaign { scenario: &scenario_of(seed), ..campaign.clone() }, seed, excused, go_on),
+        };
+        (if is_generated { with_fired_faults(outcome) } else { outcome }, unrepeatable)
+    };
     run_each(campaign, keep_going, &run, each)
 }
 

@@ -18,6 +18,7 @@ use crate::run::guided::situation::{DANGER_MAX, mix};
 use crate::run::outcome::{Guidance, Outcome, Verdict};
 use crate::study::campaign::{Campaign, GoOn, Summary, run_each};
 use model::Instant;
+use model::excuse::Excused;
 use std::borrow::Cow;
 use std::cell::OnceCell;
 use std::rc::Rc;
@@ -76,6 +77,7 @@ struct Expedition<'a> {
     by_danger: [Vec<u16>; DANGER_MAX as usize + 3],
     /// The sums over all runs so far.
     total: Option<Outcome>,
+    excused: Excused,
     runs: u64,
     /// The actions of all runs, with those that were repeated.
     work: u64,
@@ -91,8 +93,14 @@ pub fn run_guided_campaign(
     go_on: GoOn<'_>,
     each: &mut dyn FnMut(&Outcome),
 ) -> Summary {
-    let run = |number| (run_expedition(campaign, number, &|_| Cow::Borrowed(campaign.scenario), go_on), None);
-    run_each(campaign, keep_going, &run, each)
+    let scenario_of = |_| Cow::Borrowed(campaign.scenario);
+    run_each(
+        campaign,
+        keep_going,
+        &|number, excused| (run_expedition(campaign, number, &scenario_of, excused, go_on), None),
+        each,
+    )
+    .0
 }
 
 /// Runs the expedition with this number. `scenario_of` returns the scenario of a seed.
@@ -103,6 +111,7 @@ pub(super) fn run_expedition<'s>(
     campaign: &Campaign<'_>,
     number: u64,
     scenario_of: &dyn Fn(u64) -> Cow<'s, Scenario>,
+    excused: &mut Excused,
     go_on: &dyn Fn(u64, Instant) -> bool,
 ) -> Outcome {
     // Runs borrow their cases, and cases their scenarios, so both need places that never move.
@@ -121,6 +130,7 @@ pub(super) fn run_expedition<'s>(
         cells: Vec::new(),
         by_danger: Default::default(),
         total: None,
+        excused: Excused::default(),
         runs: 0,
         work: 0,
     };
@@ -148,6 +158,7 @@ pub(super) fn run_expedition<'s>(
         stopped = !go_on(number, Instant::START);
     }
 
+    excused.add(&it.excused);
     let total = Outcome { stopped, actions: it.work, ..it.total.expect("an expedition has at least one run") };
     // The caller may have stopped the last run in its middle.
     let runs = it.runs - u64::from(stopped && found.is_none());
@@ -245,6 +256,7 @@ impl<'a> Expedition<'a> {
             cx.now < deadline
         });
         self.work += RUN_WORK + simulation.actions - before;
+        self.excused.add(simulation.world.history().excused());
         let outcome = simulation.outcome();
         match &mut self.total {
             Some(total) => total.add_guided(&outcome),

@@ -102,7 +102,7 @@ fn search_for_audit<'a>(case: &Case<'a>, go_on: &dyn Fn() -> bool) -> Option<Cas
     };
     let campaign =
         Campaign { scenario, profile, seeds: 0..1, jobs: 1, stop_at_violation: true, prepare: Some(&prepare) };
-    let found = run_expedition(&campaign, 0, &|_| Cow::Borrowed(scenario), &|_, _| go_on());
+    let found = run_expedition(&campaign, 0, &|_| Cow::Borrowed(scenario), &mut Default::default(), &|_, _| go_on());
     let route = found.guidance.filter(|_| found.verdict.needs_seed())?.route;
     Some(Case { route, ..campaign.case(scenario, found.seed) })
 }

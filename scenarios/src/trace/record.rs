@@ -183,6 +183,10 @@ impl Sink for Recorder<'_> {
     fn healing(&mut self, at: Instant) {
         self.sink.healing(at);
     }
+
+    fn excused(&mut self, excused: &model::excuse::Excused) {
+        self.sink.excused(excused);
+    }
 }
 
 /// Replaces line breaks by blanks, so that a note stays one line of the trace.

@@ -496,6 +496,7 @@ impl<'a, S: Sink> Player<'a, S> {
     /// Ends the replay, and returns its result and the marks that it has kept. A replay without a failure holds.
     pub(crate) fn finish(mut self) -> (Replayed, Vec<PlacedMark>) {
         self.trust_stated_deadline();
+        self.replay_sink.sink.excused(self.world.history().excused());
         let replayed = Replayed {
             verdict: self.verdict.unwrap_or(Verdict::Holds),
             digest: self.replay_sink.digest.value(),

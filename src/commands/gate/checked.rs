@@ -6,7 +6,7 @@
 use super::minimum::GateOptions;
 use super::plan::{OWN_ACTIONS, SEARCH};
 use crate::budget::Budget;
-use crate::campaigns::{Seeds, Subject};
+use crate::campaigns::{Judged, Seeds, Subject};
 use crate::commands::check::Answer;
 use crate::described::{DescribedRun, violating_case, wanted_past_others};
 use crate::interrupt;
@@ -15,6 +15,7 @@ use crate::run_files::again;
 use crate::selection::{is_generated, is_own, word};
 use crate::worse;
 use lease_core::mutants::Mutant;
+use model::excuse::Excused;
 use model::history::Property;
 use reports::results::{CheckResult, Expectation};
 use scenarios::{Case, ProfileName, Run, Scenario};
@@ -29,6 +30,7 @@ pub(crate) struct GateCheck<'a> {
     pub(crate) profile: ProfileName,
     /// The verdict, and whether the scenario expects it (`standing`).
     pub(crate) judged: CheckResult,
+    pub(crate) excused: Excused,
     /// The result of the search, if the scenario has a `[check]` part.
     pub(crate) answer: Option<Answer>,
     /// The deliberate bug in the engine, if any.
@@ -40,12 +42,13 @@ pub(crate) struct GateCheck<'a> {
 impl<'a> GateCheck<'a> {
     /// Wraps the result of a campaign, without a deliberate bug. If the result is undecided after an interrupt, it is
     /// marked as interrupted.
-    pub(crate) fn of_campaign(subject: Subject<'a>, judged: CheckResult) -> GateCheck<'a> {
+    pub(crate) fn of_campaign(subject: Subject<'a>, (judged, excused): Judged) -> GateCheck<'a> {
         let interrupted = judged.standing == Expectation::Undecided && interrupt::interrupted();
         GateCheck {
             scenario: subject.scenario,
             profile: subject.profile,
             judged,
+            excused,
             answer: None,
             mutant: None,
             interrupted,
@@ -54,7 +57,7 @@ impl<'a> GateCheck<'a> {
 
     /// Wraps the result of a search, and keeps its path to a violation.
     pub(crate) fn of_search(subject: Subject<'a>, answer: Answer) -> GateCheck<'a> {
-        let checked = GateCheck::of_campaign(subject, answer.judged.clone());
+        let checked = GateCheck::of_campaign(subject, (answer.judged.clone(), Excused::default()));
         GateCheck { answer: Some(answer), ..checked }
     }
 

@@ -6,9 +6,10 @@ use super::checked::GateCheck;
 use super::minimum::GateOptions;
 use super::plan::{Generated, Selection, is_general};
 use crate::budget::Budget;
-use crate::campaigns::{self, CampaignOptions, Seeds, Subject};
+use crate::campaigns::{self, CampaignOptions, Judged, Seeds, Subject};
 use crate::progress::Progress;
-use reports::results::{CampaignVerdict, CheckResult};
+use model::excuse::Excused;
+use reports::results::CampaignVerdict;
 use scenarios::ProfileName;
 use std::time::Duration;
 
@@ -22,13 +23,15 @@ const MORE_GENERATED: u64 = 1_000_000;
 pub(super) struct Searched<'a> {
     /// How many runs they have made.
     pub(super) runs: u64,
+    /// What the checks have not judged in the runs without a verdict.
+    pub(super) excused: Excused,
     /// The violations that their scenarios do not expect.
     pub(super) wrong: Vec<GateCheck<'a>>,
 }
 
 impl<'a> Searched<'a> {
     /// Adds the result of a campaign.
-    pub(super) fn add(&mut self, subject: Subject<'a>, judged: CheckResult) {
+    pub(super) fn add(&mut self, subject: Subject<'a>, judged: Judged) {
         self.push(GateCheck::of_campaign(subject, judged));
     }
 
@@ -36,6 +39,8 @@ impl<'a> Searched<'a> {
         self.runs += checked.judged.runs();
         if checked.judged.verdict == CampaignVerdict::Violated && checked.is_wrong() {
             self.wrong.push(checked);
+        } else {
+            self.excused.add(&checked.excused);
         }
     }
 
@@ -50,7 +55,7 @@ impl<'a> Searched<'a> {
         if !generated.has_violation() {
             let options = CampaignOptions { generated: true, together: true, ..options };
             let mut judged = campaigns::run_with(&[generated.subject()], &options, progress).remove(0);
-            self.add(generated.subject_of(&mut judged), judged);
+            self.add(generated.subject_of(&mut judged.0), judged);
         }
     }
 }

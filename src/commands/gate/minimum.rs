@@ -21,6 +21,7 @@ use crate::progress::Progress;
 use lease_core::mutants::Mutant;
 use model::checker::plan::Plan;
 use model::checker::search::Order;
+use model::excuse::Excused;
 use reports::outcome;
 use reports::results::{CampaignVerdict, Expectation};
 use scenarios::conversations::{
@@ -79,6 +80,8 @@ pub(super) struct Findings<'a> {
     pub(super) different: Vec<Different>,
     /// How many runs the guided searches and the variants have made.
     pub(super) further_runs: u64,
+    /// What the checks have not judged in those runs.
+    pub(super) further_excused: Excused,
     /// Says what could not be checked on this machine.
     pub(super) warning: Option<String>,
 }
@@ -105,7 +108,7 @@ pub(super) fn run<'a>(
     let mut gate = Gate::new(options);
     let self_tests = canary::run(&ProfileName::ENGINES, options.jobs, options.blind);
     for (profile, judged) in ProfileName::ENGINES.into_iter().zip(self_tests) {
-        gate.store_verdict(GateCheck::of_campaign(Subject { scenario: canary, profile }, judged));
+        gate.store_verdict(GateCheck::of_campaign(Subject { scenario: canary, profile }, (judged, Excused::default())));
     }
     // If the checks do not notice the canary, no other verdict has a meaning.
     if gate.findings.checked.iter().any(|canary| canary.judged.verdict != CampaignVerdict::Violated) {
@@ -234,6 +237,7 @@ impl<'a> Gate<'a> {
     /// not their verdicts.
     fn store_search(&mut self, searched: guided::Searched<'a>) {
         self.findings.further_runs += searched.runs;
+        self.findings.further_excused.add(&searched.excused);
         for checked in searched.wrong {
             let is_repeated = |known: &GateCheck<'_>| {
                 std::ptr::eq(known.scenario, checked.scenario) && known.judged.digest == checked.judged.digest
@@ -265,7 +269,7 @@ impl<'a> Gate<'a> {
         let mut seeds = self.options.depth.seeds(subject, self.actions[&key(subject)]);
         campaign.grow_to(seeds, &self.progress);
         // If a fault or an event has not happened yet, more seeds may show it.
-        while seeds < SEARCH && campaign.result().verdict == CampaignVerdict::NotExercised {
+        while seeds < SEARCH && campaign.result().0.verdict == CampaignVerdict::NotExercised {
             seeds = (seeds + seeds.div_ceil(4)).min(SEARCH);
             campaign.grow_to(seeds, &self.progress);
         }
@@ -284,7 +288,7 @@ impl<'a> Gate<'a> {
             return drop(self.begun.insert(key(subject), campaign));
         }
         let mut judged = campaign.result();
-        self.store_verdict(GateCheck::of_campaign(generated.subject_of(&mut judged), judged));
+        self.store_verdict(GateCheck::of_campaign(generated.subject_of(&mut judged.0), judged));
     }
 
     /// Gives the commands of each recorded conversation to the engine, as the sanlock that answered and as `hardened`, and keeps

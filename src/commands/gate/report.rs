@@ -178,10 +178,15 @@ pub(super) fn reasons(checked: &[GateCheck<'_>], judged: &[CheckResult]) -> Stri
     text
 }
 
-/// Returns the detailed report for the file: the differing answers, the tables of campaigns and searches, and the
-/// [`reasons`].
-pub(super) fn in_full(checked: &[GateCheck<'_>], different: &[Different]) -> String {
+/// Returns the detailed report for the file: the differing answers, the tables of campaigns and searches, the table of
+/// what was `excused`, and the [`reasons`].
+pub(super) fn in_full(checked: &[GateCheck<'_>], different: &[Different], excused: &str) -> String {
     let judged = checked.iter().map(|checked| checked.judged.clone()).collect::<Vec<_>>();
     let answers = different.iter().map(|different| format!("{different}\n")).collect::<String>();
-    format!("{answers}{}\n{}\n{}", table::campaigns(&judged), table::worlds(&judged), reasons(checked, &judged))
+    format!(
+        "{answers}{}\n{}\n{excused}{}",
+        table::campaigns(&judged),
+        table::worlds(&judged),
+        reasons(checked, &judged)
+    )
 }

@@ -3,23 +3,23 @@
 
 use super::daemons::{Daemon, Lease, Space, is_command};
 use super::disks::Disks;
-use crate::history::facts::Facts;
+use crate::excuse::Excuse;
+use crate::history::excusing::is_in_scope;
+use crate::history::facts::{Area, Facts};
 use crate::history::ledger::{Ended, HostInstance, HostLedger, Ledger, PendingRequest, Phase};
 use crate::history::symptom::Symptom;
 use crate::history::violation::{Verdict, Violation};
 use crate::instant::Instant;
-use crate::setup::{Host, Process, ResourceIx};
+use crate::setup::{Host, IndexSetup, Process, ResourceIx};
 use lease_core::Refusal;
 use lease_core::api::{Place, Request};
 use lease_core::format::{Geometry, LeaseFormat, Name};
 use lease_core::numbers::HostId;
 use lease_core::profile::{Formats, OutstandingWrite, Parameters, Profile};
+use std::cell::Cell;
 
 /// The shortest io_timeout of the fault model, in seconds. With a shorter one, an I/O times out before it counts as hung.
 const SHORTEST_IO_TIMEOUT: u64 = 3;
-
-/// ESRCH: the process that a request names is not registered (daemon §6).
-const ESRCH: u16 = 3;
 
 /// A request that is being answered. The ledger no longer lists it as pending.
 #[derive(Clone, Copy)]
@@ -38,8 +38,10 @@ pub(super) struct Case<'a> {
     /// The daemon before this answer.
     pub(super) daemon: &'a Daemon,
     pub(super) disks: &'a Disks,
-    /// Whether hosts may have seen wrong records.
-    pub(super) is_damaged: bool,
+    /// Whether the excuses of real daemons apply.
+    pub(super) is_lenient: bool,
+    /// The last excuse on which the judgement has relied.
+    pub(super) used: &'a Cell<Option<Excuse>>,
     pub(super) ledger: &'a Ledger,
     pub(super) facts: &'a Facts<'a>,
 }
@@ -146,6 +148,57 @@ impl Case<'_> {
     }
 }
 
+/// Excuses. Each function notes the excuse if it returns true, so call it last in a condition.
+impl Case<'_> {
+    #[inline]
+    fn uses(&self, excuse: Excuse, applies: bool) -> bool {
+        if applies {
+            self.used.set(Some(excuse));
+        }
+        applies
+    }
+
+    /// Whether the host runs a real daemon that has this excuse.
+    #[inline]
+    pub(super) fn excuses(&self, excuse: Excuse) -> bool {
+        self.uses(excuse, self.is_lenient && is_in_scope(excuse, self.host, self.ledger, self.facts))
+    }
+
+    #[inline]
+    pub(super) fn is_damaged(&self, area: Area) -> bool {
+        self.uses(Excuse::DamagedArea, self.ledger.damage.touches(area, self.facts.setup))
+    }
+
+    /// Whether the resource of the request is damaged. One that the setup lacks may be in any area.
+    pub(super) fn is_resource_damaged(&self) -> bool {
+        match self.resource {
+            Some(resource) => self.is_damaged(Area::Resource(resource)),
+            None => self.uses(Excuse::DamagedArea, self.ledger.damage.has_areas()),
+        }
+    }
+
+    /// Whether another host writes to the host's own sectors in an area.
+    #[inline]
+    pub(super) fn has_twin(&self, area: Area) -> bool {
+        self.uses(Excuse::SharedHostId, self.ledger.twins.contains(self.host, area, self.facts.setup))
+    }
+
+    /// Whether an area may contain records that no host of this run has written correctly.
+    #[inline]
+    pub(super) fn may_read_anything(&self, area: Area) -> bool {
+        self.is_damaged(area)
+            || self.has_twin(area)
+            || self.uses(Excuse::UnknownRecord, self.disks.unknown.touches(area, self.facts.setup))
+    }
+
+    /// Like [`Case::may_read_anything`], for an index.
+    pub(super) fn may_read_anything_in(&self, index: &IndexSetup) -> bool {
+        self.may_read_anything(Area::Lockspace(index.lockspace))
+            || self.uses(Excuse::DamagedArea, self.ledger.damage.touches_index(index))
+            || self.uses(Excuse::UnknownRecord, self.disks.unknown.touches_index(index))
+    }
+}
+
 /// The daemon and its clients.
 impl<'a> Case<'a> {
     pub(super) fn label(&self) -> &'a str {
@@ -153,7 +206,7 @@ impl<'a> Case<'a> {
     }
 
     pub(super) fn profile(&self) -> &'a Profile {
-        self.state.upgraded_profile.as_ref().unwrap_or(&self.facts.setup.hosts[usize::from(self.host.0)].config.profile)
+        self.ledger.profile_of(self.host, self.facts)
     }
 
     /// Whether the daemon can use the formats of sanlock 5.
@@ -182,12 +235,6 @@ impl<'a> Case<'a> {
     /// Returns the other requests for the same resource that have no answer yet.
     pub(super) fn rivals(&self) -> impl Iterator<Item = &'a PendingRequest> {
         self.state.requests.iter().filter(|asked| self.facts.resource_of(&asked.request) == self.resource)
-    }
-
-    /// Whether a real daemon gives this answer because it does not know the connection of the client (daemon §6).
-    pub(super) fn is_connection_error(&self, why: Refusal) -> bool {
-        self.ledger.has_external
-            && (why == Refusal::ClientGone || why == Refusal::Errno(ESRCH) && self.process.is_none())
     }
 }
 
@@ -223,10 +270,13 @@ impl<'a> Case<'a> {
             (None, Standing::Adding) => self.open_joins().any(|(joined, ..)| joined.same(name)),
             (Some(Phase::Joined), Standing::Adding) => !is_announced(),
             (Some(Phase::Joined), Standing::Usable) => is_announced() || self.daemon.abandoned.iter().any(is_join),
-            // The ledger knows a join by its place, and the join may be for another name. A real daemon also needs the
-            // host id to find a lockspace, and may be sent that of the previous join.
+            // The ledger knows a join by its place, and the join may be for another name.
             (Some(Phase::Joining | Phase::Joined), Standing::Absent) => {
-                !is_announced() && (self.ledger.has_external || self.open_joins().any(|(of, ..)| !of.same(name)))
+                let had_other_id =
+                    |it: &HostInstance| self.ledger.has_used_other_id(self.host, it.lockspace, it.host_id);
+                !is_announced()
+                    && (self.open_joins().any(|(of, ..)| !of.same(name))
+                        || instance.is_some_and(had_other_id) && self.excuses(Excuse::OtherHostId))
             }
             _ => false,
         })
@@ -289,16 +339,10 @@ impl Case<'_> {
             Refusal::AioTimeout | Refusal::NotFound | Refusal::CawError => {
                 self.had_io_trouble() || self.may_have_timed_out()
             }
-            // A real daemon also opens the disk, which is no I/O of the simulation.
-            _ if why.is_io() => self.had_io_trouble() || self.ledger.has_external && self.may_have_timed_out(),
+            _ if why.is_io() => self.had_io_trouble(),
             // The errno of the kernel is passed on, even if the daemon has its own meaning for it.
             _ => self.daemon.errnos.iter().any(|(errno, at)| -i32::from(*errno) == why.code() && *at >= self.asked),
         }
-    }
-
-    /// Whether the disks may contain records that no host of this run has written correctly.
-    pub(super) fn may_read_anything(&self) -> bool {
-        self.is_damaged || self.disks.has_unknown_records
     }
 
     /// Whether the kernel may refuse the I/O for an area, because the disk has other sectors.
@@ -316,7 +360,7 @@ impl Case<'_> {
             _ => area.place,
         };
         let is_plain = place == area.place
-            && !self.may_read_anything()
+            && !self.may_read_anything(Area::Resource(resource))
             && self.disks.area(resource).nameless < self.asked
             && area.geometry == setup.lockspace(area.lockspace).geometry
             && (setup.lockspace(area.lockspace).format == LeaseFormat::Sanlock3 || self.knows_sanlock_5())
@@ -343,11 +387,19 @@ impl Case<'_> {
     /// Whether reading the record of a host id at `place` may give this error (delta-lease §6). An empty name matches
     /// any lockspace.
     pub(super) fn may_refuse_lockspace_area(&self, name: &Name, host_id: HostId, place: Place, why: Refusal) -> bool {
-        let area = self.facts.setup.lockspaces.iter().find(|area| {
-            area.place == place && !self.may_read_anything() && !self.has_other_sectors(place, area.geometry)
-        });
+        let area = || {
+            let lockspace = self.facts.setup.lockspace_at(place.disk, place.offset)?;
+            Some(self.facts.lockspace(lockspace)).filter(|area| {
+                area.place == place
+                    && !self.has_other_sectors(place, area.geometry)
+                    && !self.may_read_anything(Area::Lockspace(lockspace))
+            })
+        };
         self.is_io_error(why)
-            || match (area, why) {
+            || match (area(), why) {
+                (Some(_), Refusal::LeaderMagic | Refusal::LeaderSectorSize) => {
+                    self.is_io_error(Refusal::AioTimeout) && self.excuses(Excuse::OtherSectorSize)
+                }
                 (Some(area), Refusal::InvalidHostId) => host_id.0 > area.geometry.max_hosts(),
                 (Some(area), Refusal::LeaderLockspace) => !name.is_empty() && !name.same(&area.name),
                 (Some(area), Refusal::LeaderVersion) => area.format != LeaseFormat::Sanlock3 && !self.knows_sanlock_5(),

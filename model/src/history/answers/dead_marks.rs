@@ -2,6 +2,7 @@
 
 use super::case::Case;
 use super::lockspaces::has_host_id;
+use crate::history::facts::Area;
 use crate::history::violation::Verdict;
 use lease_core::Refusal;
 use lease_core::format::{DeltaLease, LeaseFormat, Name};
@@ -12,7 +13,9 @@ use lease_core::numbers::{Generation, HostId};
 fn steady_record(case: &Case<'_>, name: &Name, host_id: HostId) -> Option<DeltaLease> {
     let lockspace = case.facts.lockspace_named(name).filter(|_| has_host_id(case, name, host_id))?;
     let has_changed = case.ledger.last_record(lockspace, host_id).is_some_and(|record| record.at >= case.asked);
-    case.facts.delta(case.host, lockspace, host_id).filter(|_| !has_changed && !case.may_read_anything())
+    case.facts
+        .delta(case.host, lockspace, host_id)
+        .filter(|_| !has_changed && !case.may_read_anything(Area::Lockspace(lockspace)))
 }
 
 /// Checks that the generation is marked dead on disk, or has left.
@@ -35,9 +38,10 @@ pub(super) fn may_refuse(case: &Case<'_>, name: &Name, host_id: HostId, generati
         Refusal::HostGeneration => record.is_none_or(|record| record.owner_generation != generation),
         // Another host may have set the mark first.
         Refusal::CawMiscompare => record.is_none_or(|record| record.is_marked_dead()),
-        // The real 5.1.1 finds no device for a compare-and-write unless the lockspace is on a logical volume.
-        Refusal::NotHeld => case.ledger.has_external && record.is_none_or(|record| record.format().is_caw()),
-        _ => super::case::is_about_record(why) && case.may_read_anything(),
+        _ => {
+            let lockspace = case.facts.lockspace_named(name);
+            super::case::is_about_record(why) && lockspace.is_some_and(|it| case.may_read_anything(Area::Lockspace(it)))
+        }
     };
     has_reason || case.is_io_error(why)
 }

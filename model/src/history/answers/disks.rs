@@ -5,6 +5,7 @@
 //! holds its vote and its flags RELEASED and SHARED. A *scan* is a daemon's look at the delta leases (*records*) of the
 //! other hosts.
 
+use crate::history::damage::Damage;
 use crate::history::facts::{Area, Facts};
 use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx, Setup};
@@ -59,17 +60,21 @@ pub(super) struct Disks {
     pub(super) index_written: [Instant; 2],
     /// Whether a client has asked to format an index. The setup may then no longer describe it.
     pub(super) is_reformatted: bool,
-    /// Whether the disks began with a record that the model does not follow: see [`is_ordinary`].
-    pub(super) has_unknown_records: bool,
+    /// The areas that began with a record that the model does not follow: see [`is_ordinary`].
+    pub(super) unknown: Damage,
 }
 
 impl Disks {
     pub(super) fn new(setup: &Setup) -> Disks {
+        let mut unknown = Damage::default();
+        for (place, ..) in setup.written.iter().filter(|(place, _, bytes)| !is_ordinary(*place, bytes, setup)) {
+            unknown.mark(Instant::START, *place, 1, setup);
+        }
         Disks {
             areas: vec![AreaPast::default(); setup.resources.len()],
             index_written: [Instant::START; 2],
             is_reformatted: false,
-            has_unknown_records: !setup.written.iter().all(|(place, _, bytes)| is_ordinary(*place, bytes, setup)),
+            unknown,
         }
     }
 

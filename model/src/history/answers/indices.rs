@@ -5,6 +5,7 @@
 //! request.
 
 use super::case::{Case, Standing, is_about_record};
+use crate::excuse::Excuse;
 use crate::history::index::entry_on_disk;
 use crate::history::violation::Verdict;
 use crate::setup::IndexSetup;
@@ -44,7 +45,7 @@ impl<'a> Operation<'a> {
             let (found, header) = RindexHeader::peek(facts.bytes(host, place.disk, place.offset).unwrap_or_default());
             index.place == place
                 && facts.lockspace(index.lockspace).name.same(lockspace)
-                && !case.may_read_anything()
+                && !case.may_read_anything_in(index)
                 && !case.disks.is_reformatted
                 && !case.has_other_sectors(place, index.geometry)
                 && (found, header.max_resources) == (magic::RINDEX, index.max_resources)
@@ -160,7 +161,7 @@ impl<'a> Operation<'a> {
                 && match why {
                     Refusal::NotFound => {
                         case.may_be(lockspace, &[Standing::Absent])
-                            || case.ledger.has_external && case.may_be_unlisted(lockspace)
+                            || case.may_be_unlisted(lockspace) && case.excuses(Excuse::IndexOfUnlistedLockspace)
                     }
                     Refusal::LockspaceFailing | Refusal::AcquireLockspace => case.may_have_failed(lockspace),
                     Refusal::Busy => case.has_index_operation(lockspace),

@@ -8,6 +8,8 @@
 use super::all_await_their_writes;
 use super::case::Case;
 use super::holdings::{check_daemon_has_hold, matches_grant};
+use crate::excuse::Excuse;
+use crate::history::facts::Area;
 use crate::history::ledger::Hold;
 use crate::history::symptom::Symptom;
 use crate::history::violation::Verdict;
@@ -128,8 +130,8 @@ pub(super) fn may_refuse_acquire(case: &Case<'_>, lockspace: &Name, terms: &Term
         }
         Refusal::Again => {
             is_working(|request| matches!(request, Request::Release { .. } | Request::Rename { .. }))
-                // For a real daemon, the retreat of a failed acquire is a release.
-                || case.ledger.has_external && is_working(|request| matches!(request, Request::Acquire { .. }))
+                || is_working(|request| matches!(request, Request::Acquire { .. }))
+                    && case.excuses(Excuse::RetreatIsRelease)
         }
         Refusal::Exists => {
             let only_adopts = terms.orphan == Orphan::Only && case.profile().orphan_only == OrphanOnly::Refused;
@@ -151,21 +153,24 @@ pub(super) fn may_refuse_acquire(case: &Case<'_>, lockspace: &Name, terms: &Term
 /// Whether the attempt to win the request's resource on disk may end with this code (paxos-lease §2 to §5, §7.1, §7.2).
 fn may_lose_on_disk(case: &Case<'_>, lockspace: &Name, terms: &Terms, why: Refusal) -> bool {
     // The leaders of a resource are followed under its name and at its place.
-    let followed = case.resource.filter(|resource| {
-        let is_elsewhere = |place: &_| *place != case.facts.resource(*resource).place;
-        !case.ledger.damaged && !matches!(case.request, Request::Acquire { place, .. } if is_elsewhere(place))
-    });
+    let followed = || {
+        case.resource.filter(|resource| {
+            let is_elsewhere = |place: &_| *place != case.facts.resource(*resource).place;
+            !matches!(case.request, Request::Acquire { place, .. } if is_elsewhere(place))
+                && !case.is_resource_damaged()
+        })
+    };
     let had_owner = |resource| case.had_another_owner(resource, terms.mode, why);
     // Whether the leader may have been one for which `fits` returns true when the daemon read it.
     let may_have_read = |fits: &dyn Fn(&Leader) -> bool| {
-        followed.is_none_or(|resource| {
+        followed().is_none_or(|resource| {
             case.disks.area(resource).written >= case.asked
                 || case.facts.leader(case.host, resource).is_none_or(|leader| fits(&leader))
         })
     };
     let has_reason = match why {
         Refusal::AcquireIdLive | Refusal::AcquireOwned | Refusal::AcquireOther => {
-            followed.is_none_or(had_owner) && !(terms.nowait && has_waited_for_owner(case))
+            followed().is_none_or(had_owner) && !(terms.nowait && has_waited_for_owner(case))
         }
         Refusal::AcquireOwnedRetry => terms.nowait && case.plain_resource().is_none_or(had_owner),
         Refusal::AcquireNoTimeout => {
@@ -201,7 +206,7 @@ fn may_lose_on_disk(case: &Case<'_>, lockspace: &Name, terms: &Terms, why: Refus
 /// Whether a release may find that the leader which this host wrote last is not the one that it has won
 /// (paxos-lease §6). Otherwise the flag in the host's block releases the lease.
 fn may_find_other_leader(case: &Case<'_>) -> bool {
-    case.ledger.damaged || !all_await_their_writes(case.facts)
+    !all_await_their_writes(case.facts) || case.is_resource_damaged()
 }
 
 /// Whether another host may have taken a compare-and-write lease from this host, which a release then notices.
@@ -209,7 +214,11 @@ fn may_have_been_overtaken(case: &Case<'_>) -> bool {
     let Some(resource) = case.resource else { return false };
     let lockspace = case.facts.lockspace(case.facts.resource(resource).lockspace);
     let is_marked = case.instance(&lockspace.name).is_some_and(|instance| instance.is_marked);
-    lockspace.format.is_caw() && (is_marked || case.is_damaged || case.may_have_failed(&lockspace.name))
+    lockspace.format.is_caw()
+        && (is_marked
+            || case.may_have_failed(&lockspace.name)
+            || case.is_resource_damaged()
+            || case.has_twin(Area::Resource(resource)))
 }
 
 // --- Convert ---
@@ -289,10 +298,12 @@ pub(super) fn released(case: &Case<'_>, renamed: Option<&Name>) -> Verdict {
     case.require(may_have_share(case), "the client does not hold it")?;
     // From now on, no process can acquire the resource under its old name. So the new name must be on disk before this
     // answer (paxos-lease §11).
-    let (Some(renamed), Some(resource)) = (renamed, case.resource.filter(|_| !case.ledger.damaged)) else {
+    let (Some(renamed), Some(resource)) = (renamed, case.resource) else {
         return Ok(());
     };
-    if case.facts.leader(case.host, resource).is_none_or(|leader| leader.resource_name.same(renamed)) {
+    if case.is_resource_damaged()
+        || case.facts.leader(case.host, resource).is_none_or(|leader| leader.resource_name.same(renamed))
+    {
         return Ok(());
     }
     let (label, name) = (case.label(), case.facts.resource_name(resource));
@@ -405,7 +416,7 @@ fn is_valid(killpath: &Killpath) -> bool {
 /// Checks that a killpath could be set (daemon §5, §6).
 pub(super) fn killpath_set(case: &Case<'_>, killpath: &Killpath) -> Verdict {
     check_only_command(case)?;
-    case.require(case.ledger.has_external || is_valid(killpath), "its path is empty, or it is too long")
+    case.require(is_valid(killpath), "its path is empty, or it is too long")
 }
 
 /// Whether a killpath may be refused with this code (daemon §5, §6).

@@ -5,6 +5,8 @@
 
 use super::case::{Case, Standing};
 use super::daemons::{LastEvent, is_command};
+use crate::excuse::Excuse;
+use crate::history::facts::Area;
 use crate::history::ledger::{HostInstance, Phase};
 use crate::history::symptom::Symptom;
 use crate::history::violation::Verdict;
@@ -40,7 +42,8 @@ pub(super) fn joined(
         return untrue(format!("{label} says that it joined {name}, but it did not"));
     };
     case.require_term(instance.host_id == host_id, "it has taken another host id")?;
-    if case.ledger.damaged {
+    let area = Area::Lockspace(instance.lockspace);
+    if case.is_damaged(area) {
         return Ok(());
     }
     let record = case.facts.delta(case.host, instance.lockspace, host_id).filter(|record| {
@@ -53,7 +56,7 @@ pub(super) fn joined(
     };
     // The record has one byte for it (delta-lease §2). Another host with this host id may have written the record.
     let wanted = if io_timeout == 0 { DEFAULT_IO_TIMEOUT } else { u64::from(io_timeout) } & 0xff;
-    let is_own = record.owner_name.same(&case.ledger.name_of(case.host, case.facts)) && !case.is_damaged;
+    let is_own = record.owner_name.same(&case.ledger.name_of(case.host, case.facts)) && !case.has_twin(area);
     case.require_term(!is_own || u64::from(record.io_timeout) == wanted, "its record has another io_timeout")
 }
 
@@ -83,21 +86,19 @@ pub(super) fn may_refuse_join(case: &Case<'_>, name: &Name, host_id: HostId, pla
         Refusal::Exists => has_same(LISTED),
         Refusal::InProgress => has_same(&[Standing::Adding]),
         Refusal::Again => has_same(&[Standing::Removing]),
-        Refusal::WatchdogError => case.parameters().use_watchdog && (!case.daemon.has_wdmd || case.ledger.has_external),
+        Refusal::WatchdogError => case.parameters().use_watchdog && !case.daemon.has_wdmd,
         // The record must have changed since the join began, or have an owner that does not expire.
-        Refusal::HostIdBusy | Refusal::CawMiscompare => {
-            case.ledger.damaged
-                || failed().is_none_or(|instance| {
-                    let record = case.ledger.last_record(instance.lockspace, host_id);
-                    let stays_owned = |lease: DeltaLease| {
-                        !lease.format().has_timeout() && !lease.timestamp.is_free() && !lease.is_marked_dead()
-                    };
-                    record.is_some_and(|record| {
-                        record.at >= instance.began || (instance.began..=case.at).contains(&record.marked)
-                    }) || why == Refusal::HostIdBusy
-                        && case.facts.delta(case.host, instance.lockspace, host_id).is_some_and(stays_owned)
-                })
-        }
+        Refusal::HostIdBusy | Refusal::CawMiscompare => failed().is_none_or(|instance| {
+            let record = case.ledger.last_record(instance.lockspace, host_id);
+            let stays_owned = |lease: DeltaLease| {
+                !lease.format().has_timeout() && !lease.timestamp.is_free() && !lease.is_marked_dead()
+            };
+            record.is_some_and(|record| {
+                record.at >= instance.began || (instance.began..=case.at).contains(&record.marked)
+            }) || why == Refusal::HostIdBusy
+                && case.facts.delta(case.host, instance.lockspace, host_id).is_some_and(stays_owned)
+                || case.is_damaged(Area::Lockspace(instance.lockspace))
+        }),
         // A join that is confirmed after the failure age does not count. Clocks count whole seconds, and may drift.
         Refusal::Aborted => {
             let took = case.at.micros_since(case.asked) / 1_000_000 + 2;
@@ -106,14 +107,7 @@ pub(super) fn may_refuse_join(case: &Case<'_>, name: &Name, host_id: HostId, pla
                 || failed().is_none_or(|instance| took >= case.parameters().failure_age(instance.io_timeout))
                     && case.asked < case.at
         }
-        // A real daemon undoes a join that has succeeded during a removal, and answers -1.
-        Refusal::NotHeld => case.ledger.has_external && is_ordered_out(),
-        // If its first read fails, a real sanlock 5 tries the other sector size (sanlock-5 §7).
-        Refusal::LeaderMagic | Refusal::LeaderSectorSize => {
-            case.ledger.has_external
-                && case.profile().original == Original::Sanlock5
-                && case.is_io_error(Refusal::AioTimeout)
-        }
+        Refusal::NotHeld => is_ordered_out() && case.excuses(Excuse::JoinUndone),
         _ => false,
     };
     has_reason || case.may_refuse_lockspace_area(name, host_id, place, why)
@@ -125,8 +119,7 @@ pub(super) fn may_refuse_join(case: &Case<'_>, name: &Name, host_id: HostId, pla
 fn may_have_gone(case: &Case<'_>, name: &Name) -> bool {
     case.space(name).is_none_or(|space| space.forgotten >= case.asked)
         || case.daemon.abandoned.iter().any(|request| matches!(request, Request::AddLockspace { .. }))
-        // A real daemon may answer the leave before the join that it has aborted.
-        || case.ledger.has_external && case.may_be(name, &[Standing::Adding])
+        || case.may_be(name, &[Standing::Adding]) && case.excuses(Excuse::LeaveBeforeJoin)
 }
 
 /// Checks that a lockspace was there and is gone, and that it was unused if the request demands that (daemon §2).
@@ -169,9 +162,9 @@ pub(super) fn may_refuse_leave(case: &Case<'_>, name: &Name, unused: bool, why: 
 
 /// Checks that a daemon has no lockspace when it confirms its end to a client that has waited (daemon §6).
 pub(super) fn shut_down(case: &Case<'_>, wait: bool) -> Verdict {
-    // A real daemon does not wait for the thread of a join that was given up.
-    let is_out =
-        |instance: &HostInstance| instance.is_over() || case.ledger.has_external && instance.phase == Phase::Joining;
+    let is_out = |instance: &HostInstance| {
+        instance.is_over() || instance.phase == Phase::Joining && case.excuses(Excuse::LeaveBeforeJoin)
+    };
     case.require(!wait || case.state.instances.iter().all(is_out), "it is still in a lockspace")
 }
 
@@ -199,8 +192,7 @@ pub(super) fn may_refuse_inquiry(case: &Case<'_>, name: &Name, wait: bool, why: 
 
 /// Whether the list of hosts may be refused with this code (delta-lease §5).
 pub(super) fn may_refuse_hosts(case: &Case<'_>, name: &Name, why: Refusal) -> bool {
-    // The scans of a real daemon are only inferred.
-    let has_no_scan = |instance: &HostInstance| instance.looked[0] == Instant::START || case.ledger.has_external;
+    let has_no_scan = |instance: &HostInstance| instance.looked[0] == Instant::START;
     match why {
         Refusal::NotFound => case.may_be_unlisted(name),
         Refusal::Again => case.may_be(name, LISTED) && case.instance(name).is_some_and(has_no_scan),
@@ -292,8 +284,7 @@ pub(super) fn may_refuse_event(
 pub(super) fn may_refuse_listener(case: &Case<'_>, name: &Name, why: Refusal) -> bool {
     match why {
         Refusal::NotFound => case.may_be_unlisted(name),
-        // A real daemon keeps the slot of a connection that is closed.
-        Refusal::NoEventSlot => case.state.clients.len() >= LISTENERS_MAX || case.ledger.has_external,
+        Refusal::NoEventSlot => case.state.clients.len() >= LISTENERS_MAX,
         _ => false,
     }
 }

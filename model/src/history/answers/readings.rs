@@ -4,6 +4,9 @@
 //! An answer is compared with the disk if no write to the area has landed since the request.
 
 use super::case::{Case, Standing};
+use crate::excuse::Excuse;
+use crate::history::facts::Area;
+use crate::history::ledger::HostInstance;
 use crate::history::violation::Verdict;
 use crate::setup::ResourceIx;
 use lease_core::Refusal;
@@ -31,8 +34,11 @@ fn wanted_version((lver, next, _): Wanted, leader: &Leader) -> Lver {
 
 /// Checks that a request was written, unless the resource is free. I-EVT checks what was written.
 pub(super) fn called(case: &Case<'_>, lockspace: &Name, wanted: Wanted) -> Verdict {
-    // A real daemon does not look at its lockspace again after the I/O.
-    let is_usable = case.may_be(lockspace, &[Standing::Usable]) || case.ledger.has_external;
+    let had_joined = |it: &HostInstance| Some(it.lockspace) == case.facts.lockspace_named(lockspace);
+    let is_usable = case.may_be(lockspace, &[Standing::Usable])
+        || case.asked < case.at
+            && case.state.instances.iter().any(had_joined)
+            && case.excuses(Excuse::RequestOutlivesLockspace);
     case.require(is_usable, "the lockspace is missing or failing")?;
     let Some((resource, leader)) = unchanged_leader(case) else { return Ok(()) };
     if !withdraws(wanted) {
@@ -98,7 +104,8 @@ pub(super) fn lockspace_read(
     (name, io_timeout, geometry): (&Name, u64, Geometry),
 ) -> Verdict {
     case.require_term(wanted.is_empty() || wanted.same(name), "it has another name")?;
-    let found = case.facts.setup.lockspace_at(place.disk, place.offset).filter(|_| !case.may_read_anything());
+    let found = case.facts.setup.lockspace_at(place.disk, place.offset);
+    let found = found.filter(|lockspace| !case.may_read_anything(Area::Lockspace(*lockspace)));
     let Some(lockspace) = found.filter(|lockspace| case.facts.lockspace(*lockspace).place == place) else {
         return Ok(());
     };

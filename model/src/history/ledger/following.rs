@@ -13,7 +13,8 @@ use super::{
 };
 use crate::action::{Action, Part};
 use crate::event::Event;
-use crate::history::causes::{damages_medium, means_lost_host_id};
+use crate::history::causes::means_lost_host_id;
+use crate::history::damage::is_damage;
 use crate::history::facts::{Area, Facts};
 use crate::history::written::DecodedWrite;
 use crate::instant::Instant;
@@ -31,8 +32,10 @@ impl Ledger {
     #[inline(always)]
     pub(in crate::history) fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Ended {
         let mut ended = Ended::default();
-        self.damaged |= damages_medium(event);
         match event {
+            _ if is_damage(event) || matches!(event, Event::Overwritten { .. }) => {
+                self.damage.on_event(at, event, facts)
+            }
             Event::Chosen(Action::Rename { host, name }) => self.host_mut(*host).name = Some(*name),
             Event::Chosen(Action::Upgrade { host }) => self.host_mut(*host).is_upgraded = true,
             // --- I/O ---

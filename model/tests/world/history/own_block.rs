@@ -64,7 +64,7 @@ fn the_own_block_only_grows() {
         s.write_block(A, released(vote));
         s.write_block(A, vote);
     });
-    check_in(two_hosts(), None, "3.8.5 promises nothing of the kind", |s| voted(s, |_| HostBlock::default()));
+    check_in(two_hosts(), Some(Property::Agreement), "3.8.5 writes zeros", |s| voted(s, |_| HostBlock::default()));
 }
 
 #[test]

@@ -297,6 +297,11 @@ impl Story {
         AREA + GEOMETRY.block_offset(self.records[&host].owner_id)
     }
 
+    /// Returns the host's block, if it has a vote.
+    pub(super) fn block_on_disk(&self, host: Host) -> Option<HostBlock> {
+        HostBlock::read(self.disks[0].platter().sector(self.block_of(host) / 512)).ok().filter(|it| it.bal.0 != 0)
+    }
+
     pub(super) fn write_block(&mut self, host: Host, block: HostBlock) {
         let offset = self.block_of(host);
         self.write(host, WORKER, offset, &block.sector());
@@ -336,7 +341,8 @@ impl Story {
     /// Process P stops using the resource, and the host frees the lease on disk.
     pub(super) fn release(&mut self, host: Host, lver: u64) {
         self.end(host, P, lver);
-        let block = HostBlock { flags: HostBlock::RELEASED, ..self.vote(host, lver) };
+        let block =
+            HostBlock { flags: HostBlock::RELEASED, ..self.block_on_disk(host).unwrap_or(self.vote(host, lver)) };
         self.write_block(host, block);
         let leader = Leader { timestamp: Stamp::FREE, ..self.leader(host, lver) };
         self.write(host, WORKER, AREA, &leader.sector());

@@ -7,6 +7,7 @@ use crate::run::case::Case;
 use crate::run::marks::{Mark, PlacedMark};
 use crate::run::simulate::{Outcome, Verdict};
 use crate::trace::Claim;
+use model::excuse::Excused;
 use model::{Event, Instant, Sink};
 
 /// How many actions run between two calls of `go_on`.
@@ -20,6 +21,7 @@ pub struct WholeRun {
     /// The first violation of each property, in order of time, and last the failed assertion that ended the run.
     pub failures: Vec<Verdict>,
     pub events: Vec<(Instant, Event)>,
+    pub excused: Excused,
     marks: Vec<PlacedMark>,
 }
 
@@ -44,13 +46,14 @@ impl WholeRun {
         let violations = simulation.world.history().violations();
         let mut failures = violations.iter().cloned().map(Verdict::Violated).collect::<Vec<_>>();
         let marks = simulation.marks.drain(..).collect();
+        let excused = simulation.world.history().excused().clone();
         let mut outcome = simulation.outcome();
         // The history knows neither of a failed assertion nor of a recovery that took too long.
         if !outcome.verdict.holds() && failures.iter().all(|it| it.property() != outcome.verdict.property()) {
             failures.push(outcome.verdict.clone());
         }
         (outcome.verdict, outcome.passed) = (failures.first().cloned().unwrap_or(Verdict::Holds), Vec::new());
-        WholeRun { outcome, failures, events: events.0, marks }
+        WholeRun { outcome, failures, events: events.0, excused, marks }
     }
 
     /// Gives the choices that led to `failure` to the daemons of `other`, a case of the same scenario and seed. Returns

@@ -13,6 +13,7 @@ use super::{Baseline, CRASH, RealGate};
 use crate::budget::Budget;
 use crate::interrupt;
 use lease_core::api::Request;
+use model::excuse::Excused;
 use model::external::External;
 use model::history::{Property, Symptom};
 use model::{Event, Instant};
@@ -30,6 +31,7 @@ pub(super) struct JudgedRun {
     pub(super) scenario: Arc<Scenario>,
     /// Its verdict is the first failure that is not known, or else the first known one.
     pub(super) outcome: Outcome,
+    pub(super) excused: Excused,
     /// Whether that verdict is a failure that is not known.
     pub(super) is_new: bool,
     /// Says how a second run of the seed differed, if it did.
@@ -161,7 +163,7 @@ impl RealGate {
             (outcome.verdict, outcome.passed) = (own.run.failures[new].clone(), earlier.collect());
         }
         let scenario = Arc::clone(&planned.scenario);
-        Some((JudgedRun { scenario, outcome, is_new: new.is_some(), unrepeatable }, finding))
+        Some((JudgedRun { scenario, outcome, excused: own.run.excused, is_new: new.is_some(), unrepeatable }, finding))
     }
 }
 

@@ -7,6 +7,7 @@ use crate::campaigns::{self, CampaignOptions, Seeds, Subject, violated_property}
 use crate::commands::gate::checked::GateCheck;
 use crate::interrupt;
 use crate::progress::Progress;
+use model::excuse::Excused;
 use reports::results::{CampaignEvidence, CampaignVerdict, CheckResult, Counts, Expectation, Extent};
 use scenarios::{Case, Expected, Scenario, Summary};
 
@@ -16,7 +17,7 @@ impl RealGate {
         let usual = CampaignOptions::new(Seeds::Range(SEEDS), 1);
         let options = CampaignOptions { together: true, blind: self.options.blind, ..usual };
         let subject = Subject { scenario: &self.canary, profile: self.canary.sanlock_profile() };
-        let mut judged = campaigns::run_with(&[subject], &options, progress).remove(0);
+        let mut judged = campaigns::run_with(&[subject], &options, progress).remove(0).0;
         if judged.property.is_some() {
             // If the build fails here in another way, it does so in other runs, too, where the reference is asked.
             judged.standing = Expectation::Expected;
@@ -33,9 +34,15 @@ impl RealGate {
         let check = |scenario: &'a scenarios::Scenario, judged| {
             GateCheck::of_campaign(Subject { scenario, profile: self.plan.profile_in(scenario) }, judged)
         };
-        let self_test = results.self_test.iter().map(|judged| check(&self.canary, judged.clone()));
+        let self_test =
+            results.self_test.iter().map(|judged| check(&self.canary, (judged.clone(), Excused::default())));
         let groups = by_scenario(&results.runs, &self.plan).into_iter();
-        self_test.chain(groups.map(|(scenario, runs)| check(scenario, self.judge(scenario, &runs)))).collect()
+        let verdicts = groups.map(|(scenario, runs)| {
+            let mut excused = Excused::default();
+            runs.iter().for_each(|run| excused.add(&run.excused));
+            check(scenario, (self.judge(scenario, &runs), excused))
+        });
+        self_test.chain(verdicts).collect()
     }
 
     /// Judges the runs of a scenario. If one has a new failure, the verdict is about that run alone.
