@@ -37,10 +37,10 @@ const OPTIONS: [(&str, &str); 14] = [
     ("Contents", "uuid vm disk block format description remote-path"),
     ("Sizes", "Z A"),
     ("Limits", "jobs budget shrink max-memory"),
-    ("Output", "verbose markdown anonymise each-seed engine"),
+    ("Output", "verbose markdown anonymise each-seed engine force"),
     (
         "Files to write (for a text, - is standard output)",
-        "output trace report json junit csv perfetto keep-image keep-scenario export force",
+        "output trace report json junit csv perfetto keep-image keep-scenario export",
     ),
 ];
 
