@@ -21,6 +21,13 @@ fn an_owner_that_a_late_write_hides_is_a_reason_to_refuse() {
     assert!(verdict.holds(), "{verdict}");
 }
 
+#[test]
+fn a_daemon_whose_shutdown_ends_after_the_healing_starts_again() {
+    let text = include_str!("data/found/index-release-after-a-leave.toml");
+    let verdict = simulate(&Scenario::parse("x", "x.toml", text).unwrap(), ProfileName::Hardened, 31, &mut ()).verdict;
+    assert!(verdict.holds(), "{verdict}");
+}
+
 /// One host violates I-KILL by an event, while another has a deadline of that property.
 #[test]
 fn a_violated_property_leaves_no_deadline_behind() {

@@ -212,6 +212,8 @@ pub(super) struct Client {
     pub(super) killpath_ran: bool,
     /// Resources that the client no longer uses, but whose release was not confirmed: the daemon may still hold them.
     pub(super) left_behind: Vec<ResourceIx>,
+    /// Resources whose release was refused as busy, once for each hold. The daemon keeps such a hold beside a later one.
+    pub(super) unreleased: Vec<ResourceIx>,
     /// The resources, with their versions, that the daemon keeps as orphans when the client exits.
     persistent: Vec<(ResourceIx, Lver)>,
     /// The resource that the client acquired last, if it was an orphan.

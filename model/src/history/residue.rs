@@ -19,7 +19,7 @@ use lease_core::Refusal;
 use lease_core::api::{EngineEvent, Task};
 use lease_core::format::Leader;
 use lease_core::numbers::{Lver, Second, Stamp};
-use lease_core::profile::{Config, FreeUnderWrites, LateFree, ReleaseRetry, RenewalAge};
+use lease_core::profile::{Config, FreeUnderWrites, LateFree, RegressedLeader, ReleaseRetry, RenewalAge};
 
 pub(super) const EVENTS: Kinds = Kinds::of(&[Kind::Engine]);
 
@@ -109,8 +109,14 @@ fn find_claim(
             || voters()
                 .any(|voter| facts.block(host, resource, voter.host_id).is_some_and(|block| block.lver > leader.lver))
     };
+    // The flag is gone if the host has begun a later ballot. But its block then overrules the leader, for each host that
+    // looks for that.
+    let is_overruled = || {
+        own.is_some_and(|block| block.lver > leader.lver)
+            && facts.setup.hosts.iter().all(|it| it.config.profile.regressed_leader == RegressedLeader::Overruled)
+    };
     let leader_names_me = !leader.timestamp.is_free() && (leader.owner_id, leader.owner_generation) == me;
-    if leader_names_me && !(has_released(leader.lver) && flag_suffices()) {
+    if leader_names_me && !(has_released(leader.lver) && flag_suffices() || is_overruled()) {
         return Some(format!("the leader of version {}", leader.lver));
     }
     if own.is_some_and(|block| block.mode.shared() && block.mode.generation == instance.generation) {

@@ -27,7 +27,7 @@ use crate::instant::Instant;
 use crate::setup::{Host, Process, ResourceIx, Setup};
 use lease_core::api::{Answer, Mode, Request};
 use lease_core::format::{SectorKind, trimmed};
-use lease_core::numbers::Generation;
+use lease_core::numbers::{Generation, Lver};
 use std::sync::Arc;
 
 pub(super) const EVENTS: Kinds =
@@ -47,6 +47,8 @@ struct PendingValue {
     handed_on: bool,
     /// The generation under which the host had joined the lockspace when the value was set.
     generation: Option<Generation>,
+    /// The version that the host holds. `None`: no process of it was known to hold the resource.
+    lver: Option<Lver>,
 }
 
 /// What the value of one resource may be.
@@ -75,9 +77,9 @@ impl Values {
                 self.on_answer(at, (*host, *process), request, answer, ledger, facts)
             }
             // A value that was set under a shared hold is passed on after a conversion to exclusive.
-            Event::UseChanges { host, resource, mode: Mode::Exclusive, .. } => {
+            Event::UseChanges { host, resource, mode: Mode::Exclusive, lver, .. } => {
                 let set = self.0[usize::from(resource.0)].set.iter_mut().find(|set| set.host == *host);
-                set.into_iter().for_each(|set| set.handed_on = true);
+                set.into_iter().for_each(|set| (set.handed_on, set.lver) = (true, Some(*lver)));
                 Ok(())
             }
             // From now on, the host may be writing the value.
@@ -105,11 +107,12 @@ impl Values {
                 Ok(())
             }
             // Values from earlier holds of this host no longer count, unless the process joins a hold that already
-            // existed.
-            Event::UseBegins { host, process, resource, .. } => {
+            // existed. A shared one may belong to a client that was never told of it: only its version shows that.
+            Event::UseBegins { host, process, resource, lver, mode } => {
                 let holders_on_host = ledger.holds_of(*host).filter(|hold| hold.resource == *resource).count();
                 if holders_on_host == 1 && !ledger.host(*host).adopts(*process, *resource) {
-                    self.0[usize::from(resource.0)].set.retain(|set| set.host != *host);
+                    let goes_on = |set: &PendingValue| *mode == Mode::Shared && set.lver == Some(*lver);
+                    self.0[usize::from(resource.0)].set.retain(|set| set.host != *host || goes_on(set));
                 }
                 Ok(())
             }
@@ -150,7 +153,9 @@ impl Values {
                 if !alone && !shared {
                     value.may_be.push(trimmed(bytes));
                 }
-                value.set.push(PendingValue { host, value: trimmed(bytes), handed_on: alone || !shared, generation });
+                let lver = ledger.holds_of(host).find(|hold| hold.resource == resource).map(|hold| hold.lver);
+                let handed_on = alone || !shared;
+                value.set.push(PendingValue { host, value: trimmed(bytes), handed_on, generation, lver });
             }
             (Request::GetLvb { .. }, Answer::Lvb(bytes)) => {
                 // A host that has set a value reads that value. Any other host reads a value that was passed on.

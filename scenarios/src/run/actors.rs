@@ -287,7 +287,7 @@ fn schedule_within(cx: &mut Simulation<'_>, entry: Entry, earliest: Instant, lat
 }
 
 /// Cleans up after a daemon has ended: cancels its wake-ups and its agent's work, and forgets its I/Os. Schedules its
-/// next start if it was shut down for a limited time.
+/// next start if it was shut down for a limited time, or if its shutdown has lasted into the liveness phase.
 fn on_daemon_down(cx: &mut Simulation<'_>, host: Host) {
     let state = &mut cx.hosts[usize::from(host.0)];
     for wake in &state.wakes {
@@ -296,7 +296,8 @@ fn on_daemon_down(cx: &mut Simulation<'_>, host: Host) {
     agents::on_daemon_ended(cx, host);
     io_outcomes::forget_ios_of(cx, host);
     let state = &mut cx.hosts[usize::from(host.0)];
-    if let Some(after) = state.returns_after.take() {
+    let is_revived = cx.phase == Phase::Liveness && cx.absent != Some(host);
+    if let Some(after) = state.returns_after.take().or(is_revived.then_some(1_000_000)) {
         let start_daemon = state.start_daemon;
         cx.schedule(start_daemon, cx.now.after_micros(after));
     }

@@ -35,7 +35,7 @@ pub(in crate::history) fn compare_holdings(
         // A process that received SIGKILL ignores all further answers. The default time means that it received none.
         let listens = |client: &&Client| client.alive && !client.hung_up && client.last_kill == Time::default();
         let Some(client) = state.client(process).filter(listens) else { continue };
-        let is_releasing = client.left_behind.contains(&resource);
+        let is_releasing = client.left_behind.contains(&resource) || client.unreleased.contains(&resource);
         let has_open_request = state.requests.iter().any(|asked| asked.process == Some(process));
         if !is_releasing && !has_open_request {
             let (label, name, who) = (facts.label(host), facts.resource_name(resource), facts.process(host, process));

@@ -20,7 +20,7 @@ use crate::history::written::DecodedWrite;
 use crate::instant::Instant;
 use crate::setup::{DEFAULT_IO_TIMEOUT, Host, LockspaceIx, Process};
 use lease_core::Refusal;
-use lease_core::api::{Answer, Coverage, DiskId, EngineEvent, LsId, Orphan, Request, Setting, Signal, Slot, Task};
+use lease_core::api::{Answer, Coverage, DiskId, EngineEvent, LsId, Mode, Orphan, Request, Setting, Signal, Slot, Task};
 use lease_core::format::{DeltaLease, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Second};
 use lease_core::profile::ClientGone;
@@ -96,7 +96,9 @@ impl Ledger {
                 let lockspace = facts.resource(*resource).lockspace;
                 let ledger = self.host_mut(*host);
                 let generation = ledger.current(lockspace).map_or(Generation(0), |instance| instance.generation);
-                ledger.client_mut(*process).left_behind.retain(|left| left != resource);
+                let client = ledger.client_mut(*process);
+                client.left_behind.retain(|left| left != resource);
+                client.unreleased.retain(|left| left != resource || *mode == Mode::Shared);
                 let (host, process, resource, lver, mode) = (*host, *process, *resource, *lver, *mode);
                 self.host_mut(host).holds.push(Hold { host, process, resource, lver, mode, lockspace, generation });
             }
@@ -675,9 +677,17 @@ impl HostLedger {
         facts: &Facts<'_>,
     ) {
         if let Request::Release { lockspace, resource } | Request::Rename { lockspace, resource, .. } = request
-            && *result != Err(Refusal::Busy)
             && let Some(released) = facts.resource_named(lockspace, resource)
         {
+            let client = self.client_mut(process);
+            let is_first_try = client.left_behind.contains(&released);
+            if *result == Err(Refusal::Busy) {
+                client.left_behind.retain(|resource| *resource != released);
+                return client.unreleased.extend(is_first_try.then_some(released));
+            }
+            if !is_first_try && let Some(index) = client.unreleased.iter().position(|resource| *resource == released) {
+                client.left_behind.push(client.unreleased.remove(index));
+            }
             let still_held = self.holds.iter().any(|hold| (hold.process, hold.resource) == (process, released));
             let holds_more = self.holds.iter().any(|hold| hold.process == process);
             let client = self.client_mut(process);
