@@ -57,9 +57,8 @@ fn the_simulator_agrees_with_each_record() {
     assert_eq!(failures.into_iter().flatten().collect::<Vec<_>>().join("\n"), "");
 }
 
-/// `records/missing.txt` has what still lacks a record, so that nothing lacks one unnoticed.
 #[test]
-fn each_scenario_and_each_procedure_has_its_records_or_is_listed_as_missing() {
+fn each_scenario_and_each_procedure_has_its_records() {
     let records: Vec<_> = records().into_iter().map(|(_, record)| record).collect();
     let of_lvm = CATALOGUE.iter().filter(|it| !it.lvm.is_empty() && cluster::check(it).is_ok());
     let own = files_in(&root().join("real/cluster/scenarios"));
@@ -74,7 +73,7 @@ fn each_scenario_and_each_procedure_has_its_records_or_is_listed_as_missing() {
         let untried = procedures::ALL.iter().filter(|it| it.works_with(lvm) && !it.tried.contains(&lvm));
         missing.extend(untried.map(|procedure| format!("procedure {} on {}\n", procedure.name, suite.name())));
     }
-    expect_test::expect_file![root().join("real/cluster/records/missing.txt")].assert_eq(&String::from_iter(missing));
+    assert_eq!(String::from_iter(missing), "");
 }
 
 #[test]

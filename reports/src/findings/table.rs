@@ -214,6 +214,7 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        cluster: &[NEWEST_LVM],
         prevention: "One id for each host, or [classic-leases](#classic-leases).",
         ..writers(
             LostProtection,
@@ -327,6 +328,7 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        cluster: &[NEWEST_LVM],
         rests_on: RestsOn::Fencing,
         prevention: "An array that keeps them, as [set-up-fencing](#set-up-fencing) asks, and a reboot of each fenced host.",
         ..writers(

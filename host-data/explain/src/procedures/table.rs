@@ -295,7 +295,7 @@ pub static REPEAT_FENCING: Procedure = Procedure {
     caution: "First repair the paths to all disks of the group. lvmlockd remembers the failure, and `force` only makes \
         it fence again. With an older LVM, activate the volume on another host, or reboot the silent one.",
     releases: &[42..=u32::MAX],
-    tried: &[],
+    tried: &["2.03.42"],
     is_for_all_hosts: false,
     concerns_all_groups: false,
     scenario: Some("lvm-fenced-again-by-force"),

@@ -133,7 +133,8 @@ impl Adviser<'_> {
                 "Have the storage keep its reservations",
                 "The group's setting ptpl asks it to keep them through a power loss, from each host's next start on; \
                  leaselab explain set-up-fencing has that step. Power a fenced host off before its storage returns: its \
-                 volumes are still active. This is read from LVM's source, and was not tried on real hosts.",
+                 volumes are still active. On real hosts, a fenced host wrote again once the keys were gone. That ptpl \
+                 prevents this is read from LVM's source, and was not tried.",
                 None,
             ),
             Hazard::SameHostId => Advice::new(
