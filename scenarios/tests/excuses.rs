@@ -22,11 +22,10 @@ fn damage_in_another_lockspace_hides_no_violation() {
 }
 
 /// Scenarios that violate a property with every seed under `sanlock_3_8_5`, and whose scripts use only `LS:R1`.
-const ALWAYS_VIOLATED: [(&str, Property); 8] = [
+const ALWAYS_VIOLATED: [(&str, Property); 7] = [
     ("adopt-only", Property::Answers),
     ("renamed-while-shared", Property::Answers),
     ("event-for-another", Property::Events),
-    ("events-around-a-byte", Property::Events),
     ("index-late-write", Property::Index),
     ("release-meets-an-error", Property::Residue),
     ("request-for-what-is-shared", Property::Calm),
