@@ -20,7 +20,9 @@ use crate::history::written::DecodedWrite;
 use crate::instant::Instant;
 use crate::setup::{DEFAULT_IO_TIMEOUT, Host, LockspaceIx, Process};
 use lease_core::Refusal;
-use lease_core::api::{Answer, Coverage, DiskId, EngineEvent, LsId, Mode, Orphan, Request, Setting, Signal, Slot, Task};
+use lease_core::api::{
+    Answer, Coverage, DiskId, EngineEvent, LsId, Mode, Orphan, Request, Setting, Signal, Slot, Task,
+};
 use lease_core::format::{DeltaLease, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Second};
 use lease_core::profile::ClientGone;
