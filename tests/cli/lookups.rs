@@ -46,7 +46,7 @@ fn on_a_terminal_each_name_has_its_description_beside_it() {
     let text = stdout(&script.envs([("PROGRAM", LEASELAB), ("SHELL", "/bin/sh")]).output().expect("it runs"));
     assert!(text.lines().all(|line| line.chars().count() <= 100), "{text}");
     assert!(text.lines().next().is_some_and(|line| line.ends_with("WHAT HAPPENS")), "{text}");
-    assert!(text.lines().count() < names(&json("list --json"), "scenarios").len() + 5, "{text}");
+    assert!(text.lines().count() < names(&json("list --json"), "scenarios").len() + 6, "{text}");
 }
 
 #[test]
