@@ -159,8 +159,8 @@ impl Answers<'_> {
             return text;
         }
         if self.options.generated {
-            text += "Each seed has drawn its own scenario. To see one: leaselab scenario show generated-";
-            text += &format!("{first_seed}\n");
+            text += "Each seed has drawn its own scenario. To see one: leaselab scenario show ";
+            text += &format!("{}\n", scenarios::generated_like(scenario, first_seed).name);
         } else if self.is_alone || is_own(scenario) {
             text += &exposure::describe(*subject, judged, first_seed, self.options.jobs);
         }

@@ -384,7 +384,8 @@ fn in_plain_words(what: &str, names: Names<'_>, clock: Clock) -> String {
 }
 
 /// Terms of the protocol in descriptions, and the words of an account for them.
-const TERMS: [(&str, &str); 10] = [
+const TERMS: [(&str, &str); 11] = [
+    (" leader record ", " owner record "),
     (" a leader ", " an owner record "),
     (" leader ", " owner record "),
     (" resource ", " lease "),
