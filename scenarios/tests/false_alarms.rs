@@ -28,6 +28,14 @@ fn a_daemon_whose_shutdown_ends_after_the_healing_starts_again() {
     assert!(verdict.holds(), "{verdict}");
 }
 
+#[test]
+fn a_scripted_client_that_starts_after_the_healing_ends() {
+    let (scenario, route) = (Scenario::named("generated-20000060358").unwrap(), "0:a1b8e565-cfdd".parse().unwrap());
+    let verdict =
+        run_case(&Case { route, ..Case::new(&scenario, ProfileName::Hardened, 20_000_060_358) }, &mut ()).verdict;
+    assert!(verdict.holds(), "{verdict}");
+}
+
 /// One host violates I-KILL by an event, while another has a deadline of that property.
 #[test]
 fn a_violated_property_leaves_no_deadline_behind() {

@@ -30,6 +30,7 @@ pub(super) const EVENTS: Kinds = Kinds::of(&[
     Kind::Damage,
     Kind::Overwritten,
     Kind::Renamed,
+    Kind::Sent,
     Kind::ReadIssued,
     Kind::WriteIssued,
     Kind::Compares,

@@ -40,6 +40,10 @@ impl Ledger {
             }
             Event::Chosen(Action::Rename { host, name }) => self.host_mut(*host).name = Some(*name),
             Event::Chosen(Action::Upgrade { host }) => self.host_mut(*host).is_upgraded = true,
+            // The daemon also carries out a request whose sender has ended, and `Event::Asked` is missing then.
+            Event::Chosen(Action::Ask { request: Request::Rename { lockspace, resource, renamed }, .. }) => {
+                self.renamed.extend(facts.resource_named(lockspace, resource).map(|resource| (resource, *renamed)));
+            }
             // --- I/O ---
             Event::ReadIssued { host, task, slot, disk, io, offset, length } => {
                 // A renewal reads the whole area of its lockspace.
@@ -286,15 +290,10 @@ impl Ledger {
         completed
     }
 
-    /// Stores a request until it is answered. Also records the new name of a renamed resource, an order to leave
-    /// lockspaces, and whether the request may have to wait for a free worker.
+    /// Stores a request until it is answered. Also records an order to leave lockspaces, and whether the request may
+    /// have to wait for a free worker.
     #[inline(always)]
     fn on_asked(&mut self, at: Instant, host: Host, process: Option<Process>, request: &Request, facts: &Facts<'_>) {
-        if let Request::Rename { lockspace, resource, renamed } = request
-            && let Some(resource) = facts.resource_named(lockspace, resource)
-        {
-            self.renamed.push((resource, *renamed));
-        }
         let now = facts.now(host, at);
         match request {
             Request::RemLockspace { name, unused: _ } => {

@@ -149,6 +149,10 @@ pub(crate) fn spawn(cx: &mut Context<'_, impl HasClients>, entry: Entry, host: H
             if let Some(client) = cx.actors.clients_mut().get(host, process) {
                 (client.state, client.ignores_term, client.killed) = (ClientState::Idle, None, false);
                 client.program = Program::Nothing;
+                // A stall has delayed this start past the healing, which ends all scripted clients.
+                if let (Phase::Liveness, false, death) = (cx.phase, client.is_autonomous, client.death) {
+                    cx.schedule(death, cx.now.after_micros(1_000_000));
+                }
             }
             killpath::draw_kill_settings(cx, host, process);
             schedule_client(cx, host, process, Range::millis(0, 500));
