@@ -50,6 +50,10 @@ struct Unrelated {
 impl Unrelated {
     fn added_to(&self, original: &str) -> String {
         let mut text = original.replace("[expect]\n", "[expect]\nbeyond = true\n");
+        // The scripts begin at a host's first join. So a host must not join `other` much earlier than `LS`.
+        if !text.contains("\nrejoin = ") {
+            text = text.replace("[workload]\n", "[workload]\nrejoin = \"100ms\"\n");
+        }
         if text.contains("hosts = 2\n") {
             text = text.replace("hosts = 2\n", "") + "[[host]]\n[[host]]\n";
         }

@@ -3,7 +3,7 @@
 use model::history::Property;
 use model::lvm::{LvmStep, LvmVerb, Outcome};
 use model::{Event, Instant, Sink};
-use scenarios::{Case, ProfileName, Scenario, Verdict, catalogue, run_case, simulate};
+use scenarios::{Case, ProfileName, Scenario, Verdict, catalogue, generated_named, run_case, simulate};
 
 #[test]
 fn a_listener_is_replaced_while_the_daemon_is_stalled() {
@@ -28,12 +28,20 @@ fn a_daemon_whose_shutdown_ends_after_the_healing_starts_again() {
     assert!(verdict.holds(), "{verdict}");
 }
 
+/// In these runs, the simulator itself has caused a violation. So a trace of them would still show it.
 #[test]
-fn a_scripted_client_that_starts_after_the_healing_ends() {
-    let (scenario, route) = (Scenario::named("generated-20000060358").unwrap(), "0:a1b8e565-cfdd".parse().unwrap());
-    let verdict =
-        run_case(&Case { route, ..Case::new(&scenario, ProfileName::Hardened, 20_000_060_358) }, &mut ()).verdict;
-    assert!(verdict.holds(), "{verdict}");
+fn clients_and_the_manager_cause_no_violation_themselves() {
+    for (name, route, what) in [
+        ("generated-20000060358", "0:a1b8e565-cfdd", "a stall delays the start of a scripted client past the healing"),
+        ("generated5-3213923", "", "each client asks for a lease of which another host has a shared orphan"),
+        ("generated-30000040215", "0:4555bcb5-6fa1", "the manager restarts during the start of a VM"),
+        ("generated-4016820", "", "a host is switched off and on during the start of a VM"),
+    ] {
+        let (scenario, seed) = (generated_named(name).unwrap(), name.rsplit('-').next().unwrap().parse().unwrap());
+        let route = if route.is_empty() { Default::default() } else { route.parse().unwrap() };
+        let verdict = run_case(&Case { route, ..Case::new(&scenario, ProfileName::Hardened, seed) }, &mut ()).verdict;
+        assert!(verdict.holds(), "{what}: {verdict}");
+    }
 }
 
 /// One host violates I-KILL by an event, while another has a deadline of that property.

@@ -214,7 +214,9 @@ fn an_image_replaces_that_of_a_simulated_run_but_not_that_of_real_hosts() {
         succeeds(&folder, "simulate power-loss --seed 0 --keep-image a.img");
     }
     for _ in 0..2 {
-        succeeds(&folder, "simulate installed-anew --seed 0 --keep-image a.img");
+        // One seed lacks a fault of this scenario, so the exit status is 3.
+        let run = printed(&leaselab_in(&folder, "simulate installed-anew --seed 0 --keep-image a.img"));
+        assert!(run.contains("Image: a.img"), "{run}");
     }
     for name in ["host1", "8d2c6f0e-5a1b-4c3d-9e7f-0a1b2c3d4e5f.kvm1"] {
         change(&folder, "a.img", 0, |record| {

@@ -211,10 +211,12 @@ pub(super) struct Client {
     pub(super) killpath: bool,
     /// Whether that program has run since the client last held nothing.
     pub(super) killpath_ran: bool,
-    /// Resources that the client no longer uses, but whose release was not confirmed: the daemon may still hold them.
+    /// Resources that the client no longer uses, once for each hold whose release the daemon has not begun.
     pub(super) left_behind: Vec<ResourceIx>,
-    /// Resources whose release was refused as busy, once for each hold. The daemon keeps such a hold beside a later one.
+    /// Resources whose release has failed. The daemon may still hold them.
     pub(super) unreleased: Vec<ResourceIx>,
+    /// The requests that wait for a stalled main loop.
+    pub(super) unread: Vec<Request>,
     /// The resources, with their versions, that the daemon keeps as orphans when the client exits.
     persistent: Vec<(ResourceIx, Lver)>,
     /// The resource that the client acquired last, if it was an orphan.

@@ -74,6 +74,8 @@ struct DaemonView {
     last: Scan,
     /// For each host id: the time of its last sign of life, and the first scan that could see it.
     noticed: ByHostId<(Instant, Scan)>,
+    /// The instances that the daemon was told to mark dead. It writes no mark into a record that is free.
+    marked: Vec<(HostId, Generation)>,
 }
 
 /// A read of the records, and the scan that later used its data.
@@ -162,6 +164,13 @@ impl Status {
                     }
                 }
             }
+            Event::Told {
+                host, request: Request::MarkDead { lockspace, host_id, generation }, result: Ok(_), ..
+            } => {
+                if let Some(view) = facts.lockspace_named(lockspace).and_then(|it| self.view_mut(*host, it)) {
+                    view.marked.push((*host_id, *generation));
+                }
+            }
             Event::DaemonDown { host } | Event::Down { host, .. } => self.0[usize::from(host.0)].clear(),
             _ => {}
         }
@@ -202,7 +211,7 @@ impl DaemonView {
         // 3.8.5 counts up to the present. So a host that has lost its path reports others as failing, but it must not
         // report them as dead.
         let until_last_look = config.profile.host_states == HostStates::LastLook;
-        for HostStatus { host_id, state, .. } in reported {
+        for HostStatus { host_id, generation, state, .. } in reported {
             let Some(record) = ledger.last_record(self.lockspace, *host_id) else { continue };
             let failure_age = config.parameters.failure_age(record.io_timeout) * 1_000_000;
             let dead_age = failure_age + config.parameters.watchdog_fire_timeout * 1_000_000;
@@ -222,7 +231,7 @@ impl DaemonView {
             let read_since_revival = record.revived < self.last.issued;
             let is_wrong = match state {
                 _ if *host_id == self.me => false,
-                HostState::Dead if record.marked <= at => false,
+                HostState::Dead if record.marked <= at || self.marked.contains(&(*host_id, *generation)) => false,
                 // Without a timeout, only a mark makes a host dead. A mark that was seen may have been replaced since.
                 HostState::Dead => read_since_revival && (silent + SLACK < dead_age || !record.has_timeout),
                 _ if record.marked < self.last.issued => true,

@@ -31,7 +31,7 @@ use lease_core::numbers::{Generation, Lver};
 use std::sync::Arc;
 
 pub(super) const EVENTS: Kinds =
-    Kinds::of(&[Kind::Landed, Kind::Told, Kind::UseBegins, Kind::UseChanges, Kind::UseEnds]);
+    Kinds::of(&[Kind::Landed, Kind::Told, Kind::UseBegins, Kind::UseChanges, Kind::UseEnds, Kind::Ended, Kind::HungUp]);
 
 /// The kinds of events for [`check_write`].
 pub(super) const WRITES: Kinds = Kinds::of(&[Kind::WriteIssued]);
@@ -58,6 +58,8 @@ struct Value {
     may_be: Vec<Bytes>,
     /// The values that hosts have set and whose release is not confirmed: at most one for each host.
     set: Vec<PendingValue>,
+    /// The values that processes have sent to a stalled daemon just before they left. No answer shows if they were set.
+    unanswered: Vec<Bytes>,
 }
 
 /// The possible values of each resource, indexed by [`ResourceIx`].
@@ -67,7 +69,10 @@ pub(super) struct Values(Vec<Value>);
 impl Values {
     /// Begins with the empty value for each resource, as formatting leaves it.
     pub(super) fn new(setup: &Setup) -> Values {
-        Values(vec![Value { may_be: vec![Bytes::default()], set: Vec::new() }; setup.resources.len()])
+        Values(vec![
+            Value { may_be: vec![Bytes::default()], set: Vec::new(), unanswered: Vec::new() };
+            setup.resources.len()
+        ])
     }
 
     /// Follows which values a reader of each resource may find, and checks the answers that contain a value.
@@ -75,6 +80,14 @@ impl Values {
         match event {
             Event::Told { host, process: Some(process), request, result: Ok(answer) } => {
                 self.on_answer(at, (*host, *process), request, answer, ledger, facts)
+            }
+            Event::Ended { host, process } | Event::HungUp { host, process } => {
+                for request in ledger.host(*host).client(*process).into_iter().flat_map(|client| &client.unread) {
+                    if let (Request::SetLvb { value, .. }, Some(resource)) = (request, facts.resource_of(request)) {
+                        self.0[usize::from(resource.0)].unanswered.push(trimmed(value));
+                    }
+                }
+                Ok(())
             }
             // A value that was set under a shared hold is passed on after a conversion to exclusive.
             Event::UseChanges { host, resource, mode: Mode::Exclusive, lver, .. } => {
@@ -161,7 +174,7 @@ impl Values {
                 // A host that has set a value reads that value. Any other host reads a value that was passed on.
                 let own = value.set.iter().find(|set| mine(set));
                 let is_allowed = own.map_or_else(|| value.may_be.contains(bytes), |set| set.value == *bytes);
-                if !is_allowed {
+                if !is_allowed && !value.unanswered.contains(bytes) {
                     let (process, name) = (facts.process(host, process), facts.resource_name(resource));
                     let what = format!(
                         "{process} is handed {bytes:02x?} as the value of {name}, but the last holder left {:02x?}",

@@ -41,8 +41,13 @@ impl Ledger {
             Event::Chosen(Action::Rename { host, name }) => self.host_mut(*host).name = Some(*name),
             Event::Chosen(Action::Upgrade { host }) => self.host_mut(*host).is_upgraded = true,
             // The daemon also carries out a request whose sender has ended, and `Event::Asked` is missing then.
-            Event::Chosen(Action::Ask { request: Request::Rename { lockspace, resource, renamed }, .. }) => {
-                self.renamed.extend(facts.resource_named(lockspace, resource).map(|resource| (resource, *renamed)));
+            Event::Chosen(Action::Ask { host, process: Some(process), request }) => {
+                if let Request::Rename { lockspace, resource, renamed } = request {
+                    self.renamed.extend(facts.resource_named(lockspace, resource).map(|it| (it, *renamed)));
+                }
+                if !self.host(*host).main_runs() {
+                    self.host_mut(*host).client_mut(*process).unread.push(request.clone());
+                }
             }
             // --- I/O ---
             Event::ReadIssued { host, task, slot, disk, io, offset, length } => {
@@ -83,6 +88,9 @@ impl Ledger {
             Event::Engine { host, event } => self.on_engine_event(at, *host, *event, facts),
             // --- Requests and answers ---
             Event::Asked { host, process, request } => {
+                if let Some(client) = process.and_then(|it| self.host_mut(*host).clients.get_mut(&it)) {
+                    client.unread.drain(..client.unread.len().min(1));
+                }
                 self.on_asked(at, *host, *process, request, facts);
             }
             Event::Told { host, process, request, result } => {
@@ -103,8 +111,9 @@ impl Ledger {
                 let ledger = self.host_mut(*host);
                 let generation = ledger.current(lockspace).map_or(Generation(0), |instance| instance.generation);
                 let client = ledger.client_mut(*process);
-                client.left_behind.retain(|left| left != resource);
-                client.unreleased.retain(|left| left != resource || *mode == Mode::Shared);
+                // A client can share a resource several times.
+                client.left_behind.retain(|left| left != resource || *mode == Mode::Shared);
+                client.unreleased.retain(|left| left != resource);
                 let (host, process, resource, lver, mode) = (*host, *process, *resource, *lver, *mode);
                 self.host_mut(host).holds.push(Hold { host, process, resource, lver, mode, lockspace, generation });
             }
@@ -181,7 +190,16 @@ impl Ledger {
             }
             Event::HungUp { host, process } => {
                 let host = self.host_mut(*host);
-                host.client_mut(*process).hung_up = true;
+                let client = host.client_mut(*process);
+                client.hung_up = true;
+                // No answer will show what the process has declared last.
+                for request in &client.unread {
+                    match request {
+                        Request::Restrict(signals) => client.restricted = *signals,
+                        Request::SetKillpath(_) => client.killpath = true,
+                        _ => {}
+                    }
+                }
                 host.note_unheard_grants(*process, facts);
                 host.requests.retain(|asked| asked.process != Some(*process));
             }
@@ -620,6 +638,7 @@ impl Ledger {
         host.under_way.clear();
         host.held.clear();
         host.requests.clear();
+        host.clients.values_mut().for_each(|client| client.unread.clear());
         host.orphans.clear();
         for instance in host.instances.iter_mut().filter(|instance| !instance.is_over()) {
             instance.id = None;
@@ -632,7 +651,8 @@ impl HostLedger {
     /// Notes that the daemon may still grant the open persistent acquires of a process, which never hears of that.
     fn note_unheard_grants(&mut self, process: Process, facts: &Facts<'_>) {
         let open = self.requests.iter().filter(|asked| asked.process == Some(process));
-        let persistent = open.filter_map(|asked| match &asked.request {
+        let unread = self.client(process).into_iter().flat_map(|client| &client.unread);
+        let persistent = open.map(|asked| &asked.request).chain(unread).filter_map(|request| match request {
             Request::Acquire { lockspace, resource, terms, .. } if terms.persistent => {
                 Some((facts.setup.resource_named(lockspace, resource)?, Lver(0)))
             }
@@ -678,17 +698,9 @@ impl HostLedger {
         facts: &Facts<'_>,
     ) {
         if let Request::Release { lockspace, resource } | Request::Rename { lockspace, resource, .. } = request
+            && *result != Err(Refusal::Busy)
             && let Some(released) = facts.resource_named(lockspace, resource)
         {
-            let client = self.client_mut(process);
-            let is_first_try = client.left_behind.contains(&released);
-            if *result == Err(Refusal::Busy) {
-                client.left_behind.retain(|resource| *resource != released);
-                return client.unreleased.extend(is_first_try.then_some(released));
-            }
-            if !is_first_try && let Some(index) = client.unreleased.iter().position(|resource| *resource == released) {
-                client.left_behind.push(client.unreleased.remove(index));
-            }
             let still_held = self.holds.iter().any(|hold| (hold.process, hold.resource) == (process, released));
             let holds_more = self.holds.iter().any(|hold| hold.process == process);
             let client = self.client_mut(process);
@@ -697,7 +709,11 @@ impl HostLedger {
                 client.signals = 0;
                 client.killpath_ran = false;
             }
-            client.left_behind.retain(|resource| *resource != released || result.is_err());
+            client.unreleased.retain(|resource| *resource != released || result.is_err());
+            if let Some(index) = client.left_behind.iter().position(|resource| *resource == released) {
+                client.left_behind.remove(index);
+                client.unreleased.extend(result.is_err().then_some(released));
+            }
             // A release that failed continues in the background, so it leaves no orphan either.
             client.persistent.retain(|(resource, _)| *resource != released || still_held);
         }

@@ -392,6 +392,7 @@ pub(crate) fn on_answer(
     request: &Request,
     result: &Result<Answer, Refusal>,
 ) {
+    let is_healed = cx.phase == Phase::Liveness;
     let workload = cx.workload;
     let Some(client) = cx.actors.clients_mut().get(host, process) else { return };
     match (request, result, client.state) {
@@ -443,7 +444,7 @@ pub(crate) fn on_answer(
             // The flag makes the next acquire use the other mode. If an orphan refuses that as well, the modes
             // alternate.
             client.met_orphan = *why == Refusal::OrphanExists && !client.met_orphan;
-            client.owner_alive += u64::from(*why == Refusal::AcquireIdLive);
+            client.owner_alive += u64::from(*why == Refusal::AcquireIdLive || *why == Refusal::Again && is_healed);
             let is_autonomous = client.is_autonomous;
             schedule_client(cx, host, process, workload.retry);
             if *why == Refusal::AcquireIdLive && is_autonomous {

@@ -109,7 +109,7 @@ pub(crate) struct Client {
     /// Whether the last acquire was refused because of an orphan, a lease that the daemon keeps after its process has
     /// ended. A second such refusal in a row clears the flag.
     pub(super) met_orphan: bool,
-    /// How many acquires were refused because the owner was alive.
+    /// How many acquires were refused because the owner was alive, or after the healing because others shared the lease.
     pub(super) owner_alive: u64,
     /// Whether the client acts on its own. Otherwise the script controls it.
     pub(crate) is_autonomous: bool,

@@ -86,6 +86,8 @@ pub(crate) enum Packet {
     Reply(Reply),
     /// The manager stops waiting for the answer.
     Timeout(Order),
+    /// An order to start a machine, whose host was down at some time before the order could take effect.
+    Lost(Order),
     /// The second copy of a message.
     Repeated(Box<Packet>),
 }
@@ -116,11 +118,27 @@ impl Network {
         }
     }
 
-    /// Drops the delayed reports of a host that has gone down. They wait in its memory, and are lost with it.
+    /// Drops the delayed reports of a host that has gone down. They wait in its memory, and are lost with it, as are the
+    /// starts on which it works.
     pub(crate) fn on_host_down(&mut self, host: Host) {
+        for (_, packet) in self.later.values_mut().filter(|(to, _)| *to == host) {
+            if let Packet::Order(order @ Order::Start(_)) = *packet {
+                *packet = Packet::Lost(order);
+            }
+        }
         if let Some(link) = self.links.get_mut(usize::from(host.0)) {
             link.delayed.retain(|packet| matches!(packet, Packet::Order(_)));
         }
+    }
+
+    /// Lets the starts take effect on which hosts work. An agent lists a machine from its order on, so a manager that
+    /// has restarted must not find it missing.
+    fn finish_starts(&mut self) {
+        self.later.retain(|_, sent| {
+            let is_start = matches!(sent.1, Packet::Order(Order::Start(_)));
+            self.ready.extend(is_start.then(|| sent.clone()));
+            !is_start
+        });
     }
 
     /// Returns whether the host has lost its network.
@@ -173,7 +191,12 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasNetwork>, entry: Entry, step: Ne
     match step {
         // A hosted engine whose machine was lost meanwhile does not restart now, but when that machine is back.
         NetworkStep::Timer(Timer::Restarted) if cx.case.scenario.hosted.is_some() && network.home.is_none() => {}
-        NetworkStep::Timer(timer) => network.pass_to_manager(cx.now, Input::Timer(timer)),
+        NetworkStep::Timer(timer) => {
+            if timer == Timer::Restarted {
+                network.finish_starts();
+            }
+            network.pass_to_manager(cx.now, Input::Timer(timer));
+        }
         NetworkStep::Arrives(number) => network.ready.extend(network.later.remove(&number)),
         NetworkStep::Restore(host) => set_cut(cx, host, false),
         NetworkStep::Flush(host) => {
@@ -313,6 +336,9 @@ fn send_order(cx: &mut Context<'_, impl HasNetwork>, host: Host, order: Order) {
     }
     match takes {
         0 => cx.actors.network_mut().ready.push_back((host, Packet::Order(order))),
+        _ if matches!(order, Order::Start(_)) && !cx.world.is_up(host) => {
+            send_after(cx, host, Packet::Lost(order), takes)
+        }
         _ => send_after(cx, host, Packet::Order(order), takes),
     }
 }
@@ -329,6 +355,10 @@ fn deliver(cx: &mut Context<'_, impl HasNetwork>, host: Host, packet: Packet) {
             _ => network.pass_to_manager(cx.now, Input::Reply(host, reply)),
         },
         Packet::Timeout(order) => network.pass_to_manager(cx.now, Input::NoAnswer(host, order)),
+        Packet::Lost(order) => {
+            let after = connection_failure_delay(cx, host, order).map_or(0, |after| cx.dice.vms.within(after));
+            send_after(cx, host, Packet::Timeout(order), after);
+        }
         Packet::Repeated(packet) => {
             note(cx, host, HostReport::Repeated);
             deliver(cx, host, *packet);
