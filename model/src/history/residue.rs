@@ -16,7 +16,7 @@ use crate::excuse::{Excuse, Excused};
 use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx};
 use lease_core::Refusal;
-use lease_core::api::{EngineEvent, Task};
+use lease_core::api::{EngineEvent, Request, Task};
 use lease_core::format::Leader;
 use lease_core::numbers::{Lver, Second, Stamp};
 use lease_core::profile::{Config, FreeUnderWrites, LateFree, RegressedLeader, ReleaseRetry, RenewalAge};
@@ -30,12 +30,11 @@ pub(super) type DecidedFor<'a> = &'a dyn Fn(ResourceIx, Lver, Host) -> bool;
 /// hold, or on a host id that it has given up.
 pub(super) fn check_quiescent(at: Instant, decided: DecidedFor<'_>, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
     for (host, state) in ledger.hosts().filter(|(_, state)| state.is_healthy()) {
+        // While a request other than a join is open, the host may claim what it does not hold yet.
+        let may_claim = state.requests.iter().any(|open| !matches!(open.request, Request::AddLockspace { .. }));
         for instance in &state.instances {
             match instance.phase {
-                // While a request is open, the host may claim what it does not hold yet.
-                Phase::Joined if state.requests.is_empty() => {
-                    check_resources_unclaimed(at, host, instance, decided, ledger, facts)?
-                }
+                Phase::Joined if !may_claim => check_resources_unclaimed(at, host, instance, decided, ledger, facts)?,
                 Phase::JoinFailed | Phase::Left => check_host_id_freed(at, host, instance, ledger, facts)?,
                 _ => {}
             }

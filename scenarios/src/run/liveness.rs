@@ -15,6 +15,7 @@ use crate::run::marks::{Mark, late_recovery};
 use crate::run::outcome::{Verdict, wanted_violation};
 use crate::run::steps::QueuedStep;
 use crate::run::{absence, injection, io_outcomes, lvm};
+use model::history::Property;
 use model::setup::{Host, ResourceIx};
 use model::{Action, Instant};
 
@@ -129,7 +130,11 @@ pub(crate) fn on_bound_reached(cx: &mut Simulation<'_>) {
     // `None` from here on: all leases were granted, but the cluster has not come to rest.
     let missing = match missing {
         Some(index) => Some(ResourceIx(index as u16)),
-        None if is_client_busy() || cx.actors.bound_passed => None,
+        None if is_client_busy() => None,
+        // An agent may try for ever, for example to join a lockspace that was destroyed. That must not hide what the
+        // clients have left on disk.
+        None if cx.actors.bound_passed && cx.case.wanted == Some(Property::Residue) => return run_final_checks(cx),
+        None if cx.actors.bound_passed => None,
         None => {
             // A host that came back late may still be joining. It gets the whole bound once more.
             cx.actors.bound_passed = true;
@@ -143,13 +148,17 @@ pub(crate) fn on_bound_reached(cx: &mut Simulation<'_>) {
     cx.verdict.get_or_insert(Verdict::Holds);
 }
 
-/// Runs the final checks, that no request is open and nothing is owned on disk, and ends the run. Is due when all
-/// clients and agents have been idle for a pause. If a client or agent is busy again, waits for the next pause instead.
+/// Is due when all clients and agents have been idle for a pause. If one of them is busy again, waits for the next pause.
 pub(crate) fn check_quiescent(cx: &mut Simulation<'_>) {
-    if !state::all_are_idle(cx) {
+    if state::all_are_idle(cx) {
+        run_final_checks(cx);
+    } else {
         state::end_when_idle(cx);
-        return;
     }
+}
+
+/// Checks that no request is open and that nothing is owned on disk, and ends the run.
+fn run_final_checks(cx: &mut Simulation<'_>) {
     cx.in_step = true;
     cx.world.check_quiescent(cx.now, &mut cx.run_sink);
     cx.in_step = false;
