@@ -20,7 +20,7 @@ use super::violation::{Verdict, Violation};
 use crate::event::Event;
 use crate::excuse::{Excuse, Excused};
 use crate::instant::Instant;
-use crate::setup::{Host, IndexSetup, Process};
+use crate::setup::{Host, IndexSetup, LockspaceIx, Process};
 use lease_core::api::{Answer, DiskId, EngineEvent, IndexChange, IndexOperation, Place, Request};
 use lease_core::format::{Name, RindexEntry};
 use sim_disk::IoId;
@@ -65,8 +65,9 @@ pub(super) struct Indices {
     owed: Vec<CreatedEntry>,
     /// The requests to an index that have no answer yet.
     asked: Vec<PendingRequest>,
-    /// The writes that were under way when their hosts began to give a lockspace up, with the times of their issue.
-    outliving: Vec<(DiskId, IoId, Instant)>,
+    /// The writes that were under way when their hosts began to give a lockspace up, with that lockspace and the times of
+    /// their issue.
+    outliving: Vec<(LockspaceIx, DiskId, IoId, Instant)>,
 }
 
 /// Whether `operation` may remove the entry of `name` at `offset`. `offset` is `None` while the resource is still being
@@ -121,16 +122,18 @@ impl Indices {
             Event::DaemonDown { host } | Event::Down { host, .. } => {
                 self.asked.retain(|asked| asked.host != *host);
             }
-            Event::Engine { host, event: EngineEvent::Killing { .. } } => {
+            Event::Engine { host, event: EngineEvent::Killing { lockspace, .. } } => {
+                let Some(instance) = ledger.instance_of(*host, *lockspace) else { return Ok(()) };
                 let writes = ledger.host(*host).under_way.iter().filter(|io| io.writes.is_some());
-                self.outliving.extend(writes.map(|io| (io.disk, io.io, io.issued)));
+                self.outliving.extend(writes.map(|io| (instance.lockspace, io.disk, io.io, io.issued)));
             }
             Event::Landed { host, disk, io, offset, ghost, .. } => {
                 let Some(index) = facts.setup.index_at(*disk, *offset) else { return Ok(()) };
                 let mut under_way = ledger.host(*host).under_way.iter().filter(|it| (it.disk, it.io) == (*disk, *io));
                 // Only the first area contains the entries. The private lease and the areas of the resources follow it.
                 let area = (offset - index.place.offset) / index.geometry.align();
-                let is_late = *ghost || under_way.any(|it| self.outliving.contains(&(it.disk, it.io, it.issued)));
+                let is_late = *ghost
+                    || under_way.any(|it| self.outliving.contains(&(index.lockspace, it.disk, it.io, it.issued)));
                 if is_late && area != 1 {
                     self.accept_late_write(index, *offset, facts);
                 }
