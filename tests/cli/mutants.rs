@@ -73,6 +73,7 @@ mod with {
             (Mutant::FailedLeaderWriteNotRetried, "free-leader-fails-once"),
             (Mutant::SharerJudgedByOwnTimeout, "sharer-with-longer-io-timeout"),
             (Mutant::SharedReleaseWritesValue, "sharer-sets-the-value"),
+            (Mutant::RetrySkipsLeaderRead, "contenders-at-high-rate"),
             (Mutant::LockspaceAddedTwice, "lockspace-added-twice"),
         ] {
             let output = leaselab(&format!("simulate {scenario} --mutant {} --seeds 0..12 --json -", mutant.name()));

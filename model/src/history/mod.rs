@@ -59,6 +59,7 @@ mod property;
 mod reactivation;
 mod reservations;
 mod residue;
+mod retry;
 mod sectors;
 mod status;
 mod symptom;
@@ -115,6 +116,7 @@ pub struct History {
     foreign_records: host_id::ForeignRecords,
     progress: progress::Progress,
     outbid: outbid::Outbid,
+    retries: retry::Retries,
     declared: declared::Declared,
     copies: copies::Copies,
     beliefs: beliefs::Beliefs,
@@ -157,6 +159,7 @@ impl History {
             foreign_records: host_id::ForeignRecords::default(),
             progress: progress::Progress::default(),
             outbid: outbid::Outbid::default(),
+            retries: retry::Retries::default(),
             declared: declared::Declared::default(),
             copies: copies::Copies::default(),
             beliefs: beliefs::Beliefs::default(),
@@ -594,6 +597,7 @@ listeners! { |h, e|
     },
     pace::EVENTS => pace::check_duration(e.at, e.event, e.ended, &h.ledger, e.facts),
     outbid::EVENTS => h.outbid.on_event(e.at, e.event, e.facts),
+    retry::EVENTS => h.retries.on_event(e.at, e.event, e.facts),
     declared::EVENTS => h.declared.on_event(e.at, e.event, &h.ledger, e.facts),
     value::WRITES =>
         e.check_write(|written| value::check_write(e.at, written, &h.mishaps, &h.ledger, e.facts, &mut h.excused)),

@@ -55,7 +55,8 @@ symptoms! {
         LeaseStaysBlocked "No program gets a lease in time after all faults are repaired.",
         OutbidWithoutRival "A host loses many ballots in a row although no other host competes.",
         ClusterStaysBlocked "A program still waits long after all faults are repaired.",
-        RequestUnanswered "A daemon answers or obeys a request too late, or never.";
+        RequestUnanswered "A daemon answers or obeys a request too late, or never.",
+        LeaderNotReadAgain "A host goes on after an aborted ballot without reading the leader.";
     Calm:
         HealthyHostReset "The watchdog resets a host without a fault.",
         DaemonKillsItself "A daemon sends a signal for a client to itself.",

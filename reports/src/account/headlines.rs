@@ -21,6 +21,7 @@ pub(super) fn headline(violation: &Violation, names: Names<'_>) -> String {
         Symptom::UsedTooLong => format!("{host:#} used its lease too long"),
         Symptom::CommittedTwice => format!("The disk named two owners for {it}"),
         Symptom::OldVersionGranted => format!("{host:#} was given a version of {it} that was not new"),
+        Symptom::LeaderNotReadAgain => format!("{host:#} voted again without looking who had won the lease"),
         Symptom::DamagedBlockIgnored => format!("{host:#} voted on {it} although a vote was unreadable"),
         Symptom::WrongBallotNumber => format!("{host:#} used a wrong ballot number for {it}"),
         Symptom::OwnVoteOverwritten => format!("{host:#} overwrote its own vote for {it}"),
