@@ -54,6 +54,10 @@ impl Unrelated {
         if !text.contains("\nrejoin = ") {
             text = text.replace("[workload]\n", "[workload]\nrejoin = \"100ms\"\n");
         }
+        // Each inquiry is about a random lockspace. A wrong state is seen only if some are about `LS` while it lasts.
+        if !text.contains("\ninquire = ") {
+            text = text.replace("[workload]\n", "[workload]\ninquire = \"2s\"\n");
+        }
         if text.contains("hosts = 2\n") {
             text = text.replace("hosts = 2\n", "") + "[[host]]\n[[host]]\n";
         }
@@ -83,7 +87,6 @@ impl Unrelated {
 proptest! {
     #![proptest_config(ProptestConfig { cases: depth(64, 400), ..ProptestConfig::default() })]
     #[test]
-    #[ignore = "fails: with damage in another lockspace, sharer-with-longer-io-timeout can lose its violation"]
     fn unrelated_damage_hosts_and_leases_hide_no_violation(
         (name, property) in prop::sample::select(&ALWAYS_VIOLATED[..]),
         hosts in prop::collection::vec(100..103_u64, 0..4),
