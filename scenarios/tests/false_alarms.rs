@@ -36,6 +36,11 @@ fn clients_and_the_manager_cause_no_violation_themselves() {
         ("generated5-3213923", "", "each client asks for a lease of which another host has a shared orphan"),
         ("generated-30000040215", "0:4555bcb5-6fa1", "the manager restarts during the start of a VM"),
         ("generated-4016820", "", "a host is switched off and on during the start of a VM"),
+        ("generated-7100472", "", "operations on an index queue up beyond the last pause"),
+        ("generated-7245785", "", "the same, with a slow rebuild"),
+        ("generated5-8183228", "", "a host removes the key of another, and stays away before it has marked it dead"),
+        ("generated5-90000740042", "0:f2412427-c1e8,2388:f2412427-7b26,2544:1fdc05bf-8de", "the same, with a stall"),
+        ("generated-100000760654", "0:c5e954b0-91e0", "an agent is killed while its report is delayed"),
     ] {
         let (scenario, seed) = (generated_named(name).unwrap(), name.rsplit('-').next().unwrap().parse().unwrap());
         let route = if route.is_empty() { Default::default() } else { route.parse().unwrap() };

@@ -169,8 +169,7 @@ pub(super) struct Events {
     requested: BTreeSet<(Place, u32, Lver)>,
     listeners: Vec<Listener>,
     deliveries: Vec<PendingDelivery>,
-    /// Each record as it last landed while there were listeners. A daemon only notices a record if its stamp has
-    /// changed.
+    /// Each record as it last landed. A daemon only notices a record if its stamp has changed.
     stamps: BTreeMap<(LockspaceIx, HostId), (Generation, Stamp)>,
     /// The reads of request records that are in flight.
     request_reads: Vec<RequestRead>,
@@ -315,10 +314,7 @@ impl Events {
             Event::Landed { host, disk, offset, intact: true, .. } => {
                 match facts.sector_role(*disk, *offset).map(|role| (role.area, role.kind)) {
                     Some((Area::Resource(resource), SectorKind::Leader)) => self.note_owner(*host, resource, facts),
-                    // Also without listeners, because the new record may replace one that a daemon has not scanned yet.
-                    Some((Area::Lockspace(lockspace), SectorKind::Delta(_)))
-                        if !(self.listeners.is_empty() && self.deliveries.is_empty()) =>
-                    {
+                    Some((Area::Lockspace(lockspace), SectorKind::Delta(_))) => {
                         if let Some(bytes) = facts.bytes(*host, *disk, *offset) {
                             self.expect_deliveries(lockspace, bytes, ledger);
                         }
@@ -374,18 +370,23 @@ impl Events {
                 let is_of_process = |open: &&mut OpenRequest| (open.by, open.process) == (*host, Some(*process));
                 self.open_requests.iter_mut().filter(is_of_process).for_each(|open| open.requester_gone = true);
             }
-            Event::Engine { host, event: EngineEvent::Killing { .. } | EngineEvent::Cleared { .. } }
-            | Event::DaemonDown { host }
-            | Event::Down { host, .. } => {
+            Event::Engine {
+                host,
+                event: EngineEvent::Killing { lockspace, .. } | EngineEvent::Cleared { lockspace },
+            } => {
+                let Some(instance) = ledger.instance_of(*host, *lockspace) else { return Ok(()) };
+                let ended = (*host, instance.lockspace);
+                self.listeners.retain(|listener| (listener.host, listener.lockspace) != ended);
+                self.deliveries.retain(|delivery| (delivery.host, delivery.lockspace) != ended);
+                self.due_signals.retain(|due| (due.host, facts.resource(due.resource).lockspace) != ended);
+            }
+            Event::DaemonDown { host } | Event::Down { host, .. } => {
                 self.listeners.retain(|listener| listener.host != *host);
                 self.deliveries.retain(|delivery| delivery.host != *host);
                 self.due_signals.retain(|due| due.host != *host);
-                let daemon_is_gone = !matches!(event, Event::Engine { .. });
-                if daemon_is_gone {
-                    self.request_reads.retain(|read| read.host != *host);
-                    // The daemon will never write these requests.
-                    self.open_requests.retain(|open| open.by != *host);
-                }
+                self.request_reads.retain(|read| read.host != *host);
+                // The daemon will never write these requests.
+                self.open_requests.retain(|open| open.by != *host);
             }
             _ => {}
         }
@@ -512,6 +513,11 @@ impl Events {
     fn expect_deliveries(&mut self, lockspace: LockspaceIx, bytes: &[u8], ledger: &Ledger) {
         let (_, lease) = DeltaLease::peek(bytes);
         let (from, from_generation, event) = (lease.owner_id, lease.owner_generation, lease.event);
+        let previous_stamp = self.stamps.insert((lockspace, from), (from_generation, lease.timestamp));
+        // Without listeners, the new record may still replace one that a daemon has not scanned yet.
+        if self.listeners.is_empty() && self.deliveries.is_empty() {
+            return;
+        }
         let bitmap = Bitmap::of_sector(bytes);
         let is_notified = |host: Host| {
             let instance = ledger.host(host).current(lockspace);
@@ -522,7 +528,6 @@ impl Events {
             (delivery.lockspace, delivery.from) != (lockspace, from)
                 || delivery.event == event && is_notified(delivery.host)
         });
-        let previous_stamp = self.stamps.insert((lockspace, from), (from_generation, lease.timestamp));
         // Event 0 means none. And if a record is written twice in the same second, a daemon that has read it before
         // does not notice the second write. A dead mark only repeats what its host has sent before.
         if event.event == 0 || lease.is_marked_dead() || previous_stamp == Some((from_generation, lease.timestamp)) {

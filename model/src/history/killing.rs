@@ -19,7 +19,7 @@ use super::violation::{Verdict, Violation};
 use crate::event::Event;
 use crate::instant::Instant;
 use crate::setup::{Host, Process};
-use lease_core::api::{EngineEvent, LsId, Signal};
+use lease_core::api::{EngineEvent, LsId, Request, Signal};
 use lease_core::numbers::{Span, Time};
 use lease_core::profile::ClientGone;
 
@@ -72,6 +72,9 @@ pub(super) fn on_event(at: Instant, event: &Event, ledger: &Ledger, facts: &Fact
                 return Err(Violation::new(Symptom::WrongKillSequence, at, &[*host], what).about(*resource).into());
             }
         }
+        // The daemon may choose the signal by the restriction before.
+        Event::Signalled { host, process, .. }
+            if still_unread(at, *host, *process, ledger, facts).any(|it| matches!(it, Request::Restrict(_))) => {}
         Event::Signalled { host, process, signal } if refuses_signal(*host, *process, *signal, ledger) => {
             let what =
                 format!("{} gets {}, which it never wants", facts.process(*host, *process), signal_name(*signal));
@@ -217,13 +220,30 @@ pub(super) fn check_killpath(at: Instant, event: &Event, ledger: &Ledger, facts:
     let is_wrong = match event {
         Event::KillpathRun { .. } => client.killpath_ran && !ledger.host(*host).acts_on_request(at),
         // Without a grace period no program runs. And SIGTERM takes the place of a SIGKILL that the process refuses.
-        _ => grace > 0 && !client.restricted.kill,
+        _ => {
+            let decides = |request: &Request| matches!(request, Request::SetKillpath(_) | Request::Restrict(_));
+            grace > 0 && !client.restricted.kill && !still_unread(at, *host, *process, ledger, facts).any(decides)
+        }
     };
     if !is_wrong {
         return Ok(());
     }
     let what = format!("{} {why}", facts.process(*host, *process));
     Err(Violation::new(Symptom::WrongKillSequence, at, &[*host], what).into())
+}
+
+/// Returns the requests that the ledger counts as carried out, although the daemon may not have read them. A process
+/// has sent them during a stall and has hung up, and the stall ends at this moment: the overdue tick may come first.
+fn still_unread<'a>(
+    at: Instant,
+    host: Host,
+    process: Process,
+    ledger: &'a Ledger,
+    facts: &Facts<'_>,
+) -> impl Iterator<Item = &'a Request> + use<'a> {
+    let state = ledger.host(host);
+    let client = state.client(process).filter(|client| client.hung_up && facts.now(host, at) == state.main_runs_since);
+    client.into_iter().flat_map(|client| &client.unread)
 }
 
 /// Whether a process has asked never to receive this signal.

@@ -113,7 +113,8 @@ impl Values {
                     && let Some(bytes) = facts.value(*host, resource)
                 {
                     let value = &mut self.0[usize::from(resource.0)];
-                    if !value.may_be.iter().any(|known| known[..] == *bytes) {
+                    // It is the newest value now, even if it is also listed before one whose release is under way.
+                    if value.may_be.last().is_none_or(|newest| newest[..] != *bytes) {
                         value.may_be.push(Arc::from(bytes));
                     }
                 }

@@ -9,6 +9,7 @@ use crate::run::steps::Undo;
 use lease_core::format::{DeltaLease, LeaseFormat};
 use model::Illegal;
 use model::setup::{Host, LockspaceIx};
+use sim_disk::PathId;
 
 /// The pause before each attempt to mark a host dead, in microseconds. Most ghost writes have ended by then.
 const PAUSE: u64 = 3_000_000;
@@ -16,6 +17,21 @@ const PAUSE: u64 = 3_000_000;
 /// Whether some lockspace has leases without a timeout.
 pub(crate) fn is_needed(cx: &Context<'_, impl Actors>) -> bool {
     cx.case.setup.lockspaces.iter().any(|lockspace| !lockspace.format.has_timeout())
+}
+
+/// Whether a host has lost its reservation key, but still counts as alive in a lockspace without a timeout. Its fencing
+/// has stopped before the dead mark, so nothing tells the host to give up.
+pub(crate) fn is_unfinished(cx: &Context<'_, impl Actors>, host: Host) -> bool {
+    cx.case.setup.hosts[usize::from(host.0)].memberships.iter().any(|member| {
+        let area = cx.case.setup.lockspace(member.lockspace);
+        !area.format.has_timeout()
+            && !cx.world.disk(area.place.disk).may_write(PathId(host.0))
+            && cx.world.record_on_disk(member.lockspace, member.host_id).is_some_and(looks_alive)
+    })
+}
+
+fn looks_alive(record: DeltaLease) -> bool {
+    record.format() != LeaseFormat::Sanlock3 && !record.timestamp.is_free() && !record.is_marked_dead()
 }
 
 /// Schedules an attempt to mark a host dead.
@@ -29,9 +45,6 @@ pub(crate) fn mark_dead(cx: &mut Context<'_, impl HasClients>, dead: Host) -> Re
     if cx.world.is_up(dead) {
         return Err(Illegal::On);
     }
-    let looks_alive = |record: DeltaLease| {
-        record.format() != LeaseFormat::Sanlock3 && !record.timestamp.is_free() && !record.is_marked_dead()
-    };
     let memberships = cx.case.setup.hosts[usize::from(dead.0)].memberships.iter();
     // Where lvmlockd fences, the administrator leaves that to it.
     let persists = |group: LockspaceIx| cx.case.setup.lvm.groups.get(usize::from(group.0)).is_some_and(|it| it.persist);

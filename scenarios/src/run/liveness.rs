@@ -14,7 +14,7 @@ use crate::run::context::Phase;
 use crate::run::marks::{Mark, late_recovery};
 use crate::run::outcome::{Verdict, wanted_violation};
 use crate::run::steps::QueuedStep;
-use crate::run::{absence, injection, io_outcomes, lvm};
+use crate::run::{absence, fencing, injection, io_outcomes, lvm};
 use model::history::Property;
 use model::setup::{Host, ResourceIx};
 use model::{Action, Instant};
@@ -86,8 +86,8 @@ fn revive_host(cx: &mut Simulation<'_>, host: Host) {
     }
     if !is_up {
         cx.schedule(power_on, soon);
-    } else if !wdmd_runs || cx.world.is_locked_out(host) {
-        // Only a reboot starts wdmd again, or lets a host that was marked dead have its access back.
+    } else if !wdmd_runs || cx.world.is_locked_out(host) || fencing::is_unfinished(cx, host) {
+        // Only a reboot starts wdmd again, or lets a fenced host have its access back.
         if cx.act(Action::PowerLoss { host }).is_ok() {
             let _ = injection::register(cx, host);
             cx.schedule(power_on, soon);
@@ -150,7 +150,8 @@ pub(crate) fn on_bound_reached(cx: &mut Simulation<'_>) {
 
 /// Is due when all clients and agents have been idle for a pause. If one of them is busy again, waits for the next pause.
 pub(crate) fn check_quiescent(cx: &mut Simulation<'_>) {
-    if state::all_are_idle(cx) {
+    // On slow storage, the operations on an index can queue up for longer than the pause.
+    if state::all_are_idle(cx) && state::present_hosts(cx).all(|host| host.open_index_operations == 0) {
         run_final_checks(cx);
     } else {
         state::end_when_idle(cx);

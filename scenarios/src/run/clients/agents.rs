@@ -47,6 +47,7 @@ pub(crate) fn on_daemon_ended(cx: &mut Context<'_, impl HasClients>, host: Host)
     let state = &mut cx.actors.clients_mut().hosts[usize::from(host.0)];
     cx.queue.cancel(state.inquire);
     cx.queue.cancel(state.index);
+    state.open_index_operations = 0;
     for member in &mut state.members {
         member.state = Membership::Out;
         cx.queue.cancel(member.entry);
@@ -167,6 +168,9 @@ pub(crate) fn on_answer(
     request: &Request,
     result: &Result<Answer, Refusal>,
 ) {
+    if let Request::Index { .. } = request {
+        close_index_operation(cx, host);
+    }
     let lockspace_named = |name| cx.case.setup.lockspaces.iter().position(|area| area.name == name);
     match request {
         Request::AddLockspace { name, .. } => {
@@ -291,5 +295,13 @@ pub(crate) fn ask_index(
     let Some(index) = setup.indices.get(usize::from(index)) else { return Ok(()) };
     let lockspace = setup.lockspaces[usize::from(index.lockspace.0)].name;
     let request = Request::Index { lockspace, place: index.place, direct: false, operation };
-    cx.act(Action::Ask { host, process: None, request })
+    // Count it before asking, because the answer may come within the same step.
+    cx.actors.clients_mut().hosts[usize::from(host.0)].open_index_operations += 1;
+    cx.act(Action::Ask { host, process: None, request }).inspect_err(|_| close_index_operation(cx, host))
+}
+
+fn close_index_operation(cx: &mut Context<'_, impl HasClients>, host: Host) {
+    let open = &mut cx.actors.clients_mut().hosts[usize::from(host.0)].open_index_operations;
+    // A script can send operations that the agent has not counted.
+    *open = open.saturating_sub(1);
 }

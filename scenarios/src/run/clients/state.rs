@@ -40,6 +40,7 @@ pub(crate) struct HostClients {
     pub(crate) index: Entry,
     /// Whether the administrator still has to rebuild the first index in the liveness phase.
     pub(crate) rebuilds: bool,
+    pub(crate) open_index_operations: u32,
     /// Whether LVM has work on the host.
     pub(crate) runs_lvm: bool,
     /// One for each lockspace of the host, in the order of its setup. None if lvmlockd joins them.
@@ -76,6 +77,7 @@ impl Clients {
                 inquire: queue.entry(QueuedStep::Inquire(host)),
                 index: queue.entry(QueuedStep::Index(host)),
                 rebuilds: false,
+                open_index_operations: 0,
                 runs_lvm: !case.setup.lvm.is_empty(),
             }
         });

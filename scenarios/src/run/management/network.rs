@@ -70,6 +70,16 @@ struct Link {
     fencing: Entry,
 }
 
+impl Link {
+    /// Loses a reply. Its connection is broken then, so earlier reports about the same machine that wait in it are lost,
+    /// too. An outdated report that nothing corrects is a fault of its own, `repeat-report`.
+    fn lose(&mut self, reply: &Reply) {
+        if let Reply::Changed(vm, _) = reply {
+            self.delayed.retain(|packet| !matches!(packet, Packet::Reply(Reply::Changed(other, _)) if other == vm));
+        }
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum LinkFault {
     /// All messages wait for the end of the fault.
@@ -284,6 +294,8 @@ pub(crate) fn deliver_all(cx: &mut Context<'_, impl HasNetwork>) {
         for (host, reply) in std::mem::take(&mut cx.actors.machines_mut().outbox) {
             if agent::is_running(cx, host) {
                 cx.actors.network_mut().ready.push_back((host, Packet::Reply(reply)));
+            } else {
+                cx.actors.network_mut().link(host).lose(&reply);
             }
         }
         let network = cx.actors.network_mut();
@@ -350,7 +362,7 @@ fn deliver(cx: &mut Context<'_, impl HasNetwork>, host: Host, packet: Packet) {
     match packet {
         Packet::Order(order) => deliver_order(cx, host, order),
         Packet::Reply(reply) => match (network.is_apart(host), fault) {
-            (true, _) | (_, Some((LinkFault::LosesAnswers, _))) => {}
+            (true, _) | (_, Some((LinkFault::LosesAnswers, _))) => network.link(host).lose(&reply),
             (_, Some((LinkFault::Delays, _))) => network.link(host).delayed.push(Packet::Reply(reply)),
             _ => network.pass_to_manager(cx.now, Input::Reply(host, reply)),
         },
