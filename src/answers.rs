@@ -13,7 +13,7 @@ use crate::exposure;
 use crate::misuse::Misuse;
 use crate::run_files::{RunFiles, again, write_run_files};
 use crate::screen::Screen;
-use crate::selection::{is_own, word};
+use crate::selection::{changes, is_own, word};
 use model::excuse::Excused;
 use reports::excuses::{self, ExcusedIn};
 use reports::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
@@ -119,7 +119,7 @@ impl Answers<'_> {
         let known = scenario.expected(sanlock).witnesses();
         let worst = known.iter().map(|witness| witness.property).min_by_key(|it| reports::account::rule(*it).rank);
         let is_misleading = profile == ProfileName::Hardened && judged.property.is_none() && !is_own(scenario);
-        if let Some(worst) = worst.filter(|_| is_misleading) {
+        if let Some(worst) = worst.filter(|_| is_misleading && crate::settings::given().is_empty()) {
             lines += &format!(
                 "sanlock {} violates a property here ({}): leaselab simulate {} --profile {sanlock} --property {worst}\n",
                 sanlock.release().unwrap_or_default(),
@@ -185,7 +185,7 @@ fn holds_as_expected(judged: &CheckResult) -> bool {
 pub(crate) fn witness_command(scenario: &Scenario, judged: &CheckResult) -> String {
     let file = if is_own(scenario) { scenario.file.clone() } else { catalogue_file(&scenario.name) };
     // Witnesses are seeds of the file's engine, so a real sanlock, routes or other behaviours say nothing about them.
-    let is_of_file = judged.sanlock.is_none() && judged.guided.is_none() && behaviours::given().is_empty();
+    let is_of_file = judged.sanlock.is_none() && judged.guided.is_none() && changes().is_empty();
     let Some(advice) = judged.advice.as_ref().filter(|_| is_of_file && Path::new(&file).is_file()) else {
         return String::new();
     };

@@ -4,14 +4,13 @@
 //! A *trace* is the text file of a recorded run; its *head* has the scenario and the *summary* (`story`), a few lines
 //! for people. A *page* is an HTML file. A *case* is a scenario with a profile and a seed.
 
-use crate::behaviours;
 use crate::destination::{Content, Destination, is_folder, make_folder};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::pages::{About, checks_page, page_of};
 use crate::sanlock;
 use crate::screen::Screen;
-use crate::selection::word;
+use crate::selection::words;
 use lease_core::printable::{quoted, shown};
 use reports::results::CheckResult;
 use reports::story::Story;
@@ -215,7 +214,7 @@ impl Run for Interruptible<'_> {
 /// Returns the `leaselab simulate` command that reproduces the run of a case, with its deliberate bug and its
 /// `--property` if it has them.
 pub(crate) fn again(case: &Case<'_>) -> String {
-    command_for(case, &format!("{}{}", word(case.scenario), behaviours::given()))
+    command_for(case, &words(case.scenario))
 }
 
 /// Like [`again`], for a scenario whose text is in this file.

@@ -9,6 +9,7 @@ use crate::behaviours;
 use crate::canary;
 use crate::misuse::{Misuse, plain};
 use crate::reads;
+use crate::settings;
 use inputs::Source;
 use lease_core::printable::quoted;
 use reports::scope::Skipped;
@@ -165,10 +166,15 @@ fn load_file(path: &Path) -> Result<Scenario, Misuse> {
 /// Whether a scenario is the user's own: it is not in the catalogue, not generated, and not the canary.
 pub(crate) fn is_own(scenario: &Scenario) -> bool {
     let is_canary = scenario.name == canary::NAME && scenario.text == canary::scenario().text;
-    // `--with` and `--without` change the text of a scenario, but not its file.
+    // Options change the text of a scenario, but not its file.
     let has_file_of_catalogue = || Scenario::named(&scenario.name).is_some_and(|known| known.file == scenario.file);
-    let is_changed = !behaviours::given().is_empty() && has_file_of_catalogue();
+    let is_changed = !changes().is_empty() && has_file_of_catalogue();
     !(scenario.is_in_catalogue() || is_changed || is_canary || is_generated(scenario))
+}
+
+/// Returns the options that have changed the scenarios, to append to a command. Empty if they are as in their files.
+pub(crate) fn changes() -> String {
+    settings::given() + behaviours::given()
 }
 
 /// Whether a scenario is a generated one, or their template.
@@ -187,6 +193,11 @@ pub(crate) fn generated_options(scenario: &Scenario) -> &'static str {
 /// in the catalogue.
 pub(crate) fn word(scenario: &Scenario) -> String {
     if is_own(scenario) { quoted(&scenario.file) } else { scenario.name.clone() }
+}
+
+/// Returns the words that select this scenario for `simulate` or `gate`, with its [`changes`].
+pub(crate) fn words(scenario: &Scenario) -> String {
+    word(scenario) + &changes()
 }
 
 /// Returns the command line of this process, which an HTML page shows as the way to make it again. It lacks the options

@@ -274,7 +274,8 @@ fn areas_and_faults_and_events_are_checked() {
     check("[disk]\nalign = \"8M\"", "x.toml:3: [disk] align: expected \"1M\" with 512-byte sectors, found another");
     check(
         "[faults.rot]",
-        "x.toml:2: [faults.rot]: expected [expect] beyond = true, found a fault beyond the fault model",
+        "x.toml:2: [faults.rot]: expected beyond = true under [expect], found none: this fault breaks an assumption of \
+         all leases (leaselab explain beyond)",
     );
     check(
         "[[event]]\nhost = \"A\"\ndo = \"power-loss\"",

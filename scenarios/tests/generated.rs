@@ -10,7 +10,7 @@ use toml::{Table, Value};
 
 /// What is never drawn, with the reason. An entry also stands for all that is within it. Faults and verbs beyond the
 /// fault model need no entry.
-const NEVER_DRAWN: [(&str, &str); 9] = [
+const NEVER_DRAWN: [(&str, &str); 10] = [
     ("check host.renewal_interval host.failure_age", "they belong to model checking"),
     ("incident host.label event.procedure run.bound", "they change no run, or only when it is judged"),
     (
@@ -18,6 +18,7 @@ const NEVER_DRAWN: [(&str, &str); 9] = [
         "`hardened` must hold in each seed",
     ),
     ("behaviours run.profile host.profile faults.NAME.only", "the command line chooses the engine"),
+    ("host.no_path_retry storage.no_path_retry", "the reader turns them into `kind` or `fails_after`"),
     ("host.device host.use_watchdog", "assumption A2"),
     ("limits.damage event.snapshot event.join-as.offset", "assumptions A5 and A8"),
     ("event.leave-child", "it breaks I-EX under each engine: see `child-works-on-unannounced`"),

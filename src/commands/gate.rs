@@ -28,6 +28,7 @@ use crate::sanlock::{self, RealPrograms};
 use crate::scope;
 use crate::screen::Screen;
 use crate::selection::{self, Kind};
+use crate::settings::{self, SettingOptions};
 use crate::stopwatch::Stopwatch;
 use clap::Args;
 use minimum::{Findings, GateOptions};
@@ -49,6 +50,8 @@ pub(crate) struct Arguments {
     /// plain gate before you merge
     #[arg(long)]
     quick: bool,
+    #[command(flatten)]
+    settings: SettingOptions,
     #[command(flatten)]
     real: RealPrograms,
     #[command(flatten)]
@@ -115,11 +118,12 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     arguments.real.expect_one("to test")?;
     let programs = arguments.real.open()?;
     let options = arguments.options();
+    let select = |words, kind| arguments.settings.apply(selection::scenarios(words, kind)?);
     let (selection, real, impossible) = match (&arguments.scenarios[..], programs) {
         ([], None) => (Selection::catalogue(options.depth), None, Vec::new()),
-        (words, None) => (Selection::named(selection::scenarios(words, Kind::Any)?, options.depth), None, Vec::new()),
+        (words, None) => (Selection::named(select(words, Kind::Any)?, options.depth), None, Vec::new()),
         (words, Some(programs)) => {
-            let (possible, impossible) = sanlock::attach(selection::scenarios(words, Kind::Stories)?, &programs)?;
+            let (possible, impossible) = sanlock::attach(select(words, Kind::Stories)?, &programs)?;
             let real = RealGate::new(programs, (possible, words.is_empty()), &arguments.comparison, options)?;
             (Selection::named(Vec::new(), options.depth), Some(real), impossible)
         }
@@ -178,6 +182,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             None => report::green(&checked, &selection, options.depth, further_runs + extra_runs, seconds),
         },
     })?;
+    screen.prose(&settings::line())?;
     if let Some(real) = &real {
         screen.lines(&real.findings_text(&results, has_wrong_verdict))?;
     }

@@ -25,6 +25,7 @@ use crate::sanlock::{self, RealPrograms};
 use crate::scope;
 use crate::screen::Screen;
 use crate::selection::{self, Kind};
+use crate::settings::{self, SettingOptions};
 use clap::{ArgGroup, Args};
 use engines::Trial;
 use lease_core::mutants::Mutant;
@@ -47,6 +48,7 @@ const USUAL_EXPEDITIONS: Range<u64> = 0..10;
 
 #[derive(Args, Debug)]
 #[command(group(ArgGroup::new("extent").args(["seeds", "budget"]).multiple(true)))]
+#[command(group(ArgGroup::new("settings").args(["set", "generated"])))]
 pub(crate) struct Arguments {
     /// Scenario files, folders or names of the catalogue; by default the whole catalogue
     #[arg(value_name = "SCENARIO")]
@@ -56,6 +58,8 @@ pub(crate) struct Arguments {
     /// status. A single scenario of the catalogue with volume groups runs under its sanlock [default: hardened]
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
+    #[command(flatten)]
+    settings: SettingOptions,
     #[command(flatten)]
     behaviours: BehaviourOptions,
     #[command(flatten)]
@@ -261,6 +265,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let names_each = arguments.detail.verbose || is_real && !arguments.scenarios.is_empty();
     scope::print_skipped(&scope.skipped, names_each, screen)?;
     answers::print_conclusion(&judged, &scope.excused, arguments.detail, screen)?;
+    screen.prose(&settings::line())?;
     screen.prose(&engines::whose_status(&scenarios, arguments, &options))?;
     if let Err(error) = outputs.write_with(&judged, &in_production, &scope) {
         screen.report_write_error(&error);
@@ -316,6 +321,7 @@ fn select_scenarios(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<Skipped
         true => (vec![arguments.generated.template(arguments.profile)], Vec::new()),
         false => selection::runnable(&arguments.scenarios, Kind::Stories, skip)?,
     };
+    let scenarios = arguments.settings.apply(scenarios)?;
     let with_behaviours = |scenario: Scenario| {
         let profile = arguments.profile_of(&scenario);
         if is_too_new(&scenario) {

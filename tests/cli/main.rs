@@ -39,6 +39,7 @@ mod results;
 mod risky_advice;
 mod root_causes;
 mod self_tests;
+mod settings;
 mod shared_lvm;
 mod shrink;
 mod snapshots;

@@ -21,6 +21,7 @@ pub(crate) mod random;
 pub(crate) mod reader;
 pub(crate) mod records;
 pub(crate) mod released;
+pub(crate) mod retries;
 pub(crate) mod route;
 pub(crate) mod scenario;
 pub(crate) mod settings;

@@ -483,8 +483,8 @@ fn read_faults(
             return Err(table.error(name.at, "", expected, format!("{:?}{}", name.value, near.unwrap_or_default())));
         };
         if fault.beyond() && !beyond {
-            let found = "a fault beyond the fault model";
-            return Err(table.error(name.at, "", "[expect] beyond = true", found));
+            let found = "none: this fault breaks an assumption of all leases (leaselab explain beyond)";
+            return Err(table.error(name.at, "", "beyond = true under [expect]", found));
         }
         if fault.is_about_vms() && !has_vms {
             return Err(table.error(name.at, "", "a [[vm]] in the file for this fault", "none"));

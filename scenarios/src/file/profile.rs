@@ -80,6 +80,18 @@ impl FromStr for ProfileName {
             .iter()
             .copied()
             .find(|profile| [profile.id(), in_sentences(*profile)].map(bare).iter().any(is_wanted))
-            .ok_or_else(|| format!("expected sanlock_3_8_5, sanlock_5_1, hardened or without_leases, found {text:?}"))
+            .ok_or_else(|| {
+                let nearest = nearest_release(text).map(|it| format!(" (the nearest to that release is {it})"));
+                let nearest = nearest.unwrap_or_default();
+                format!("expected sanlock_3_8_5, sanlock_5_1, hardened or without_leases{nearest}, found {text:?}")
+            })
     }
+}
+
+/// Returns the profile that has the kinds of lease of a release such as `3.9.5`. `None`: the text names no release.
+fn nearest_release(text: &str) -> Option<ProfileName> {
+    let text = text.to_lowercase();
+    let mut numbers = text.trim_start_matches("sanlock").split([' ', '_', '-', '.']).filter(|part| !part.is_empty());
+    let major = numbers.next()?.parse::<u8>().ok()?;
+    Some(if major < 5 { ProfileName::Sanlock385 } else { ProfileName::Sanlock51 })
 }

@@ -278,6 +278,13 @@ impl<'a> Reader<'a> {
         Ok(result)
     }
 
+    /// Reads some keys of a sub-table before its turn. The table stays unread.
+    pub(crate) fn peek_table<T>(&self, key: &'static str, read: impl FnOnce(&mut Reader<'a>) -> Read<T>) -> Read<T> {
+        let mut copy = Reader::new(self.source, self.title.clone(), self.path, self.at, DeTable::new());
+        copy.rest.extend(self.rest.get_key_value(key).map(|(key, value)| (key.clone(), value.clone())));
+        read(&mut copy.sub_table(key)?)
+    }
+
     /// Returns a reader for the sub-table `key`, or for an empty table if the key is missing.
     fn sub_table(&mut self, key: &'static str) -> Read<Reader<'a>> {
         let (at, table) = match self.take(key) {
@@ -614,6 +621,24 @@ impl<'a> Reader<'a> {
                 Err(self.error(at, key, expected, describe_value(value.get_ref())))
             }
         }
+    }
+
+    /// Reads a whole number or a text, and gives it to `parse` as a text. `expected` describes the valid values.
+    pub(crate) fn number_or_word<T>(
+        &mut self,
+        key: &'static str,
+        expected: &str,
+        parse: fn(&str) -> Option<T>,
+    ) -> Read<Option<Located<T>>> {
+        let Some((_, value)) = self.take(key) else { return Ok(None) };
+        let at = value.span().start;
+        let parsed = match value.get_ref() {
+            DeValue::String(text) => parse(text),
+            DeValue::Integer(integer) if integer.radix() == 10 => parse(&integer.as_str().replace('_', "")),
+            _ => None,
+        };
+        let value = parsed.ok_or_else(|| self.error(at, key, expected, describe_value(value.get_ref())))?;
+        Ok(Some(Located { value, at }))
     }
 
     /// Reads parts per million: a whole number with a sign, or a range of such numbers such as `"-200..200"`. `beyond`:

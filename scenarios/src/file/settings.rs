@@ -10,6 +10,7 @@ use crate::file::behaviours::Behaviours;
 use crate::file::profile::ProfileName;
 use crate::file::reader::MistakeKind;
 use crate::file::released::translated;
+use crate::file::retries::{self, Retries};
 use crate::file::scenario::Scenario;
 use std::fmt;
 use std::str::FromStr;
@@ -26,10 +27,6 @@ const OTHER_NAMES: [(&str, &str); 4] = [
     ("setlockargs", "lock_args"),
     ("lvmlockctl_kill_command", "kill_command"),
 ];
-/// The seconds between two retries of multipath.
-const RETRY: u64 = 5;
-/// multipath needs up to so many seconds more to notice the failure and to give up.
-const NOTICED: u64 = 10;
 
 /// Settings as a user writes them: `io_timeout=20,no_path_retry=32`. The default changes nothing.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -131,6 +128,21 @@ impl Scenario {
     ///
     /// Returns one line if a key or a value is invalid, or if the scenario has nothing that the key could change.
     pub fn with_settings(&self, settings: &Settings) -> Result<Scenario, String> {
+        self.changed(settings, Purpose::Comparison)
+    }
+
+    /// Like [`Scenario::with_settings`], for runs that get a verdict: the scenario keeps all that it demands. Its opening
+    /// comment names the settings, and its events keep their lines in the user's file.
+    #[doc(hidden)]
+    pub fn to_judge_with(&self, settings: &Settings) -> Result<Scenario, String> {
+        let mut changed = self.changed(settings, Purpose::Verdict)?;
+        if changed.script.len() == self.script.len() {
+            changed.script.iter_mut().zip(&self.script).for_each(|(new, old)| new.line = old.line);
+        }
+        Ok(changed)
+    }
+
+    fn changed(&self, settings: &Settings, purpose: Purpose) -> Result<Scenario, String> {
         let mut file = translated(&self.text).0.parse::<Table>().map_err(|error| error.message().to_owned())?;
         let known = [&OF_HOSTS[..], &OF_LOCKSPACES].concat().join(", ");
         for (name, text) in &settings.0 {
@@ -146,25 +158,46 @@ impl Scenario {
                 lvm::set(&mut file, key, text, value)?;
             } else if OF_LOCKSPACES.contains(&key) {
                 set_kind(&mut file, key, &value);
+            } else if key == retries::KEY && (purpose == Purpose::Verdict || !self.vms.is_empty()) {
+                set_retries(&mut file, text)?;
             } else if self.vms.is_empty() {
                 return Err(format!("expected one of {known} for a scenario without [[vm]], found {key:?}"));
-            } else if key == "no_path_retry" {
-                set_retries(&mut file, text)?;
             } else {
                 table_mut(&mut file, "manager").insert(key.to_owned(), value);
             }
         }
         if !self.lvm.is_empty() && !settings.0.is_empty() {
             lvm::finish(&mut file, settings)?;
+            if purpose == Purpose::Comparison {
+                tables_mut(&mut file, "volume").for_each(|volume| drop(volume.remove("active_within")));
+            }
         }
         // The table has lost all comments, but a scenario must begin with one.
-        let text = format!("# {}\n{file}", self.title());
+        let rest_of_story = self.story.lines().skip(1).flat_map(|line| [line, "\n"]).collect::<String>();
+        let story = match purpose {
+            Purpose::Comparison => self.title().to_owned(),
+            Purpose::Verdict => format!("{}\n{rest_of_story}\nChanged with --set {settings}.", self.title()),
+        };
+        let text = format!("{}{file}", as_comment(&story));
         Scenario::parse(&self.name, &self.file, &text).map_err(|bad| match bad.kind {
             // An unknown key was taken for one of `[manager]`, so the error lists only the keys of that table.
             MistakeKind::UnknownKey => format!("none of {known}, no_path_retry; {}", bad.what),
             MistakeKind::Other => bad.what,
         })
     }
+}
+
+/// What a scenario with other settings is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    /// Its harm is measured. Limits of downtime would end its runs early, and a setting without effect would mislead.
+    Comparison,
+    /// It is judged, perhaps as one of many that get the same settings.
+    Verdict,
+}
+
+fn as_comment(text: &str) -> String {
+    text.lines().map(|line| format!("# {line}").trim_end().to_owned() + "\n").collect()
 }
 
 /// Gives all lockspaces of a file a key that chooses their kind of lease.
@@ -183,29 +216,30 @@ fn set_kind(file: &mut Table, key: &str, value: &Value) {
     }
 }
 
-/// Removes what a file says about sanlock 3.8.5, which does not hold for leases that this release cannot use.
+/// Removes what a file says about sanlock 3.8.5, which does not hold for leases that this release cannot use. A file
+/// that names it as its profile names sanlock 5 instead.
 fn forget_sanlock_3(file: &mut Table) {
     let old = ProfileName::Sanlock385.id();
     table_mut(file, "expect").remove(old);
-    table_mut(file, "run").retain(|key, value| key != "profile" || value.as_str() != Some(old));
+    if let Some(profile) = table_mut(file, "run").get_mut("profile").filter(|profile| profile.as_str() == Some(old)) {
+        *profile = ProfileName::Sanlock51.id().into();
+    }
 }
 
 /// Applies multipath's `no_path_retry` (a number, `fail` or `queue`) to all multipath storage of a file: it decides
 /// when I/O on a lost path fails.
-fn set_retries(file: &mut Table, retries: &str) -> Result<(), String> {
-    let (key, value) = match (retries, retries.parse::<u16>().map(u64::from)) {
-        // With `queue`, I/O waits for ever, as it does on storage of the kind `hard`.
-        ("queue", _) => ("kind", "hard".to_owned()),
-        ("fail", _) => return set_retries(file, "0"),
-        (_, Ok(count)) => ("fails_after", format!("{}s..{}s", count * RETRY, count * RETRY + NOTICED)),
-        (_, Err(_)) => return Err(format!("no_path_retry: expected a number, fail or queue, found {retries:?}")),
-    };
-    // A file without `[[storage]]` has one by default. Write it out, so that it can take the key.
-    file.entry("storage").or_insert_with(|| Value::Array(vec![Table::new().into()]));
+fn set_retries(file: &mut Table, text: &str) -> Result<(), String> {
+    Retries::parse(text).ok_or_else(|| format!("no_path_retry: expected a number, fail or queue, found {text:?}"))?;
+    let value = text.parse().map_or_else(|_| Value::from(text), Value::Integer);
+    table_mut(file, "cluster").insert(retries::KEY.to_owned(), value);
+    // A file without `[[storage]]` has one of the kind multipath.
+    if tables_mut(file, "storage").next().is_none() {
+        return Ok(());
+    }
     let is_multipath = |storage: &&mut Table| storage.get("kind").is_none_or(|kind| kind.as_str() == Some("multipath"));
     let mut storages = tables_mut(file, "storage").filter(is_multipath).peekable();
     storages.peek().ok_or("no_path_retry: expected a [[storage]] of the kind multipath, found none")?;
-    storages.for_each(|storage| drop(storage.insert(key.to_owned(), value.as_str().into())));
+    storages.for_each(|storage| storage.retain(|key, _| key != retries::KEY && key != "fails_after"));
     Ok(())
 }
 

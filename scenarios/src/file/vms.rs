@@ -28,6 +28,7 @@ use crate::file::formula::Formula;
 use crate::file::language;
 use crate::file::random::Range;
 use crate::file::reader::{BadScenario, Located, Names, Reader};
+use crate::file::retries::{self, Retries};
 use model::manager::{PowerManagement, Unanswered};
 use std::collections::BTreeSet;
 
@@ -259,7 +260,8 @@ impl VmCommand {
 pub(crate) fn read_storages(reader: &mut Reader<'_>) -> Read<Vec<StoragePlan>> {
     let kinds = [("multipath", StorageKind::Multipath), ("nfs", StorageKind::Nfs), ("hard", StorageKind::Hard)];
     let gives_up = language::row("storage", None, "fails_after").default_durations();
-    let mut names = BTreeSet::new();
+    let of_cluster = reader.peek_table("cluster", Retries::read)?;
+    let (mut names, mut following_cluster) = (BTreeSet::new(), Vec::new());
     let mut storages = reader.array("storage", |index, table| {
         let name = table.text("name")?.map_or_else(|| format!("SD{}", index + 1), |found| found.value);
         if !names.insert(name.clone()) {
@@ -270,11 +272,29 @@ pub(crate) fn read_storages(reader: &mut Reader<'_>) -> Read<Vec<StoragePlan>> {
             StorageKind::Nfs => Range::exactly(60_000_000),
             StorageKind::Multipath | StorageKind::Hard => gives_up,
         };
-        let gives_up = table.durations("fails_after")?.map_or(usual_gives_up, |found| found.value);
-        Ok(StoragePlan { name, kind, gives_up })
+        let fails_after = table.durations("fails_after")?.map(|found| found.value);
+        let mut storage = StoragePlan { name, kind, gives_up: fails_after.unwrap_or(usual_gives_up) };
+        match (Retries::read(table)?, kind, fails_after) {
+            (None, StorageKind::Multipath, None) => following_cluster.push(index),
+            (None, ..) => {}
+            (Some(own), StorageKind::Multipath, None) => own.value.apply(&mut storage),
+            (Some(own), StorageKind::Multipath, Some(_)) => {
+                return Err(table.error(own.at, retries::KEY, "either this key or fails_after", "both"));
+            }
+            (Some(own), ..) => return Err(table.error(own.at, retries::KEY, "kind = \"multipath\"", "another kind")),
+        }
+        Ok(storage)
     })?;
     if storages.is_empty() {
         storages.push(StoragePlan { name: "SD1".to_owned(), kind: StorageKind::Multipath, gives_up });
+        following_cluster.push(0);
+    }
+    if let Some(retries) = of_cluster {
+        if following_cluster.is_empty() {
+            let expected = "a [[storage]] of the kind multipath without its own fails_after or no_path_retry";
+            return Err(reader.error(retries.at, "[cluster] no_path_retry", expected, "none"));
+        }
+        following_cluster.into_iter().for_each(|index| retries.value.apply(&mut storages[index]));
     }
     Ok(storages)
 }

@@ -12,7 +12,7 @@ use crate::described::{DescribedRun, violating_case, wanted_past_others};
 use crate::interrupt;
 use crate::progress::Progress;
 use crate::run_files::again;
-use crate::selection::{is_generated, is_own, word};
+use crate::selection::{is_generated, is_own, word, words};
 use crate::worse;
 use lease_core::mutants::Mutant;
 use model::excuse::Excused;
@@ -105,7 +105,7 @@ impl<'a> GateCheck<'a> {
                 )
             }
             None => {
-                format!("leaselab simulate {} --profile {profile} --seeds 0..{SEARCH}{mutant_option}", word(scenario))
+                format!("leaselab simulate {} --profile {profile} --seeds 0..{SEARCH}{mutant_option}", words(scenario))
             }
         }
     }

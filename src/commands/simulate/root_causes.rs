@@ -63,7 +63,7 @@ pub(super) fn run(
             break;
         }
     }
-    let more = format!(" --seeds {}..{}", seeds.start, seeds.end);
+    let more = format!(" --seeds {}..{}{}", seeds.start, seeds.end, crate::settings::given());
     let file = arguments.root_causes.output.as_deref();
     let command = root_causes_command("simulate", &arguments.scenarios, profile, &more, file);
     let text = markdown(&analyses, &command);

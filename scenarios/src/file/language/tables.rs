@@ -8,6 +8,7 @@ use super::Missing::{Follows, Is, Means, Required};
 use super::{FAULT, Kind, Missing, OPEN, Row, Section};
 use crate::file::cluster::HOST_NAME_MAX;
 use crate::file::lvm::{GROUPS_MAX, LOCKSPACE_PREFIX, VOLUMES_MAX};
+use crate::file::retries;
 use lease_core::format;
 use model::setup::{DISKS_MAX, HOSTS_MAX, LOCKSPACES_MAX, RESOURCES_MAX, VMS_MAX};
 
@@ -105,6 +106,8 @@ pub static SECTIONS: &[Section] = sections! {
         /// The release of LVM on all hosts, from 2.03.16 to 2.03.42, in a file with a `[[volume_group]]`. Choices of
         /// `lock_args` and verbs that this release lacks are refused.
         "lvm": Text("a release of LVM"), Is("\"2.03.42\"");
+        /// multipath's setting, for each `[[storage]]` of that kind that states neither this key nor `fails_after`.
+        "no_path_retry": Text(retries::VALUES), Is("16");
     }
     "hosts" in ["cluster", "host"] {
         /// How long sanlock waits for one I/O (its option `-o`). Nearly all times of a lease follow from it. With
@@ -175,9 +178,12 @@ pub static SECTIONS: &[Section] = sections! {
             ("nfs", "Each I/O fails by itself, `fails_after` after it was issued."),
             ("hard", "I/O never fails. It waits until the path is back."),
         ]), Is("\"multipath\"");
-        /// How long the I/O of a VM waits for a lost path before it fails. With multipath, `no_path_retry` decides
-        /// this: each retry takes 5 s, and multipath needs up to 10 s more.
+        /// How long the I/O of a VM waits for a lost path before it fails.
         "fails_after": Duration, Follows("`\"80s..90s\"`, or `\"60s\"` for `nfs`", "\"80s..90s\"");
+        /// multipath's setting, in place of `fails_after`: how long the I/O of VMs and volumes waits for a lost path.
+        /// Each retry takes 5 s, as with `polling_interval 5`, and multipath needs up to 10 s more. `"fail"` is 0, and
+        /// `"queue"` waits until the path is back.
+        "no_path_retry": Text(retries::VALUES), Follows("as in `[cluster]`", "16");
     }
     "lockspace" in ["lockspace"] {
         /// The name of the lockspace.

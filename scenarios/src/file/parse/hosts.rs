@@ -12,6 +12,7 @@ use crate::file::language;
 use crate::file::profile::ProfileName;
 use crate::file::random::{Range, Signed};
 use crate::file::reader::{Located, Names, Reader};
+use crate::file::retries::Retries;
 use model::lvm::LvmRelease;
 use model::setup::{Device, LABEL, is_label};
 use std::collections::{BTreeMap, BTreeSet};
@@ -179,6 +180,8 @@ fn read_cluster(
         overwrite(&mut usual.failure_age, table.number("failure_age")?);
     }
     read_host_keys(table, &mut usual, allowed, lockspaces)?;
+    // The storages have already taken this key.
+    Retries::read(table)?;
     Ok((count, usual))
 }
 

@@ -1,6 +1,6 @@
 //! The settings of a scenario with volume groups. Each applies to all groups.
 
-use super::{OF_HOSTS, OF_LOCKSPACES, Settings, forget_sanlock_3, set_retries, table_mut, tables_mut};
+use super::{OF_HOSTS, OF_LOCKSPACES, Settings, as_comment, forget_sanlock_3, set_retries, table_mut, tables_mut};
 use crate::file::released::translated;
 use crate::file::scenario::Scenario;
 use model::lvm::LvmRelease;
@@ -36,8 +36,7 @@ impl Scenario {
     fn rewritten(&self, change: impl FnOnce(&mut Table)) -> Result<Scenario, String> {
         let mut file = translated(&self.text).0.parse::<Table>().map_err(|error| error.message().to_owned())?;
         change(&mut file);
-        let comment = self.story.lines().map(|line| format!("# {line}").trim_end().to_owned() + "\n");
-        let text = format!("{}\n{file}", comment.collect::<String>());
+        let text = format!("{}\n{file}", as_comment(&self.story));
         let changed = Scenario::parse(&self.name, &self.file, &text).map_err(|bad| bad.what)?;
         Ok(Scenario { external: self.external.clone(), ..changed })
     }
@@ -71,8 +70,7 @@ pub(super) fn set(file: &mut Table, key: &str, text: &str, value: Value) -> Resu
     Ok(())
 }
 
-/// Turns the settings `leases` and `timeout` into words of `lock_args`, and removes what the file expects of its own
-/// settings alone.
+/// Turns the settings `leases` and `timeout` into words of `lock_args`.
 pub(super) fn finish(file: &mut Table, settings: &Settings) -> Result<(), String> {
     let leases = match settings.value("leases") {
         None => &[][..],
@@ -100,6 +98,5 @@ pub(super) fn finish(file: &mut Table, settings: &Settings) -> Result<(), String
     if needs_sanlock_5 {
         forget_sanlock_3(file);
     }
-    tables_mut(file, "volume").for_each(|volume| drop(volume.remove("active_within")));
     Ok(())
 }

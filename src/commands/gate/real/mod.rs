@@ -30,7 +30,7 @@ use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
 use crate::sanlock;
-use crate::selection::{is_own, word};
+use crate::selection::{changes, is_own, words};
 use accepted::Accepted;
 use cache::Cache;
 use clap::Args;
@@ -254,7 +254,8 @@ impl RealGate {
 
     /// Returns the command that repeats only the check with this name. `scenario` is the one that it runs, if any.
     fn command(&self, name: &str, scenario: Option<&Scenario>) -> String {
-        let file = scenario.filter(|it| is_own(it) || it.name == canary::NAME).map(|it| format!(" {}", word(it)));
+        let is_named = |it: &&Scenario| is_own(it) || it.name == canary::NAME || !changes().is_empty();
+        let file = scenario.filter(is_named).map(|it| format!(" {}", words(it)));
         let baseline = self.baseline.as_ref().map_or("", |baseline| &baseline.option);
         format!("leaselab gate{}{}{baseline} --only {}", file.unwrap_or_default(), sanlock::given(), quoted(name))
     }
