@@ -7,8 +7,8 @@
 
 use crate::destination::is_standard_output;
 use crate::misuse::Misuse;
-use clap::Args;
 use clap::builder::{PathBufValueParser, TypedValueParser};
+use clap::{Arg, Args, Command};
 use lease_core::printable::quoted;
 use model::Instant;
 use model::history::Property;
@@ -37,7 +37,7 @@ pub(crate) struct ResultFiles {
 }
 
 /// `--force`, in all verbs that write files. It is read once for all of them, before the verb begins.
-#[derive(Args, Debug)]
+#[derive(Args, Clone, Debug)]
 pub(crate) struct Force {
     /// Let an output replace a file that has something else in it
     #[arg(long = "force", id = "force")]
@@ -68,6 +68,17 @@ impl Jobs {
     pub(crate) fn number(&self) -> usize {
         self.jobs.or(self.threads).unwrap_or_else(cores)
     }
+}
+
+/// Lets each command that works in one thread accept `-j`, so that a script can give it to all.
+pub(crate) fn accepting_jobs(command: Command) -> Command {
+    if command.has_subcommands() {
+        return command.mut_subcommands(accepting_jobs);
+    }
+    if command.get_arguments().any(|option| option.get_short() == Some('j')) {
+        return command;
+    }
+    command.arg(Arg::new("jobs").short('j').long("jobs").value_name("N").value_parser(jobs).hide(true))
 }
 
 /// Returns the number of cores, which is the default number of threads.

@@ -13,6 +13,9 @@ const SEEDS: std::ops::Range<u64> = 0..20;
 /// The name that selects the canary on the command line.
 pub(crate) const NAME: &str = "canary";
 
+/// What a gate says if the canary has shown its violation.
+pub(crate) const PASSED: &str = "Self-test passed: leaselab caught a deliberately broken run.";
+
 /// Returns the scenario of the canary. It is not in the catalogue, because its result is of no interest to users.
 pub(crate) fn scenario() -> Scenario {
     Scenario::parse(NAME, "canary.toml", include_str!("canary.toml")).unwrap_or_else(|error| panic!("{error}"))

@@ -101,6 +101,15 @@ pub(crate) fn wanted_past_others(judged: &CheckResult) -> Option<Property> {
     judged.past_others().map(|id| Property::from_id(id).unwrap_or(Property::Exclusion))
 }
 
+/// Returns the text about a result that is not the expected one: the account of its run if it has one, its verdict, and
+/// the command `again`.
+pub(crate) fn failure(judged: &CheckResult, profile: ProfileName, account: Option<&Account>, again: &str) -> String {
+    let engine = outcome::engine_line(profile, judged.sanlock.as_deref());
+    let without_run = || format!("{}.\n{engine}", outcome::headline(judged));
+    let description = account.map_or_else(without_run, |account| account.text_with(&engine));
+    format!("{description}\n{}Again: {again}\n", outcome::line(judged))
+}
+
 /// Returns the line that names the engine of a recorded run.
 pub(crate) fn engine_of(run: &Trace) -> String {
     outcome::engine_line(run.profile, run.scenario.external.as_ref().map(|real| real.0.name()))

@@ -11,22 +11,19 @@ use text::wrap::labelled;
 
 /// The commands in groups, the most used first.
 const COMMANDS: [(&str, &[&str]); 6] = [
-    ("Commands that find violations", &["scenario", "simulate", "check", "gate"]),
+    ("Commands that find violations", &["scenario", "simulate", "check", "gate", "witnesses"]),
     ("Commands for a recorded run", &["replay", "shrink", "report", "status"]),
     ("Commands for your cluster", &["tune", "what-if", "doctor", "image"]),
     ("Commands that run the real sanlock", &["confirm", "compare-daemon"]),
-    ("Commands for large campaigns", &["witnesses", "merge", "mutants"]),
+    ("Commands for large campaigns", &["merge", "mutants"]),
     ("Commands that look things up", &["list", "explain", "completions", "man", "help"]),
 ];
 
 /// The options in groups, by their long names, or else their letters. Options that are not listed come first, under
 /// "Options".
-const OPTIONS: [(&str, &str); 14] = [
-    ("Engine", "profile with without mutant sanlock wdmd baseline as-vdsm"),
-    (
-        "Search",
-        "generated seed seeds property all count quick fail-fast shard search in campaigns at-least no-worlds no-checks",
-    ),
+const OPTIONS: [(&str, &str); 16] = [
+    ("Engine", "profile with without mutant sanlock wdmd as-vdsm"),
+    ("Search", "seed seeds property all count quick fail-fast shard search in campaigns at-least no-worlds no-checks"),
     ("Real hosts", "cluster suite overlay outputs"),
     ("Model checker", "bfs stateright no-reduction stuck-states serve"),
     ("Root causes", "root-causes states"),
@@ -42,15 +39,25 @@ const OPTIONS: [(&str, &str); 14] = [
         "Files to write (for a text, - is standard output)",
         "output trace report json junit csv perfetto keep-image keep-scenario export",
     ),
+    ("Rare bugs", "generated sanlock-5 guided route estimate"),
+    ("Builds of sanlock", "baseline only cache strict accepted accept"),
 ];
 
 /// Options whose name has another meaning in one command, with their group there. `None` is "Options".
-const EXCEPTIONS: [(&str, &str, Option<&str>); 5] = [
+const EXCEPTIONS: [(&str, &str, Option<&str>); 7] = [
     ("make", "force", None),
     ("index", "force", None),
     ("doctor", "hosts", Some("Inputs")),
     ("explain", "io-timeout", None),
     ("status", "at", None),
+    ("replay", "strict", None),
+    ("tune", "accept", None),
+];
+
+/// The commands whose `-h` has only the options for everyday use, with these options.
+const BRIEF: [(&str, &str); 2] = [
+    ("simulate", "set profile seed seeds property budget verbose trace report json"),
+    ("gate", "set quick budget report junit json"),
 ];
 
 /// The exit status of a command that has no verdict.
@@ -67,6 +74,19 @@ pub(crate) fn arranged(program: Command) -> Command {
         heading(&program, "Options")
     );
     arrange(program, "leaselab").help_template(template)
+}
+
+/// Shortens the help of an [`arranged`] command line, for `-h`.
+pub(crate) fn brief(program: Command) -> Command {
+    BRIEF.iter().fold(program, |program, (name, kept)| {
+        program.mut_subcommand(name, |command| {
+            let notes = command.get_after_help().map(|notes| notes.ansi().to_string()).unwrap_or_default();
+            command.after_help(format!("{notes}\n\nAll options: leaselab {name} --help")).mut_args(|option| {
+                let is_kept = option.get_long().is_none_or(|long| kept.split(' ').any(|it| it == long));
+                option.hide(!is_kept)
+            })
+        })
+    })
 }
 
 /// Arranges the help of a command and of its subcommands. `path` has the words that call it.
@@ -93,10 +113,6 @@ fn arrange(mut command: Command, path: &str) -> Command {
 /// Returns the group of an option of a command. `None` for a positional argument, and for "Options".
 fn group_of(command: &str, option: &Arg) -> Option<&'static str> {
     let name = option.get_long().map(str::to_owned).or(option.get_short().map(String::from))?;
-    // Where `--json` takes no file, it only changes the form of the output.
-    if name == "json" && !option.get_action().takes_values() {
-        return Some("Output");
-    }
     let usual = OPTIONS.iter().find(|(_, names)| names.split(' ').any(|member| member == name));
     let exception = EXCEPTIONS.iter().find(|(of, member, _)| (*of, *member) == (command, &name));
     exception.map_or(usual.map(|(group, _)| *group), |(.., group)| *group)

@@ -80,7 +80,9 @@ pub(crate) fn page_with(run: &dyn Run, explorer: Explorer<'_>, about: &About<'_>
     } else {
         remedies.helpful = Remedies::of_lvm(run.head(), account);
     }
-    Ok(RunPage { head: run.head(), account, remedies: &remedies, evidence, again: about.again, explorer }.text())
+    let trace = page::kept::element(run).map_err(Misuse::new)?;
+    Ok(RunPage { head: run.head(), account, remedies: &remedies, evidence, again: about.again, explorer }.text()
+        + &trace)
 }
 
 /// Reads the engine as WebAssembly for a page, from `file`, or else from one of the [`ENGINE_FOLDERS`]. Returns it

@@ -5,7 +5,7 @@ use crate::destination::{Content, Destination};
 use crate::misuse::Misuse;
 use reports::junit;
 use reports::parts::Header;
-use reports::results::CheckResult;
+use reports::results::{CheckResult, Expectation};
 use reports::scope::Scope;
 
 /// The files for the results.
@@ -14,6 +14,8 @@ pub(crate) struct Outputs {
     junit: Option<Destination>,
     /// Which part the results are, if a campaign was split over many machines.
     shard: Option<Header>,
+    /// See [`junit::results_with`].
+    accounts: Vec<Option<String>>,
 }
 
 impl Outputs {
@@ -24,7 +26,27 @@ impl Outputs {
             json: Destination::of(files.json.as_deref(), Content::Json)?,
             junit: Destination::of(files.junit.as_deref(), Content::Junit)?,
             shard,
+            accounts: Vec::new(),
         })
+    }
+
+    /// Gives each failure in the JUnit file the text that `account` returns for its index in `judged`. That may repeat
+    /// a run, so it is called only if the file is wanted.
+    pub(crate) fn describing(self, judged: &[CheckResult], account: impl Fn(usize) -> Option<String>) -> Outputs {
+        let is_needed = |index: &usize| self.junit.is_some() && judged[*index].standing != Expectation::Expected;
+        let accounts = (0..judged.len()).map(|index| Some(index).filter(is_needed).and_then(&account)).collect();
+        Outputs { accounts, ..self }
+    }
+
+    /// Writes the results of a gate. Its JSON begins with the self-tests that have passed, as in all releases.
+    pub(crate) fn write_gate(
+        &self,
+        self_tests: &[CheckResult],
+        judged: &[CheckResult],
+        mut scope: Scope,
+    ) -> Result<(), Misuse> {
+        scope.self_tests = Some(self_tests.len());
+        self.write_files(judged, || scope.results_json(&[self_tests, judged].concat(), &[], None))
     }
 
     /// Writes the results to the JSON and the JUnit file, as far as the user has requested them.
@@ -60,7 +82,7 @@ impl Outputs {
             destination.write_text(&json())?;
         }
         if let Some(destination) = &self.junit {
-            destination.write_text(&junit::results(judged))?;
+            destination.write_text(&junit::results_with(judged, &self.accounts))?;
         }
         Ok(())
     }

@@ -135,17 +135,26 @@ pub(crate) fn did_you_mean(word: &str) -> String {
 /// Reads all `*.toml` files in a folder as scenarios, in the order of their names. Fails if there is none. Notes the
 /// files as inputs, so that no output overwrites them.
 fn load_folder(path: &Path) -> Result<Vec<Scenario>, Misuse> {
-    let entries = std::fs::read_dir(path).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-    let entries = entries
-        .map_err(|error| Misuse::new(format_args!("cannot read the folder {}: {}", path.display(), plain(&error))))?;
-    let files = entries.into_iter().map(|entry| entry.path());
-    let mut files = files.filter(|file| file.extension().is_some_and(|end| end == "toml")).collect::<Vec<PathBuf>>();
-    files.sort();
+    let files = files_in(path, is_scenario_file)?;
     if files.is_empty() {
         return Err(Misuse::new(format_args!("{}: expected scenario files (*.toml), found none", path.display())));
     }
     files.iter().for_each(|file| reads::note(file));
     files.iter().map(|file| load_file(file)).collect()
+}
+
+pub(crate) fn is_scenario_file(path: &Path) -> bool {
+    path.extension().is_some_and(|end| end == "toml")
+}
+
+/// Returns the wanted files of a folder, in the order of their names.
+pub(crate) fn files_in(path: &Path, is_wanted: fn(&Path) -> bool) -> Result<Vec<PathBuf>, Misuse> {
+    let entries = std::fs::read_dir(path).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+    let entries = entries
+        .map_err(|error| Misuse::new(format_args!("cannot read the folder {}: {}", path.display(), plain(&error))))?;
+    let mut files = entries.into_iter().map(|entry| entry.path()).filter(|file| is_wanted(file)).collect::<Vec<_>>();
+    files.sort();
+    Ok(files)
 }
 
 /// Reads a scenario file; `-` is standard input. Prints remarks about possible mistakes in it on standard error.

@@ -9,16 +9,79 @@ use crate::misuse::{Misuse, plain};
 use crate::sanlock;
 use inputs::{Source, Unreadable};
 use model::external::External;
+use page::kept;
 use real::Sanlock;
-use scenarios::{Replay, Run as _, TextLines, Trace, TraceFile, transfer};
+use scenarios::{EngineUnderTest, ProfileName, Replay, Run as _, TextLines, Trace, TraceFile, transfer};
 use std::borrow::Cow;
+use std::io::Read as _;
 use std::path::Path;
+
+/// The size of the largest page that is read, in bytes.
+const PAGE_MAX: u64 = 256 << 20;
+
+/// Whether a name ends in `.trace`, also before the ending of a packed file.
+pub(crate) fn has_name_of_trace(path: &Path) -> bool {
+    let name = path.as_os_str().as_encoded_bytes();
+    [".trace", ".trace.gz", ".trace.xz"].iter().any(|end| name.ends_with(end.as_bytes()))
+}
+
+/// Whether this is a file with a trace or a page, as its name or its beginning says.
+pub(crate) fn is_trace(path: &Path) -> bool {
+    let begins_so = |start: String| has_head(&start) || kept::is_page(&start);
+    path.is_file() && (has_name_of_trace(path) || begins_so(Source::file(path, None).beginning()))
+}
+
+/// Whether a text has the line that follows the summary of each trace.
+fn has_head(start: &str) -> bool {
+    start.lines().any(|line| line.starts_with("leaselab trace "))
+}
+
+/// Returns the text of a page. `None`: the source has something else.
+fn read_page(source: &Source) -> Result<Option<String>, Misuse> {
+    if !kept::is_page(&source.beginning()) {
+        return Ok(None);
+    }
+    // A page has longer lines than `Source::lines` returns.
+    let mut bytes = Vec::new();
+    let read = source.open().map_err(unreadable)?.take(PAGE_MAX).read_to_end(&mut bytes);
+    read.map_err(|error| Misuse::new(format_args!("cannot read {}: {}", source.name, plain(&error))))?;
+    let other_encoding = |_| Misuse::new(format_args!("{}: expected a page in UTF-8, found other bytes", source.name));
+    String::from_utf8(bytes).map(Some).map_err(other_encoding)
+}
+
+/// Returns the file itself, or the trace in it if it is a page.
+fn file_or_page(path: &Path) -> Result<Source, Misuse> {
+    let source = Source::file(path, None);
+    let Some(page) = read_page(&source)? else { return Ok(source) };
+    match kept::trace_in(&page) {
+        Some(trace) => Ok(Source::text(source.name, None, trace)),
+        None if kept::scenario_in(&page).is_none() => Err(other_page(&source)),
+        None => Err(Misuse::new(format_args!(
+            "{}: expected a page with its trace, found one of a long run or of an older leaselab. leaselab scenario \
+             show prints its scenario, for the command on the page",
+            source.name
+        ))),
+    }
+}
+
+fn other_page(source: &Source) -> Misuse {
+    Misuse::new(format_args!("{}: expected a trace or the page about one run, found another page", source.name))
+}
+
+/// Returns the text of the scenario in a trace, or in the page about a run.
+pub(crate) fn scenario_text(path: &Path) -> Result<String, Misuse> {
+    let source = Source::file(path, None);
+    match read_page(&source)? {
+        Some(page) => kept::scenario_in(&page).ok_or_else(|| other_page(&source)),
+        None => Ok(Trace::parse(&source.name, &read_text(&source)?).map_err(Misuse::new)?.scenario.text),
+    }
+}
 
 /// Returns the source from which a trace's text can be read; `-` is standard input. A trace from a pipe is kept in
 /// memory, because it is read more than once. If `real` is given, a run of the engine is first repeated with that
 /// sanlock, and the source has the new trace.
 pub(crate) fn source(path: &Path, real: Option<&Sanlock>) -> Result<Source, Misuse> {
-    let source = Source::file(path, None);
+    let source = file_or_page(path)?;
     // A run of a real sanlock stays as it is, and a run of the engine is repeated. Both are kept in memory.
     if real.is_some() {
         let text = read_text(&source)?;
@@ -62,7 +125,7 @@ pub(crate) fn read(path: &Path, real: Option<&Sanlock>) -> Result<Trace, Misuse>
 
 /// Reads a whole trace into memory. Unlike [`read`], it does not repeat a run of the engine with the real sanlock.
 pub(crate) fn read_as_recorded(path: &Path, real: Option<&Sanlock>) -> Result<Trace, Misuse> {
-    let source = Source::file(path, None);
+    let source = file_or_page(path)?;
     let text = read_text(&source)?;
     let mut trace = Trace::parse(&source.name, &text).map_err(Misuse::new)?;
     trace.scenario.external = programs_for(&source.name, &trace, real)?;
@@ -97,6 +160,31 @@ fn repeat_with_real(file: &str, trace: Trace, real: Option<&Sanlock>) -> Result<
     Ok(repeated)
 }
 
+/// Returns the engine that `--sanlock` and `--profile` choose for the trace in a file. Fails if it cannot run the trace.
+pub(crate) fn engine_under_test(
+    path: &Path,
+    trace: &Trace,
+    real: Option<&Sanlock>,
+    profile: Option<ProfileName>,
+) -> Result<EngineUnderTest, Misuse> {
+    let file = path.display();
+    match (real, profile) {
+        (Some(real), profile) => {
+            sanlock::check_profile(profile)?;
+            let mut as_real = trace.clone();
+            as_real.profile = trace.sanlock_profile();
+            let refuse = |why| Misuse::new(format_args!("{file} cannot run on this sanlock: {why}"));
+            sanlock::can_run(&as_real, real).map(|()| EngineUnderTest::Real(real.external())).map_err(refuse)
+        }
+        (None, None) => Ok(EngineUnderTest::Recorded),
+        (None, Some(profile)) if !trace.scenario.can_run_under(profile) => {
+            let possible = trace.scenario.profiles().map(|it| it.id()).collect::<Vec<_>>().join(" or ");
+            Err(Misuse::new(format_args!("--profile: expected {possible} for {file}, found {profile}")))
+        }
+        (None, Some(profile)) => Ok(EngineUnderTest::Profile(profile)),
+    }
+}
+
 /// Why no replay can judge a trace that is [`Replay::Impossible`].
 pub(crate) const NOT_JUDGED: &str = "An audit has found the violation of this trace, and its actions alone do not show it. \
     The release that wrote the trace kept no route to repeat the run. Record it again with leaselab simulate --trace.";
@@ -113,9 +201,8 @@ pub(crate) fn note_about_seed(head: &Trace, digest: u64) -> String {
     }
 }
 
-/// Reads the whole text of a trace. A large text must have the line that follows the summary of each trace.
+/// Reads the whole text of a trace. A large text must have its head.
 fn read_text(source: &Source) -> Result<String, Misuse> {
-    let has_head = |start: &str| start.lines().any(|line| line.starts_with("leaselab trace "));
     source.read_document("the head of a trace", has_head).map_err(unreadable)
 }
 

@@ -1,21 +1,28 @@
 //! The results of campaigns and searches as JUnit XML, which CI systems can display. A result's `standing` says whether
 //! its verdict is the one that the scenario expects. An unexpected verdict is a failure, an undecided one an error.
 
-use crate::outcome::never_happened;
+use crate::outcome::{explanation, never_happened};
 use crate::results::{CheckResult, Expectation};
 use scenarios::limits_text;
 use std::fmt::Write as _;
 
 /// Writes all results as one test suite.
 pub fn results(judged: &[CheckResult]) -> String {
+    results_with(judged, &[])
+}
+
+/// Like [`results`]. `accounts` has, in the order of the results, what happened in each failure and how to repeat it.
+#[doc(hidden)]
+pub fn results_with(judged: &[CheckResult], accounts: &[Option<String>]) -> String {
     let count = |standing| judged.iter().filter(|judged| judged.standing == standing).count();
     let (failures, errors) = (count(Expectation::Unexpected), count(Expectation::Undecided));
     let seconds = judged.iter().map(|judged| judged.seconds).sum::<f64>();
     let mut xml = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
     let sums = format!("tests=\"{}\" failures=\"{failures}\" errors=\"{errors}\" time=\"{seconds:.3}\"", judged.len());
     xml += &format!("<testsuites name=\"leaselab\" {sums}>\n  <testsuite name=\"leaselab\" {sums}>\n");
-    for judged in judged {
-        write_test_case(&mut xml, judged).expect("a String takes everything");
+    for (index, judged) in judged.iter().enumerate() {
+        let account = accounts.get(index).and_then(Option::as_deref);
+        write_test_case(&mut xml, judged, account).expect("a String takes everything");
     }
     xml += "  </testsuite>\n</testsuites>\n";
     xml
@@ -23,7 +30,7 @@ pub fn results(judged: &[CheckResult]) -> String {
 
 /// Appends the `testcase` element for one result, with a `failure` or an `error` unless the result is as expected. Its
 /// `system-out` has the verdict, the counts, the fault model, and the faults that never happened in a search.
-fn write_test_case(xml: &mut String, judged: &CheckResult) -> std::fmt::Result {
+fn write_test_case(xml: &mut String, judged: &CheckResult, account: Option<&str>) -> std::fmt::Result {
     let (name, class) = (escaped(&judged.scenario), escaped(&judged.engine()));
     writeln!(xml, "    <testcase name=\"{name}\" classname=\"{class}\" time=\"{:.3}\">", judged.seconds)?;
     let element = match judged.standing {
@@ -31,11 +38,17 @@ fn write_test_case(xml: &mut String, judged: &CheckResult) -> std::fmt::Result {
         Expectation::Unexpected => Some("failure"),
         Expectation::Undecided => Some("error"),
     };
+    // A campaign that ends at its first violation says little about the share of such seeds, which `why` states.
+    let described = judged.violations.iter().find(|it| Some(&it.property) == judged.property.as_ref());
+    let why = match described.filter(|_| judged.has_stopped_at_violation() && element.is_some()) {
+        Some(violation) => &format!("{}; {}", violation.what, explanation(judged)),
+        None => &judged.why,
+    };
     if let Some(element) = element {
         let kind = escaped(judged.property.as_deref().unwrap_or("undecided"));
         // Some viewers show only the attribute, others only the text.
-        let why = escaped(&judged.why);
-        writeln!(xml, "      <{element} type=\"{kind}\" message=\"{why}\">{why}</{element}>")?;
+        let (why, text) = (escaped(why), escaped(account.unwrap_or(why)));
+        writeln!(xml, "      <{element} type=\"{kind}\" message=\"{why}\">{text}</{element}>")?;
     }
     let seed = judged.seed.map_or(String::new(), |seed| format!(", seed {seed}"));
     let counted = match &judged.searched {
@@ -47,8 +60,7 @@ fn write_test_case(xml: &mut String, judged: &CheckResult) -> std::fmt::Result {
         ),
         None => format!("{} seeds, digest {:016x}", judged.counts.seeds, judged.digest.unwrap_or(0)),
     };
-    let mut output =
-        format!("{} ({}){seed}; {counted}; limits: {}", judged.verdict, judged.why, limits_text(&judged.limits));
+    let mut output = format!("{} ({why}){seed}; {counted}; limits: {}", judged.verdict, limits_text(&judged.limits));
     output.extend(never_happened(judged).map(|sentence| format!(". {sentence}")));
     writeln!(xml, "      <system-out>{}</system-out>", escaped(&output))?;
     writeln!(xml, "    </testcase>")

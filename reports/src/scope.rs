@@ -24,6 +24,10 @@ pub struct Scope {
     /// One entry for each scenario, if a budget has decided how many seeds a part runs. Otherwise empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub finished: Vec<FinishedSeeds>,
+    /// Of a gate: how many of the first results are those of its self-test, and no verdicts.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub self_tests: Option<usize>,
     /// The stuck states of all searches, if the user has asked for them. Only parts of campaigns are read again, and they
     /// have none.
     #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]

@@ -30,6 +30,7 @@ use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
 use model::checker::plan::Reductions;
 use model::checker::search::Order;
+use reports::account::Account;
 use reports::results::{CheckResult, worst};
 use reports::scope::{Scope, Skipped};
 use reports::{outcome, table};
@@ -44,7 +45,7 @@ pub(crate) struct Arguments {
     /// are not marked as long
     #[arg(value_name = "SCENARIO")]
     scenarios: Vec<String>,
-    /// The engine: sanlock_3_8_5 or hardened; without_leases for scenarios without leases. By default hardened,
+    /// The engine: sanlock_3_8_5, sanlock_5_1 or hardened; without_leases for scenarios without leases. By default hardened,
     /// wherever a scenario has leases
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
@@ -215,6 +216,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     // `--quiet` allows one headline, which must speak of all searches.
     let only_sums_up = screen.is_quiet && selected.len() > 1;
     let (mut judged, mut steps, mut stuck) = (Vec::new(), Vec::new(), Vec::new());
+    let mut ways_to_repeat = Vec::new();
     for (scenario, plan) in &selected {
         let subject = Subject { scenario, plan, profile: arguments.profile_of(scenario), mutant: arguments.mutant() };
         let mut answer = search(&subject, &search_options)?;
@@ -228,6 +230,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         screen.say(if selected.len() > 1 && !only_sums_up { "\n" } else { "" })?;
         steps.push(answer.complete_up_to_steps);
         stuck.extend(answer.stuck.iter().flat_map(|stuck| stuck.for_json(&answer.judged)));
+        ways_to_repeat.push((subject.profile, answer.trace().cloned(), again));
         judged.push(answer.judged);
     }
 
@@ -251,6 +254,11 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     screen.prose(&table::verdict_line(&judged))?;
     let mut scope = Scope::without(skipped);
     scope.stuck = stuck;
+    let outputs = outputs.describing(&judged, |index| {
+        let (profile, trace, again) = &ways_to_repeat[index];
+        let account = trace.as_ref().and_then(|trace| Account::of_run(trace, &crate::interrupt::may_go_on).ok());
+        Some(crate::described::failure(&judged[index], *profile, account.as_ref(), again))
+    });
     if let Err(error) = outputs.write_searches(&judged, &steps, &scope) {
         screen.report_write_error(&error);
     }

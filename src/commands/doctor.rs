@@ -5,6 +5,7 @@
 //! with the hidden flag `--reads`. It prints *signs of life* while it makes progress. A *finding* is a problem or a
 //! remark, with advice.
 
+use crate::json_option::JsonOption;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
 use clap::Args;
@@ -39,7 +40,7 @@ pub(crate) struct Arguments {
     #[arg(value_name = "DISK")]
     disks: Vec<PathBuf>,
     /// Output of `sanlock client host_status -D` or `gets -h 1`: show which hosts are late, and when others may take their leases
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, alias = "host-status", value_name = "FILE")]
     hosts: Vec<PathBuf>,
     /// Output of `sanlock client status -D`: find problems of the daemon and its clients. Repeat the option to compare
     /// hosts
@@ -58,9 +59,8 @@ pub(crate) struct Arguments {
     /// Describe each known weak point of the hosts' release of sanlock and kind of lease, with its advice
     #[arg(long, conflicts_with = "tls")]
     weak_points: bool,
-    /// Print JSON
-    #[arg(long)]
-    json: bool,
+    #[command(flatten)]
+    json: JsonOption,
     /// Show the certificates that a manager, a host or a console really sends, and whether they are the expected ones
     #[arg(long, value_name = "HOST:PORT", conflicts_with_all = ["disks", "hosts", "status", "etc"])]
     tls: Option<String>,
@@ -80,6 +80,9 @@ pub(crate) struct Arguments {
 /// something is, 3 cannot tell.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     if let Some(address) = &arguments.tls {
+        if arguments.json.file().is_some() {
+            return Err(Misuse::new("--json: expected disks or files of hosts, found --tls, which has no JSON"));
+        }
         return certificates(address, arguments, screen);
     }
     // clap does not demand --tls if there is a disk. Such calls worked in 0.1.0, so they must not fail.
@@ -158,7 +161,7 @@ fn wait_for_reader(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Mis
                     Some((disk, None)) => disk.clone_into(&mut current_disk),
                     None => match headline.take() {
                         Some(severity) => screen.coloured(severity, line)?,
-                        None if arguments.json => screen.say(&format!("{line}\n"))?,
+                        None if arguments.json.is_printed() => screen.say(&format!("{line}\n"))?,
                         None => screen.lines(&format!("{line}\n"))?,
                     },
                 }
@@ -234,17 +237,15 @@ fn examine(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
         all_findings.sort();
         let status = words::status(&all_findings);
         // Print them.
-        if arguments.json {
-            let report = Report {
-                disk: words::report(&disk, all_findings),
-                ovirt: &ovirt,
-                configuration: hosts.configurations.first(),
-                configurations: &hosts.configurations,
-                processes: hosts.processes(),
-            };
-            let text = serde_json::to_string_pretty(&report).map_err(|error| Misuse::new(error.to_string()))?;
-            screen.say_json(&text)?;
-        } else {
+        let report = Report {
+            disk: words::report(&disk, all_findings.clone()),
+            ovirt: &ovirt,
+            configuration: hosts.configurations.first(),
+            configurations: &hosts.configurations,
+            processes: hosts.processes(),
+        };
+        arguments.json.put(&report, screen)?;
+        if !arguments.json.is_printed() {
             if arguments.watch {
                 screen.control(CLEAR)?;
             }

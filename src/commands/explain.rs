@@ -2,6 +2,7 @@
 //! explains the names that leaselab prints, such as properties and behaviours.
 
 use crate::arguments::seconds;
+use crate::json_option::JsonOption;
 use crate::misuse::Misuse;
 use crate::names::{self, Kind, Name};
 use crate::screen::Screen;
@@ -26,9 +27,8 @@ pub(crate) struct Arguments {
     /// The watchdog timeout of the host in seconds; by default what the lines state, or 60
     #[arg(long, value_name = "SECONDS", value_parser = seconds::<u32>(10..=600))]
     watchdog: Option<u32>,
-    /// As JSON (format leaselab-explain, version 1)
-    #[arg(long)]
-    json: bool,
+    #[command(flatten)]
+    json: JsonOption,
 }
 
 /// Removes punctuation after a negative number, as in a question that contains `-202,`. With the comma, the argument
@@ -44,7 +44,7 @@ pub(crate) fn without_comma(word: OsString) -> OsString {
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let mut words = arguments.words.iter().map(|word| word.to_string_lossy()).collect::<Vec<_>>();
     // In `explain I-EX --json -`, the dash asks for standard output, as in other commands.
-    if arguments.json && words.len() > 1 {
+    if arguments.json.is_printed() && words.len() > 1 {
         words.pop_if(|word| word == "-");
     }
     let source = match &words[..] {
@@ -73,10 +73,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         let file = text::safe(&word.to_string_lossy());
         return Err(Misuse::new(format_args!("{file} is a file: leaselab explain - < {file} explains its lines")));
     }
-    screen.say(&match arguments.json {
-        true => serde_json::to_string_pretty(&answer).expect("plain texts can be written as JSON") + "\n",
-        false => text::answer(&answer),
-    })?;
+    arguments.json.put(&answer, screen)?;
+    if !arguments.json.is_printed() {
+        screen.say(&text::answer(&answer))?;
+    }
     Ok(if is_recognised { 0 } else { 3 })
 }
 

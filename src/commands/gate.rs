@@ -13,6 +13,7 @@ mod pages;
 mod plan;
 mod pool;
 mod real;
+mod regressions;
 mod report;
 mod variants;
 mod xleases;
@@ -33,6 +34,7 @@ use crate::stopwatch::Stopwatch;
 use clap::Args;
 use minimum::{Findings, GateOptions};
 use plan::{Depth, Selection};
+use regressions::{Inputs, Regression};
 use reports::excuses::{self, ExcusedIn};
 use reports::results::CheckResult;
 use reports::scope::Scope;
@@ -42,10 +44,13 @@ use std::time::Duration;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// Scenario files, folders or names of the catalogue; by default the whole catalogue. Model checking of its
-    /// large worlds stops after a fixed number of states
+    /// Scenario files, traces, folders of either, or names of the catalogue; by default the whole catalogue. A trace is
+    /// a regression test: its violation must not happen
     #[arg(value_name = "SCENARIO")]
     scenarios: Vec<String>,
+    /// Also test this trace, or those in this folder, beside the scenarios or the whole catalogue
+    #[arg(long, value_name = "PATH")]
+    add_traces: Vec<PathBuf>,
     /// Run every scenario with few seeds and states, in about an eighth of the time. Use this while you work, and the
     /// plain gate before you merge
     #[arg(long)]
@@ -118,13 +123,24 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     arguments.real.expect_one("to test")?;
     let programs = arguments.real.open()?;
     let options = arguments.options();
-    let select = |words, kind| arguments.settings.apply(selection::scenarios(words, kind)?);
-    let (selection, real, impossible) = match (&arguments.scenarios[..], programs) {
-        ([], None) => (Selection::catalogue(options.depth), None, Vec::new()),
-        (words, None) => (Selection::named(select(words, Kind::Any)?, options.depth), None, Vec::new()),
-        (words, Some(programs)) => {
-            let (possible, impossible) = sanlock::attach(select(words, Kind::Stories)?, &programs)?;
-            let real = RealGate::new(programs, (possible, words.is_empty()), &arguments.comparison, options)?;
+    let (inputs, is_catalogue) =
+        (Inputs::sort(&arguments.scenarios, &arguments.add_traces)?, arguments.scenarios.is_empty());
+    let traces = inputs.traces.iter().map(|file| Regression::read(file, programs.as_ref()));
+    let traces = traces.collect::<Result<Vec<_>, _>>()?;
+    let select = |kind| {
+        let has_scenarios = is_catalogue || !inputs.scenarios.is_empty();
+        arguments.settings.apply(if has_scenarios {
+            selection::scenarios(&inputs.scenarios, kind)?
+        } else {
+            Vec::new()
+        })
+    };
+    let (selection, real, impossible) = match programs {
+        None if is_catalogue => (Selection::catalogue(options.depth), None, Vec::new()),
+        None => (Selection::named(select(Kind::Any)?, options.depth), None, Vec::new()),
+        Some(programs) => {
+            let (possible, impossible) = sanlock::attach(select(Kind::Stories)?, &programs)?;
+            let real = RealGate::new(programs, (possible, is_catalogue), &arguments.comparison, options)?;
             (Selection::named(Vec::new(), options.depth), Some(real), impossible)
         }
     };
@@ -138,7 +154,14 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         Some(real) => Findings { checked: real.verdicts(&results), ..Findings::default() },
         None => minimum::run(&selection, &canary, options)?,
     };
-    findings.warning.iter().for_each(|warning| screen.warn(warning));
+    inputs.warnings.iter().chain(&findings.warning).for_each(|warning| screen.warn(warning));
+    let self_tests = findings.take_self_tests(real.as_ref().map_or(&canary, RealGate::canary));
+    for trace in &traces {
+        if interrupt::interrupted() || options.fail_fast && findings.is_red() {
+            break;
+        }
+        findings.checked.extend(trace.check());
+    }
 
     // Spend the budget. Of its verdicts, only wrong violations count.
     let mut extra_runs = 0;
@@ -161,13 +184,19 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let excused = excuses::table(&excused);
     let mut judged = checked.iter().map(|checked| checked.judged.clone()).collect::<Vec<CheckResult>>();
     let other_answers = different.iter().map(ToString::to_string).chain(red_findings.clone()).collect::<Vec<_>>();
+    let mut notes = report::passed_traces(&checked) + &settings::line();
+    if !settings::given().is_empty() && checked.iter().any(|it| it.answer.is_some() || it.retested.is_some()) {
+        notes += "Worlds and traces keep their own settings.\n";
+    }
+    notes.extend((!self_tests.is_empty()).then(|| format!("{}\n", canary::PASSED)));
     if let Some(folder) = arguments.report.as_deref().filter(|path| is_folder(path))
-        && let Err(error) = pages::write(folder, &checked, &other_answers, &results.listed(), &mut judged)
+        && let Err(error) = pages::write(folder, &checked, &other_answers, &results.listed(), &notes, &mut judged)
     {
         screen.report_write_error(&error);
     }
     let written = report.as_ref().is_some_and(|report| {
-        let written = report.write_text(&(results.in_full() + &report::in_full(&checked, &different, &excused)));
+        let written =
+            report.write_text(&(results.in_full() + &report::in_full(&self_tests, &checked, &different, &excused)));
         written.map_err(|error| screen.report_write_error(&error)).is_ok()
     });
     let file = report.filter(|_| written);
@@ -182,7 +211,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             None => report::green(&checked, &selection, options.depth, further_runs + extra_runs, seconds),
         },
     })?;
-    screen.prose(&settings::line())?;
+    screen.prose(&notes)?;
+    if real.is_none() && !is_red && !interrupted && (is_catalogue || arguments.detail.verbose) {
+        screen.prose(&report::agreement())?;
+    }
     if let Some(real) = &real {
         screen.lines(&real.findings_text(&results, has_wrong_verdict))?;
     }
@@ -202,7 +234,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let mut scope = Scope::without(impossible);
     let with_runs = checked.iter().filter(|checked| checked.excused.answers > 0);
     scope.excused = with_runs.map(|it| ExcusedIn::new(&it.judged.scenario, it.judged.profile, &it.excused)).collect();
-    if let Err(error) = outputs.write(&judged, &scope) {
+    let outputs = outputs.describing(&judged, |index| Some(checked[index].failure()));
+    if let Err(error) = outputs.write_gate(&self_tests, &judged, scope) {
         screen.report_write_error(&error);
     }
     Ok(screen.status(if is_red {

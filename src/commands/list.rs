@@ -4,6 +4,7 @@
 //! `beyond` says that a scenario or a fault is beyond the fault model: it breaks an assumption on which leases rely.
 
 use crate::arguments::is_same_name;
+use crate::json_option::JsonOption;
 use crate::misuse::Misuse;
 use crate::names::{self, Kind};
 use crate::screen::Screen;
@@ -47,9 +48,8 @@ pub(crate) struct Filter {
     /// Show all columns, such as the expected verdicts, and cut no text
     #[arg(short, long)]
     verbose: bool,
-    /// Print JSON (format leaselab-list, version 1)
-    #[arg(long)]
-    json: bool,
+    #[command(flatten)]
+    json: JsonOption,
 }
 
 /// A generated part of the manual.
@@ -346,9 +346,8 @@ fn print(kinds: &[Kind], words: &[String], filter: &Filter, screen: &mut Screen)
     let mut listing = listing();
     let sections =
         listing.retain(&is_wanted).into_iter().filter(|section| !section.rows.is_empty()).collect::<Vec<_>>();
-    if filter.json {
-        screen.say_json(&serde_json::to_string_pretty(&listing).expect("plain texts can be written as JSON"))?;
-    } else {
+    filter.json.put(&listing, screen)?;
+    if !filter.json.is_printed() {
         let width = screen.columns();
         for (index, section) in sections.iter().enumerate() {
             screen.say(if index > 0 { "\n" } else { "" })?;
@@ -418,7 +417,10 @@ impl Listing {
             cells(&[&it.name, fault_model(it.beyond), length, &states, hardened, sanlock, without, &it.title])
         };
         let property = |it: &ListedProperty| cells(&[it.name, it.violation, it.title]);
-        let fault = |it: &ListedFault| cells(&[it.name, fault_model(it.beyond), it.injection, it.title]);
+        let fault = |it: &ListedFault| {
+            let title = format!("{}{}", if it.beyond { "Needs beyond = true. " } else { "" }, it.title);
+            cells(&[it.name, fault_model(it.beyond), it.injection, &title])
+        };
         let behaviour = |it: &ListedBehaviour| cells(&[it.name, it.sanlock_3_8_5, it.hardened, &it.title]);
         let mutant = |it: &ListedMutant| cells(&[it.name, it.expected, &it.place, it.change]);
         let mark = |it: &ListedMark| cells(&[it.name, it.what]);

@@ -80,6 +80,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     scope::print_finished(&scope.finished, judged.iter().any(|it| it.guided.is_some()), screen)?;
     scope::print_skipped(&scope.skipped, arguments.detail.verbose, screen)?;
     answers::print_conclusion(&judged, &scope.excused, arguments.detail, screen)?;
+    let outputs = outputs.describing(&judged, |index| {
+        let (judged, (scenario, profile)) = (&judged[index], &subjects[index]);
+        Some(crate::described::failure(judged, *profile, None, &again(judged, scenario, *profile, &options)?))
+    });
     outputs.write(&judged, &scope)?;
     Ok(screen.status(worst(&judged).exit_status()))
 }

@@ -22,14 +22,15 @@ use std::path::PathBuf;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// The trace
+    /// The trace, or the page of a run
     #[arg(value_name = "TRACE")]
     trace: PathBuf,
     /// Use the trace as a regression test. With holds, the exit status is 1 while the engine has the trace's violation,
     /// and 0 after its fix. By default, the result that the trace states is expected
     #[arg(long, value_name = "RESULT", conflicts_with_all = ["strict", "at", "from", "to"])]
     expect: Option<retest::Expect>,
-    /// Repeat the run with this engine instead of the recorded one: sanlock_3_8_5, hardened or without_leases
+    /// Repeat the run with this engine instead of the recorded one: sanlock_3_8_5, sanlock_5_1, hardened or
+    /// without_leases
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>, conflicts_with_all = ["strict", "at", "from", "to"])]
     profile: Option<ProfileName>,
     /// Require that the replay gives exactly the same text, and show the first line that differs

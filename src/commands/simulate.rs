@@ -17,10 +17,11 @@ use crate::behaviours::BehaviourOptions;
 use crate::budget::Budget;
 use crate::campaigns::{CampaignOptions, Seeds};
 use crate::canary;
+use crate::described::{self, DescribedRun, violating_case};
 use crate::destination::{Content, Destination};
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
-use crate::run_files::RunFiles;
+use crate::run_files::{RunFiles, again};
 use crate::sanlock::{self, RealPrograms};
 use crate::scope;
 use crate::screen::Screen;
@@ -35,7 +36,7 @@ use reports::outcome;
 use reports::parts::{Header, Shard};
 use reports::results::{CheckResult, Expectation, worst};
 use reports::scope::{Scope, Skipped};
-use scenarios::{ProfileName, Route, Scenario};
+use scenarios::{Case, ProfileName, Route, Run as _, Scenario};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::PathBuf;
@@ -53,9 +54,10 @@ pub(crate) struct Arguments {
     /// Scenario files, folders or names of the catalogue; by default the whole catalogue
     #[arg(value_name = "SCENARIO")]
     scenarios: Vec<String>,
-    /// The engine, in place of the one that the scenario names under [run]: sanlock_3_8_5, hardened or without_leases.
-    /// If neither names one, your own files run under both hardened and sanlock_3_8_5, and hardened decides the exit
-    /// status. A single scenario of the catalogue with volume groups runs under its sanlock [default: hardened]
+    /// The engine, in place of the one that the scenario names under [run]: sanlock_3_8_5, sanlock_5_1, hardened or
+    /// without_leases. If neither names one, your own files run under both hardened and their sanlock, and hardened
+    /// decides the exit status. A single scenario of the catalogue with volume groups runs under its sanlock [default:
+    /// hardened]
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
     #[command(flatten)]
@@ -134,19 +136,9 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    /// Returns the profile that the arguments choose: that of `--profile`, or with `--sanlock` that of the scenario's
-    /// release.
-    fn chosen_profile(&self, scenario: &Scenario) -> Option<ProfileName> {
-        self.profile.or(self.real.are_given().then(|| scenario.sanlock_profile()))
-    }
-
     /// Returns the profile whose result for a scenario determines the exit status.
     fn profile_of(&self, scenario: &Scenario) -> ProfileName {
-        // Users of LVM ask for such a scenario to learn what their own hosts do.
-        let is_lvm_example =
-            !scenario.lvm.is_empty() && self.scenarios == [scenario.name.clone()] && !selection::is_own(scenario);
-        let of_example = is_lvm_example.then(|| scenario.profile.unwrap_or(scenario.sanlock_profile()));
-        self.chosen_profile(scenario).or(of_example).unwrap_or_else(|| scenario.usual_profile())
+        engines::choose(scenario, self).0
     }
 
     /// Returns the seeds and the options of the campaigns. With `--shard`, the seeds are only those of that part.
@@ -266,7 +258,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     scope::print_skipped(&scope.skipped, names_each, screen)?;
     answers::print_conclusion(&judged, &scope.excused, arguments.detail, screen)?;
     screen.prose(&settings::line())?;
-    screen.prose(&engines::whose_status(&scenarios, arguments, &options))?;
+    screen.prose(&engines::explain_choice(&scenarios, arguments))?;
+    let outputs = outputs.describing(&judged, |index| Some(failure(&trials.get(index)?.deciding, &options)));
     if let Err(error) = outputs.write_with(&judged, &in_production, &scope) {
         screen.report_write_error(&error);
     }
@@ -293,6 +286,19 @@ fn print_answers(trials: &mut [Trial<'_>], answers: &Answers<'_>, screen: &mut S
         screen.prose(&trial.other_engine(options))?;
     }
     Ok(())
+}
+
+/// Describes a result that is not the expected one, with the command that repeats it.
+fn failure(Finished { subject, judged, run, .. }: &Finished<'_>, options: &CampaignOptions) -> String {
+    // The answer may have shown the other engine.
+    let case = violating_case(judged, subject.scenario, subject.profile, options.mutant).filter(|_| run.is_none());
+    let repeated = case.and_then(|case| {
+        let route = if options.guided { case.route } else { options.route.clone() };
+        DescribedRun::run(&Case { wanted: options.property.or(case.wanted), route, ..case })
+    });
+    let run = run.as_ref().or(repeated.as_ref()).filter(|_| judged.property.is_some());
+    let again = run.map_or_else(selection::command_line, |it| again(&it.run.head().case()));
+    described::failure(judged, subject.profile, run.map(|it| &it.account), &again)
 }
 
 /// Writes the image of the single run, and prints its path, or why there is none.

@@ -44,6 +44,11 @@ impl Content<'_> {
         Err(Misuse::new(format_args!("{file}: expected a new file{earlier}, found {found}. --force replaces it")))
     }
 
+    /// Whether `path` is a regular file that is empty or an earlier such output.
+    pub(crate) fn is_at(self, path: &Path) -> bool {
+        path.is_file() && matches!(self.other_content(path), Ok(None))
+    }
+
     fn words(self) -> Option<&'static str> {
         Some(match self {
             Content::Trace => "trace",
@@ -110,8 +115,9 @@ impl Content<'_> {
             Content::Json => {
                 let names_format =
                     ["\"format\": \"leaselab-", "\"format\":\"leaselab-"].iter().any(|it| text.contains(it));
-                // The answer of `tune` names no format.
-                text.starts_with('{') && (names_format || has_key("recommended") && has_key("io_timeout"))
+                // The answers of `tune` and `doctor` name no format.
+                text.starts_with('{')
+                    && (names_format || has_key("vm_lease_indices") || has_key("recommended") && has_key("io_timeout"))
             }
             Content::Junit => text.lines().nth(1).is_some_and(|line| line.starts_with("<testsuites name=\"leaselab\"")),
             Content::Csv => text.starts_with("io_timeout,watchdog,"),

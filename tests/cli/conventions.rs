@@ -95,9 +95,8 @@ fn a_dash_is_standard_output_and_leaves_it_to_its_file() {
     }
 }
 
-/// Otherwise `doctor --json DISK` would overwrite the disk.
 #[test]
-fn the_json_of_doctor_explain_and_list_takes_no_file() {
+fn the_json_of_doctor_explain_and_list_overwrites_no_disk() {
     let folder = folder("json-without-file");
     assert!(leaselab_in(&folder, "image make disk -s LS:0:0").status.success());
     let before = std::fs::read(folder.join("disk")).expect("it was made");
@@ -107,8 +106,8 @@ fn the_json_of_doctor_explain_and_list_takes_no_file() {
         let output = leaselab_in(&folder, call);
         assert!(output.status.success() && serde_json::from_slice::<Value>(&output.stdout).is_ok(), "{call}");
     }
-    for call in ["doctor --json=disk", "explain -243 --json=disk", "list --json=disk"] {
-        assert_misuse(&leaselab_in(&folder, call), &["unexpected value"]);
+    for call in ["doctor disk --json=disk", "explain -243 --json=disk", "list --json=disk"] {
+        assert_misuse(&leaselab_in(&folder, call), &["disk: expected a"]);
     }
     assert!(std::fs::read(folder.join("disk")).expect("it is there") == before);
 }

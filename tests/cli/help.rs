@@ -1,7 +1,7 @@
 //! Tests the help: its groups, and that its examples work. The tests of `src/help.rs` check that each command has one.
 
 use crate::book::desk;
-use crate::support::{leaselab, read, root, shell, stderr, stdout};
+use crate::support::{leaselab, read, root, shell, stderr, stdout, unwrapped};
 
 /// Examples that are only parsed, because they need a real sanlock, a host, a feature or more than seconds.
 const NOT_RUN: [&str; 5] = ["gate --quick", "doctor /rhev/", "confirm ", "compare-daemon ", "mutants "];
@@ -30,8 +30,27 @@ fn commands_and_options_are_in_groups() {
     let (all, simulate) = (stdout(&leaselab("--help")), stdout(&leaselab("simulate --help")));
     assert_eq!(headings(&all), "Commands ".repeat(6) + "Options Examples");
     assert!(all.find("\n  check ") < all.find("\n  merge "), "{all}");
-    assert_eq!(headings(&simulate), "Arguments Options Engine Search Root Limits Output Files Examples");
+    assert_eq!(headings(&simulate), "Arguments Options Engine Search Root Limits Output Files Rare Examples");
     assert!(simulate.contains("B is excluded") && simulate.contains("\n  leaselab simulate "), "{simulate}");
+}
+
+#[test]
+fn the_short_help_leaves_out_the_options_of_specialists() {
+    for (command, rare) in [("simulate", "--estimate "), ("gate", "--accepted ")] {
+        let [short, long] = ["-h", "--help"].map(|flag| stdout(&leaselab(&[command, flag])));
+        assert!(short.contains("--set ") && !short.contains(&format!("  {rare}")), "{short}");
+        assert!(long.find("  --report ") < long.find(&format!("  {rare}")), "{long}");
+    }
+}
+
+#[test]
+fn each_help_names_the_profile_of_sanlock_5() {
+    for command in ["simulate", "check", "replay"] {
+        assert!(
+            unwrapped(&stdout(&leaselab(&[command, "--help"]))).contains("sanlock_3_8_5, sanlock_5_1"),
+            "{command}"
+        );
+    }
 }
 
 /// Words that the glossary replaces, each with the word to use.

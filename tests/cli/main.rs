@@ -33,6 +33,7 @@ mod operators_hosts;
 mod operators_logs;
 mod overwriting;
 mod own_files;
+mod own_gate;
 mod pages;
 mod real_cluster;
 mod results;
@@ -43,6 +44,7 @@ mod settings;
 mod shared_lvm;
 mod shrink;
 mod snapshots;
+mod spellings;
 mod status;
 mod stuck_states;
 #[path = "../support/mod.rs"]

@@ -301,9 +301,9 @@ fn the_page_of_a_gate_explains_each_row_and_repeats_the_failing_seed() {
         parts.map(text).collect::<Vec<String>>()
     };
     let lead = "The worst is in the scenario &quot;own&quot;, with sanlock_3_8_5: Two hosts can own the same lease.";
-    assert_eq!(between("<p class=lead>", "</p>"), [lead]);
-    assert!(whole.contains("canary <small>The self-test of leaselab") && !whole.contains("<small></small>"));
-    assert_eq!(between("<dt>", "</dt>")[..3], ["holds", "known: used too long", "two owners"]);
+    assert_eq!(between("<p class=lead>", "</p>")[0], lead);
+    assert!(!whole.contains("canary") && !whole.contains("<small></small>"));
+    assert_eq!(between("<dt>", "</dt>")[..2], ["holds", "two owners"]);
 
     let commands = between("<div class=cmd><code>", "</code>");
     assert!(commands[0].starts_with("leaselab simulate own.toml") && commands[0].contains("--seed "), "{commands:?}");

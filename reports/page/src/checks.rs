@@ -62,12 +62,18 @@ impl ChecksPage<'_> {
     /// Returns the whole page as HTML. `command_of` returns the command that repeats only the failing run of a check,
     /// if there is one.
     pub fn text_with_commands(&self, command_of: &dyn Fn(&CheckResult) -> Option<String>) -> String {
-        self.text_with_section(command_of, &Html::default())
+        self.text_with_section(command_of, "", &Html::default())
     }
 
-    /// Returns the page of [`ChecksPage::text_with_commands`], with a further section above the table of all checks.
+    /// Returns the page of [`ChecksPage::text_with_commands`], with the lines of `notes` in its lead, and a further
+    /// section above the table of all checks.
     #[doc(hidden)]
-    pub fn text_with_section(&self, command_of: &dyn Fn(&CheckResult) -> Option<String>, more: &Html) -> String {
+    pub fn text_with_section(
+        &self,
+        command_of: &dyn Fn(&CheckResult) -> Option<String>,
+        notes: &str,
+        more: &Html,
+    ) -> String {
         let mut wrong = self.judged.iter().filter(|check| check.standing != Expectation::Expected).collect::<Vec<_>>();
         wrong.sort_by_key(|judged| outcome::worst_first(judged));
         let (severity, status, headline) = self.top_verdict(&wrong);
@@ -89,6 +95,7 @@ impl ChecksPage<'_> {
             [one] => lead.extend(outcome::never_happened(one)),
             several => lead.extend(outcome::never_happened_in_each(several)),
         }
+        lead.extend(notes.lines().map(str::to_owned));
         let worst = self
             .worst
             .map(|account| html!("<p class=small>Times are from the start of the run.</p>{}", steps_list(account)));
@@ -216,9 +223,14 @@ impl ChecksPage<'_> {
                 cells: [html!("{}", profile)].into_iter().chain(counts.map(|count| html!("{}", count))).collect(),
             }
         });
+        let has_known = self.judged.iter().any(|it| it.standing == Expectation::Expected && it.property.is_some());
+        let note = html!(
+            "<p class=small>Some scenarios are known to violate a property: by a weak point of sanlock, or by more damage \
+             than any lease survives.</p>"
+        );
         html!(
-            "<p class=small>Some scenarios are known to violate a property: by a weak point of sanlock 3.8.5, by more damage than \
-             any lease survives, or on purpose, as a self-test of leaselab.</p>{}",
+            "{}{}",
+            if has_known { note } else { Html::default() },
             table("sum", &["Engine", "No violation", "Violated, as known", "Not as expected"], rows)
         )
     }

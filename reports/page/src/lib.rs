@@ -9,6 +9,8 @@ mod checks;
 mod conflicts;
 mod engines;
 mod explorer;
+#[doc(hidden)]
+pub mod kept;
 mod lanes;
 pub mod perfetto;
 mod recorder;

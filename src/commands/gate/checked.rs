@@ -5,10 +5,11 @@
 
 use super::minimum::GateOptions;
 use super::plan::{OWN_ACTIONS, SEARCH};
+use super::regressions;
 use crate::budget::Budget;
 use crate::campaigns::{Judged, Seeds, Subject};
 use crate::commands::check::Answer;
-use crate::described::{DescribedRun, violating_case, wanted_past_others};
+use crate::described::{self, DescribedRun, violating_case, wanted_past_others};
 use crate::interrupt;
 use crate::progress::Progress;
 use crate::run_files::again;
@@ -17,8 +18,9 @@ use crate::worse;
 use lease_core::mutants::Mutant;
 use model::excuse::Excused;
 use model::history::Property;
+use reports::account::Account;
 use reports::results::{CheckResult, Expectation};
-use scenarios::{Case, ProfileName, Run, Scenario};
+use scenarios::{Case, ProfileName, Run, Scenario, Trace};
 
 /// How many seeds of a scenario of the catalogue are searched for a worse violation. One bug in the engine can make a
 /// hundred verdicts wrong, and they then search for each other.
@@ -33,6 +35,8 @@ pub(crate) struct GateCheck<'a> {
     pub(crate) excused: Excused,
     /// The result of the search, if the scenario has a `[check]` part.
     pub(crate) answer: Option<Answer>,
+    /// The repeated run, if the verdict is about a trace.
+    pub(crate) retested: Option<Trace>,
     /// The deliberate bug in the engine, if any.
     pub(crate) mutant: Option<Mutant>,
     /// Whether the verdict is undecided because of an interrupt. It then says nothing about the engine.
@@ -50,6 +54,7 @@ impl<'a> GateCheck<'a> {
             judged,
             excused,
             answer: None,
+            retested: None,
             mutant: None,
             interrupted,
         }
@@ -85,6 +90,7 @@ impl<'a> GateCheck<'a> {
         let GateCheck { scenario, profile, judged, answer, mutant, .. } = self;
         let mutant_option = mutant.map_or(String::new(), |mutant| format!(" --mutant {}", mutant.name()));
         match judged.seed {
+            _ if self.retested.is_some() => regressions::again(&judged.scenario),
             // A search has no seed.
             _ if answer.is_some() => format!("leaselab check {} --profile {profile}{mutant_option}", word(scenario)),
             Some(seed) => {
@@ -113,6 +119,9 @@ impl<'a> GateCheck<'a> {
     /// Returns the run that shows the violation: the trace of a search, or the violating seed, which is run again.
     /// `None` if there is no such run, or if the user interrupts it.
     pub(crate) fn violating_run(&self) -> Option<Box<dyn Run>> {
+        if let Some(run) = &self.retested {
+            return self.judged.property.is_some().then(|| Box::new(run.clone()) as Box<dyn Run>);
+        }
         Some(match &self.answer {
             Some(answer) => Box::new(answer.trace()?.clone()),
             None => Box::new(
@@ -125,8 +134,14 @@ impl<'a> GateCheck<'a> {
     /// is run again. Empty: there are none.
     pub(crate) fn crash_report(&self) -> String {
         let case = violating_case(&self.judged, self.scenario, self.profile, self.mutant);
-        let case = case.filter(|_| self.judged.sanlock.is_some());
+        let case = case.filter(|_| self.judged.sanlock.is_some() && self.retested.is_none());
         case.and_then(|case| DescribedRun::run(&case)).map(|run| run.crash).unwrap_or_default()
+    }
+
+    /// Describes a wrong verdict, with the steps of its run and the command that repeats it.
+    pub(super) fn failure(&self) -> String {
+        let account = self.violating_run().and_then(|run| Account::of_run(&*run, &interrupt::may_go_on).ok());
+        described::failure(&self.judged, self.profile, account.as_ref(), &self.again()) + &self.crash_report()
     }
 
     /// Returns one line that says what is wrong, and in which scenario.

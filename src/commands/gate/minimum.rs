@@ -23,7 +23,7 @@ use model::checker::plan::Plan;
 use model::checker::search::Order;
 use model::excuse::Excused;
 use reports::outcome;
-use reports::results::{CampaignVerdict, Expectation};
+use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use scenarios::conversations::{
     Conversation, Different, broken_timelines_in, conversations, conversations_of_sanlock_5,
 };
@@ -87,6 +87,15 @@ pub(super) struct Findings<'a> {
 }
 
 impl Findings<'_> {
+    /// Removes the results of the `canary` from the verdicts, and returns them. Unless all have passed, they stay.
+    pub(super) fn take_self_tests(&mut self, canary: &Scenario) -> Vec<CheckResult> {
+        let count = self.checked.iter().take_while(|check| std::ptr::eq(check.scenario, canary)).count();
+        match self.checked[..count].iter().all(|check| check.judged.standing == Expectation::Expected) {
+            true => self.checked.drain(..count).map(|check| check.judged).collect(),
+            false => Vec::new(),
+        }
+    }
+
     /// Whether any campaign or search has a verdict that makes the gate red.
     pub(super) fn has_wrong_verdict(&self) -> bool {
         self.checked.iter().any(GateCheck::is_wrong)

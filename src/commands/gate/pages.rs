@@ -13,6 +13,8 @@ use page::{ChecksPage, Purpose};
 use reports::account::Account;
 use reports::outcome;
 use reports::results::CheckResult;
+use scenarios::Scenario;
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// How many pages get remedies, the worst first. One bug can make a hundred verdicts wrong.
@@ -20,25 +22,30 @@ const WITH_REMEDIES: usize = 3;
 
 /// Writes a page for each wrong verdict that has a run, and the index. Notes the paths of the pages in `judged`, which
 /// has copies of the verdicts of `checked` in their order. `other_answers` has a line for each
-/// differing answer that makes the gate red. Each of the `findings` about a real build gets a page, too.
+/// differing answer that makes the gate red. Each of the `findings` about a real build gets a page, too. The index
+/// has the lines of `notes` below its headline.
 pub(super) fn write(
     folder: &Path,
     checked: &[GateCheck<'_>],
     other_answers: &[String],
     findings: &[&Finding],
+    notes: &str,
     judged: &mut [CheckResult],
 ) -> Result<(), Misuse> {
     let mut wrong = checked.iter().zip(judged.iter_mut()).filter(|(checked, _)| checked.is_wrong()).collect::<Vec<_>>();
     wrong.sort_by_key(|(_, judged)| outcome::worst_first(judged));
     let is_undecided = wrong.is_empty() && other_answers.is_empty() && interrupt::interrupted();
-    let mut worst = None;
+    let (mut worst, mut names) = (None, BTreeSet::new());
     for (rank, (checked, judged)) in wrong.into_iter().enumerate() {
         let Some(run) = checked.violating_run() else { continue };
         // The index shows the steps of the worst verdict.
         if rank == 0 {
             worst = Account::of_run(&*run, &interrupt::may_go_on).ok();
         }
-        let page = folder.join(format!("{}-{}-{}.html", checked.scenario.name, checked.profile, run.head().seed));
+        // A scenario and its traces have the same name, and a trace can state any.
+        let name = format!("{}-{}-{}", checked.scenario.name.replace('/', "_"), checked.profile, run.head().seed);
+        let suffix = if names.insert(name.clone()) { String::new() } else { format!("-{}", rank + 1) };
+        let page = folder.join(format!("{name}{suffix}.html"));
         let text = page_of(&*run, &About { tries_remedies: rank < WITH_REMEDIES, ..About::new(&checked.again()) })?;
         Destination::new(&page, Content::Page)?.write_text(&text)?;
         judged.page = Some(page.display().to_string());
@@ -48,8 +55,9 @@ pub(super) fn write(
     }
     let again = command_line();
     let purpose = if is_undecided { Purpose::InterruptedGate } else { Purpose::Gate };
-    // These include the scenario of the gate's self-test.
-    let scenarios = &checked.iter().map(|checked| checked.scenario.clone()).collect::<Vec<_>>();
+    // The verdict of a trace has the name of its file.
+    let named = |check: &GateCheck<'_>| Scenario { name: check.judged.scenario.clone(), ..check.scenario.clone() };
+    let scenarios = &checked.iter().map(named).collect::<Vec<_>>();
     let index = ChecksPage { purpose, other_answers, worst: worst.as_ref(), ..checks_page(judged, scenarios, &again) };
     let command_of = |check: &CheckResult| {
         checked
@@ -58,6 +66,9 @@ pub(super) fn write(
             .find(|(_, judged)| std::ptr::eq(*judged, check))
             .map(|(checked, _)| checked.again())
     };
-    Destination::new(&folder.join("index.html"), Content::Page)?
-        .write_text(&index.text_with_section(&command_of, &index_section(findings)))
+    Destination::new(&folder.join("index.html"), Content::Page)?.write_text(&index.text_with_section(
+        &command_of,
+        notes,
+        &index_section(findings),
+    ))
 }

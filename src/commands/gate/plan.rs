@@ -11,6 +11,7 @@
 
 use crate::campaigns::Subject;
 use crate::selection::is_own;
+use crate::settings;
 use model::checker::plan::Plan;
 use reports::results::CheckResult;
 use scenarios::{
@@ -93,7 +94,7 @@ impl Depth {
         let is_mixed = scenario.mix != Mix::Uniform && (scenario.vms.is_empty() || draws_faults(scenario));
         let factor = if is_mixed { MORE_OF_MIXED } else { 1 };
         let deep_seeds = (ACTIONS * factor / actions.max(1)).clamp(SEEDS_MIN, SEEDS_MAX * factor);
-        if is_own(scenario) {
+        if is_of_user(scenario) {
             let own_seeds = (OWN_ACTIONS / actions.max(1)).clamp(SEEDS_MIN, SEEDS_MAX).max(deep_seeds);
             return if self == Depth::Deep { own_seeds } else { (own_seeds / PART_OF_QUICK).max(FIRST_SEEDS) };
         }
@@ -115,7 +116,12 @@ impl Depth {
 /// Whether a subject is what its scenario is there for: in the catalogue that is `hardened`, and in a user's file each
 /// profile.
 fn is_main(subject: Subject<'_>) -> bool {
-    subject.profile == ProfileName::Hardened || is_own(subject.scenario)
+    subject.profile == ProfileName::Hardened || is_of_user(subject.scenario)
+}
+
+/// Whether a scenario is about the user's hosts: it is their own file, or has their settings.
+pub(super) fn is_of_user(scenario: &Scenario) -> bool {
+    is_own(scenario) || !settings::given().is_empty()
 }
 
 /// Whether a scenario is about no particular failure: it has many kinds of faults, and no script.

@@ -10,13 +10,10 @@ use super::checked::GateCheck;
 use super::plan::{Depth, Selection};
 use crate::answers::witness_command;
 use crate::campaigns::Subject;
-use crate::canary;
 use crate::commands::check;
-use crate::interrupt;
 use crate::selection::is_own;
 use crate::selection::{command_line, is_generated};
 use lease_core::printable::shown;
-use reports::account::Account;
 use reports::results::CheckResult;
 use reports::{outcome, table};
 use scenarios::conversations::{Conversation, Different, conversations, conversations_of_sanlock_5};
@@ -39,16 +36,18 @@ pub(super) fn green(
 ) -> String {
     let runs = counted(checked.iter().map(|checked| checked.judged.counts.seeds).sum(), "run");
     let worlds = checked.iter().filter(|checked| checked.answer.is_some()).count();
-    let mut text = format!("GREEN after {seconds} s: all {} verdicts are as expected.\n", checked.len());
-    let _ = writeln!(text, "They took {runs}, and model checking of {}.", counted(worlds as u64, "world"));
+    let verdicts = match checked.len() {
+        0 => "no violation was found".to_owned(),
+        1 => "the verdict is as expected".to_owned(),
+        all => format!("all {all} verdicts are as expected"),
+    };
+    let mut text = format!("GREEN after {seconds} s: {verdicts}.\n");
+    let worlds = (worlds > 0).then(|| format!(", and model checking of {}", counted(worlds as u64, "world")));
+    let _ = writeln!(text, "That took {runs}{}.", worlds.unwrap_or_default());
     text += &accepted_violations(checked).unwrap_or_default();
     for line in outcome::never_happened_in_each(checked.iter().map(|checked| &checked.judged)) {
         let _ = writeln!(text, "{line}");
     }
-    let all = conversations();
-    let (all, partly) = (all.len(), all.into_iter().filter(Conversation::has_known_difference).count());
-    let _ = writeln!(text, "The engine answered {all} conversations as sanlock 3.8.5 did, {partly} only in part.");
-    let _ = writeln!(text, "It answered {} conversations as sanlock 5.1.1 did.", conversations_of_sanlock_5().len());
     if extra_runs > 0 {
         let _ = writeln!(text, "A further search found no violation in {}.", counted(extra_runs, "run"));
     }
@@ -61,10 +60,30 @@ pub(super) fn green(
     text
 }
 
+/// Says how many traces have passed. Empty: none has.
+pub(super) fn passed_traces(checked: &[GateCheck<'_>]) -> String {
+    match checked.iter().filter(|check| check.retested.is_some() && !check.is_wrong()).count() as u64 {
+        0 => String::new(),
+        count => format!("{} passed the regression test.\n", counted(count, "trace")),
+    }
+}
+
+/// Says how far the engine agrees with the recorded conversations, after all have been played to it.
+pub(super) fn agreement() -> String {
+    let all = conversations();
+    let (all, partly) = (all.len(), all.into_iter().filter(Conversation::has_known_difference).count());
+    format!(
+        "Of {all} conversations with sanlock 3.8.5, {} agree in full and {partly} in part.\n\
+         All {} conversations with sanlock 5.1.1 agree.\n",
+        all - partly,
+        conversations_of_sanlock_5().len()
+    )
+}
+
 /// Says that a green gate has seen violations which their scenarios expect, and names the worst. `None` if there is no
-/// such violation apart from those of the canary, the deliberately broken scenario that tests the checks.
+/// such violation.
 fn accepted_violations(checked: &[GateCheck<'_>]) -> Option<String> {
-    let is_known = |check: &&GateCheck<'_>| check.judged.property.is_some() && check.scenario.name != canary::NAME;
+    let is_known = |check: &&GateCheck<'_>| check.judged.property.is_some();
     let known = checked.iter().filter(is_known).map(|check| &check.judged);
     let worst = known.clone().min_by_key(|judged| outcome::worst_first(judged))?;
     Some(format!(
@@ -87,15 +106,10 @@ pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different], red_findin
     };
     let mut text = format!("RED after {seconds} s: {headline}.\n");
     if let Some(worst) = wrong.first() {
-        let account = worst.violating_run().and_then(|run| Account::of_run(&*run, &interrupt::may_go_on).ok());
-        let engine = outcome::engine_line(worst.profile, worst.judged.sanlock.as_deref());
-        let without_run = || format!("{}.\n{engine}", outcome::headline(&worst.judged));
-        let description = account.map_or_else(without_run, |account| account.text_with(&engine));
-        let verdict = outcome::line(&worst.judged) + &witness_command(worst.scenario, &worst.judged);
-        let _ = writeln!(text, "\n{description}\n{}{verdict}Again: {}\n", worst.crash_report(), worst.again());
+        let _ = writeln!(text, "\n{}{}", worst.failure(), witness_command(worst.scenario, &worst.judged));
     }
     // The advice is about seeds of the engine.
-    if wrong.iter().all(|checked| checked.judged.sanlock.is_none()) {
+    if wrong.iter().all(|checked| checked.judged.sanlock.is_none() && checked.retested.is_none()) {
         text += &advice_to_keep(&wrong).or_else(|| advice_to_pin(&wrong)).unwrap_or_default();
     }
     // Count the wrong verdicts by their short result, such as "two owners".
@@ -179,13 +193,18 @@ pub(super) fn reasons(checked: &[GateCheck<'_>], judged: &[CheckResult]) -> Stri
 }
 
 /// Returns the detailed report for the file: the differing answers, the tables of campaigns and searches, the table of
-/// what was `excused`, and the [`reasons`].
-pub(super) fn in_full(checked: &[GateCheck<'_>], different: &[Different], excused: &str) -> String {
+/// what was `excused`, and the [`reasons`]. The table of campaigns begins with the `self_tests`.
+pub(super) fn in_full(
+    self_tests: &[CheckResult],
+    checked: &[GateCheck<'_>],
+    different: &[Different],
+    excused: &str,
+) -> String {
     let judged = checked.iter().map(|checked| checked.judged.clone()).collect::<Vec<_>>();
     let answers = different.iter().map(|different| format!("{different}\n")).collect::<String>();
     format!(
         "{answers}{}\n{}\n{excused}{}",
-        table::campaigns(&judged),
+        table::campaigns(&[self_tests, &judged].concat()),
         table::worlds(&judged),
         reasons(checked, &judged)
     )

@@ -5,12 +5,11 @@ use crate::described;
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::run_files::refresh_story;
-use crate::sanlock;
 use crate::screen::Screen;
 use crate::traces;
 use real::Sanlock;
 use reports::account::{Account, Severity};
-use scenarios::{Claim, EngineUnderTest, ProfileName, Replay, Trace, retest};
+use scenarios::{Claim, EngineUnderTest, ProfileName, Replay, retest};
 
 /// The result that the user expects.
 #[derive(clap::ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
@@ -26,7 +25,7 @@ pub(super) enum Expect {
 /// cannot be judged.
 pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Screen) -> Result<u8, Misuse> {
     let trace = traces::read_as_recorded(&arguments.trace, real)?;
-    let engine_to_test = engine_under_test(arguments, &trace, real)?;
+    let engine_to_test = traces::engine_under_test(&arguments.trace, &trace, real, arguments.profile)?;
     interrupt::listen();
     let mut run = retest(&trace, &engine_to_test, &interrupt::may_begin);
     let holds = run.verdict == Claim::Holds;
@@ -73,24 +72,4 @@ pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Sc
     }
     screen.lines(&format!("expected: {expected}\nfound: {}\n", run.verdict))?;
     Ok(u8::from(!is_expected || is_own_failure))
-}
-
-/// Returns the engine that the arguments choose. Fails if it cannot run the trace.
-fn engine_under_test(arguments: &Arguments, trace: &Trace, real: Option<&Sanlock>) -> Result<EngineUnderTest, Misuse> {
-    let file = arguments.trace.display();
-    match (real, arguments.profile) {
-        (Some(real), profile) => {
-            sanlock::check_profile(profile)?;
-            let mut as_real = trace.clone();
-            as_real.profile = trace.sanlock_profile();
-            let refuse = |why| Misuse::new(format_args!("{file} cannot run on this sanlock: {why}"));
-            sanlock::can_run(&as_real, real).map(|()| EngineUnderTest::Real(real.external())).map_err(refuse)
-        }
-        (None, None) => Ok(EngineUnderTest::Recorded),
-        (None, Some(profile)) if !trace.scenario.can_run_under(profile) => {
-            let possible = trace.scenario.profiles().map(|it| it.id()).collect::<Vec<_>>().join(" or ");
-            Err(Misuse::new(format_args!("--profile: expected {possible} for {file}, found {profile}")))
-        }
-        (None, Some(profile)) => Ok(EngineUnderTest::Profile(profile)),
-    }
 }

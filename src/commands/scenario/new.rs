@@ -34,7 +34,7 @@ pub(crate) struct New {
     hosts: Names,
     /// The VMs of the kinds vm and cluster: their number, or their names. By default one, and in a cluster one for
     /// each host
-    #[arg(long, value_name = "N|NAMES", value_parser = machines)]
+    #[arg(long, alias = "machines", value_name = "N|NAMES", value_parser = machines)]
     vms: Option<Names>,
     /// sanlock's io_timeout, in seconds; with LVM, lvmlockd's --sanlock-timeout
     #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = crate::arguments::seconds::<u64>(3..=255))]

@@ -1,8 +1,7 @@
 //! Runs each scenario under the engines that matter for it, and chooses the result that its answer shows.
 //!
-//! One engine *decides*: the exit status and `results` in JSON are about it. If neither the command line nor the user's
-//! own file names an engine, that is `hardened`, as in all releases. `hardened` says nothing about the hosts that users
-//! have, so such a file also runs under `sanlock_3_8_5`, the engine *in production*.
+//! One engine *decides*: the exit status and `results` in JSON are about it. `hardened` says nothing about the hosts
+//! that users have, so a scenario may also run under its release of sanlock, the engine *in production*.
 
 use super::Arguments;
 use crate::answers::Finished;
@@ -14,7 +13,7 @@ use crate::selection::is_own;
 use crate::worse;
 use reports::outcome;
 use reports::results::{Expectation, ViolatedProperty};
-use scenarios::Scenario;
+use scenarios::{ProfileName, Scenario};
 
 /// Without a budget, the search for a worse violation ends after about this many actions.
 const WORSE_ACTIONS: u64 = 30_000_000;
@@ -70,20 +69,61 @@ impl<'a> Trial<'a> {
     }
 }
 
-/// Whether a scenario runs under the engine in production as well.
-fn has_two_engines(scenario: &Scenario, arguments: &Arguments, options: &CampaignOptions) -> bool {
-    // These options need only one engine. A second engine would double the time that a part of a campaign takes.
-    let needs_one_engine = arguments.shard.is_some()
-        || arguments.keep_image.is_some()
-        || options.blind
-        || options.mutant.is_some()
-        || !behaviours::given().is_empty();
-    !needs_one_engine && arguments.chosen_profile(scenario).or(scenario.profile).is_none() && is_own(scenario)
+/// Why an engine decides.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Rule {
+    /// The command line names it, or else the file.
+    Named,
+    /// The user's own file names none. `hardened` decides, and the engine in production runs beside it.
+    Both,
+    /// A built-in scenario of LVM runs under its sanlock if it is named alone: users ask for it to learn what their own
+    /// hosts do.
+    LvmAlone,
+    /// In all other cases, `hardened` runs.
+    Usual,
 }
 
-/// Returns the last lines of a command that has run two engines. Empty if each scenario has run under one.
-pub(super) fn whose_status(scenarios: &[Scenario], arguments: &Arguments, options: &CampaignOptions) -> String {
-    let with_two = scenarios.iter().filter(|scenario| has_two_engines(scenario, arguments, options));
+/// Returns the engine that decides about a scenario. Scripts rely on the exit status, so the rules cannot change.
+pub(super) fn choose(scenario: &Scenario, arguments: &Arguments) -> (ProfileName, Rule) {
+    let of_build = arguments.real.are_given().then(|| scenario.sanlock_profile());
+    if let Some(named) = arguments.profile.or(of_build).or(scenario.profile) {
+        return (named, Rule::Named);
+    }
+    // A second engine would double the time that a part of a campaign takes.
+    let needs_one_engine = arguments.shard.is_some()
+        || arguments.keep_image.is_some()
+        || arguments.blind
+        || arguments.mutant().is_some()
+        || !behaviours::given().is_empty();
+    match is_own(scenario) {
+        true if !needs_one_engine => (scenario.usual_profile(), Rule::Both),
+        false if !scenario.lvm.is_empty() && arguments.scenarios == [scenario.name.as_str()] => {
+            (scenario.sanlock_profile(), Rule::LvmAlone)
+        }
+        _ => (scenario.usual_profile(), Rule::Usual),
+    }
+}
+
+fn has_two_engines(scenario: &Scenario, arguments: &Arguments) -> bool {
+    choose(scenario, arguments).1 == Rule::Both
+}
+
+/// Returns the last lines of a command, with the rules of [`choose`] that have applied and that a user would not expect.
+pub(super) fn explain_choice(scenarios: &[Scenario], arguments: &Arguments) -> String {
+    let mut named_lvm = scenarios.iter().filter(|it| !it.lvm.is_empty() && arguments.scenarios.contains(&it.name));
+    let of_lvm = match named_lvm.any(|it| !is_own(it) && choose(it, arguments).1 != Rule::Named) {
+        true => {
+            "Without --profile, a built-in scenario of LVM runs under its sanlock if you name it alone, and under \
+            hardened beside others.\n"
+        }
+        false => "",
+    };
+    of_lvm.to_owned() + &whose_status(scenarios, arguments)
+}
+
+/// Says which of two engines decides. Empty if each scenario has run under one.
+fn whose_status(scenarios: &[Scenario], arguments: &Arguments) -> String {
+    let with_two = scenarios.iter().filter(|scenario| has_two_engines(scenario, arguments));
     let releases = with_two.map(Scenario::sanlock_profile).collect::<std::collections::BTreeSet<_>>();
     let ways = releases.into_iter().map(|profile| {
         let release = profile.release().unwrap_or_default();
@@ -97,9 +137,8 @@ pub(super) fn whose_status(scenarios: &[Scenario], arguments: &Arguments, option
 pub(super) fn subjects_of<'a>(
     scenario: &'a Scenario,
     arguments: &Arguments,
-    options: &CampaignOptions,
 ) -> impl Iterator<Item = Subject<'a>> + use<'a> {
-    let in_production = has_two_engines(scenario, arguments, options).then(|| scenario.sanlock_profile());
+    let in_production = has_two_engines(scenario, arguments).then(|| scenario.sanlock_profile());
     [arguments.profile_of(scenario)].into_iter().chain(in_production).map(move |profile| Subject { scenario, profile })
 }
 
@@ -110,7 +149,7 @@ pub(super) fn run<'a>(
     options: &CampaignOptions,
     budget: Budget,
 ) -> Vec<Trial<'a>> {
-    let subjects = scenarios.iter().flat_map(|scenario| subjects_of(scenario, arguments, options)).collect::<Vec<_>>();
+    let subjects = scenarios.iter().flat_map(|scenario| subjects_of(scenario, arguments)).collect::<Vec<_>>();
 
     // The single seed of a single scenario is described while it runs, so that an interrupt leaves an account.
     let results = match (arguments.seed, scenarios) {
@@ -129,10 +168,8 @@ pub(super) fn run<'a>(
         finished
     });
     let mut next = || all.next().expect("each subject has a result");
-    let trial = |scenario| Trial {
-        deciding: next(),
-        in_production: has_two_engines(scenario, arguments, options).then(&mut next),
-    };
+    let trial =
+        |scenario| Trial { deciding: next(), in_production: has_two_engines(scenario, arguments).then(&mut next) };
     scenarios.iter().map(trial).collect()
 }
 

@@ -27,7 +27,7 @@ const BATCH: u64 = 1_024;
 pub(super) fn run(scenarios: &[Scenario], arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let json = Destination::of(arguments.files.json.as_deref(), Content::Json)?;
     let options = arguments.campaign_options();
-    let subjects = scenarios.iter().flat_map(|scenario| engines::subjects_of(scenario, arguments, &options));
+    let subjects = scenarios.iter().flat_map(|scenario| engines::subjects_of(scenario, arguments));
     let subjects = subjects.collect::<Vec<_>>();
     let budget = Budget::start(options.budget);
     interrupt::listen();
@@ -54,7 +54,7 @@ pub(super) fn run(scenarios: &[Scenario], arguments: &Arguments, screen: &mut Sc
         })?;
         estimates.push(estimate);
     }
-    screen.prose(&engines::whose_status(scenarios, arguments, &options))?;
+    screen.prose(&(crate::settings::line() + &engines::explain_choice(scenarios, arguments)))?;
     if let Some(Err(error)) = json.map(|json| json.write_text(&estimate::json(&estimates))) {
         screen.report_write_error(&error);
     }

@@ -34,7 +34,7 @@ fn check_counts(page: &Page) {
                 "states" => words.iter().copied().filter_map(states).collect(),
                 "failures" => vec![Page::read("docs/reference/catalogue.md").table("Scenarios with VMs").len() as u64],
                 "conversations" => {
-                    let output = leaselab(&scratch("conversations"), "gate adopt-only");
+                    let output = leaselab(&scratch("conversations"), "gate adopt-only --verbose");
                     // The gate counts them for each release.
                     output.split(" conversations").filter_map(|before| number(before.rsplit(' ').next()?)).collect()
                 }

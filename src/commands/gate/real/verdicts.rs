@@ -12,6 +12,10 @@ use reports::results::{CampaignEvidence, CampaignVerdict, CheckResult, Counts, E
 use scenarios::{Case, Expected, Scenario, Summary};
 
 impl RealGate {
+    pub(in crate::commands::gate) fn canary(&self) -> &Scenario {
+        &self.canary
+    }
+
     /// Runs the canary, a deliberately broken scenario. The result is unexpected if no violation is found there.
     pub(super) fn test_the_checks(&self, progress: &Progress) -> CheckResult {
         let usual = CampaignOptions::new(Seeds::Range(SEEDS), 1);

@@ -1,0 +1,54 @@
+//! The trace and the scenario that the page about a run keeps, so that its reader needs no other file.
+
+use scenarios::{Run, Trace};
+use std::io;
+
+/// A page keeps the trace of a run with up to so many actions, which is about 2 MB.
+const ACTIONS_MAX: u64 = 20_000;
+const BEGIN: &str = "<script type=text/plain id=trace>";
+const END: &str = "</script>";
+
+/// Whether the page about this run keeps its trace.
+pub(crate) fn has_trace(head: &Trace) -> bool {
+    head.actions <= ACTIONS_MAX
+}
+
+/// Returns the element with the trace, for the end of the page. Empty if the run is too long.
+///
+/// # Errors
+///
+/// If the lines of the run cannot be read.
+pub fn element(run: &dyn Run) -> io::Result<String> {
+    if !has_trace(run.head()) {
+        return Ok(String::new());
+    }
+    let mut trace = Vec::new();
+    run.write(&mut trace)?;
+    let escaped = String::from_utf8_lossy(&trace).replace('&', "&amp;").replace('<', "&lt;");
+    Ok(format!("{BEGIN}{escaped}{END}\n"))
+}
+
+/// Whether a text begins as HTML does.
+pub fn is_page(start: &str) -> bool {
+    const DOCTYPE: &str = "<!doctype html";
+    let start = start.trim_start_matches('\u{feff}').trim_start();
+    start.get(..DOCTYPE.len()).is_some_and(|start| start.eq_ignore_ascii_case(DOCTYPE))
+}
+
+/// Returns the text of the trace that a page keeps.
+pub fn trace_in(page: &str) -> Option<String> {
+    Some(script(page, "trace")?.replace("&lt;", "<").replace("&amp;", "&"))
+}
+
+/// Returns the text of a page's scenario. It is in the explorer's data, which the pages of all releases have.
+pub fn scenario_in(page: &str) -> Option<String> {
+    let data = serde_json::from_str::<serde_json::Value>(script(page, "data")?).ok()?;
+    data["recordings"][0]["source"].as_str().map(str::to_owned)
+}
+
+/// Returns the content of the script element with this id. A browser that saves a page adds quotation marks.
+fn script<'a>(page: &'a str, id: &str) -> Option<&'a str> {
+    let mut elements = page.split("<script ").skip(1).filter_map(|rest| rest.split_once('>'));
+    let (_, rest) = elements.find(|(attributes, _)| attributes.replace('"', "").ends_with(&format!(" id={id}")))?;
+    Some(rest.split_once(END)?.0)
+}

@@ -1,0 +1,85 @@
+//! Tests the gate of a user's own scenarios and traces, and the ways to repeat what it finds.
+
+use crate::support::{assert_misuse, folder, json, leaselab_in, printed, read, shell, stdout, unwrapped};
+use std::path::{Path, PathBuf};
+
+const CALM: &str = "[run]\nprofile = \"sanlock_3_8_5\"\nduration = \"60s\"\nheal = false\n";
+
+#[track_caller]
+fn run(folder: &Path, words: &str, status: i32) -> String {
+    let output = leaselab_in(folder, words);
+    assert_eq!(output.status.code(), Some(status), "{words}: {}", printed(&output));
+    unwrapped(&printed(&output))
+}
+
+/// Makes a folder with `calm.toml`, and with `bug.toml`, which has two owners, and markup in its title.
+fn desk(name: &str) -> PathBuf {
+    let folder = folder(name);
+    let bug = format!("# </script><!-- &lt; &\n{}", include_str!("../data/out-of-memory.toml"));
+    std::fs::write(folder.join("bug.toml"), bug).unwrap();
+    std::fs::write(folder.join("calm.toml"), CALM).unwrap();
+    folder
+}
+
+#[test]
+fn the_self_test_is_one_line_and_no_verdict() {
+    let folder = desk("own-gate-self-test");
+    let text = run(&folder, "gate calm.toml --quick --report pages --junit gate.xml --json gate.json", 0);
+    assert!(text.contains("the verdict is as expected") && !text.contains("conversation"), "{text}");
+    assert_eq!(text.matches("Self-test passed").count(), 1, "{text}");
+    let (page, junit) = (read(&folder.join("pages/index.html")), read(&folder.join("gate.xml")));
+    assert!(page.contains("Self-test passed") && !page.contains("canary") && !page.contains(">hardened</t"));
+    assert_eq!(junit.matches("<testcase").count(), 1, "{junit}");
+    let document = json(&folder.join("gate.json"));
+    assert_eq!((&document["self_tests"], &document["results"][2]["scenario"]), (&2.into(), &"calm".into()));
+    let blind = run(&folder, "gate calm.toml --no-checks", 1);
+    assert!(blind.contains("the self-test failed") && !blind.contains("passed"), "{blind}");
+}
+
+#[test]
+fn a_trace_makes_the_gate_red_while_its_violation_happens() {
+    let folder = desk("own-gate-traces");
+    std::fs::create_dir(folder.join("traces")).unwrap();
+    assert_misuse(&leaselab_in(&folder, "gate traces"), &["traces", "found none"]);
+    run(&folder, "simulate bug.toml --seed 0 --trace traces/open.trace", 1);
+    let red = run(&folder, "gate calm.toml traces --quick", 1);
+    assert!(red.contains("1 of 2 verdicts") && red.contains("replay traces/open.trace --expect holds"), "{red}");
+
+    // With the name of the hardened engine, the trace is that of a fixed bug.
+    let fixed = read(&folder.join("traces/open.trace")).replace("\nprofile sanlock_3_8_5", "\nprofile hardened");
+    std::fs::write(folder.join("fixed"), fixed).unwrap();
+    assert!(run(&folder, "gate fixed", 0).contains("1 trace passed"));
+
+    std::fs::write(folder.join("traces/calm.toml"), CALM).unwrap();
+    assert!(run(&folder, "gate traces --quick", 0).contains("only with --add-traces traces"));
+    std::fs::write(folder.join("cut.trace"), "leaselab trace 1\n").unwrap();
+    assert_misuse(&leaselab_in(&folder, "gate calm.toml cut.trace"), &["cut.trace"]);
+}
+
+#[test]
+fn a_failure_in_junit_has_the_steps_and_a_command_that_repeats_it() {
+    let folder = desk("own-gate-junit");
+    for words in ["gate bug.toml --quick", "simulate bug.toml", "check check-ballots-2 --without own_vote"] {
+        run(&folder, &format!("{words} --junit out.xml"), 1);
+        let junit = read(&folder.join("out.xml")).replace("&#10;", "\n");
+        assert!(junit.contains("1. ") && !junit.contains("Clopper"), "{junit}");
+        let again = junit.lines().find_map(|line| line.strip_prefix("Again: ")).expect(&junit);
+        assert_eq!(shell(&folder, again).status.code(), Some(1), "{again}");
+    }
+}
+
+#[test]
+fn a_page_or_a_trace_is_enough_to_repeat_its_run() {
+    let folder = desk("own-gate-page");
+    run(&folder, "simulate bug.toml --seed 0 --trace bug.trace --report bug.html", 1);
+    let (scenario, page) = (read(&folder.join("bug.toml")), read(&folder.join("bug.html")));
+    std::fs::remove_file(folder.join("bug.toml")).unwrap();
+    std::fs::write(folder.join("mailed.html"), format!("\u{feff}{}", page.replace('\n', "\r\n"))).unwrap();
+    for file in ["bug.trace", "bug.html", "mailed.html"] {
+        assert_eq!(stdout(&leaselab_in(&folder, &["scenario", "show", file])), scenario, "{file}");
+        assert!(run(&folder, &format!("replay {file} --strict"), 0).contains("I-EX"), "{file}");
+    }
+    std::fs::write(folder.join("old.html"), page.rsplit_once("<script").unwrap().0).unwrap();
+    assert_misuse(&leaselab_in(&folder, "replay old.html"), &["old.html", "scenario show"]);
+    assert_eq!(stdout(&leaselab_in(&folder, "scenario show old.html")), scenario);
+}
