@@ -119,6 +119,7 @@ fn the_action_runs_in_another_repository() {
         let _ = std::fs::remove_file(folder.join("summary.md"));
         let mut script = command("bash", &[&*path(root(), ".github/actions/gate/gate.sh")]);
         script.envs([("LEASELAB", LEASELAB), ("SCENARIOS", scenarios), ("TRACES", traces)]);
+        script.envs([("GITHUB_OUTPUT", "outputs"), ("GITHUB_JOB", "test"), ("JOB_INDEX", "1"), ("JOB_TOTAL", "2")]);
         let done = script.env("GITHUB_STEP_SUMMARY", "summary.md").current_dir(&folder).output().expect("it starts");
         (done.status.code(), printed(&done))
     };
@@ -126,9 +127,13 @@ fn the_action_runs_in_another_repository() {
     assert!(status == Some(1) && log.contains("\n::error title=a%2Cb|c (sanlock_3_8_5)::"), "{log}");
     assert!(read(&folder.join("summary.md")).contains("| a,b\\|c | sanlock\\_3\\_8\\_5 | violated I-EX |"));
     assert!(folder.join("target/gate/index.html").exists());
-    assert_eq!(action("calm.toml", "").0, Some(0));
+    assert!(read(&folder.join("summary.md")).contains("0 of 1 verdicts"));
+    assert!(read(&folder.join("outputs")).starts_with("artifact=leaselab-test-1\nunique-artifact=leaselab-test-1-"));
+    std::fs::create_dir(folder.join("empty")).expect("it can be made");
+    assert_eq!(action("calm.toml", "empty empty/*.trace missing/*.trace").0, Some(0));
+    assert_eq!(action("calm.toml", "missing.trace").0, Some(2));
     let (status, log) = action("calm.toml", "*.trace");
-    assert!(status == Some(1) && log.contains("::error file=bug.trace::This trace shows its violation."), "{log}");
+    assert!(status == Some(1) && log.contains("::error file=bug.trace,title="), "{log}");
     assert_eq!(action("missing.toml", "").0, Some(2));
 }
 

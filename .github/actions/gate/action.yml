@@ -5,13 +5,19 @@ inputs:
     description: Scenario files or folders of your repository, or names of the catalogue, with blanks between them; the whole catalogue if empty
     default: ""
   traces:
-    description: Traces of fixed bugs, with blanks between them; patterns such as traces/*.trace are expanded. None of them may show its violation
+    description: Traces of fixed bugs or folders of them, with blanks between them; patterns such as traces/*.trace are expanded, and may match nothing. None of them may show its violation
+    default: ""
+  set:
+    description: Other settings for the scenarios (io_timeout=15,no_path_retry=24)
     default: ""
   sanlock:
     description: The path of a sanlock program to run in place of leaselab's engine
     default: ""
   budget:
     description: After the fixed minimum, try more seeds for this time (2m)
+    default: ""
+  artifact:
+    description: The name of the artifact with the pages. By default leaselab, or leaselab-JOB-INDEX in a matrix. A name that is taken gets a random ending
     default: ""
 runs:
   using: composite
@@ -20,16 +26,29 @@ runs:
     - shell: bash
       working-directory: ${{ github.action_path }}/../../..
       run: cargo build --locked --release --bin leaselab --target-dir "$RUNNER_TEMP/leaselab"
-    - shell: bash
+    - id: gate
+      shell: bash
       env:
         LEASELAB: ${{ runner.temp }}/leaselab/release/leaselab
         SCENARIOS: ${{ inputs.scenarios }}
         TRACES: ${{ inputs.traces }}
         SANLOCK: ${{ inputs.sanlock }}
         BUDGET: ${{ inputs.budget }}
+        SETTINGS: ${{ inputs.set }}
+        ARTIFACT: ${{ inputs.artifact }}
+        JOB_INDEX: ${{ strategy.job-index }}
+        JOB_TOTAL: ${{ strategy.job-total }}
       run: bash "$GITHUB_ACTION_PATH/gate.sh"
-    - if: always()
+    # A name can be uploaded once in a run of a workflow. If it is taken, the last step uses another.
+    - id: upload
+      if: always()
+      continue-on-error: true
       uses: actions/upload-artifact@v7
       with:
-        name: leaselab
+        name: ${{ steps.gate.outputs.artifact || 'leaselab' }}
+        path: target/gate
+    - if: always() && steps.upload.outcome == 'failure'
+      uses: actions/upload-artifact@v7
+      with:
+        name: ${{ steps.gate.outputs.unique-artifact }}
         path: target/gate

@@ -1,12 +1,27 @@
 #!/usr/bin/env bash
 # Runs the gate and the kept traces in the current folder, marks each failure for GitHub, and writes the summary of the
-# step. The exit status is the gate's, or else that of the first trace that fails. action.yml describes the variables.
+# step. The exit status is the gate's. action.yml describes the variables.
 set -uo pipefail
 leaselab=${LEASELAB:-target/release/leaselab}
 summary=${GITHUB_STEP_SUMMARY:-/dev/stdout}
 results=target/gate/results.json
 mkdir -p target/gate
 rm -f "$results"
+
+usual=leaselab
+[ "${JOB_TOTAL:-1}" -le 1 ] || usual=leaselab-${GITHUB_JOB:-gate}-${JOB_INDEX:-0}
+artifact=${ARTIFACT:-$usual}
+printf 'artifact=%s\nunique-artifact=%s\n' "$artifact" "$artifact-$RANDOM$RANDOM" >> "${GITHUB_OUTPUT:-/dev/null}"
+
+traces=()
+for trace in ${TRACES:-}; do
+  # A pattern without a match stays as it is. Git keeps no empty folder, so even the folder may be missing.
+  if [[ ! -e $trace && $trace == *[*?[]* ]]; then
+    echo "No trace matches $trace."
+  else
+    traces+=("--add-traces=$trace")
+  fi
+done
 
 # Names come from the user's files. They must not end an annotation, or become Markdown.
 escapes='
@@ -16,25 +31,17 @@ escapes='
 wrong='.results[] | select(.standing != "expected")'
 
 status=0
-# shellcheck disable=SC2086 # The lists are split at blanks, and their patterns are expanded.
-"$leaselab" gate ${BUDGET:+--budget "$BUDGET"} ${SANLOCK:+--sanlock "$SANLOCK"} --report target/gate --json "$results" \
-  -- ${SCENARIOS:-} || status=$?
+# shellcheck disable=SC2086 # The list is split at blanks, and its patterns are expanded.
+"$leaselab" gate ${BUDGET:+--budget "$BUDGET"} ${SANLOCK:+--sanlock "$SANLOCK"} ${SETTINGS:+--set "$SETTINGS"} \
+  ${traces[@]+"${traces[@]}"} --report target/gate --json "$results" -- ${SCENARIOS:-} || status=$?
 if [ -f "$results" ]; then
-  jq -r "$escapes $wrong"' | "::error title=\("\(.scenario) (\(.profile))" | title)::\(.why | message)"' "$results"
-  jq -r "$escapes [$wrong] as \$wrong"' |
-    "### leaselab: \((.results | length) - ($wrong | length)) of \(.results | length) verdicts as expected\n",
+  jq -r "$escapes $wrong"' |
+    "::error \(if .trace then "file=\(.trace | title)," else "" end)title=\("\(.scenario) (\(.profile))" | title)::\(.why | message)"' "$results"
+  jq -r "$escapes [$wrong] as \$wrong"' | ((.results | length) - .self_tests) as $all |
+    "### leaselab: \($all - ($wrong | length)) of \($all) verdicts as expected\n",
     (select($wrong != []) | "| scenario | profile | verdict | why |\n|---|---|---|---|"),
     ($wrong[] | "| \(.scenario | cell) | \(.profile | cell) | \(.verdict) \(.property // "") | \(.why | cell) |")' "$results" >> "$summary"
 else
   echo "::error title=leaselab::The gate did not run. The log says why."
 fi
-
-for trace in ${TRACES:-}; do
-  "$leaselab" replay --expect holds ${SANLOCK:+--sanlock "$SANLOCK"} -- "$trace" && continue
-  failed=$?
-  [ "$status" -ne 0 ] || status=$failed
-  what=$([ "$failed" -eq 1 ] && echo "shows its violation" || echo "was not replayed. The log says why")
-  jq -rn --arg trace "$trace" --arg what "$what" "$escapes"' "::error file=\($trace | title)::This trace \($what)."'
-  jq -rn --arg trace "$trace" --arg what "$what" "$escapes"' "\n\($trace | cell) \($what)."' >> "$summary"
-done
 exit "$status"
