@@ -1,14 +1,17 @@
-//! Decides whether output has colours, and which. Only headlines, the headings of help and the prefix of errors have
-//! them.
+//! Decides whether output has colours, and which. Headlines and the prefix of errors have that of their severity.
+//! Titles and the numbers of steps are bold, and commands cyan.
 
 use clap::ValueEnum;
 use reports::account::Severity;
 use reports::outcome;
 use reports::results::CheckResult;
 use std::ffi::OsString;
+use std::ops::Range;
 
 /// Ends a colour.
 pub(crate) const RESET: &str = "\x1b[0m";
+pub(crate) const BOLD: &str = "\x1b[1m";
+const COMMAND: &str = "\x1b[36m";
 
 /// The argument of `--color`.
 #[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -47,6 +50,21 @@ pub(crate) fn of(severity: Severity) -> &'static str {
         Severity::Warning => "\x1b[1;33m",
         Severity::Good => "\x1b[1;32m",
     }
+}
+
+/// Returns the parts of a paragraph that stand out, each with its control sequence: the number and the time of a step, a
+/// command at the end, or commands in backticks. `wrapped` is the paragraph in lines, and the ranges are within that.
+pub(crate) fn accents(paragraph: &str, wrapped: &str) -> Vec<(Range<usize>, &'static str)> {
+    let head = &wrapped[..wrapped.find(|char| !matches!(char, '0'..='9' | ' ' | '.' | ':')).unwrap_or(0)];
+    if let Some((step, _)) = head.rsplit_once("  ").filter(|(step, _)| step.contains(". ") && step.contains(':')) {
+        return vec![(0..step.len(), BOLD)];
+    }
+    let command = text::wrap::command_start(paragraph).map(|start| &paragraph[start..]);
+    if let Some(before) = command.and_then(|command| wrapped.trim_end().strip_suffix(command)) {
+        return vec![(before.len()..wrapped.trim_end().len(), COMMAND)];
+    }
+    let ticks = wrapped.match_indices('`').map(|(at, _)| at).collect::<Vec<_>>();
+    ticks.chunks_exact(2).map(|pair| (pair[0] + 1..pair[1], COMMAND)).collect()
 }
 
 /// Returns the severity of a headline about these results. The headline of a single result names its violation, which

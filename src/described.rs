@@ -8,16 +8,19 @@ use crate::arguments::Detail;
 use crate::interrupt::may_go_on;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
+use crate::selection::is_own;
+use crate::worse::is_split_brain;
 use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
 use model::excuse::Excused;
 use model::history::Property;
 use model::{Event, Instant, Sink};
+use page::remedies::Remedies;
 use reports::account::{Account, Observer};
 use reports::outcome;
 use reports::results::CheckResult;
 use reports::story::Story;
-use scenarios::{Case, Outcome, ProfileName, Rerun, Scenario, Trace, run_while};
+use scenarios::{Case, Outcome, ProfileName, Rerun, Run, Scenario, Trace, Verdict, run_while};
 
 /// Receives the events of a run for both descriptions.
 pub(crate) struct Listener<'a> {
@@ -64,14 +67,13 @@ pub(crate) struct DescribedRun {
 impl DescribedRun {
     /// Describes a run that has ended with `outcome`, from the events that `listener` has received. May run the seed
     /// again, to learn how long a violation lasts.
-    pub(crate) fn new(case: &Case<'_>, outcome: &Outcome, listener: Listener<'_>) -> DescribedRun {
+    pub(crate) fn new(case: &Case<'_>, outcome: &Outcome, mut listener: Listener<'_>) -> DescribedRun {
         let mut head = Trace::head(case, &outcome.verdict, outcome.digest, outcome.actions);
+        let crash = crate::sanlock::crash_report(&outcome.verdict);
+        let account = Account::of_outcome(case, listener.observer, outcome, &may_go_on);
+        listener.story.include_steps(&account);
         head.story = listener.story.lines(&outcome.verdict);
-        DescribedRun {
-            run: Rerun::new(head),
-            crash: crate::sanlock::crash_report(&outcome.verdict),
-            account: Account::of_outcome(case, listener.observer, outcome, &may_go_on),
-        }
+        DescribedRun { run: Rerun::new(head), account, crash }
     }
 
     /// Runs a case and describes it. Returns `None` if the user interrupts the run.
@@ -115,14 +117,29 @@ pub(crate) fn engine_of(run: &Trace) -> String {
     outcome::engine_line(run.profile, run.scenario.external.as_ref().map(|real| real.0.name()))
 }
 
-/// Prints what helps against the result of a run with shared LVM, in paragraphs that each end with an empty line.
-pub(crate) fn print_advice(case: &Case<'_>, account: &Account, screen: &mut Screen) -> Result<(), Misuse> {
-    for advice in reports::account::advice(case, account) {
+/// Prints what helps against the result of a run, in paragraphs that each end with an empty line.
+///
+/// Without LVM, the cause of a violation takes further runs. They are made for a split brain, and for any violation in a
+/// user's own scenario.
+pub(crate) fn print_advice(run: &dyn Run, account: &Account, screen: &mut Screen) -> Result<(), Misuse> {
+    let (scenario, known) = (&run.head().scenario, reports::account::advice(&run.head().case(), account));
+    for advice in &known {
         let command = advice.command().map(|command| format!("Simulate it: {command}\n"));
-        screen.prose(&format!("{}. {}\n{}\n", advice.title, advice.text, command.unwrap_or_default()))?;
+        screen.titled(advice.title, &format!("{}\n{}\n", advice.text, command.unwrap_or_default()))?;
         advice.procedures.iter().try_for_each(|procedure| screen.say(&(procedure.text() + "\n")))?;
     }
-    Ok(())
+    let Verdict::Violated(violation) = &account.verdict else { return Ok(()) };
+    let is_worth_runs = is_split_brain(violation.property.rule().rank) || is_own(scenario);
+    if !is_worth_runs || !known.is_empty() || scenario.external.is_some() || screen.is_quiet {
+        return Ok(());
+    }
+    let remedies = Remedies::of_few_runs(run, account, &may_go_on);
+    // The runs that an interrupt has left out might have found a cause.
+    if !may_go_on() {
+        return Ok(());
+    }
+    remedies.cause.iter().try_for_each(|cause| screen.titled("The cause", &format!("{}\n\n", cause.text)))?;
+    remedies.helpful.iter().try_for_each(|remedy| screen.titled(&remedy.title, &format!("{}\n\n", remedy.text)))
 }
 
 /// Prints the account of a run and, with `--verbose`, its summary. `engine` has the lines that name the engine. Ends

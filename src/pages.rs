@@ -78,7 +78,7 @@ pub(crate) fn page_with(run: &dyn Run, explorer: Explorer<'_>, about: &About<'_>
         remedies = Remedies::of(run, account, &may_go_on);
         remedies.helpful.extend(crate::advice::remedies(&run.head().scenario, run.head().profile));
     } else {
-        remedies.helpful = Remedies::of_lvm(run.head(), account);
+        remedies.helpful = Remedies::of_steps(run.head(), account);
     }
     let trace = page::kept::element(run).map_err(Misuse::new)?;
     Ok(RunPage { head: run.head(), account, remedies: &remedies, evidence, again: about.again, explorer }.text()

@@ -4,6 +4,7 @@
 //! A *trace* is the text file of a recorded run; its *head* has the scenario and the *summary* (`story`), a few lines
 //! for people. A *page* is an HTML file. A *case* is a scenario with a profile and a seed.
 
+use crate::described::Listener;
 use crate::destination::{Content, Destination, is_folder, make_folder};
 use crate::interrupt;
 use crate::misuse::Misuse;
@@ -12,8 +13,8 @@ use crate::sanlock;
 use crate::screen::Screen;
 use crate::selection::words;
 use lease_core::printable::{quoted, shown};
+use reports::account::Account;
 use reports::results::CheckResult;
-use reports::story::Story;
 use scenarios::{BadTrace, Case, Claim, Line, Run, Scenario, Trace, replay};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -144,8 +145,10 @@ impl RunFiles {
 /// Replays a trace, and replaces the summary in its head with that of the replay.
 pub(crate) fn refresh_story(trace: &mut Trace) {
     let case = trace.case();
-    let mut story = Story::new(&case.setup);
-    let replayed = replay(trace, &case, &mut story);
+    let mut listener = Listener::new(&case);
+    let replayed = replay(trace, &case, &mut listener);
+    let Listener { mut story, observer, .. } = listener;
+    story.include_steps(&Account::of_replayed_run(&*trace, &case, observer, &replayed, &|| true));
     trace.story = story.lines(&replayed.verdict);
 }
 

@@ -111,7 +111,39 @@ impl Screen {
 
     /// Writes running text in lines of at most 80 columns.
     pub(crate) fn prose(&mut self, text: &str) -> Result<(), Misuse> {
-        self.print(text, |text| wrap::lines(text, WIDTH))
+        if !self.has_colours() {
+            return self.print(text, |text| wrap::lines(text, WIDTH));
+        }
+        text.split_inclusive('\n').try_for_each(|paragraph| match self.headline {
+            Some(_) => self.print(paragraph, |text| wrap::lines(text, WIDTH)),
+            None => self.accented(paragraph, 0),
+        })
+    }
+
+    /// Writes running text that begins with a short title in bold.
+    pub(crate) fn titled(&mut self, title: &str, text: &str) -> Result<(), Misuse> {
+        let (first, rest) = text.split_once('\n').unwrap_or((text, ""));
+        self.accented(&format!("{title}. {first}\n"), title.len() + 1)?;
+        self.prose(rest)
+    }
+
+    /// Writes one paragraph with its [`colour::accents`]. Its first `title_length` bytes are bold.
+    fn accented(&mut self, paragraph: &str, title_length: usize) -> Result<(), Misuse> {
+        let (wrapped, has_colours) = (wrap::lines(paragraph, WIDTH), self.has_colours());
+        let accents =
+            [(0..title_length, colour::BOLD)].into_iter().chain(colour::accents(paragraph.trim_end(), &wrapped));
+        let mut written = 0;
+        for (part, accent) in accents.filter(|(part, _)| has_colours && !part.is_empty()) {
+            let (Some(before), Some(text)) = (wrapped.get(written..part.start), wrapped.get(part.clone())) else {
+                continue;
+            };
+            self.say(before)?;
+            self.control(accent)?;
+            self.say(text)?;
+            self.control(colour::RESET)?;
+            written = part.end;
+        }
+        self.say(&wrapped[written..])
     }
 
     /// Writes lines that programs such as grep may read. They are only broken on a terminal that is too narrow.

@@ -19,7 +19,7 @@ const EXPEDITIONS: u64 = 2;
 
 /// Whether a violation of this rank of harm is a split brain: two owners of a lease, two writers of a volume or of
 /// its group's metadata, or two copies of a machine.
-fn is_split_brain(rank: u8) -> bool {
+pub(crate) fn is_split_brain(rank: u8) -> bool {
     rank <= rule(Property::OneCopy).rank
 }
 

@@ -7,6 +7,7 @@
 //!
 //! A *case* is a scenario with a profile and a seed. An *incident* is a real failure that a scenario replays from logs.
 
+mod advice;
 mod aftermath;
 mod facts;
 mod headlines;
@@ -21,10 +22,12 @@ mod tally;
 mod violation;
 mod words;
 
+pub use advice::advice;
 pub use aftermath::aftermath;
 pub use facts::Fact;
+pub(crate) use facts::{Kind, Narrator, Place};
 pub use logged::LogLine;
-pub use lvm::{Advice, Period, advice};
+pub use lvm::{Advice, Period};
 pub use model::history::Subject;
 pub use observer::Observer;
 pub use rules::{Rule, rule};
@@ -68,7 +71,7 @@ pub struct Finding {
     pub headline: String,
     /// Who, what and since when, in paragraphs.
     pub lead: Vec<String>,
-    /// The cause, in at most five steps, or eight with shared LVM.
+    /// The faults and their effects, in order.
     pub steps: Vec<Fact>,
     /// The hosts that the finding is about. Of two owners, the earlier one comes first.
     pub hosts: Vec<Host>,
@@ -93,6 +96,8 @@ pub struct Account {
     pub facts: Vec<Fact>,
     /// The states of the hosts in the time that `facts` covers.
     pub spans: Vec<Span>,
+    /// The hosts that have booted before the verdict.
+    pub booted: Vec<Host>,
     /// Until when the run is known. This may be after its violation.
     pub end: Instant,
 }
@@ -159,6 +164,7 @@ impl Account {
     ) -> Account {
         // The end of the trace, if leaselab has chosen what follows.
         let mut added_from = None;
+        let booted = observer.narrator.booted.iter().copied().collect();
         let not_judged = crate::excuses::sentence(&observer.excused, case.wanted, 1).filter(|_| verdict.holds());
         let record = match verdict {
             Verdict::Violated(violation) if violation::lasts(violation.property, &case.setup) => {
@@ -198,6 +204,8 @@ impl Account {
             )
         }));
         let observer::RunRecord { clock, mut facts, spans, end, .. } = record;
+        // Each migration and each refused start has a second copy. It matters only as a step.
+        facts.retain(|fact| fact.kind != Kind::SecondCopy);
         facts.retain(|fact| case.setup.lvm.is_empty() || !lvm::is_routine(fact));
         Account {
             finding,
@@ -206,6 +214,7 @@ impl Account {
             clock,
             facts,
             spans,
+            booted,
             end,
         }
     }
@@ -225,7 +234,7 @@ impl Account {
         let width = steps.iter().map(|step| self.clock.time(step.at).len()).max().unwrap_or(0);
         for (index, step) in steps.iter().enumerate() {
             let gap = if index == 0 { "\n" } else { "" };
-            let _ = writeln!(text, "{gap}  {}. {:>width$}  {}", index + 1, self.clock.time(step.at), step.sentences());
+            let _ = writeln!(text, "{gap}{:>3}. {:>width$}  {}", index + 1, self.clock.time(step.at), step.sentences());
         }
         text
     }

@@ -27,13 +27,14 @@ mod words;
 #[doc(hidden)]
 pub use crate::released::story::*;
 
-use crate::account::Clock;
+use crate::account::{Account, Clock, Fact, Narrator, Place};
 use lease_core::api::DiskId;
 use model::history::Subject;
 use model::setup::{Host, Process, ResourceIx, Setup};
 use model::{Event, Instant, Sink};
 use scenarios::Verdict;
 use sim_disk::IoId;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use words::Seconds;
 
@@ -45,8 +46,6 @@ const NOTES_MAX: usize = LINES_MAX - 4;
 const USES_MAX: usize = 6;
 /// From this number of notes on, the story drops those that cannot be in the summary.
 const NOTES_KEPT: usize = 4096;
-/// An I/O that takes this long gets a note. In microseconds.
-const SLOW: u64 = 5_000_000;
 
 /// The weights of notes: how much a note helps to understand a violation.
 mod weight {
@@ -79,8 +78,7 @@ pub struct Story {
     forgotten: DroppedNotes,
     /// The I/Os in flight: which host issued them, where, and when.
     issued: BTreeMap<(DiskId, IoId), IssuedIo>,
-    /// The number of actions so far.
-    actions: u64,
+    narrator: Narrator,
 }
 
 /// A line of the summary.
@@ -109,17 +107,15 @@ struct DroppedNotes {
 #[derive(Clone, Debug, Default)]
 struct Note {
     at: Instant,
-    /// The number of actions until then.
-    actions: u64,
-    /// The order of notes about the same moment.
+    place: Place,
+    /// The order in which the notes were taken.
     order: usize,
     host: Option<Host>,
     resource: Option<ResourceIx>,
     /// The importance of the note: see the module `weight`.
     weight: u8,
-    /// If the same kind of event happens again, it is counted in `repeats`. `None` if each such event gets its own
-    /// note.
-    kind: Option<&'static str>,
+    /// Later notes of the same series are only counted in `repeats`. `None` if each such event gets its own note.
+    series: Option<Cow<'static, str>>,
     /// How often the event happened again after `at`.
     repeats: u64,
     /// The time of the last repeat, or `at` if there is none.
@@ -127,6 +123,15 @@ struct Note {
     /// Whether a client begins or ends to use a resource.
     is_about_use: bool,
     text: String,
+    /// Versions, sectors and codes.
+    technical: Option<String>,
+}
+
+impl Note {
+    fn of_fact(fact: &Fact, weight: u8) -> Note {
+        let Fact { at, place, host, .. } = *fact;
+        Note { at, until: at, place, host, weight, text: fact.sentences(), ..Note::default() }
+    }
 }
 
 /// What the story remembers about a host.
@@ -142,8 +147,8 @@ struct HostSummary {
     pinged: Option<Routine>,
     /// When the watchdog would fire after its last routine ping.
     fires: Option<Instant>,
-    /// The indexes of notes that may still be repeated: all of the host's notes with a `kind` since its last note
-    /// without a `kind`.
+    /// The indexes of notes that may still be repeated: all of the host's notes with a `series` since its last note
+    /// without a `series`.
     row: Vec<usize>,
     /// The processes that are acquiring a resource.
     acquiring: Vec<(Process, ResourceIx)>,
@@ -153,8 +158,8 @@ struct HostSummary {
 #[derive(Clone, Copy, Debug)]
 struct Routine {
     count: u64,
-    /// The moment of the last event, and the number of actions until then.
-    last: (Instant, u64),
+    /// The moment and the place of the last event.
+    last: (Instant, Place),
 }
 
 /// An I/O in flight: which host issued it, when, and for which bytes of the disk.
@@ -172,8 +177,9 @@ impl Sink for Story {
     }
 
     fn healing(&mut self, at: Instant) {
-        let text = "the scenario ends; the faults and repairs of this moment are added by leaselab to test recovery";
-        self.add_note(at, None, None, weight::CRUCIAL, None, text.to_owned());
+        let text = "The scenario ended. The faults and repairs of this moment are added by leaselab to test recovery.";
+        let (place, text) = (self.narrator.place, text.to_owned());
+        self.add_note(Note { at, place, weight: weight::CRUCIAL, text, ..Note::default() });
     }
 }
 
@@ -192,13 +198,26 @@ impl Story {
                 full: NOTES_KEPT,
             },
             issued: BTreeMap::new(),
-            actions: 0,
+            narrator: Narrator::new(setup, None),
         }
     }
 
     /// Begins a story for a page. Its lines state their moments in `clock`, and have no numbers.
     pub fn with_clock(setup: &Setup, clock: Clock) -> Story {
         Story { clock: Some(clock), ..Story::new(setup) }
+    }
+
+    /// Makes sure that the summary has the steps of the run's account, as far as the story has followed the run. Call
+    /// this after the last event.
+    #[doc(hidden)]
+    pub fn include_steps(&mut self, account: &Account) {
+        for step in account.finding.steps.iter().filter(|step| step.place.actions <= self.narrator.place.actions) {
+            let new = Note::of_fact(step, u8::MAX);
+            match self.notes.iter_mut().find(|note| note.place == step.place) {
+                Some(old) => (old.at, old.weight, old.text, old.is_about_use) = (new.at, new.weight, new.text, false),
+                None => self.notes.push(new),
+            }
+        }
     }
 
     /// Formats a moment, to the millisecond.
@@ -230,10 +249,14 @@ impl Story {
             Verdict::Holds => (self.last_moment(), "Every property held.".to_owned()),
             Verdict::Violated(violation) => {
                 let what = &violation.what;
-                ((violation.at, self.actions), format!("{} is violated: {what}", violation.property))
+                ((violation.at, self.narrator.place.actions), format!("{} is violated: {what}", violation.property))
             }
-            Verdict::Asserted { at, what } if verdict.is_own_failure() => ((*at, self.actions), what.clone()),
-            Verdict::Asserted { at, what } => ((*at, self.actions), format!("The engine asserts: {what}")),
+            Verdict::Asserted { at, what } if verdict.is_own_failure() => {
+                ((*at, self.narrator.place.actions), what.clone())
+            }
+            Verdict::Asserted { at, what } => {
+                ((*at, self.narrator.place.actions), format!("The engine asserts: {what}"))
+            }
         };
 
         // Select the notes with the highest weights.
@@ -253,7 +276,7 @@ impl Story {
         chosen.retain(|index| self.notes[*index].weight >= weight::DETAIL);
         chosen.truncate(NOTES_MAX);
         let left_out = self.forgotten.notes + self.notes.len() - chosen.len();
-        chosen.sort_by_key(|index| (self.notes[*index].at, self.notes[*index].order));
+        chosen.sort_by_key(|index| (self.notes[*index].at, self.notes[*index].place, self.notes[*index].order));
 
         // Write the lines, in order of time.
         let mut lines = vec![StoryLine { at: None, text: self.cluster_line() }];
@@ -267,13 +290,14 @@ impl Story {
                 0 => String::new(),
                 repeats => format!(" ({} times, until {})", repeats + 1, self.moment(note.until)),
             };
-            let text = &note.text;
+            let technical = note.technical.as_ref().map_or(String::new(), |words| format!(" [{words}]"));
+            let text = format!("{}{technical}", note.text);
             let at = self.moment(note.at);
             let text = match self.clock {
                 Some(_) => format!("{at}  {text}{repeats}"),
                 None => format!("{:>2}. {at:>9} {before:>9}  {text}{repeats}", number + 1),
             };
-            lines.push(StoryLine { at: Some((note.at, note.actions)), text });
+            lines.push(StoryLine { at: Some((note.at, note.place.actions)), text });
         }
         if left_out > 0 {
             lines.push(StoryLine { at: None, text: format!("    ({left_out} minor events omitted)") });
@@ -289,7 +313,7 @@ impl Story {
 
     /// Returns the moment of the last note, and the number of actions until then.
     fn last_moment(&self) -> (Instant, u64) {
-        self.notes.iter().map(|note| (note.at, note.actions)).fold(self.forgotten.latest, Ord::max)
+        self.notes.iter().map(|note| (note.at, note.place.actions)).fold(self.forgotten.latest, Ord::max)
     }
 
     /// Keeps the notes about the last [`USES_MAX`] beginnings and ends of each resource's use. Of the older notes, the
@@ -310,9 +334,9 @@ impl Story {
             // A use has two notes: its beginning and its end.
             let count = (self.forgotten.uses[index] + old.len()).div_ceil(2);
             let times = if count == 1 { "once".to_owned() } else { format!("{count} times") };
-            let text = format!("{} was held {times} up to here", self.resource_name(resource));
+            let text = format!("{} was held {times} up to here.", self.resource_name(resource));
             let note = &mut self.notes[*last];
-            (note.host, note.weight, note.text) = (None, weight::CONSEQUENCE, text);
+            (note.host, note.weight, note.text, note.technical) = (None, weight::CONSEQUENCE, text, None);
         }
     }
 

@@ -54,7 +54,7 @@ fn a_power_loss_and_what_came_of_it_is_told() {
     let scenario = Scenario::named("power-loss").expect("it is in the catalogue");
     let (_, lines) = story_of(&scenario, ProfileName::Hardened, 1);
     let whole = lines.join("\n");
-    for words in ["loses power", "boots again", "is told that it holds"] {
+    for words in ["lost power", "booted again", "was given lease"] {
         assert!(whole.contains(words), "{words}\n{whole}");
     }
 }

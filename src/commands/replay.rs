@@ -100,6 +100,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let replayed = replay_run(&trace, &case, &mut listener).map_err(Misuse::new)?;
     let crash = crate::sanlock::crash_report(&replayed.verdict);
     let account = Account::of_replayed_run(&trace, &case, listener.observer, &replayed, &|| true);
+    listener.story.include_steps(&account);
     described::print(
         &account,
         &described::engine_of(head),

@@ -194,8 +194,10 @@ fn each_answer_has_a_headline_in_colour_which_is_all_that_quiet_prints() {
         assert!(text.starts_with(&headline) && headline.len() < text.len(), "{call}: {headline}");
         assert!(headline.ends_with(".\n") && headline.lines().count() <= 2, "{call}: {headline}");
         // The sequence that begins a colour is as long as that of red.
-        let expected = format!("{}\x1b[0m\n{}", headline.trim_end(), &text[headline.len()..]);
-        assert_eq!(stdout(&coloured).get(RED.len()..), Some(expected.as_str()), "{call}");
+        let coloured = stdout(&coloured);
+        let rest = coloured[RED.len()..].strip_prefix(&format!("{}\x1b[0m\n", headline.trim_end())).expect(call);
+        let rest = ["\x1b[0m", "\x1b[1m", "\x1b[36m"].iter().fold(rest.to_owned(), |text, it| text.replace(it, ""));
+        assert_eq!(rest, text[headline.len()..], "{call}");
     }
     let gate = stdout(&leaselab_in(&folder, "gate check-host-ids-equal --quick -q --color always"));
     assert!(gate.starts_with("\x1b[1;32mGREEN") && gate.lines().count() == 1, "{gate}");

@@ -34,7 +34,7 @@ fn each_page_names_group_volume_and_host_and_no_other_user_of_sanlock() {
         let account = Account::of_run(&run, &|| true).expect("it has its lines");
         let recordings = &[Recording::of(&run, &run.case()).expect("it has its lines")];
         let mut remedies = Remedies::default();
-        remedies.helpful.extend(Remedies::of_lvm(&run, &account));
+        remedies.helpful.extend(Remedies::of_steps(&run, &account));
         let explorer = Explorer { recordings, divergence: None, engine: None };
         let page = RunPage { head: &run, account: &account, remedies: &remedies, evidence: &[], again: "", explorer };
         let (page, text) = (page.text().to_lowercase(), account.text());

@@ -46,6 +46,7 @@ mod shrink;
 mod snapshots;
 mod spellings;
 mod status;
+mod steps;
 mod stuck_states;
 #[path = "../support/mod.rs"]
 mod support;

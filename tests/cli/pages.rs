@@ -99,17 +99,15 @@ fn with_headline((terminal, page): (String, String), command: &str, headline: &s
 }
 
 #[test]
-fn each_property_has_its_headline_and_three_to_five_steps() {
+fn each_property_has_its_headline_and_its_steps_on_the_first_screen() {
     let folder = folder("pages-properties");
     for line in sample(OF_SCENARIOS.trim().lines(), 4) {
         let words = line.split_whitespace().collect::<Vec<_>>();
         let [id, scenario, profile, seed, headline @ ..] = &words[..] else { panic!("{line}") };
         let command = format!("simulate {scenario} --profile {profile} --seed {seed}");
         let (terminal, page) = with_headline(all_agree(&folder, &command, id), &command, &headline.join(" "));
-        assert!(
-            terminal.contains("\n  3. ") && !terminal.contains("\n  6. ") && terminal.lines().count() <= 24,
-            "{terminal}"
-        );
+        let up_to_steps = terminal.split_inclusive("\n\n").take(2).collect::<String>();
+        assert!(up_to_steps.contains("\n  3. ") && up_to_steps.lines().count() <= 24, "{terminal}");
         let (plain, technical) = page.split_once("See it yourself").expect("it says how");
         assert!(
             technical.contains(&format!("The property is {id}:"))
@@ -236,13 +234,18 @@ fn a_split_brain_shows_the_setting_that_it_blames_and_its_evidence() {
         assert!(plain.contains(part), "{part}: {plain}");
     }
     // The cells of a row: host id, both timeouts, and 2N, 8N and 8N + W.
-    for part in [&format!("{slow}130 s60 s60 s240 s300 s"), "It was violated at 3:49.", "wins the ballot for version 2"]
+    for part in
+        [&format!("{slow}130 s60 s60 s240 s300 s"), "It was violated at 3:49.", "itself for the owner of version 2"]
     {
         assert!(technical.contains(part), "{part}: {technical}");
     }
     // Steps 1 and 2 are five seconds apart.
     let whole = read(&folder.join("page.html"));
-    assert!(whole.contains("--wide:0;--narrow:0'>1</i>") && whole.contains("--wide:1;--narrow:1'>2</i>"));
+    let place = |number| {
+        let before = whole.split_once(&format!("'>{number}</i>")).expect("it has a mark").0;
+        before.rsplit(':').next().and_then(|share| share.parse::<f64>().ok()).expect("it has a place")
+    };
+    assert!(place(2) - place(1) > 0.08);
 }
 
 #[test]
@@ -383,7 +386,8 @@ fn an_incident_claims_no_more_than_its_logs_show() {
         "ROOT/tools/import/tests/data/restart/node1.sanlock.log ROOT/tools/import/tests/data/restart/node2.sanlock.log";
     let (_, page) =
         headed(&folder, &format!("scenario import {logs}"), "Two hosts may have owned the same lease for 71 seconds");
-    assert!(!page.contains("What the lease prevented") && !page.contains("node1 was given"), "{page}");
+    let (plain, _) = page.split_once("For engineers").expect("it has this part");
+    assert!(!page.contains("What the lease prevented") && !plain.contains("node1 was given"), "{page}");
     let stated =
         "scenario import ROOT/tools/import/tests/data/restart/node2.sanlock.log --outage node2=15:30:00..15:35:00";
     headed(&folder, stated, "Leases may have been lost when node2 lost its storage");
@@ -395,7 +399,11 @@ fn an_incident_claims_no_more_than_its_logs_show() {
 fn details_and_lists_fit_a_terminal_of_80_columns() {
     for command in ["list", "doctor --etc tests/data/samples/conf", "simulate power-loss --seed 1 --verbose"] {
         let mut script = Command::new("script");
-        script.args(["-qc", &format!("stty cols 80 rows 24; \"$PROGRAM\" {command} 2>/dev/null"), "/dev/null"]);
+        script.args([
+            "-qc",
+            &format!("stty cols 80 rows 24; \"$PROGRAM\" {command} --color never 2>/dev/null"),
+            "/dev/null",
+        ]);
         let output = script.env("PROGRAM", LEASELAB).env("SHELL", "/bin/sh").output().expect("it runs");
         let text = String::from_utf8_lossy(&output.stdout);
         assert!(text.lines().count() > 4, "{command}: {text}");

@@ -34,6 +34,17 @@ fn simulate_explains_two_owners() {
                        leases counted as free. Host A still used it.
               5. 6:39  The watchdog reset host A. One owner was left.
 
+            The cause. sanlock 3.8.5 rejoins at once after a restart and so frees its old
+            leases, if its name is fixed: by our_host_name, or in 3.9.5 and 5.1.1 by
+            default. Here our_host_name is "hostA" on host A and "hostC" on host C. leaselab
+            gives a host such a fixed name if the scenario sets none.
+
+            In operation. Before sanlock starts again on a host, end every program there
+            that uses a lease, or reboot the host.
+
+            In the software. Wait as for a dead host, unless the host has booted. The
+            hardened engine calls this behaviour "rejoin".
+
             This violation in this scenario with the real sanlock: 3.8.5, 3.9.5, 5.1.1
             confirmed. This finding needs a kill and restart of sanlock; a fixed host name,
             which 3.9.5 and 5.1.1 have by default, and 3.8.5 with our_host_name. Clients
@@ -57,12 +68,16 @@ fn simulate_explains_two_copies_of_a_machine() {
             2:37, the old copy of db on host A wrote to its disk, although db had started on
             host C. This can destroy its file systems.
 
-              1. 2:04  The manager declared host A non-responsive.
-              2. 2:33  The manager was told by a person or by power management that host A
+              1. 0:57  The manager lost contact with host A.
+              2. 2:04  The manager declared host A non-responsive.
+              3. 2:33  The manager was told by a person or by power management that host A
                        was off.
-              3. 2:36  db began to run on host C.
-              4. 2:37  The old copy of db on host A wrote to its disk, although db had
+              4. 2:36  db began to run on host C.
+              5. 2:37  The old copy of db on host A wrote to its disk, although db had
                        started on host C.
+
+            In operation: give the VM a lease. A second copy cannot start while the first
+            one holds the lease.
 
             vm-false-confirmation (without_leases), seed 92: I-ONE is violated, as expected
             Again: leaselab simulate vm-false-confirmation --profile without_leases --seed 92
@@ -150,10 +165,12 @@ fn simulate_sums_up_several_scenarios() {
             lived did so since that was asked at 4:41. Programs act on these answers.
 
               1. 0:49  Host B lost its storage.
-              2. 2:30  Host B lost power.
-              3. 4:38  Host B joined again with host id 2.
-              4. 4:41  Host B asked for lease R1.
-              5. 4:41  Host B refused lease R1 for a reason that was not true.
+              2. 1:11  Host A lost its storage.
+              3. 2:14  Host C lost its storage.
+              4. 2:30  Host B lost power.
+              5. 4:38  Host B joined again with host id 2.
+              6. 4:41  Host B asked for lease R1.
+              7. 4:41  Host B refused lease R1 for a reason that was not true.
 
             This violation in this scenario with the real sanlock: 3.8.5 confirmed.
             Confirm: leaselab confirm mixed-io-timeouts --property I-ANS

@@ -78,6 +78,10 @@ async function check(browser, file, headline, view) {
   expect('the colours that the reader has chosen', await isDark(page) === (view.colorScheme === 'dark'));
   if (headline.startsWith('Two hosts')) await overlap(page);
   await marks(page);
+  if (await page.locator('.story').count()) {
+    const gap = (await page.locator('.tl').boundingBox()).y - box.y - box.height;
+    expect(`the timeline of a run directly below its headline, found a gap of ${gap} pixels`, gap < 140);
+  }
   const broken = await brokenWords(page);
   expect(`whole words in labels, found ${broken} broken`, !broken.length);
   if (view.javaScriptEnabled !== false) await byKeyboard(page);

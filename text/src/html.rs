@@ -167,6 +167,15 @@ pub fn command(text: &str) -> Html {
     html!("<div class=cmd><code>{}</code><button class=b>Copy</button></div>\n", words)
 }
 
+/// Returns a text whose parts in backticks are set as code. With an odd number of backticks, all of it stays text.
+pub fn with_code(text: &str) -> Html {
+    if text.matches('`').count() % 2 == 1 {
+        return html!("{}", text);
+    }
+    let parts = text.split('`').zip([false, true].into_iter().cycle());
+    parts.map(|(part, is_code)| if is_code { html!("<code>{}</code>", part) } else { html!("{}", part) }).collect()
+}
+
 /// Returns a link to a file in the same folder. The name of the file is percent-encoded.
 pub fn link(file: &str, text: &str) -> Html {
     let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {

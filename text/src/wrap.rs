@@ -38,6 +38,19 @@ pub fn lines(text: &str, columns: usize) -> String {
     text.lines().map(break_line).collect()
 }
 
+/// Returns where the command begins that ends a line: at the line's first word, or after a colon. `None` if the line has
+/// no command, or only mentions one within a sentence.
+pub fn command_start(line: &str) -> Option<usize> {
+    let after_colons = line.match_indices(": ").map(|(at, _)| at + 2);
+    let is_command = |rest: &str| {
+        COMMANDS.iter().any(|start| rest.starts_with(start))
+            && !rest.contains(". ")
+            && !rest.contains(", ")
+            && !rest.ends_with(['.', ','])
+    };
+    [line.len() - line.trim_start().len()].into_iter().chain(after_colons).find(|at| is_command(&line[*at..]))
+}
+
 /// Breaks a paragraph into lines of [`WIDTH`]. The first line begins with `first`, all others with `next`.
 pub fn paragraph(text: &str, first: &str, next: &str) -> String {
     fill(text, first, next, WIDTH)

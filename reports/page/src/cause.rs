@@ -2,19 +2,38 @@
 //! depends on, and what real daemons did.
 
 use crate::settings::Setting;
-use model::setup::{Host, Setup};
+use model::setup::Host;
 use reports::weak_points::WeakPoint;
+use scenarios::Case;
+
+/// The weak point that has caused a violation.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Cause {
+    /// The weak point, and the values of the setting that it depends on.
+    pub text: String,
+    /// What real daemons did. Commands are in backticks.
+    pub evidence: String,
+}
 
 /// Describes a weak point as the cause of a violation. `hosts` are those that the violation is about.
-pub(crate) fn paragraph(point: WeakPoint, setup: &Setup, hosts: &[Host]) -> String {
-    let values = blamed(point).map_or(String::new(), |setting| format!(" Here {}.", setting.values(setup, hosts)));
+pub(crate) fn of(point: WeakPoint, case: &Case<'_>, hosts: &[Host]) -> Cause {
+    let mut values =
+        blamed(point).map_or(String::new(), |setting| format!(" Here {}.", setting.values(&case.setup, hosts)));
+    let has_default_name =
+        |host: &Host| !case.scenario.text.contains(&case.scenario.hosts[usize::from(host.0)].host_name);
+    if blamed(point) == Some(Setting::HostName) && hosts.iter().any(has_default_name) {
+        values += " leaselab gives a host such a fixed name if the scenario sets none.";
+    }
     let seen = format!("In an earlier test, real sanlock {} daemons made this mistake, too", point.release());
     let real = match point.real_daemons {
-        "" => "No earlier test has shown this mistake with real daemons; leaselab confirm tries this run with them.",
+        "" => "No earlier test has shown this mistake with real daemons; `leaselab confirm` tries this run with them.",
         "two owners" => &format!("{seen}, and a lease had two owners."),
-        _ => &format!("{seen}. That test did not go as far as two owners; leaselab confirm tries this run with them."),
+        _ => {
+            &format!("{seen}. That test did not go as far as two owners; `leaselab confirm` tries this run with them.")
+        }
     };
-    format!("The cause: {}.{values} {real}", point.sentence())
+    Cause { text: format!("{}.{values}", point.sentence()), evidence: real.to_owned() }
 }
 
 /// Returns the setting that a weak point or its advice blames.

@@ -153,6 +153,7 @@ impl Recording {
         let ended = listen_further(run, case, aftermath, &mut recorder)?.ended;
         let end = ended.0.max(recorder.steps.last().map_or(0, |(at, ..)| *at));
 
+        recorder.story.include_steps(account);
         // The summary ends at the violation. The later steps of the account say how that ended.
         let (mut story, mut verdict) =
             (recorder.story.timed_lines(&replayed.verdict), VerdictText::new(&replayed.verdict, clock));

@@ -1,6 +1,5 @@
 //! Finds out what would have prevented a *finding*, by running its scenario again with one change at a time. A finding
-//! is the violation in a run, or the loss in an *incident*: a real failure that a scenario replays from logs. The
-//! module is in this crate because only the page about a run shows its results.
+//! is the violation in a run, or the loss in an *incident*: a real failure that a scenario replays from logs.
 //!
 //! The amount of work depends only on the scenario, so the counts are the same on every machine.
 //!
@@ -8,6 +7,8 @@
 //! the first two, and 3.8.5's side of it is a *weak point*. A *mutant* is a deliberate bug in the engine.
 
 mod series;
+
+pub use crate::cause::Cause;
 
 use explain::procedures::Instructions;
 use model::history::Property;
@@ -20,6 +21,8 @@ use series::{Measure, Series, count_runs};
 const RUNS: u64 = 100;
 /// The number of runs in a first, cheap test of a behaviour.
 const FIRST_RUNS: u64 = 8;
+/// A fix that leaves none of this many violations is taken for their cause.
+const FEW_VIOLATIONS: u64 = 5;
 /// The number of behaviours that get the full test, which takes many runs.
 const TESTED_MAX: usize = 4;
 /// A longer run is not replayed with each single behaviour.
@@ -59,7 +62,7 @@ pub struct Proof {
 pub struct Remedy {
     /// The change in a few words.
     pub title: String,
-    /// Its explanation.
+    /// Its explanation. Commands are in backticks.
     pub text: String,
     /// The counts that show the effect. `None`: it was not measured.
     pub proof: Option<Proof>,
@@ -77,8 +80,8 @@ impl Remedy {
 /// All that further runs say about a finding.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Remedies {
-    /// The weak point of 3.8.5 that caused the violation, as a sentence.
-    pub cause: Option<String>,
+    /// The weak point that caused the violation.
+    pub cause: Option<Cause>,
     /// The changes that help.
     pub helpful: Vec<Remedy>,
     /// Of an incident: the harm that its leases prevented.
@@ -92,14 +95,14 @@ impl Remedies {
     /// advice about the io_timeout of an incident is not among them: the caller has it from `tune`.
     pub fn of(run: &dyn Run, account: &Account, go_on: &dyn Fn() -> bool) -> Remedies {
         let (head, mut remedies) = (run.head(), Remedies::default());
-        let trials = Trials { head, go_on };
+        let trials = Trials { head, go_on, enough: RUNS };
         if let Verdict::Violated(violation) = &account.verdict {
             remedies = trials.remedies_for(violation.property, &account.finding.hosts, run);
         }
-        // The general advice is about programs that hold leases. That of LVM takes its place.
-        let of_lvm = Remedies::of_lvm(head, account);
-        remedies.helpful.retain(|remedy| of_lvm.is_empty() || remedy.proof.is_some());
-        remedies.helpful.splice(0..0, of_lvm);
+        // The advice that follows from the steps is more precise than the general one.
+        let of_steps = Remedies::of_steps(head, account);
+        remedies.helpful.retain(|remedy| of_steps.is_empty() || remedy.proof.is_some());
+        remedies.helpful.splice(0..0, of_steps);
         if head.scenario.incident.is_some() {
             remedies.prevented = trials.harm_prevented_by_leases();
             remedies.two_owners = Some(two_owners(&head.scenario, head.profile, go_on));
@@ -107,11 +110,19 @@ impl Remedies {
         remedies
     }
 
-    /// Returns the advice about a run with shared LVM, which needs no further runs. Empty for other runs.
-    pub fn of_lvm(head: &Trace, account: &Account) -> Vec<Remedy> {
+    /// Finds the cause of a violation and what helps, with only as many runs as that takes. Their counts are too small
+    /// to show.
+    pub fn of_few_runs(run: &dyn Run, account: &Account, go_on: &dyn Fn() -> bool) -> Remedies {
+        let Verdict::Violated(violation) = &account.verdict else { return Remedies::default() };
+        let trials = Trials { head: run.head(), go_on, enough: FEW_VIOLATIONS };
+        trials.remedies_for(violation.property, &account.finding.hosts, run)
+    }
+
+    /// Returns the advice that follows from the steps of a run, and needs no further runs.
+    pub fn of_steps(head: &Trace, account: &Account) -> Vec<Remedy> {
         let advice = advice(&head.case(), account).into_iter();
         let remedy = |advice: Advice| {
-            let command = advice.command().map(|command| format!(" To simulate it: {command}"));
+            let command = advice.command().map(|command| format!(" To simulate it: `{command}`"));
             let text = advice.text + &command.unwrap_or_default();
             Remedy { procedures: advice.procedures, ..Remedy::new(advice.title, text, None) }
         };
@@ -138,6 +149,8 @@ struct Trials<'a> {
     /// The scenario, profile, mutant and seed of that run.
     head: &'a Trace,
     go_on: &'a dyn Fn() -> bool,
+    /// No further seeds are tried once this many have the violation.
+    enough: u64,
 }
 
 impl<'a> Trials<'a> {
@@ -152,14 +165,20 @@ impl<'a> Trials<'a> {
         let Trace { scenario, profile, mutant, .. } = self.head;
         let measure = Measure::Violated(property);
         let series = |scenario: &Scenario, profile| self.series(scenario.clone(), profile, measure);
-        let without = series(scenario, *profile).with(*mutant).count(RUNS);
+        let mut unchanged = series(scenario, *profile).with(*mutant);
+        let without = unchanged.count_until_above(RUNS, self.enough - 1);
 
         // Runs the same seeds with a change, and returns it as a remedy if it helps.
         let try_change = |title: &str, text: String, mut changed: Series<'_>| {
             // With more violations, the change does not help, whatever the other seeds do.
             let with = changed.count_until_above(without.runs, without.found / 4);
-            let proof =
-                (without.found > 0 && with.runs > 0).then_some(Proof { counted: rule(property).short, without, with });
+            // If the budget has ended a series, both counts are of the same round number of seeds.
+            let runs = if with.runs > 10 { with.runs / 10 * 10 } else { with.runs };
+            let proof = (without.found > 0 && runs > 0).then(|| Proof {
+                counted: rule(property).short,
+                without: unchanged.counted(runs),
+                with: changed.counted(runs),
+            });
             // A change must cut the share of violations to a quarter, because any change moves a few of them to other
             // seeds. Without counts, it helps unless the scenario expects the violation under its profile, too.
             let helps = proof.as_ref().map_or(!scenario.expected(changed.profile).names(property.id()), |_| {
@@ -207,7 +226,7 @@ impl<'a> Trials<'a> {
                     let text =
                         format!("{}. The hardened engine calls this behaviour \"{}\".", point.fix, point.behaviour);
                     let remedy = try_change("In the software", text, fixed)?;
-                    cause = Some(crate::cause::paragraph(point, &self.head.case().setup, hosts));
+                    cause = Some(crate::cause::of(point, &self.head.case(), hosts));
                     let advice = Remedy::new("In operation", point.advice, None);
                     remedies.extend((!point.advice.is_empty() && scenario.lvm.is_empty()).then_some(advice));
                     Some(remedy)
@@ -226,8 +245,11 @@ impl<'a> Trials<'a> {
             true => ("In operation: prevent this fault", "The scenario breaks an assumption on which leases rely."),
             false => ("No change is known that helps", "The hardened engine does not prevent it, either."),
         };
-        let often =
-            if found > 0 { format!(" The property was violated in {found} of {runs} runs.") } else { String::new() };
+        let often = if found > 0 && self.enough == RUNS {
+            format!(" The property was violated in {found} of {runs} runs.")
+        } else {
+            String::new()
+        };
         Remedy::new(title, format!("{text}{often}"), None)
     }
 
@@ -289,7 +311,7 @@ impl<'a> Trials<'a> {
         let has_at_most = |series: &mut Series<'_>, most| series.count_until_above(without.runs, most).found <= most;
         match without.found {
             10.. => has_at_most(fixed, without.found / 4),
-            5.. if has_at_most(fixed, 0) => true,
+            FEW_VIOLATIONS.. if has_at_most(fixed, 0) => true,
             _ => {
                 let mut weakened =
                     self.series(fixed.scenario.clone(), ProfileName::Hardened, Measure::Violated(property));

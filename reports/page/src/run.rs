@@ -1,4 +1,4 @@
-//! The HTML page about one run: the answer, its cause, what helps, the timeline, all events, and how to see it again.
+//! The HTML page about one run: the answer, the timeline, its cause, what helps, all events, and how to see it again.
 //!
 //! The page shows the run's *account*. Its *facts* are notable events as sentences. Its *finding* is the headline with
 //! the *steps*: the few facts that explain the result. A *remedy* is a change that would have prevented the result. An
@@ -15,7 +15,7 @@ use model::Instant;
 use reports::account::{Account, Clock, Fact, Names, Severity};
 use scenarios::{ProfileName, Trace, Verdict};
 use text::html;
-use text::html::{Document, Html, Tone, command, section};
+use text::html::{Document, Html, Tone, command, section, with_code};
 use text::number::grouped;
 
 /// The largest number of events in the list, apart from the steps and the lines of logs.
@@ -85,9 +85,14 @@ impl RunPage<'_> {
         let cause =
             html!("{}{}", steps_list(self.account), if self.account.is_incident { Html::default() } else { setting });
         let cause_and_remedies = html!("<div class=two>{}{}</div>\n", section(why, cause), self.remedy_sections());
+        let lead = finding.lead.iter().map(|text| html!("<p class=lead>{}</p>\n", text));
+        let cause = self.remedies.cause.iter();
+        let cause =
+            cause.map(|cause| html!("<p class=lead>The cause: {} {}</p>\n", cause.text, with_code(&cause.evidence)));
         let body = [
-            cause_and_remedies,
             timeline.section(),
+            lead.chain(cause).collect(),
+            cause_and_remedies,
             self.events_section(&timeline),
             self.certainty_section(),
             self.reproduction_section(),
@@ -109,10 +114,9 @@ impl RunPage<'_> {
             }
             Clock::Logs(_) => "Times are replayed, and can differ from the logs",
         };
-        let lead = &[&finding.lead[..], self.remedies.cause.as_slice()].concat();
         let (status, headline) = (finding.kind, finding.headline.as_str());
         let body = body.into_iter().collect();
-        Document { tone: tone(finding.severity), about: [&origin, clock], status, headline, lead, body }.text()
+        Document { tone: tone(finding.severity), about: [&origin, clock], status, headline, lead: &[], body }.text()
     }
 
     /// Returns the sections with the changes that would have helped, and with the harm that leases prevented. A section
@@ -169,16 +173,18 @@ impl RunPage<'_> {
         }
 
         // Merge these facts with the steps and the lines of logs, in order of time. The class `x` marks the violation.
-        let others =
-            others.into_iter().map(|fact| row(fact.at, "", html!("{}", fact.sentences()), source(self.account, fact)));
-        let steps = finding.steps.iter().map(|step| {
-            row(step.at, if step.is_violation() { "x" } else { "" }, fact_markup(step), source(self.account, step))
+        let steps = finding.steps.iter().map(|step| (step, fact_markup(step)));
+        let mut facts =
+            others.into_iter().map(|fact| (fact, html!("{}", fact.sentences()))).chain(steps).collect::<Vec<_>>();
+        facts.sort_by_key(|(fact, _)| fact.order());
+        let facts = facts.into_iter().map(|(fact, text)| {
+            row(fact.at, if fact.is_violation() { "x" } else { "" }, text, source(self.account, fact))
         });
         let logged = self
             .evidence
             .iter()
             .filter_map(|line| Some(row(clock.moment(line.time)?, "", html!("{}", line.what), &line.place)));
-        let mut rows = logged.chain(others).chain(steps).collect::<Vec<_>>();
+        let mut rows = logged.chain(facts).collect::<Vec<_>>();
         rows.sort_by_key(|(at, _)| *at);
         let more = if left_out > 0 { format!("Events that are left out: {left_out}.") } else { String::new() };
         html!(
@@ -335,7 +341,13 @@ fn remedy_item(remedy: &Remedy, change: &str) -> Html {
         None => html!("Advice, not measured."),
     };
     let steps = remedy.procedures.iter().map(|procedure| procedure.html()).collect::<Html>();
-    html!("<li><h3>{}</h3> <p>{}</p> {}<p class=proof>{}</p></li>\n", remedy.title, remedy.text, steps, proof)
+    html!(
+        "<li><h3>{}</h3> <p>{}</p> {}<p class=proof>{}</p></li>\n",
+        remedy.title,
+        with_code(&remedy.text),
+        steps,
+        proof
+    )
 }
 
 /// Formats a count as "3 of 100", highlighted unless it is zero.

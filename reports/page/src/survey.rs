@@ -12,7 +12,7 @@ use model::setup::Setup;
 use model::{Event, Instant, Sink};
 use reports::account::{Account, Observer, SECOND, aftermath};
 use reports::story::Story;
-use scenarios::{BadTrace, Case, Digest, Line, Replayed, Run, Verdict, replay_run};
+use scenarios::{BadTrace, Case, Digest, Line, Replayed, Run, replay_run};
 use std::ops::Range;
 
 /// A run with at most this many steps is shown completely.
@@ -75,7 +75,7 @@ pub(crate) struct Surveyed {
     pub(crate) aftermath: Vec<Line>,
     /// The number of steps up to the violation or the end.
     steps: u64,
-    /// The steps around which a long run is shown.
+    /// The steps around which a long run is shown: those of the summary's lines, and of the first and last conflicts.
     important: Vec<u64>,
     /// The digest after every [`CHECKPOINT`] steps.
     checkpoints: Vec<Digest>,
@@ -90,9 +90,11 @@ impl Surveyed {
     pub(crate) fn of(run: &dyn Run, case: &Case<'_>) -> Result<Surveyed, BadTrace> {
         let mut survey = Survey::new(case);
         let replayed = replay_run(run, case, &mut survey)?;
-        let important = survey.important_steps(&replayed.verdict);
-        let Survey { observer, steps, checkpoints, .. } = survey;
+        let Survey { observer, mut story, steps, checkpoints, first, last, .. } = survey;
         let account = Account::of_replayed_run(run, case, observer, &replayed, &|| true);
+        story.include_steps(&account);
+        let in_summary = story.timed_lines(&replayed.verdict).into_iter().filter_map(|line| line.at);
+        let important = in_summary.map(|(_, actions)| actions).chain(first).chain(last).collect();
         let finding = &account.finding;
         let last = finding.steps.iter().map(|step| step.at).chain(finding.overlap.map(|(_, to)| to)).max();
         // The account of a violation that does not last ends with the replay.
@@ -160,13 +162,6 @@ impl<'a> Survey<'a> {
             digest: Digest::default(),
             checkpoints: Vec::new(),
         }
-    }
-
-    /// Returns the numbers of the steps around which the page shows the run: those of the summary's lines, and of the
-    /// first and last conflicts.
-    fn important_steps(&self, verdict: &Verdict) -> Vec<u64> {
-        let in_summary = self.story.timed_lines(verdict).into_iter().filter_map(|line| line.at);
-        in_summary.map(|(_, actions)| actions).chain(self.first.iter().chain(&self.last).copied()).collect()
     }
 }
 

@@ -1,24 +1,21 @@
-//! Draws the timeline on the page about a run: one lane for each host, and for each machine if the finding is about
-//! downtime.
-//!
-//! The data is the run's *account*. Its *finding* is the result, with numbered *steps* that explain it. The *subject*
-//! is the lease or machine that the finding is about, and the *overlap* the period in which two hosts had it. A *span*
-//! is a period in which a host had a subject or a fault. A *lane* consists of *tracks*, the rows in which spans are
-//! drawn as bars.
+//! Draws the timeline on the page about a run: a *lane* for each host, for each VM that matters, and for the manager.
+//! A lane consists of *tracks*, the rows in which spans are drawn as bars and steps as numbered marks.
 
 use model::Instant;
+use model::action::HostReport;
 use model::setup::{Host, LockKind, Process};
 use reports::account::{Account, Clock, Fact, Names, Period, Phrase, Span, State, Subject};
 use text::html;
 use text::html::timeline::Window;
 use text::html::{Html, section};
 
-/// The largest numbers of lanes for hosts and for machines. The hosts of the finding, and machines that stopped, come
-/// first.
+/// The largest numbers of lanes for hosts and for machines. A host of the finding or of a step always has one.
 const HOSTS_MAX: usize = 5;
 const MACHINES_MAX: usize = 8;
 /// The share of the window that the mark of a step needs: on a wide screen, and on the narrowest phone.
-const MARK_WIDTHS: [f64; 2] = [0.042, 0.1];
+const MARK_WIDTHS: [f64; 2] = [0.042, 0.09];
+/// The most marks that fit side by side on a phone.
+const MARKS_IN_TRACK: usize = 11;
 /// A name of more columns stands above its lane, not beside it.
 const BESIDE_MAX: usize = 16;
 /// The faults that a host's lane shows, each with its label.
@@ -62,21 +59,18 @@ impl<'a> Timeline<'a> {
         let by_machine = finding.subject.is_none() && !self.names.0.vms.is_empty();
         let subject = finding.subject.or_else(|| spans.iter().find_map(Span::subject)).filter(|_| !by_machine);
 
-        // Draw the lanes. The hosts of the finding come first.
-        let others =
-            (0..self.names.0.hosts.len()).map(|host| Host(host as u8)).filter(|host| !finding.hosts.contains(host));
-        let hosts = finding.hosts.iter().copied().chain(others).take(HOSTS_MAX);
-        let machines = if by_machine { self.machines() } else { Vec::new() };
+        let (drawn_hosts, has_more_hosts) = self.hosts();
+        let hosts = drawn_hosts.iter().copied();
+        let machines = self.machines(subject);
         let names = hosts.clone().map(|host| self.names.host(host));
         let names = names.chain(machines.iter().map(|machine| self.names.subject(*machine)));
         let longest = names.map(|name| text::wrap::width(&name.to_string())).max().unwrap_or(0);
         let mut hosts = hosts.enumerate().map(|(index, host)| self.host_lane(host, subject, index == 0));
-        let top_lanes = match finding.overlap {
-            // The first two hosts are those that overlap.
-            Some(overlap) => self.frame_overlap(overlap, hosts.by_ref().take(2).collect()),
-            None => self.machine_lanes(&machines),
-        };
-        let lanes = html!("{}{}<div class=over><div class=cursor></div></div>", top_lanes, hosts.collect::<Html>());
+        // The first two hosts are those that overlap.
+        let pair = finding.overlap.map(|overlap| self.frame_overlap(overlap, hosts.by_ref().take(2).collect()));
+        let lanes =
+            pair.into_iter().chain([self.machine_lanes(&machines), self.manager_lane(&drawn_hosts)]).chain(hosts);
+        let lanes = html!("{}<div class=over><div class=cursor></div></div>", lanes.collect::<Html>());
         // With the clock of logs, the ticks are at round times of day.
         let origin = if let Clock::Logs(start) = clock { -seconds(Instant(*start)) } else { 0.0 };
         let class = if longest > BESIDE_MAX { "above" } else { "" };
@@ -92,25 +86,58 @@ impl<'a> Timeline<'a> {
             Some(machine) => format!("Where {} ran, and when", self.names.subject(machine)),
             None => "What ran where, and when".to_owned(),
         };
-        let is_part = self.names.0.hosts.len() > HOSTS_MAX || by_machine && self.names.0.vms.len() > MACHINES_MAX;
+        let is_part = has_more_hosts || by_machine && self.names.0.vms.len() > MACHINES_MAX;
         let part = match (is_part, self.names.0.vms.is_empty()) {
             (false, _) => "",
             (true, true) => " Not all hosts are drawn.",
             (true, false) => " Not all hosts and VMs are drawn.",
         };
         // Only the lanes of machines need a key: their bars have the colour of their host.
-        let coloured = finding.hosts.iter().take(if by_machine { 2 } else { 0 });
+        let coloured = finding.hosts.iter().take(if machines.is_empty() { 0 } else { 2 });
         let key = coloured
             .map(|host| html!("<span><i class='sw {}'></i>{}</span> ", self.colour(*host), self.names.host(*host)));
         section(
             &title,
             html!(
-                "<p class=key>{}Hatching is trouble. The numbers are the steps above.{}</p>{}",
+                "{}<p class='key below'>{}<span><i class='sw gone'></i>fault or downtime</span> {}{}</p>",
+                drawn,
                 key.collect::<Html>(),
-                part,
-                drawn
+                if finding.steps.is_empty() { "" } else { "The numbers are the steps below." },
+                part
             ),
         )
+    }
+
+    /// Returns the hosts that get a lane, those of the finding first, and whether the run has more. A host that shrinking
+    /// has removed never boots, and so is no part of the run.
+    fn hosts(&self) -> (Vec<Host>, bool) {
+        let Account { finding, booted, .. } = self.account;
+        let mut hosts = finding.hosts.clone();
+        for host in finding.steps.iter().filter_map(|step| step.host) {
+            hosts.extend((!hosts.contains(&host)).then_some(host));
+        }
+        let others = booted.iter().filter(|host| !hosts.contains(host)).collect::<Vec<_>>();
+        let space = HOSTS_MAX.saturating_sub(hosts.len());
+        hosts.extend(others.iter().copied().take(space));
+        (hosts, others.len() > space)
+    }
+
+    /// Draws the lane of the manager: when it had no contact with each of `hosts`, and its steps. Empty if it has neither.
+    fn manager_lane(&self, hosts: &[Host]) -> Html {
+        let contacts = hosts.iter().map(|host| {
+            let (mut bars, mut lost_at) = (Vec::new(), None);
+            let bar = |from, to| self.bar("gone", from, to, &format!("no contact with {}", self.names.host(*host)));
+            for fact in self.account.facts.iter().filter(|fact| fact.host == Some(*host)) {
+                match fact.report {
+                    Some(HostReport::Unreachable) => lost_at = lost_at.or(Some(fact.at)),
+                    Some(HostReport::Reachable) => bars.extend(lost_at.take().map(|from| bar(from, fact.at))),
+                    _ => {}
+                }
+            }
+            track("thin", bars.into_iter().chain(lost_at.map(|from| bar(from, Instant::NEVER))).collect())
+        });
+        let tracks = contacts.chain([self.step_marks(|step| step.report.is_some())]).collect::<Html>();
+        if tracks.as_str().is_empty() { tracks } else { lane("", "Manager", "has no broken link", tracks) }
     }
 
     /// Names the subject if it is the lock of a volume of LVM.
@@ -159,7 +186,7 @@ impl<'a> Timeline<'a> {
             let label = |span| if is_reset(span) { "reset by its watchdog" } else { text };
             track("thin", spans.map(|span| self.bar("gone", span.from, span.to, label(span))).collect())
         });
-        let marks = self.step_marks(|step| step.host.map_or(is_first, |other| other == host));
+        let marks = self.step_marks(|step| step.report.is_none() && step.host.map_or(is_first, |other| other == host));
         let tracks = [track("", uses.collect())].into_iter().chain(of_lvm).chain(faults).chain([marks]).collect();
         let idle = match (volume, subject) {
             (Some(volume), _) => format!("{volume} is not active"),
@@ -169,28 +196,36 @@ impl<'a> Timeline<'a> {
         lane(self.colour(host), &format!("{:#}", self.names.host(host)), &idle, tracks)
     }
 
-    /// Returns the virtual machines that get a lane. Machines that ever stopped come first.
-    fn machines(&self) -> Vec<Subject> {
+    /// Returns the virtual machines that get a lane: that of the subject and those of the steps, or all if there is no
+    /// subject. Machines that ever stopped come first.
+    fn machines(&self, subject: Option<Subject>) -> Vec<Subject> {
         let spans = &self.account.spans;
         let stopped = spans.iter().filter(|span| span.to != Instant::NEVER).filter_map(Span::subject);
         let stopped = stopped.collect::<std::collections::BTreeSet<_>>();
+        let matters = |machine, lease: Option<_>| {
+            subject.is_none_or(|subject| subject == machine || Some(subject) == lease.map(Subject::Lease))
+                || self.account.finding.steps.iter().any(|step| step.subject == Some(machine))
+        };
+        let all = (0..).zip(&self.names.0.vms).map(|(number, vm)| (Subject::Machine(Process(number)), vm.lease));
         let mut machines =
-            (0..self.names.0.vms.len()).map(|vm| Subject::Machine(Process(vm as u16))).collect::<Vec<_>>();
+            all.filter(|(machine, lease)| matters(*machine, *lease)).map(|(machine, _)| machine).collect::<Vec<_>>();
         machines.sort_by_key(|machine| !stopped.contains(machine));
         machines.truncate(MACHINES_MAX);
         machines
     }
 
-    /// Draws a lane for each of these machines: on which host it ran, and when it was down.
+    /// Draws a lane for each of these machines: on which host it ran, and when it was down. A second copy gets a second
+    /// track.
     fn machine_lanes(&self, machines: &[Subject]) -> Html {
         let spans = &self.account.spans;
         let lanes = machines.iter().map(|&machine| {
             // `until` is when the machine last stopped running (`None` before its first span). It is down from there to
             // its next start, or for ever.
-            let (mut bars, mut until) = (Vec::new(), None);
+            let (mut bars, mut second_copies, mut until) = (Vec::new(), Vec::new(), None);
             for span in spans.iter().filter(|span| span.subject() == Some(machine)) {
                 bars.extend(until.map(|until| self.bar("gone", until, span.from, "down")));
-                bars.push(self.bar(
+                let row = if until > Some(span.from) { &mut second_copies } else { &mut bars };
+                row.push(self.bar(
                     self.colour(span.host),
                     span.from,
                     span.to,
@@ -199,36 +234,45 @@ impl<'a> Timeline<'a> {
                 until = until.max(Some(span.to));
             }
             bars.extend(until.map(|until| self.bar("gone", until, Instant::NEVER, "down")));
-            lane("", &self.names.subject(machine).to_string(), "not started", track("", bars.into_iter().collect()))
+            let tracks = [bars, second_copies].into_iter().map(|bars| track("", bars.into_iter().collect()));
+            lane("", &self.names.subject(machine).to_string(), "not started", tracks.collect())
         });
         lanes.collect()
     }
 
-    /// Draws the numbers of the steps that belong to a lane, each at its moment. A mark that would touch an earlier one
-    /// goes into a lower row. The style sheet chooses between the rows for wide and for narrow screens.
+    /// Draws the numbers of the steps that belong to a lane, side by side. A line leads from each mark to its moment. The
+    /// style sheet chooses between the places for wide and for narrow screens.
     fn step_marks(&self, belongs: impl Fn(&Fact) -> bool) -> Html {
         let steps = (1..).zip(&self.account.finding.steps).filter(|(_, step)| belongs(step)).collect::<Vec<_>>();
-        let places = steps.iter().map(|(_, step)| self.window.share(seconds(step.at))).collect::<Vec<_>>();
-        let rows = MARK_WIDTHS.map(|width| rows_of_marks(&places, width));
-        let [Some(last_wide), Some(last_narrow)] = rows.each_ref().map(|rows| rows.iter().max()) else {
-            return Html::default();
-        };
-        let marks = steps.iter().enumerate().map(|(index, (number, step))| {
+        let tracks = steps.chunks(MARKS_IN_TRACK).map(|steps| {
+            let moments = steps.iter().map(|(_, step)| self.window.share(seconds(step.at))).collect::<Vec<_>>();
+            let [wide, narrow] = MARK_WIDTHS.map(|width| spread(&moments, width));
+            let lines = |places: &[f64]| {
+                moments
+                    .iter()
+                    .zip(places)
+                    .map(|(at, place)| format!("M{at:.4} 0V.3L{place:.4} 1"))
+                    .collect::<Vec<_>>()
+                    .join(" ")
+            };
+            let marks = steps.iter().enumerate().map(|(index, (number, step))| {
+                let place = format!("--wide:{:.4};--narrow:{:.4}", wide[index], narrow[index]);
+                html!(
+                    "<i class='dot {}' style='{}'>{}</i>",
+                    if step.is_violation() { "broken" } else { "" },
+                    place,
+                    number
+                )
+            });
             html!(
-                "<i class='dot {}' style='--a:{};--wide:{};--narrow:{}'>{}</i>",
-                if step.is_violation() { "broken" } else { "" },
-                seconds(step.at),
-                rows[0][index],
-                rows[1][index],
-                number
+                "<div class='track marks'><svg viewBox='0 0 1 1' preserveAspectRatio=none aria-hidden=true>\
+                 <path d='{}'/><path d='{}'/></svg>{}</div>",
+                lines(&wide),
+                lines(&narrow),
+                marks.collect::<Html>()
             )
         });
-        html!(
-            "<div class='track marks' style='--wide:{};--narrow:{}'>{}</div>",
-            last_wide,
-            last_narrow,
-            marks.collect::<Html>()
-        )
+        tracks.collect()
     }
 
     /// Draws a labelled frame across two lanes, around the time in which both hosts had the subject.
@@ -256,15 +300,20 @@ impl<'a> Timeline<'a> {
     }
 }
 
-/// Returns for each mark the first row in which it touches no earlier mark. `places` and `width` are shares of the
-/// window.
-fn rows_of_marks(places: &[f64], width: f64) -> Vec<usize> {
-    let mut rows = Vec::<usize>::new();
-    for place in places {
-        let is_taken = |row| places.iter().zip(&rows).any(|(other, its)| *its == row && (place - other).abs() < width);
-        rows.push((0..rows.len()).find(|row| !is_taken(*row)).unwrap_or(rows.len()));
+/// Returns places for marks that are near their ascending `moments`, a `width` apart, and within the window. All are
+/// shares of the window.
+fn spread(moments: &[f64], width: f64) -> Vec<f64> {
+    let mut places = moments.to_vec();
+    let (mut least, mut most) = (width / 2.0, 1.0 - width / 2.0);
+    for place in &mut places {
+        *place = place.max(least);
+        least = *place + width;
     }
-    rows
+    for place in places.iter_mut().rev() {
+        *place = place.min(most);
+        most = *place - width;
+    }
+    places
 }
 
 /// Wraps bars in one row of a lane. Empty if there are no bars.

@@ -1,12 +1,7 @@
-//! Turns the events that matter to an operator into sentences: the *facts*, from which the account of a run takes the
-//! few steps that explain its result.
-//!
-//! The *manager* is oVirt's engine, which starts virtual machines on hosts. The *pool manager* is the one host that
-//! changes the storage. An *incident* is a real failure that a scenario replays from logs. *Spans* are the lasting
-//! states of hosts, such as "off". `{:#}` writes a name for the beginning of a sentence.
+//! The narrator, which turns events into sentences: the *facts*. The account of a run takes its steps from them, and the
+//! summary for engineers ([`crate::story`]) its lines.
 
 use super::lvm::{Hazard, LateWrites, LvmNarrator};
-use super::spans::{Spans, State};
 use super::{Names, Phrase, SECOND};
 use lease_core::api::{DiskId, EngineEvent, Mode, Request, Signal, TakeoverReason};
 use model::action::{HostReport, Part};
@@ -14,9 +9,9 @@ use model::history::Subject;
 use model::hosted::AgentState;
 use model::lvm::Outcome;
 use model::pool::{PoolStep, PoolTask};
-use model::setup::{Host, LockspaceIx, Process, ResourceIx};
+use model::setup::{Host, LockspaceIx, Process, ResourceIx, Setup};
 use model::{Action, Event, Instant};
-use scenarios::Case;
+use scenarios::Scenario;
 use sim_disk::{Completion, IoId, PathState};
 use std::collections::{BTreeMap, BTreeSet};
 use text::number::length;
@@ -26,7 +21,7 @@ const SLOW: u64 = 2 * SECOND;
 
 /// The kind of a fact. It decides how well the fact can explain a result.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Kind {
+pub(crate) enum Kind {
     /// A rule was broken, or an assertion failed.
     Violation,
     PowerLost,
@@ -36,6 +31,8 @@ pub(super) enum Kind {
     DaemonKilled,
     /// Any other fault that was injected.
     Fault,
+    /// A fault that seldom matters by itself: a further change of a broken path, or a step of the wall clock.
+    MinorFault,
     /// The manager concluded that a machine does not run.
     Concluded,
     /// A write landed late, damaged, or after its daemon had ended.
@@ -56,6 +53,8 @@ pub(super) enum Kind {
     Ballot(u64),
     /// A host finished a ballot for this version.
     Won(u64),
+    /// The process of a machine started while another host had one.
+    SecondCopy,
     MachineRuns,
     MachinePaused,
     /// A machine stopped after a signal from sanlock.
@@ -100,7 +99,7 @@ pub(super) enum Kind {
 
 impl Kind {
     /// Whether facts of this kind come in series, in which only the first fact is worth keeping.
-    pub(super) fn repeats(self) -> bool {
+    pub(crate) fn repeats(self) -> bool {
         use Kind::{Asked, FailedIo, Joined, LeasesLost, MachineKilled, Refused, Rejoined, Repaired, Signalled};
         matches!(
             self,
@@ -110,6 +109,32 @@ impl Kind {
             Kind::CommandFailed(_) | Kind::Hazard(Hazard::Dropped | Hazard::KeyMissed | Hazard::KeyReplaced)
         )
     }
+}
+
+/// What a fact is in a chain of causes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Role {
+    /// It came from outside: see [`Action::is_fault`].
+    Fault,
+    /// An I/O failed, was slow or was damaged, and no fault of its host explains that.
+    OddIo,
+    /// Routine, a repair, or the effect of a fault.
+    Other,
+}
+
+/// The place of an event in its run. It orders the facts of one moment.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub(crate) struct Place {
+    /// Whether the fact goes to the end of its moment, because the run reports it before its cause.
+    is_deferred: bool,
+    /// The numbers of actions and of events up to this one.
+    pub(crate) actions: u64,
+    events: u64,
+}
+
+impl Place {
+    /// The place of a conclusion, which is no event.
+    pub(crate) const LAST: Place = Place { is_deferred: true, actions: u64::MAX, events: u64::MAX };
 }
 
 /// Something that happened.
@@ -127,7 +152,11 @@ pub struct Fact {
     pub detail: String,
     /// In an incident: the file and line of the log that shows the event. `None`: it is only simulated.
     pub logged: Option<String>,
-    pub(super) kind: Kind,
+    /// What the manager has learned or decided, if the fact is about the manager.
+    pub report: Option<HostReport>,
+    pub(crate) kind: Kind,
+    pub(super) role: Role,
+    pub(crate) place: Place,
 }
 
 impl Fact {
@@ -140,8 +169,16 @@ impl Fact {
             text: text + ".",
             detail: String::new(),
             logged: None,
+            report: None,
             kind,
+            role: if matches!(kind, Kind::Fault | Kind::ServicesKilled) { Role::Fault } else { Role::Other },
+            place: Place::LAST,
         }
+    }
+
+    /// Returns the key that sorts facts by time, and within one moment each cause before its effects.
+    pub fn order(&self) -> impl Ord + Copy + use<> {
+        (self.at, self.place)
     }
 
     /// Returns the fact with a second sentence: its reason or its meaning.
@@ -176,16 +213,32 @@ impl Fact {
 }
 
 /// Turns events into facts, and remembers the earlier events to which their sentences refer.
-#[derive(Debug)]
-pub(super) struct Narrator<'a> {
-    names: Names<'a>,
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Narrator {
+    /// The place of the last event.
+    pub(crate) place: Place,
+    /// The place of the last action, until a fact takes it.
+    action_place: Option<Place>,
+    /// Whether the last action is a fault that has no fact yet.
+    owes_fault: bool,
+    /// The paths that do not work.
+    broken_paths: BTreeSet<(Host, DiskId)>,
+    /// When each host last lost a path.
+    cut_at: BTreeMap<Host, Instant>,
+    /// When a broken path or a stall of each host last ended.
+    repaired_at: BTreeMap<Host, Instant>,
+    pub(super) booted: BTreeSet<Host>,
+    /// The processes of machines.
+    copies: BTreeSet<(Process, Host)>,
     /// Whether the run replays logs. They show the last renewal before an outage, but not its beginning.
     is_incident: bool,
     /// Whether the run follows the path of a search. Such a run stalls threads only to keep them in order.
     is_search: bool,
     /// When each write in flight was issued.
     writes: BTreeMap<(DiskId, IoId), Instant>,
-    /// Which of these writes were aborted.
+    /// The last write whose landing has given a fact, and when it landed.
+    late_write: Option<(DiskId, IoId, Instant)>,
+    /// The writes in flight that were aborted.
     aborted: BTreeSet<(DiskId, IoId)>,
     /// The last read with each number, if it was one of a compare-and-write lease: its host, and the lease.
     decisive_reads: BTreeMap<(DiskId, IoId), (Host, ResourceIx)>,
@@ -198,43 +251,55 @@ pub(super) struct Narrator<'a> {
     /// The last signal to each process.
     signals: BTreeMap<(Host, Process), Signal>,
     /// `None` in a run without volume groups.
-    lvm: Option<LvmNarrator<'a>>,
+    lvm: Option<LvmNarrator>,
 }
 
-impl<'a> Narrator<'a> {
-    /// Creates a narrator for a case, before its first event.
-    pub(super) fn new(case: &'a Case<'_>) -> Narrator<'a> {
+impl Narrator {
+    /// Creates a narrator for a run that has not begun. Without a scenario, the facts lack what only that states, such
+    /// as the names of storages.
+    pub(crate) fn new(setup: &Setup, scenario: Option<&Scenario>) -> Narrator {
         Narrator {
-            names: Names(&case.setup),
-            is_incident: case.scenario.incident.is_some(),
-            is_search: case.scenario.check.is_some(),
-            writes: BTreeMap::new(),
-            aborted: BTreeSet::new(),
-            decisive_reads: BTreeMap::new(),
-            renewed: BTreeMap::new(),
-            were_away: BTreeSet::new(),
-            reasons: BTreeMap::new(),
-            signals: BTreeMap::new(),
-            lvm: LvmNarrator::new(case),
+            is_incident: scenario.is_some_and(|scenario| scenario.incident.is_some()),
+            is_search: scenario.is_some_and(|scenario| scenario.check.is_some()),
+            lvm: (!setup.lvm.is_empty()).then(|| LvmNarrator::new(scenario)),
+            ..Narrator::default()
         }
     }
 
-    /// Returns the fact that describes an event, or `None` for an event that does not matter to an operator, and
-    /// remembers what later sentences need. `spans` are the states before the event. In the replay of an incident, a
-    /// loss of the storage is dated at the host's last renewal.
-    pub(super) fn fact(&mut self, at: Instant, event: &Event, spans: &Spans) -> Option<Fact> {
+    /// Returns the fact that describes an event, or `None` for an event that does not matter to an operator. Call this
+    /// for each event of the run. In the replay of an incident, a loss of the storage is dated at the host's last
+    /// renewal.
+    pub(crate) fn fact(&mut self, names: Names<'_>, at: Instant, event: &Event) -> Option<Fact> {
+        self.place.events += 1;
+        if let Event::Chosen(action) = event {
+            self.place.actions += 1;
+            self.action_place = Some(self.place);
+            self.owes_fault = action.is_fault();
+        }
         let fact = match event {
-            Event::Chosen(Action::Sample { .. }) => self.io_fact(at, event),
-            Event::Chosen(action) => self.action_fact(action),
-            Event::Engine { host, event } => self.engine_fact(at, *host, event),
-            Event::Asked { host, request, .. } => self.request_fact(*host, request),
-            _ => self.io_fact(at, event).or_else(|| self.host_fact(event, spans)).or_else(|| self.program_fact(event)),
+            Event::Chosen(Action::Sample { .. }) => self.io_fact(names, at, event),
+            Event::Chosen(action) => self.action_fact(names, action),
+            Event::Engine { host, event } => self.engine_fact(names, at, *host, event),
+            Event::Asked { host, request, .. } => self.request_fact(names, *host, request),
+            _ => self
+                .io_fact(names, at, event)
+                .or_else(|| self.host_fact(names, at, event))
+                .or_else(|| self.program_fact(names, event)),
         };
         let fact = match &mut self.lvm {
-            Some(lvm) => lvm.fact(at, event, fact),
+            Some(lvm) => lvm.fact(names, at, event, fact),
             None => fact,
         };
-        let mut fact = Fact { at, host: event.host(), ..fact? };
+        let mut fact = Fact { at, host: event.host(), place: self.place, ..fact? };
+        // The commands of a killed lvmlockd fail before its connections end.
+        fact.place.is_deferred = fact.kind == Kind::CommandFailed(Outcome::NoLvmlockd);
+        // The end of a host or a process is reported after the ends of its uses.
+        if matches!(event, Event::Down { .. } | Event::Ended { .. } | Event::Chosen(_)) {
+            fact.place = self.action_place.take().unwrap_or(fact.place);
+        }
+        if self.owes_fault && !matches!(fact.kind, Kind::Released | Kind::MachineEnded | Kind::MachineKilled) {
+            (fact.role, self.owes_fault) = (Role::Fault, false);
+        }
 
         // Logs do not show when an outage began, so the fact states the last renewal before it.
         if self.is_incident
@@ -242,7 +307,7 @@ impl<'a> Narrator<'a> {
             && let Some((host, renewed)) = self.renewed.get_key_value(&fact.host?)
         {
             fact.at = *renewed;
-            fact.text = format!("{:#} renewed its leases for the last time.", self.names.host(*host));
+            fact.text = format!("{:#} renewed its leases for the last time.", names.host(*host));
             fact.detail = "Then its storage stopped answering.".to_owned();
         }
         Some(fact)
@@ -250,8 +315,8 @@ impl<'a> Narrator<'a> {
 
     /// Describes an injected fault, or a step of the manager, the pool manager or the hosted engine. `None` for other
     /// actions, and for the extension of a thin disk, which happens all the time.
-    fn action_fact(&self, action: &Action) -> Option<Fact> {
-        let who = || action.host().map(|host| self.names.host(host)).unwrap_or_default();
+    fn action_fact(&self, names: Names<'_>, action: &Action) -> Option<Fact> {
+        let who = || action.host().map(|host| names.host(host)).unwrap_or_default();
         let fault = |text| Fact::new(Kind::Fault, text);
         Some(match action {
             Action::KillDaemon { .. } => Fact::new(Kind::DaemonKilled, format!("sanlock was killed on {}", who()))
@@ -285,7 +350,7 @@ impl<'a> Narrator<'a> {
             Action::Pool { step: PoolStep::Begin(task), .. } if *task != PoolTask::Extend => {
                 // A rebuild is an operation on the index of leases, and those count as commands.
                 let kind = if *task == PoolTask::Rebuild { Kind::Command } else { Kind::Pool };
-                Fact::new(kind, format!("{:#} began to {}", who(), task.words(self.names.0)))
+                Fact::new(kind, format!("{:#} began to {}", who(), task.words(names.0)))
             }
             Action::Pool { step: PoolStep::Tear, .. } => {
                 fault(format!("The pool manager on {} crashed within a write", who()))
@@ -294,14 +359,23 @@ impl<'a> Narrator<'a> {
                 Fact::new(Kind::Manager, format!("{:#} began to bring up the hosted engine", who()))
             }
             Action::Manager { learns, .. } => manager_fact(*learns, &who()),
-            // These faults give no fact as actions. Most of them cause an event that gives one.
+            Action::RestartWdmd { .. } if self.lvm.is_none() => {
+                fault(format!("The watchdog daemon was started again on {}", who()))
+            }
+            Action::ForgetKeys { .. } => fault("The storage forgot its persistent reservation".to_owned()),
+            Action::StepWallClock { .. } => {
+                Fact::new(Kind::MinorFault, format!("The time of day was changed on {}", who()))
+            }
+            Action::Rename { .. } => Fact {
+                role: Role::Fault,
+                ..Fact::new(Kind::MinorFault, format!("{:#} was reinstalled under another name", who()))
+            },
+            // The events of these faults give their facts.
             Action::PowerLoss { .. }
             | Action::Stall { .. }
             | Action::SetPath { .. }
             | Action::HangUp { .. }
-            | Action::RestartWdmd { .. }
-            | Action::StepWallClock { .. }
-            | Action::ForgetKeys { .. } => return None,
+            | Action::RestartWdmd { .. } => return None,
             _ => {
                 debug_assert!(!action.is_fault(), "the account has no words for {action:?}");
                 return None;
@@ -309,9 +383,15 @@ impl<'a> Narrator<'a> {
         })
     }
 
+    /// Returns the role of an I/O that has gone wrong, and was issued at `issued`.
+    fn io_role(&self, host: Host, disk: DiskId, issued: Instant) -> Role {
+        let was_hindered = self.repaired_at.get(&host).is_some_and(|repaired| *repaired > issued);
+        if was_hindered || self.broken_paths.contains(&(host, disk)) { Role::Other } else { Role::OddIo }
+    }
+
     /// Describes an I/O that was slow, failed or damaged, or that outlived its daemon. `None` for other events.
     /// Remembers when each write was issued.
-    fn io_fact(&mut self, at: Instant, event: &Event) -> Option<Fact> {
+    fn io_fact(&mut self, names: Names<'_>, at: Instant, event: &Event) -> Option<Fact> {
         match event {
             Event::WriteIssued { disk, io, .. } => {
                 self.writes.insert((*disk, *io), at);
@@ -320,14 +400,13 @@ impl<'a> Narrator<'a> {
             }
             Event::Aborted { host, disk, io, .. } => {
                 self.aborted.insert((*disk, *io));
-                Some(
-                    Fact::new(Kind::FailedIo, format!("A compare-and-write of {} timed out", self.names.host(*host)))
-                        .with_detail("sanlock could not know whether it had reached the disk."),
-                )
+                let role = self.io_role(*host, *disk, self.writes.get(&(*disk, *io)).copied().unwrap_or(at));
+                let fact = Fact::new(Kind::FailedIo, format!("A compare-and-write of {} timed out", names.host(*host)));
+                Some(Fact { role, ..fact }.with_detail("sanlock could not know whether it had reached the disk."))
             }
             Event::ReadIssued { host, disk, io, offset, .. } => {
                 // Only a compare-and-write lease relies on a single read.
-                let setup = self.names.0;
+                let setup = names.0;
                 let is_caw = |lease: &ResourceIx| setup.lockspace(setup.resource(*lease).lockspace).format.is_caw();
                 match setup.resource_at(*disk, *offset).filter(is_caw) {
                     Some(lease) => self.decisive_reads.insert((*disk, *io), (*host, lease)),
@@ -337,7 +416,7 @@ impl<'a> Narrator<'a> {
             }
             Event::Chosen(Action::Sample { disk, io, sampling: sim_disk::Sampling::Sectors { from, count } }) => {
                 let (host, lease) = self.decisive_reads.remove(&(*disk, *io))?;
-                let (host, name) = (self.names.host(host), self.names.lease(lease));
+                let (host, name) = (names.host(host), names.lease(lease));
                 let cut = if *from == 0 { count } else { from };
                 let text = format!("The disk served a read of {name} by {host} in two pieces, cut at sector {cut}");
                 Some(Fact::new(Kind::Fault, text).with_subject(Some(Subject::Lease(lease))))
@@ -347,7 +426,8 @@ impl<'a> Narrator<'a> {
                 None
             }
             Event::Landed { host, disk, io, offset, ghost, intact, .. } => {
-                let age = at.micros_since(*self.writes.get(&(*disk, *io))?);
+                let issued = *self.writes.get(&(*disk, *io))?;
+                let age = at.micros_since(issued);
                 let how = match (intact, ghost) {
                     (false, _) => "in part or damaged".to_owned(),
                     (true, true) if self.aborted.contains(&(*disk, *io)) => "after it was aborted".to_owned(),
@@ -355,10 +435,12 @@ impl<'a> Narrator<'a> {
                     (true, false) if age >= SLOW => format!("{} late", length(age)),
                     (true, false) => return None,
                 };
-                let lease = self.names.0.resource_at(*disk, *offset);
-                let target = lease.map_or(String::new(), |lease| format!(" to {}", self.names.lease(lease)));
-                let text = format!("A write of {}{target} reached the disk {how}", self.names.host(*host));
-                Some(Fact::new(Kind::LateIo, text).with_subject(lease.map(Subject::Lease)))
+                let lease = names.0.resource_at(*disk, *offset);
+                let target = lease.map_or(String::new(), |lease| format!(" to {}", names.lease(lease)));
+                let text = format!("A write of {}{target} reached the disk {how}", names.host(*host));
+                let role = if *intact && !ghost { self.io_role(*host, *disk, issued) } else { Role::OddIo };
+                self.late_write = Some((*disk, *io, at));
+                Some(Fact { role, ..Fact::new(Kind::LateIo, text).with_subject(lease.map(Subject::Lease)) })
             }
             Event::Completed { host, disk, io, completion, took, .. } => {
                 let operation = if self.writes.remove(&(*disk, *io)).is_some() { "write" } else { "read" };
@@ -373,7 +455,16 @@ impl<'a> Narrator<'a> {
                     }
                     _ => "failed".to_owned(),
                 };
-                Some(Fact::new(Kind::FailedIo, format!("A {operation} of {} {how}", self.names.host(*host))))
+                let has_just_landed =
+                    |(on, write, landed)| (on, write) == (*disk, *io) && at.micros_since(landed) < SLOW;
+                let role = match *completion == Completion::Written && self.late_write.is_some_and(has_just_landed) {
+                    true => Role::Other,
+                    false => self.io_role(*host, *disk, Instant(at.0.saturating_sub(*took))),
+                };
+                Some(Fact {
+                    role,
+                    ..Fact::new(Kind::FailedIo, format!("A {operation} of {} {how}", names.host(*host)))
+                })
             }
             _ => None,
         }
@@ -382,8 +473,8 @@ impl<'a> Narrator<'a> {
     /// Describes a change of a whole host: its power, its path to the storage, a stall, or a failure of its watchdog or
     /// daemon. `None` for other events. Also remembers that a host or its daemon was down, so that its next join counts
     /// as a rejoin.
-    fn host_fact(&mut self, event: &Event, spans: &Spans) -> Option<Fact> {
-        let (host, names) = (event.host()?, self.names);
+    fn host_fact(&mut self, names: Names<'_>, at: Instant, event: &Event) -> Option<Fact> {
+        let host = event.host()?;
         let who = || names.host(host);
         let part_name = |part: &Part| match part {
             Part::Host => format!("{:#}", who()),
@@ -395,21 +486,21 @@ impl<'a> Narrator<'a> {
         if matches!(event, Event::Down { .. } | Event::DaemonDown { .. }) {
             self.were_away.insert(host);
         }
+        match event {
+            Event::Down { .. } => self.copies.retain(|(_, on)| *on != host),
+            Event::Resumed { .. } | Event::PathChanged { state: PathState::Open, .. } => {
+                self.repaired_at.insert(host, at);
+            }
+            _ => {}
+        }
         let (kind, text) = match event {
             Event::Down { by_watchdog: true, .. } => (Kind::Reset, format!("The watchdog reset {}", who())),
             // The scenario of an incident replays a reset as a power loss.
             Event::Down { .. } if self.is_incident => (Kind::Reset, format!("{:#} was reset", who())),
             Event::Down { .. } => (Kind::PowerLost, format!("{:#} lost power", who())),
-            Event::Up { .. } if spans.has(host, State::Off) => (Kind::Repaired, format!("{:#} booted again", who())),
+            Event::Up { .. } if !self.booted.insert(host) => (Kind::Repaired, format!("{:#} booted again", who())),
             Event::Up { .. } => (Kind::Joined, format!("{:#} booted", who())),
-            Event::PathChanged { state, .. } => {
-                let (is_open, was_cut_off) = (*state == PathState::Open, spans.has(host, State::NoStorage));
-                match (is_open, was_cut_off) {
-                    (true, true) => (Kind::Repaired, format!("The storage of {} answered again", who())),
-                    (false, false) => (Kind::StorageLost, format!("{:#} lost its storage", who())),
-                    _ => return None,
-                }
-            }
+            Event::PathChanged { disk, state, .. } => return self.path_fact(names, at, host, *disk, *state),
             // The path of a search stalls threads only to keep them in order. That is no fault.
             Event::Stalled { part: Part::Task(_), .. } | Event::Resumed { part: Part::Task(_), .. }
                 if self.is_search =>
@@ -427,11 +518,29 @@ impl<'a> Narrator<'a> {
         Some(Fact::new(kind, text))
     }
 
+    /// Describes a change of a path. The paths that a host loses in one moment share one fact.
+    fn path_fact(&mut self, names: Names<'_>, at: Instant, host: Host, disk: DiskId, state: PathState) -> Option<Fact> {
+        let (who, was_cut_off) = (names.host(host), self.broken_paths.iter().any(|(of, _)| *of == host));
+        if state == PathState::Open {
+            self.broken_paths.remove(&(host, disk));
+            return was_cut_off.then(|| Fact::new(Kind::Repaired, format!("The storage of {who} answered again")));
+        }
+        let (is_further, last_cut) = (self.broken_paths.insert((host, disk)), self.cut_at.insert(host, at));
+        let text = match state {
+            _ if !was_cut_off => return Some(Fact::new(Kind::StorageLost, format!("{who:#} lost its storage"))),
+            _ if last_cut == Some(at) => return None,
+            _ if is_further => format!("{who:#} lost a further storage"),
+            PathState::Hung => format!("The I/O of {who} to its lost storage began to hang"),
+            _ => format!("The I/O of {who} to its lost storage began to fail"),
+        };
+        Some(Fact::new(Kind::MinorFault, text))
+    }
+
     /// Describes what happens to a client or a virtual machine: it gets or loses a lease, receives a signal, runs,
     /// pauses or ends. `None` for other events. Remembers signals, to distinguish a machine that sanlock killed from a
     /// machine that paused or ended.
-    fn program_fact(&mut self, event: &Event) -> Option<Fact> {
-        let (host, names) = (event.host()?, self.names);
+    fn program_fact(&mut self, names: Names<'_>, event: &Event) -> Option<Fact> {
+        let host = event.host()?;
         let who = || names.host(host);
         let lease_fact = |kind, did: &str, resource: &ResourceIx, how: &str| {
             let text = format!("{:#} {did} {}{how}", who(), names.lease(*resource));
@@ -441,6 +550,9 @@ impl<'a> Narrator<'a> {
             Fact::new(kind, format!("{:#} {did} on {}", names.program(*process), who()))
                 .with_subject(names.machine(*process))
         };
+        if let Event::Ended { process, .. } = event {
+            self.copies.remove(&(*process, host));
+        }
         Some(match event {
             Event::UseBegins { resource, mode, lver, .. } => {
                 let how = if *mode == Mode::Shared { " in shared mode" } else { "" };
@@ -464,7 +576,16 @@ impl<'a> Narrator<'a> {
             // A new process with the same number has received no signal yet.
             Event::Spawned { process, .. } => {
                 self.signals.remove(&(host, *process));
-                return None;
+                let machine = names.machine(*process)?;
+                self.copies.insert((*process, host));
+                let mut copies = self.copies.range((*process, Host(0))..=(*process, Host(u8::MAX)));
+                let (_, other) = copies.find(|(_, on)| *on != host)?;
+                Fact::new(
+                    Kind::SecondCopy,
+                    format!("A second copy of {} was started on {}", names.subject(machine), who()),
+                )
+                .with_subject(Some(machine))
+                .with_detail(format!("The first one was still on {}.", names.host(*other)))
             }
             Event::Signalled { process, signal, .. } => {
                 self.signals.insert((host, *process), *signal);
@@ -493,8 +614,7 @@ impl<'a> Narrator<'a> {
     /// Describes what a host's daemon reports about its joins, renewals and ballots. `None` for events that do not
     /// matter to an operator, such as a successful renewal. Remembers what later sentences need: the last renewal, the
     /// reason for a ballot, and that the host has left.
-    fn engine_fact(&mut self, at: Instant, host: Host, event: &EngineEvent) -> Option<Fact> {
-        let names = self.names;
+    fn engine_fact(&mut self, names: Names<'_>, at: Instant, host: Host, event: &EngineEvent) -> Option<Fact> {
         let host_did = |kind, what: &str| Fact::new(kind, format!("{:#} {what}", names.host(host)));
         Some(match event {
             EngineEvent::Renewed { .. } => {
@@ -546,8 +666,8 @@ impl<'a> Narrator<'a> {
 
     /// Describes a request to a host's daemon. `None` if the request does not matter to an operator, or names an
     /// unknown lease.
-    fn request_fact(&self, host: Host, request: &Request) -> Option<Fact> {
-        let host_did = |kind, what: &str| Some(Fact::new(kind, format!("{:#} {what}", self.names.host(host))));
+    fn request_fact(&self, names: Names<'_>, host: Host, request: &Request) -> Option<Fact> {
+        let host_did = |kind, what: &str| Some(Fact::new(kind, format!("{:#} {what}", names.host(host))));
         let (kind, what, lockspace, resource) = match request {
             // Zero leaves the lease's number of hosts as it is. Any other number counts as a fault.
             Request::Acquire { terms, .. } if terms.num_hosts != 0 => {
@@ -580,8 +700,8 @@ impl<'a> Narrator<'a> {
             _ => return None,
         };
         // The arms that have not returned are about one lease, whose name ends the sentence.
-        let lease = self.names.0.resource_named(lockspace, resource)?;
-        Some(host_did(kind, &format!("{what} {}", self.names.lease(lease)))?.with_subject(Some(Subject::Lease(lease))))
+        let lease = names.0.resource_named(lockspace, resource)?;
+        Some(host_did(kind, &format!("{what} {}", names.lease(lease)))?.with_subject(Some(Subject::Lease(lease))))
     }
 }
 
@@ -609,7 +729,7 @@ fn manager_fact(report: HostReport, host: &Phrase) -> Fact {
         HostReport::DomainInUse => (Kind::Manager, format!("kept a storage domain active for a VM on {host}")),
         HostReport::Restarted => (Kind::Manager, "was restarted".to_owned()),
     };
-    Fact::new(kind, format!("The manager {did}"))
+    Fact { report: Some(report), ..Fact::new(kind, format!("The manager {did}")) }
 }
 
 /// Says why a host took a lease that named another owner. Empty if the lease was free, released, or already this

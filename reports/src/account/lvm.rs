@@ -9,7 +9,8 @@ mod advice;
 mod finding;
 mod narrator;
 
-pub use advice::{Advice, advice};
+pub use advice::Advice;
+pub(super) use advice::advice;
 pub(super) use finding::{describe_failover, describe_violation};
 pub(super) use narrator::LvmNarrator;
 
@@ -25,7 +26,7 @@ const SERIES_GAP: u64 = 30 * SECOND;
 
 /// A step that leaves an active volume without its protection, or blocks an inactive one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Hazard {
+pub(crate) enum Hazard {
     /// The host has begun to join the lockspace anew, which frees its locks.
     Rejoined,
     /// A new wdmd has taken over the watchdog.
@@ -53,7 +54,7 @@ pub(super) fn is_about_volumes(property: Property) -> bool {
 
 /// A series of late writes of one host to one volume, or to the metadata of one group.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct LateWrites {
+pub(crate) struct LateWrites {
     /// The host that had activated the volume, and when.
     other: (Host, Instant),
     count: u64,
@@ -62,13 +63,25 @@ pub(super) struct LateWrites {
 }
 
 /// Lets one fact stand for each series of late writes, for the daemons that were killed together, and for
-/// the equal failures of a command within a minute.
+/// the equal failures of a command within a minute. A failed conversion stands for its changes of the mode.
 pub(super) fn condensed(facts: Vec<Fact>) -> Vec<Fact> {
     let mut kept = Vec::<Fact>::new();
     for fact in facts {
         match fact.kind {
             // The later sentence names the daemons of the earlier one, too.
             Kind::ServicesKilled => kept.retain(|old| (old.kind, old.at, old.host) != (fact.kind, fact.at, fact.host)),
+            // A conversion to shared changes the mode before it asks sanlock, and changes it back when it fails.
+            Kind::Hazard(Hazard::ConversionFailed) => {
+                let is_change =
+                    |old: &Fact| (old.kind, old.host, old.subject) == (Kind::Activated, fact.host, fact.subject);
+                let mut changes = (0..kept.len()).rev().filter(|index| is_change(&kept[*index]));
+                if let (Some(undone), Some(begun)) = (changes.next(), changes.next())
+                    && kept[undone].at == fact.at
+                {
+                    kept.remove(undone);
+                    kept.remove(begun);
+                }
+            }
             Kind::CommandFailed(_) => {
                 let mut recent = kept.iter().rev().take_while(|old| fact.at.micros_since(old.at) < 60 * SECOND);
                 if recent.any(|old| (old.kind, &old.text) == (fact.kind, &fact.text)) {
@@ -99,7 +112,7 @@ pub(super) fn is_routine(fact: &Fact) -> bool {
     matches!(fact.kind, Kind::Granted | Kind::Released | Kind::Ballot(_) | Kind::Won(_))
 }
 
-/// A time in which something of LVM has happened to a host, for a timeline.
+/// A time in which something has happened to a host, for a timeline.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Period {

@@ -24,7 +24,7 @@ const COMPARED: usize = 16;
 pub struct Observer<'a> {
     names: Names<'a>,
     /// Turns events into facts.
-    narrator: Narrator<'a>,
+    pub(super) narrator: Narrator,
     facts: Vec<Fact>,
     spans: Spans,
     /// In the replay of an incident: the renewal whose time of day the logs state. Its `nth` counts down to that
@@ -59,7 +59,7 @@ impl<'a> Observer<'a> {
     pub fn new(case: &'a Case<'_>) -> Observer<'a> {
         Observer {
             names: Names(&case.setup),
-            narrator: Narrator::new(case),
+            narrator: Narrator::new(&case.setup, Some(case.scenario)),
             facts: Vec::new(),
             spans: Spans::of_account(&case.setup),
             incident: case.scenario.incident.clone(),
@@ -102,7 +102,7 @@ impl<'a> Observer<'a> {
             self.facts.retain(|fact| fact.at >= first_fault || fact.kind == Kind::StorageLost);
             spans.iter_mut().filter(|span| span.from < first_fault).for_each(|span| span.from = Instant::START);
         }
-        self.facts.sort_by_key(|fact| fact.at);
+        self.facts.sort_by_key(Fact::order);
         self.facts = super::lvm::condensed(self.facts);
         RunRecord { clock: self.clock, facts: self.facts, spans, end: end.max(self.now), healed_at: self.healed_at }
     }
@@ -157,8 +157,7 @@ impl Sink for Observer<'_> {
             }
             _ => {}
         }
-        // The narrator needs the states from before the event.
-        if let Some(fact) = self.narrator.fact(at, event, &self.spans) {
+        if let Some(fact) = self.narrator.fact(self.names, at, event) {
             self.add_fact(if self.healed_at == Some(at) { fact.added_by_leaselab() } else { fact });
         }
         self.spans.event(at, event, self.names);

@@ -1,21 +1,25 @@
-//! Chooses the *steps* of a run's account: the few facts that explain its finding. A *fact* is a notable event as a
-//! sentence. The *finding* is the violation or the failed assertion, and its *subject* the lease or machine that it is
-//! about.
+//! Chooses the *steps* of a run's account: the facts that explain its finding.
 //!
-//! The choice is by kind, host, subject and age. It is no proof that a fact was necessary: `leaselab shrink` finds the
-//! necessary ones.
+//! [`causes`] chooses by kind, host, subject and age, and [`add_faults`] adds the faults. Neither proves that a fact was
+//! necessary: `leaselab shrink` removes the needless ones.
 
-use super::facts::{Fact, Kind};
-use super::{SECOND, Subject};
+use super::facts::{Fact, Kind, Role};
+use super::{Finding, SECOND, Subject};
 use model::Instant;
 use model::history::Property;
 use model::setup::Host;
+use text::number::counted;
 
 /// A fact loses one point for each period of this length between it and the finding. A takeover with sanlock's defaults
 /// takes about this long.
 const AGE: u64 = 150 * SECOND;
 /// A fact with fewer points is chosen only while fewer than two facts are chosen.
 const WORTH: i64 = 5;
+/// Up to this many faults all become steps, and so do up to this many odd I/Os. Shrunk runs seldom have more.
+const FAULTS_MAX: usize = 8;
+const ODD_IOS_MAX: usize = 6;
+/// Of more faults, this many become steps: those that explain most.
+const LIKELY_FAULTS: usize = 4;
 
 /// The finding that the steps lead to.
 pub(super) struct Focus<'a> {
@@ -25,6 +29,33 @@ pub(super) struct Focus<'a> {
     pub(super) subject: Option<Subject>,
     /// The violated property. `None` for a failed assertion.
     pub(super) property: Option<Property>,
+}
+
+/// Adds the faults up to `at` to the steps of a finding, and puts the steps in order. If the faults are too many, takes
+/// those of the finding's hosts, or else the likeliest, and lets the lead say so.
+pub(super) fn add_faults(finding: &mut Finding, facts: &[Fact], at: Instant, property: Option<Property>) {
+    let focus = Focus { at, hosts: &finding.hosts, subject: finding.subject, property };
+    let all = |role| facts.iter().filter(|fact| fact.role == role && fact.at <= at).cloned().collect::<Vec<_>>();
+    let (faults, odd_ios) = (all(Role::Fault), all(Role::OddIo));
+    let is_concerned = |fact: &Fact| focus.hosts.is_empty() || fact.host.is_none_or(|host| focus.hosts.contains(&host));
+    let mut added = faults.clone();
+    added.retain(|fault| faults.len() <= FAULTS_MAX || is_concerned(fault));
+    if added.len() > FAULTS_MAX {
+        added = causes(&added, &focus, LIKELY_FAULTS);
+    } else if odd_ios.len() <= ODD_IOS_MAX {
+        added.extend_from_slice(&odd_ios);
+    }
+    let is_missing = |steps: &[Fact], fact: &Fact| steps.iter().all(|step| step.place != fact.place);
+    added.retain(|fact| is_missing(&finding.steps, fact));
+    finding.steps.extend(added);
+    finding.steps.sort_by_key(Fact::order);
+
+    // The record of a long run lacks its oldest facts, and that of any run the repeats of a failed I/O.
+    let left_out = faults.iter().chain(&odd_ios).filter(|fact| is_missing(&finding.steps, fact)).count();
+    if left_out > 0 {
+        let count = counted(left_out as u64, "more fault");
+        finding.lead.push(format!("The run had at least {count}. Shrinking its trace removes the needless ones."));
+    }
 }
 
 /// Chooses at most `most` facts that best explain a finding, and returns them in order of time.
@@ -95,8 +126,8 @@ fn relevance_points(fact: &Fact, focus: &Focus<'_>) -> i64 {
         (Kind::FailedIo | Kind::Rejoined | Kind::MachineEnded, _) => 7,
         (Kind::Repaired | Kind::Command | Kind::Pool, _) => 6,
         (Kind::Released | Kind::Message | Kind::Signalled, _) => 4,
-        (Kind::Asked | Kind::Refused, _) => 3,
-        (Kind::Won(_) | Kind::Ballot(_), _) => 0,
+        (Kind::Asked | Kind::Refused | Kind::MinorFault, _) => 3,
+        (Kind::Won(_) | Kind::Ballot(_) | Kind::SecondCopy, _) => 0,
         (Kind::Joined, _) => 1,
         (Kind::Hazard(_), property) if property.is_none_or(super::lvm::is_about_volumes) => 13,
         (Kind::Hazard(_), _) => 6,

@@ -8,7 +8,7 @@
 use super::facts::{Fact, Kind};
 use super::headlines::headline;
 use super::observer::RunRecord;
-use super::steps::{Focus, causes};
+use super::steps::{Focus, add_faults, causes};
 use super::words::instant_of;
 use super::{Clock, Finding, Names, Phrase, Severity, Span, State, Subject, rule};
 use crate::outcome::OWN_FAILURE;
@@ -53,7 +53,18 @@ pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: 
         ),
     };
     steps.push(Fact { at, ..Fact::new(Kind::Violation, step.to_owned()) });
-    Finding { severity: Severity::Bad, kind, headline, lead, steps, hosts: Vec::new(), subject: None, overlap: None }
+    let mut finding = Finding {
+        severity: Severity::Bad,
+        kind,
+        headline,
+        lead,
+        steps,
+        hosts: Vec::new(),
+        subject: None,
+        overlap: None,
+    };
+    add_faults(&mut finding, &record.facts, at, None);
+    finding
 }
 
 /// Returns the finding of a run that violated a property: headline, lead, and the steps that led to the violation.
@@ -136,6 +147,7 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord, violation: &Violation
     if !case.setup.lvm.is_empty() {
         super::lvm::describe_violation(&mut finding, case, record, violation);
     }
+    add_faults(&mut finding, &record.facts, at, Some(violation.property));
     finding
 }
 

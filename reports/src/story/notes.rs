@@ -1,12 +1,9 @@
-//! Takes the notes of a *story*, the summary of a run for engineers, and drops some of them when there are many.
-//!
-//! A *note* is a candidate for a line of the summary, and its *weight* is its importance. A note with a *kind* counts
-//! later events of that kind as repeats; a host's `row` lists its notes that may still be repeated. *Routine* events
-//! (renewals and watchdog pings) are only counted, until one note sums them up.
+//! Stores the notes of a story, counts their repeats, and drops some of them when there are many.
 
 use super::{HostSummary, NOTES_MAX, Note, Routine, Story, USES_MAX, weight};
+use crate::account::{Names, Place};
 use model::Instant;
-use model::setup::{Host, ResourceIx};
+use model::setup::Host;
 use std::collections::BTreeMap;
 
 impl Story {
@@ -22,7 +19,11 @@ impl Story {
         if let Some(Routine { last, .. }) = self.summary_of(host).pinged.take()
             && let Some(fires) = self.summary_of(host).fires.filter(|fires| *fires != Instant::NEVER)
         {
-            let text = format!("{}'s watchdog is pinged and would fire at {}", self.label(host), self.moment(fires));
+            let text = format!(
+                "The watchdog of {} was pinged, and would fire at {}",
+                Names(&self.setup).host(host),
+                self.moment(fires)
+            );
             self.add_routine_note(last, host, text);
         }
     }
@@ -32,83 +33,54 @@ impl Story {
     pub(super) fn note_renewals(&mut self, host: Host) {
         let Some(Routine { count, last }) = self.summary_of(host).renewed.take() else { return };
         let times = if count == 1 { String::new() } else { format!(", {count} times by now") };
-        let text = format!("{} renews its host id lease{times}", self.label(host));
+        let text = format!("{:#} renewed its host id lease{times}", Names(&self.setup).host(host));
         self.add_routine_note(last, host, text);
     }
 
-    /// Adds a note that sums up routine events. The note is dated at the last of these events: `at` is its moment, and
-    /// `actions` the number of actions until then.
-    pub(super) fn add_routine_note(&mut self, (at, actions): (Instant, u64), host: Host, text: String) {
+    /// Adds a note that sums up routine events. It has the moment and the place of the last one.
+    fn add_routine_note(&mut self, (at, place): (Instant, Place), host: Host, text: String) {
         // This changes the indexes of notes, so it must come before `row` is taken.
         self.drop_notes_if_full();
         // The routine events came before the latest notes. So this note must not end the row of notes that may be
         // repeated.
         let row = std::mem::take(&mut self.summary_of(host).row);
-        // The note has no resource and no kind.
-        self.add_note(at, Some(host), None, weight::HINT, None, text);
+        self.add_note(Note { place, ..self.host_note(at, host, weight::HINT, None, text) });
         self.summary_of(host).row = row;
-        // `add_note` has taken the present number of actions.
-        if let Some(note) = self.notes.last_mut() {
-            note.actions = actions;
-        }
     }
 
-    /// Adds a note about a host and no particular resource. See [`Story::add_note`] for `kind`.
-    pub(super) fn note_host(&mut self, at: Instant, host: Host, weight: u8, kind: Option<&'static str>, text: String) {
-        self.add_note(at, Some(host), None, weight, kind, text);
-    }
-
-    /// Adds a note about a client that begins or ends to use a resource. It has no kind, so each such event gets a new
-    /// note.
-    pub(super) fn note_use(&mut self, at: Instant, host: Host, resource: ResourceIx, weight: u8, text: String) {
-        self.add_note(at, Some(host), Some(resource), weight, None, text);
-        if let Some(note) = self.notes.last_mut() {
-            note.is_about_use = true;
-        }
-    }
-
-    /// Adds a note. If it has a `kind`, and the host has a note of the same kind and resource that may still be
-    /// repeated, only counts a repeat there. A note without a `kind` ends all such repeats of its host.
-    pub(super) fn add_note(
-        &mut self,
+    /// Returns a note about the present event. `text` is a sentence without its full stop.
+    pub(super) fn host_note(
+        &self,
         at: Instant,
-        host: Option<Host>,
-        resource: Option<ResourceIx>,
+        host: Host,
         weight: u8,
-        kind: Option<&'static str>,
+        series: Option<&'static str>,
         text: String,
-    ) {
+    ) -> Note {
+        let (place, series) = (self.narrator.place, series.map(Into::into));
+        Note { at, place, host: Some(host), weight, series, text: text + ".", ..Note::default() }
+    }
+
+    /// Adds a note. If its host has one of the same series and resource that may still be repeated, only counts a repeat
+    /// there. A note without a series ends all such repeats of its host.
+    pub(super) fn add_note(&mut self, note: Note) {
         self.drop_notes_if_full();
-        // Dropped notes count, so that no two notes get the same number.
-        let order = self.forgotten.notes + self.notes.len() + 1;
-        if let Some(host) = host {
-            let row = &self.hosts[usize::from(host.0)].row;
-            let same = |index: &&usize| (self.notes[**index].kind, self.notes[**index].resource) == (kind, resource);
-            match (kind, row.iter().find(same).copied()) {
-                (None, _) => self.summary_of(host).row.clear(),
-                (Some(_), None) => self.hosts[usize::from(host.0)].row.push(self.notes.len()),
-                (Some(_), Some(index)) => {
-                    let note = &mut self.notes[index];
-                    note.until = at;
-                    note.repeats += 1;
+        if let Some(host) = note.host {
+            let row = &mut self.hosts[usize::from(host.0)].row;
+            let is_alike = |old: &Note| (&old.series, old.resource) == (&note.series, note.resource);
+            match row.iter().find(|index| is_alike(&self.notes[**index])) {
+                _ if note.series.is_none() => row.clear(),
+                None => row.push(self.notes.len()),
+                Some(index) => {
+                    let first = &mut self.notes[*index];
+                    (first.until, first.repeats) = (note.at, first.repeats + 1);
                     return;
                 }
             }
         }
-        let actions = self.actions;
-        self.notes.push(Note {
-            at,
-            actions,
-            order,
-            host,
-            resource,
-            weight,
-            kind,
-            repeats: 0,
-            until: at,
-            is_about_use: false,
-            text,
-        });
+        // Dropped notes count, so that no two notes get the same number.
+        let order = self.forgotten.notes + self.notes.len() + 1;
+        self.notes.push(Note { order, until: note.at, ..note });
     }
 
     /// Drops the notes that cannot be in the summary, if the story has reached its limit of notes. That changes the
@@ -153,7 +125,7 @@ impl Story {
                 continue;
             }
             self.forgotten.notes += 1;
-            self.forgotten.latest = self.forgotten.latest.max((note.at, note.actions));
+            self.forgotten.latest = self.forgotten.latest.max((note.at, note.place.actions));
             if let Some(resource) = note.resource.filter(|_| note.is_about_use) {
                 self.forgotten.uses[usize::from(resource.0)] += 1;
             }

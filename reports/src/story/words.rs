@@ -6,29 +6,18 @@ use lease_core::Refusal;
 use lease_core::api::{Coverage, DiskId, Task};
 use lease_core::format::SectorKind;
 use lease_core::numbers::HostId;
-use model::action::Part;
 use model::setup::{Area, Host, LockspaceIx, ResourceIx};
 
 impl Story {
-    /// Returns the name of a host in the summary, such as `A`.
-    pub(super) fn label(&self, host: Host) -> String {
-        self.setup.label(host).to_owned()
-    }
-
     /// Returns the name of a resource in the summary.
     pub(super) fn resource_name(&self, resource: ResourceIx) -> String {
         self.setup.resource_text(resource)
     }
 
-    /// Names the resource that a host is acquiring, or says "a resource" if the host acquires none or several.
-    pub(super) fn pending_acquire_name(&self, host: Host) -> String {
-        self.only_pending_acquire(host).map_or_else(|| "a resource".to_owned(), |resource| self.resource_name(resource))
-    }
-
-    /// Whether a host uses this host id in a lockspace, or in any lockspace if `lockspace` is `None`.
-    pub(super) fn has_host_id(&self, host: Host, lockspace: Option<LockspaceIx>, id: HostId) -> bool {
+    /// Whether a host uses this host id in a lockspace.
+    fn has_host_id(&self, host: Host, lockspace: LockspaceIx, id: HostId) -> bool {
         let mut members = self.setup.hosts[usize::from(host.0)].memberships.iter();
-        members.any(|member| member.host_id == id && lockspace.is_none_or(|lockspace| member.lockspace == lockspace))
+        members.any(|member| member.host_id == id && member.lockspace == lockspace)
     }
 
     /// Names the record that an I/O reads or writes, as seen from the host that issued it: "its block of R1", for
@@ -41,7 +30,7 @@ impl Story {
             Area::Lockspace(lockspace) => lockspace,
             Area::Resource(resource) => self.setup.resource(resource).lockspace,
         };
-        let own = |id| self.has_host_id(issued.host, Some(lockspace), id);
+        let own = |id| self.has_host_id(issued.host, lockspace, id);
         let name = self.setup.area_text(area);
         match kind {
             // An I/O of more than one sector is named after its whole area.
@@ -57,17 +46,13 @@ impl Story {
     }
 }
 
-/// Returns the words that follow a host's name to name one of its parts, such as "'s daemon". Empty for the whole host.
-pub(super) fn part_words(part: Part) -> String {
-    match part {
-        Part::Host => String::new(),
-        Part::Daemon => "'s daemon".to_owned(),
-        Part::Wdmd => "'s wdmd".to_owned(),
-        Part::Process(process) => format!("'s process {}", process.0),
-        Part::Task(Task::Main) => "'s main loop".to_owned(),
-        Part::Task(Task::Lockspace(_)) => "'s renewal".to_owned(),
-        Part::Task(Task::Worker(number)) => format!("'s worker {number}"),
-        Part::Task(Task::Resource) => "'s release of resources".to_owned(),
+/// Names a thread of the daemon.
+pub(super) fn task_words(task: Task) -> String {
+    match task {
+        Task::Main => "main loop".to_owned(),
+        Task::Lockspace(_) => "renewal".to_owned(),
+        Task::Worker(number) => format!("worker {number}"),
+        Task::Resource => "release of resources".to_owned(),
     }
 }
 

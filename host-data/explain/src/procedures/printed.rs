@@ -37,7 +37,7 @@ impl Instructions {
             self.name,
             self.purpose,
             self.scope,
-            self.caution.replace('`', ""),
+            text::html::with_code(self.caution),
             self.script.join("\n")
         )
     }

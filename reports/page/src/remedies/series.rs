@@ -117,6 +117,15 @@ impl<'a> Series<'a> {
         self.count_until_above(runs, runs)
     }
 
+    /// Counts the harm in up to `runs` of the runs that are made.
+    pub(super) fn counted(&self, runs: u64) -> Count {
+        let mut count = Count::default();
+        for (index, has_harm) in (0..runs).zip(&self.harms) {
+            count.add_run(self.first_seed.wrapping_add(index), *has_harm);
+        }
+        count
+    }
+
     /// Counts like [`Series::count`], but ends as soon as more than `found_max` runs have the harm.
     pub(super) fn count_until_above(&mut self, runs: u64, found_max: u64) -> Count {
         let mut count = Count::default();

@@ -21,7 +21,7 @@ use scenarios::{Case, ProfileName, Scenario, Verdict};
 pub struct Advice {
     /// The advice in a few words.
     pub title: &'static str,
-    /// Its reason.
+    /// Its reason. Commands are in backticks.
     pub text: String,
     /// The procedures that carry it out.
     pub procedures: Vec<Instructions>,
@@ -30,7 +30,11 @@ pub struct Advice {
 }
 
 impl Advice {
-    fn new(title: &'static str, text: impl Into<String>, scenario: impl Into<Option<&'static str>>) -> Advice {
+    pub(in crate::account) fn new(
+        title: &'static str,
+        text: impl Into<String>,
+        scenario: impl Into<Option<&'static str>>,
+    ) -> Advice {
         Advice { title, text: text.into(), procedures: Vec::new(), scenario: scenario.into() }
     }
 
@@ -52,11 +56,8 @@ impl Advice {
     }
 }
 
-/// Returns what helps against the result of a run, the most important advice first. Empty without volume groups.
-pub fn advice(case: &Case<'_>, account: &Account) -> Vec<Advice> {
-    if case.setup.lvm.is_empty() {
-        return Vec::new();
-    }
+/// Returns what helps against the result of a run, the most important advice first.
+pub(in crate::account) fn advice(case: &Case<'_>, account: &Account) -> Vec<Advice> {
     let group = match account.finding.subject {
         Some(Subject::Lease(lock)) => case.setup.resource(lock).lockspace,
         _ => LockspaceIx(0),
@@ -132,7 +133,7 @@ impl Adviser<'_> {
             Hazard::KeysForgotten => Advice::new(
                 "Have the storage keep its reservations",
                 "The group's setting ptpl asks it to keep them through a power loss, from each host's next start on; \
-                 leaselab explain set-up-fencing has that step. Power a fenced host off before its storage returns: its \
+                 `leaselab explain set-up-fencing` has that step. Power a fenced host off before its storage returns: its \
                  volumes are still active. On real hosts, a fenced host wrote again once the keys were gone. That ptpl \
                  prevents this is read from LVM's source, and was not tried.",
                 None,
@@ -141,13 +142,13 @@ impl Adviser<'_> {
                 "Give each host its own host id",
                 "Compare host_id in /etc/lvm/lvmlocal.conf on all hosts before a new one starts a group. Only classic \
                  leases refuse the second host, and with sanlock 5 a new group has compare-and-write leases by default \
-                 (both seen on real hosts). For classic ones: leaselab explain classic-leases",
+                 (both seen on real hosts). For classic ones: `leaselab explain classic-leases`",
                 procedures::CLASSIC_LEASES.scenario,
             ),
             Hazard::ConversionFailed => Advice::new(
                 "End a migration whose conversion fails",
-                "If lvchange -asy fails on the source, its lock may be shared on disk all the same. Activate the volume on \
-                 no other host until lvchange -an has succeeded on the source. This was not tried on real hosts.",
+                "If `lvchange -asy` fails on the source, its lock may be shared on disk all the same. Activate the volume on \
+                 no other host until `lvchange -an` has succeeded on the source. This was not tried on real hosts.",
                 None,
             ),
         }
@@ -164,12 +165,12 @@ impl Adviser<'_> {
         });
         if has_shared && !self.has_timeout() && !plan.join_watchdog {
             let text = "A shared lock expires in spite of notimeout, and lvmlockd then removes no key. So leave nowatchdog \
-                out of --setlockargs for a group whose volumes are ever shared, as in a live migration. Real hosts had two \
+                out of `--setlockargs` for a group whose volumes are ever shared, as in a live migration. Real hosts had two \
                 writers with nowatchdog, and were not tried without it.";
             return Some(Advice::new("Keep the watchdog where volumes are shared", text, None));
         }
         let text = "Only the watchdog stops a host whose volumes stay active when its locks expire. Give each host a \
-            watchdog device, run wdmd, and start sanlock with -w 1, not -w 0. Change that with a reboot of the host.";
+            watchdog device, run wdmd, and start sanlock with `-w 1`, not `-w 0`. Change that with a reboot of the host.";
         let advice = Advice::new("Run sanlock with a watchdog", text, "lvm-storage-lost");
         let of_kill = || {
             let text = "If lvmlockd is killed before sanlock has read its request, sanlock releases all its locks. Real hosts \
@@ -188,7 +189,7 @@ impl Adviser<'_> {
         };
         let old = Names(&self.case.setup).host(*self.account.finding.hosts.first()?);
         let text = format!(
-            "lvs -o lv_name,lv_active {} on each host shows where a volume is active. Power off the host that has lost its lock, \
+            "`lvs -o lv_name,lv_active {}` on each host shows where a volume is active. Power off the host that has lost its lock, \
              here {old}. Then check the data on the volume before you use it again.",
             quoted(&self.case.setup.lvm.group(self.group).name)
         );
@@ -217,13 +218,13 @@ impl Adviser<'_> {
             Advice::by("Set a kill command", text, &[&procedures::KILL_COMMAND], &self.name)
         } else if is_off_time && !self.has_timeout() && !plan.persist {
             let text = "With notimeout alone, the locks of a failed host never become free by themselves. With persist in \
-                --setlockargs, another host removes its key and takes them.";
+                `--setlockargs`, another host removes its key and takes them.";
             Advice::by("Let hosts fence each other", text, &[&procedures::SET_UP_FENCING], &self.name)
         } else if is_off_time && (self.has_step(Kind::StorageLost) || self.has_step(Kind::PowerLost)) {
             let text = "The locks of a failed host expire after 8 io_timeouts and the watchdog's timeout. With persist in \
-                --setlockargs, it can be fenced after the 8 io_timeouts. lvmlockd --sanlock-timeout sets the io_timeout; a \
-                shorter one also survives only shorter outages. leaselab what-if compares such settings. For the steps, \
-                see leaselab explain new-timeout and leaselab explain set-up-fencing.";
+                `--setlockargs`, it can be fenced after the 8 io_timeouts. `lvmlockd --sanlock-timeout` sets the io_timeout; a \
+                shorter one also survives only shorter outages. `leaselab what-if` compares such settings. For the steps, \
+                see `leaselab explain new-timeout` and `leaselab explain set-up-fencing`.";
             Advice::new("Choose the timeout, or fencing", text, None)
         } else {
             return None;

@@ -111,7 +111,7 @@ impl Writer<'_> {
     /// Makes these facts the steps, in the order of their times.
     fn set_steps(&mut self, steps: impl IntoIterator<Item = Fact>) {
         self.finding.steps = steps.into_iter().collect();
-        self.finding.steps.sort_by_key(|step| step.at);
+        self.finding.steps.sort_by_key(Fact::order);
         self.finding.steps.dedup_by(|one, two| (one.at, &one.text) == (two.at, &two.text));
     }
 
@@ -180,7 +180,9 @@ impl Writer<'_> {
         let of_old = self.record.spans.iter().filter(|span| (span.host, span.subject()) == (old, write.subject));
         let converted = of_old.filter(|span| span.from <= since && span.to > span.from).map(|span| span.from).max()?;
         let openings = [
-            self.opening(lock, old, converted).map(|it| it.with_detail("")),
+            self.opening(lock, old, converted)
+                .or_else(|| self.opening(lock, old, first.from))
+                .map(|it| it.with_detail("")),
             self.opening(lock, new, since).or_else(|| self.opening(lock, new, second.from)),
         ];
         // The old host may have lost its storage just after it got the lock.

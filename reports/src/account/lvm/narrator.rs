@@ -12,7 +12,7 @@ use model::history::Volumes;
 use model::lvm::{LvmCommand, LvmStep, LvmVerb, Outcome, WriteStage};
 use model::setup::{Host, LockKind, LockspaceIx, ResourceIx};
 use model::{Action, Event, Instant};
-use scenarios::Case;
+use scenarios::Scenario;
 use sim_disk::Key;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,10 +27,11 @@ struct Use {
 }
 
 /// Remembers the earlier events to which the sentences refer.
-#[derive(Debug)]
-pub(in crate::account) struct LvmNarrator<'a> {
-    case: &'a Case<'a>,
-    names: Names<'a>,
+#[derive(Clone, Debug, Default)]
+pub(in crate::account) struct LvmNarrator {
+    /// The name of each storage, and whether each group has a kill command. Both are empty without a scenario.
+    storages: Vec<String>,
+    has_kill_command: Vec<bool>,
     uses: BTreeMap<(Host, ResourceIx), Use>,
     /// Finds the late writes, as the property I-LV does.
     volumes: Volumes,
@@ -50,36 +51,32 @@ pub(in crate::account) struct LvmNarrator<'a> {
     killed: Vec<(Host, Instant, &'static str)>,
 }
 
-impl<'a> LvmNarrator<'a> {
-    /// Creates a narrator for a case. `None` if it has no volume groups.
-    pub(in crate::account) fn new(case: &'a Case<'_>) -> Option<LvmNarrator<'a>> {
-        let (uses, volumes, started, joined, unread, keys, reasons, killed) = Default::default();
-        let narrator = LvmNarrator {
-            case,
-            names: Names(&case.setup),
-            uses,
-            volumes,
-            started,
-            joined,
-            unread,
-            keys,
-            fencer: None,
-            reasons,
-            killed,
-        };
-        (!case.setup.lvm.is_empty()).then_some(narrator)
+impl LvmNarrator {
+    pub(in crate::account) fn new(scenario: Option<&Scenario>) -> LvmNarrator {
+        let Some(scenario) = scenario else { return LvmNarrator::default() };
+        LvmNarrator {
+            storages: scenario.storages.iter().map(|storage| storage.name.clone()).collect(),
+            has_kill_command: scenario.lvm.groups.iter().map(|group| group.kill_command.is_some()).collect(),
+            ..LvmNarrator::default()
+        }
     }
 
     /// Returns the fact for an event. `general` is the one that a run without LVM would have.
-    pub(in crate::account) fn fact(&mut self, at: Instant, event: &Event, general: Option<Fact>) -> Option<Fact> {
-        let superseded = self.volumes.superseded_by(at, event, self.names.0);
+    pub(in crate::account) fn fact(
+        &mut self,
+        names: Names<'_>,
+        at: Instant,
+        event: &Event,
+        general: Option<Fact>,
+    ) -> Option<Fact> {
+        let superseded = self.volumes.superseded_by(at, event, names.0);
         let Some(host) = event.host() else {
             let Event::Chosen(Action::ForgetKeys { disk }) = *event else { return general };
             self.keys.retain(|(on, _), _| *on != disk);
-            let text = format!("{:#} forgot its persistent reservation", self.disk(disk));
+            let text = format!("{:#} forgot its persistent reservation", self.disk(names, disk));
             return Some(Fact::new(Kind::Hazard(Hazard::KeysForgotten), text).with_detail("Each host could write."));
         };
-        let who = self.names.host(host);
+        let who = names.host(host);
         match event {
             Event::Chosen(Action::Ask { process: Some(_), .. }) => self.unread.extend([host]),
             Event::Asked { process: Some(_), .. } | Event::Ended { .. } | Event::DaemonDown { .. } => {
@@ -88,25 +85,25 @@ impl<'a> LvmNarrator<'a> {
             _ => {}
         }
         match *event {
-            Event::Lvm { step, .. } => self.step_fact(host, step),
+            Event::Lvm { step, .. } => self.step_fact(names, host, step),
             Event::VolumeWrite { lock, stage: WriteStage::Landed, .. } => {
                 let other = superseded?;
-                let text = format!("A write of {who} reached {}", self.names.guarded(lock));
+                let text = format!("A write of {who} reached {}", names.guarded(lock));
                 Some(about(lock, Kind::LateWrites(LateWrites { other, count: 1, until: at }), text))
             }
             Event::WriteAccess { disk, may_write: false, .. } => {
-                let text = format!("{:#} fenced {who}", self.names.host(self.fencer?));
-                let detail = format!("It removed that host's key, so {} refused its writes.", self.disk(disk));
+                let text = format!("{:#} fenced {who}", names.host(self.fencer?));
+                let detail = format!("It removed that host's key, so {} refused its writes.", self.disk(names, disk));
                 Some(Fact::new(Kind::Fenced, text).with_detail(detail))
             }
             Event::WriteAccess { disk, .. } => {
-                Some(Fact::new(Kind::Unfenced, format!("{who:#} could write to {} again", self.disk(disk))))
+                Some(Fact::new(Kind::Unfenced, format!("{who:#} could write to {} again", self.disk(names, disk))))
             }
-            Event::Asked { ref request, .. } => self.request_fact(host, request, general),
+            Event::Asked { ref request, .. } => self.request_fact(names, host, request, general),
             Event::Told { request: Request::AddLockspace { ref name, .. }, result: Ok(_), .. } => {
-                let group = self.names.0.lockspace_named(name)?;
+                let group = names.0.lockspace_named(name)?;
                 self.joined.insert((host, group));
-                self.join_fact(host, group)
+                self.join_fact(names, host, group)
             }
             // The end of the command tells a refusal.
             Event::Told { .. } => None,
@@ -115,23 +112,25 @@ impl<'a> LvmNarrator<'a> {
                 self.reasons.insert((host, resource), general.as_ref()?.detail.clone());
                 general.map(|fact| Fact { kind: Kind::Granted, ..fact })
             }
-            Event::KillpathRun { process, .. } => Some(self.kill_path_fact(host, self.names.0.lvm.group_of(process)?)),
+            Event::KillpathRun { process, .. } => {
+                Some(self.kill_path_fact(names, host, names.0.lvm.group_of(process)?))
+            }
             Event::Chosen(Action::Exit { process, .. }) => {
                 // lvmlockd closes a connection only after it has stopped the group, or has failed to start it.
-                self.started.remove(&(host, self.names.0.lvm.group_of(process)?)).then_some(())?;
+                self.started.remove(&(host, names.0.lvm.group_of(process)?)).then_some(())?;
                 self.uses_of(host).for_each(|used| used.is_orphan = true);
-                let mut fact = self.kill_fact(at, host, "lvmlockd");
-                if self.unread.contains(&host) && self.active(host, None).is_some() {
+                let mut fact = self.kill_fact(names, at, host, "lvmlockd");
+                if self.unread.contains(&host) && self.active(names, host, None).is_some() {
                     fact.detail += " sanlock had not yet read its last request.";
                 }
                 Some(fact)
             }
-            Event::Chosen(Action::KillDaemon { .. }) => Some(self.kill_fact(at, host, "sanlock")),
-            Event::Chosen(Action::KillWdmd { .. }) => Some(self.kill_fact(at, host, "wdmd")),
+            Event::Chosen(Action::KillDaemon { .. }) => Some(self.kill_fact(names, at, host, "sanlock")),
+            Event::Chosen(Action::KillWdmd { .. }) => Some(self.kill_fact(names, at, host, "wdmd")),
             Event::Chosen(Action::StartDaemon { .. }) => Some(general?.with_detail("It had no record of any lock.")),
             Event::WdmdUp { .. } => {
                 let fact = Fact::new(Kind::Repaired, format!("wdmd was started again on {who}"));
-                let Some(_) = self.active(host, None) else { return Some(fact) };
+                let Some(_) = self.active(names, host, None) else { return Some(fact) };
                 let fact = Fact { kind: Kind::Hazard(Hazard::WdmdRestarted), ..fact };
                 Some(fact.with_detail("It knew of no lock, and kept the watchdog from resetting the host."))
             }
@@ -157,53 +156,45 @@ impl<'a> LvmNarrator<'a> {
     }
 
     /// Returns the first volume that is active on a host, in one group or in any.
-    fn active(&self, host: Host, group: Option<LockspaceIx>) -> Option<ResourceIx> {
-        let setup = self.names.0;
+    fn active(&self, names: Names<'_>, host: Host, group: Option<LockspaceIx>) -> Option<ResourceIx> {
+        let setup = names.0;
         let open = self.uses.keys().filter(|(on, _)| *on == host).map(|(_, lock)| *lock);
         open.filter(|lock| setup.lvm.lock(*lock).kind == LockKind::Volume)
             .find(|lock| group.is_none_or(|group| setup.resource(*lock).lockspace == group))
     }
 
-    fn group_name(&self, group: LockspaceIx) -> String {
-        shown(&self.names.0.lvm.group(group).name).to_string()
-    }
-
     /// Names a disk by its storage, unless there is only one.
-    fn disk(&self, disk: DiskId) -> Phrase {
-        match self.case.scenario.storages.get(usize::from(disk.0)).filter(|_| self.names.0.disks.len() > 1) {
-            Some(storage) => Phrase::named("the storage ", &storage.name),
+    fn disk(&self, names: Names<'_>, disk: DiskId) -> Phrase {
+        match self.storages.get(usize::from(disk.0)).filter(|_| names.0.disks.len() > 1) {
+            Some(storage) => Phrase::named("the storage ", storage),
             None => Phrase::general("the storage"),
         }
     }
 
     /// Describes the end of a daemon, together with those that were killed in the same moment.
-    fn kill_fact(&mut self, at: Instant, host: Host, daemon: &'static str) -> Fact {
+    fn kill_fact(&mut self, names: Names<'_>, at: Instant, host: Host, daemon: &'static str) -> Fact {
         self.killed.retain(|killed| (killed.0, killed.1) == (host, at) && killed.2 != daemon);
         let earlier = self.killed.iter().map(|killed| killed.2).collect::<Vec<_>>().join(", ");
         self.killed.push((host, at, daemon));
         let daemons = if earlier.is_empty() { format!("{daemon} was") } else { format!("{earlier} and {daemon} were") };
-        let stays = self.active(host, None).map(|lock| format!("{:#} stayed active.", self.names.guarded(lock)));
-        Fact::new(Kind::ServicesKilled, format!("{daemons} killed on {}", self.names.host(host)))
+        let stays = self.active(names, host, None).map(|lock| format!("{:#} stayed active.", names.guarded(lock)));
+        Fact::new(Kind::ServicesKilled, format!("{daemons} killed on {}", names.host(host)))
             .with_detail(stays.unwrap_or_else(|| "No volume was active there.".to_owned()))
     }
 
-    fn kill_path_fact(&self, host: Host, group: LockspaceIx) -> Fact {
-        let text = format!(
-            "sanlock on {} ran lvmlockctl --kill {}",
-            self.names.host(host),
-            quoted(&self.names.0.lvm.group(group).name)
-        );
-        Fact::new(Kind::KillPath, text).with_detail(
-            match self.case.scenario.lvm.groups[usize::from(group.0)].kill_command {
-                Some(_) => "That started the kill command.",
-                None => "Without a kill command, that only logs a warning.",
-            },
-        )
+    fn kill_path_fact(&self, names: Names<'_>, host: Host, group: LockspaceIx) -> Fact {
+        let text =
+            format!("sanlock on {} ran lvmlockctl --kill {}", names.host(host), quoted(&names.0.lvm.group(group).name));
+        Fact::new(Kind::KillPath, text).with_detail(match self.has_kill_command.get(usize::from(group.0)) {
+            Some(true) => "That started the kill command.",
+            Some(false) => "Without a kill command, that only logs a warning.",
+            None => "",
+        })
     }
 
     /// Describes a join with the host id of another host. `None` for other joins.
-    fn join_fact(&self, host: Host, group: LockspaceIx) -> Option<Fact> {
-        let (names, name) = (self.names, self.group_name(group));
+    fn join_fact(&self, names: Names<'_>, host: Host, group: LockspaceIx) -> Option<Fact> {
+        let name = group_name(names, group);
         let id_of = |host: Host| {
             let mut members = names.0.hosts[usize::from(host.0)].memberships.iter();
             members.find(|member| member.lockspace == group).map(|member| member.host_id)
@@ -217,21 +208,21 @@ impl<'a> LvmNarrator<'a> {
     }
 
     /// Describes a request that frees the lock of an active volume. The end of its command tells any other request.
-    fn request_fact(&mut self, host: Host, request: &Request, general: Option<Fact>) -> Option<Fact> {
-        let setup = self.names.0;
+    fn request_fact(&mut self, names: Names<'_>, host: Host, request: &Request, general: Option<Fact>) -> Option<Fact> {
+        let setup = names.0;
         let lock = match request {
             Request::Release { lockspace, resource } => setup.resource_named(lockspace, resource)?,
             Request::RemLockspace { name, .. } => {
                 let group = setup.lockspace_named(name)?;
                 self.started.remove(&(host, group));
                 self.joined.remove(&(host, group));
-                self.active(host, Some(group))?
+                self.active(names, host, Some(group))?
             }
             // Other hosts see the new generation before the join has ended.
             Request::AddLockspace { name, .. } => {
                 let group = setup.lockspace_named(name).filter(|group| !self.joined.contains(&(host, *group)))?;
-                let Some(lock) = self.active(host, Some(group)) else { return general };
-                let (who, name, volume) = (self.names.host(host), self.group_name(group), self.names.guarded(lock));
+                let Some(lock) = self.active(names, host, Some(group)) else { return general };
+                let (who, name, volume) = (names.host(host), group_name(names, group), names.guarded(lock));
                 let text = format!("{who:#} started group {name} again while {volume} was active");
                 let detail = "A new start frees the host's old locks.";
                 return Some(Fact::new(Kind::Hazard(Hazard::Rejoined), text).with_detail(detail));
@@ -240,14 +231,14 @@ impl<'a> LvmNarrator<'a> {
         };
         self.uses.get(&(host, lock))?;
         let group = quoted(&setup.lvm.group(setup.resource(lock).lockspace).name);
-        let text = format!("lvmlockctl --drop {group} gave up the locks of {}", self.names.host(host));
-        let detail = format!("{:#} was still active there.", self.names.guarded(lock));
+        let text = format!("lvmlockctl --drop {group} gave up the locks of {}", names.host(host));
+        let detail = format!("{:#} was still active there.", names.guarded(lock));
         Some(Fact::new(Kind::Hazard(Hazard::Dropped), text).with_detail(detail))
     }
 
     /// Follows a step of LVM, and describes it if it matters to an operator.
-    fn step_fact(&mut self, host: Host, step: LvmStep) -> Option<Fact> {
-        let (names, who) = (self.names, self.names.host(host));
+    fn step_fact(&mut self, names: Names<'_>, host: Host, step: LvmStep) -> Option<Fact> {
+        let who = names.host(host);
         let is_volume = |lock| names.0.lvm.lock(lock).kind == LockKind::Volume;
         match step {
             LvmStep::Open { lock, mode } => {
@@ -287,14 +278,14 @@ impl<'a> LvmNarrator<'a> {
                 let detail = "That host had the key of another generation, but lvmlockd took it for fenced.";
                 Some(Fact::new(Kind::Hazard(Hazard::KeyMissed), text).with_detail(detail))
             }
-            LvmStep::End { command, outcome } => self.command_fact(host, command, outcome),
+            LvmStep::End { command, outcome } => self.command_fact(names, host, command, outcome),
             _ => None,
         }
     }
 
     /// Describes the end of a command. `None` if its steps have told all.
-    fn command_fact(&mut self, host: Host, command: LvmCommand, outcome: Outcome) -> Option<Fact> {
-        let (setup, who, LvmCommand { verb, lock }) = (self.names.0, self.names.host(host), command);
+    fn command_fact(&mut self, names: Names<'_>, host: Host, command: LvmCommand, outcome: Outcome) -> Option<Fact> {
+        let (setup, who, LvmCommand { verb, lock }) = (names.0, names.host(host), command);
         let (group, words) = (setup.resource(lock).lockspace, shown(&command.words(setup)).to_string());
         if verb.starts_group() && matches!(outcome, Outcome::Done | Outcome::Hangs) {
             self.started.insert((host, group));
@@ -321,7 +312,7 @@ impl<'a> LvmNarrator<'a> {
             let fact = Fact::new(kind, format!("{words} failed on {who}")).with_subject(volume);
             return Some(fact.with_detail(format!("The reason: {why}.{more}")));
         }
-        let name = self.group_name(group);
+        let name = group_name(names, group);
         Some(match verb {
             LvmVerb::Start | LvmVerb::StartWithKey | LvmVerb::Activate | LvmVerb::Share | LvmVerb::Deactivate => {
                 return None;
@@ -341,4 +332,8 @@ impl<'a> LvmNarrator<'a> {
 /// Creates a fact about what a lock protects.
 fn about(lock: ResourceIx, kind: Kind, text: String) -> Fact {
     Fact::new(kind, text).with_subject(Some(Subject::Lease(lock)))
+}
+
+fn group_name(names: Names<'_>, group: LockspaceIx) -> String {
+    shown(&names.0.lvm.group(group).name).to_string()
 }
