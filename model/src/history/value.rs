@@ -249,13 +249,13 @@ fn is_joined(host: Host, resource: ResourceIx, ledger: &Ledger, facts: &Facts<'_
 }
 
 /// Whether a write of the value may belong to a release: the host is in the lockspace, and has an open request to
-/// release, rename or share any resource.
+/// release, rename or share the resource.
 fn is_releasing(host: Host, resource: ResourceIx, ledger: &Ledger, facts: &Facts<'_>) -> bool {
     let hands_on = |request: &Request| {
         matches!(
             request,
             Request::Release { .. } | Request::Rename { .. } | Request::Convert { mode: Mode::Shared, .. }
-        )
+        ) && facts.resource_of(request) == Some(resource)
     };
     // A host whose lease was taken over may still wait for its release.
     let instance = ledger.host(host).current(facts.resource(resource).lockspace);
