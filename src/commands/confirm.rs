@@ -73,10 +73,18 @@ pub(crate) struct Arguments {
     _force: Force,
 }
 
+/// What the user has asked about: one particular run, or any run of a scenario.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Origin {
+    Trace,
+    Scenario,
+}
+
 /// A run to confirm, and what the other daemon did with it.
 struct Finding {
     /// The argument that selects the run.
     word: String,
+    origin: Origin,
     /// The run to confirm.
     original: Trace,
     /// The conclusion with the runs of both daemons, and the comparison of these runs. `Err`: why the real sanlock
@@ -85,6 +93,12 @@ struct Finding {
 }
 
 impl Finding {
+    /// Whether the user's trace was not reproduced, and another run of its scenario confirms the violation.
+    fn rests_on_other_run(&self) -> bool {
+        let has_searched = self.result.as_ref().is_ok_and(|(found, _)| found.repeated > 1 || found.seeds > 0);
+        self.origin == Origin::Trace && self.conclusion() == Conclusion::Confirmed && has_searched
+    }
+
     /// Returns whether the run was confirmed, refuted or not reproduced. A run that the real sanlock cannot do at all
     /// counts as not reproduced.
     fn conclusion(&self) -> Conclusion {
@@ -126,7 +140,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         originals.into_iter(),
         arguments.jobs.number(),
         &interrupt::may_begin,
-        |(word, original)| {
+        |(word, origin, original)| {
             progress.set_step(word.clone());
             let result = sanlock::can_run(&original, &sanlock).map(|()| {
                 let confirmation = confirm(&original, &real, arguments.search, &interrupt::may_begin);
@@ -134,7 +148,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
                 (confirmation, sides)
             });
             progress.add(1);
-            Finding { word, original, result }
+            Finding { word, origin, original, result }
         },
     );
     drop(progress);
@@ -183,7 +197,7 @@ fn runs_to_confirm(
     arguments: &Arguments,
     sanlock: &Sanlock,
     skipped: &mut Vec<Skipped>,
-) -> Result<Vec<(String, Trace)>, Misuse> {
+) -> Result<Vec<(String, Origin, Trace)>, Misuse> {
     // The violations of a scenario to confirm. `None` stands for the first one that it expects.
     let properties = |scenario: &Scenario| {
         let expected = scenario.expected(scenario.sanlock_profile()).witnesses().iter().map(|one| Some(one.property));
@@ -203,22 +217,28 @@ fn runs_to_confirm(
     };
     let (mut all, subjects) = (Vec::new(), &arguments.subjects[..]);
     for words in subjects.chunks(1).chain(subjects.is_empty().then_some(subjects)) {
-        let is_trace = |word: &&String| {
-            *word == "-" || word.ends_with(".trace") || Path::new(word).is_file() && !word.ends_with(".toml")
-        };
-        if let Some(word) = words.first().filter(is_trace).filter(|_| !arguments.all) {
-            all.push((lease_core::printable::quoted(word), traces::read_as_recorded(Path::new(word), Some(sanlock))?));
+        if let Some(word) = words.first().filter(|word| is_trace(word) && !arguments.all) {
+            let trace = traces::read_as_recorded(Path::new(word), Some(sanlock))?;
+            all.push((lease_core::printable::quoted(word), Origin::Trace, trace));
             continue;
         }
         let (scenarios, left_out) = selection::runnable(words, Kind::Stories, skip)?;
         skipped.extend(left_out);
         for scenario in &scenarios {
             for property in properties(scenario) {
-                all.push((selection::word(scenario), violating_run(scenario, property, arguments.seed)?));
+                all.push((
+                    selection::word(scenario),
+                    Origin::Scenario,
+                    violating_run(scenario, property, arguments.seed)?,
+                ));
             }
         }
     }
     Ok(all)
+}
+
+fn is_trace(word: &str) -> bool {
+    word == "-" || word.ends_with(".trace") || Path::new(word).is_file() && !word.ends_with(".toml")
 }
 
 /// Searches for a run of the engine that violates `property`; without `property`, the first property that the scenario

@@ -15,6 +15,7 @@ use lease_core::printable::{quoted, shown};
 use reports::account::Account;
 use scenarios::{Line, Replay, Shrunk, Trace, shrink};
 use std::collections::BTreeSet;
+use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -29,6 +30,9 @@ pub(crate) struct Arguments {
     /// Stop after this time (60s, 5m) with the shortest trace so far
     #[arg(long, value_name = "D", default_value = "60s", value_parser = duration)]
     budget: Duration,
+    /// Accepted as in other commands. Shrinking uses one thread
+    #[arg(short = 'j', long = "jobs", value_name = "N", hide = true)]
+    _jobs: Option<NonZeroUsize>,
     #[command(flatten)]
     detail: Detail,
     #[command(flatten)]

@@ -4,7 +4,7 @@
 
 use crate::arguments::is_same_name;
 use crate::misuse::Misuse;
-use crate::moments::Moment;
+use crate::moments::{Continued, Moment};
 use crate::sanlock::RealPrograms;
 use crate::screen::Screen;
 use crate::traces;
@@ -74,6 +74,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let file = arguments.trace.display().to_string();
     let source = traces::source(&arguments.trace, real.as_ref())?;
     let trace = traces::open(&source, real.as_ref())?;
+    let trace = Continued::up_to(&trace, arguments.at.in_run(&trace)?)?;
     let case = trace.head().case();
     let (label, at) = (label_of(&arguments.host, &case.setup), arguments.at.in_run(&trace)?);
     // Check that the run has the lockspace of `-s`.

@@ -16,6 +16,7 @@ mod generated;
 mod guided;
 mod help;
 mod import;
+mod kept_causes;
 mod kinds_of_lease;
 mod links;
 mod long_runs;

@@ -21,4 +21,8 @@ impl NamedFault {
         let report = if let Action::Manager { learns, .. } = *action { Some(learns) } else { None };
         action.is_fault().then(|| NamedFault { host: action.host(), action: discriminant(action), report })
     }
+
+    pub(crate) fn concerns_manager(&self) -> bool {
+        self.report.is_some()
+    }
 }

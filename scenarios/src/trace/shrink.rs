@@ -11,8 +11,7 @@
 //! A run is smaller if it has fewer actions. Between equals, the one with fewer unusual choices is smaller, then the
 //! one that ends earlier, then the one with rounder numbers. The search only accepts smaller runs, so it ends.
 //!
-//! Two violations are the same if they violate the same invariant and their messages have the same words, whatever the
-//! numbers. An invariant that can be violated in two ways has a message for each. The result has no cause that
+//! Two violations are the same if they have the same symptom, hosts and subject. The result has no cause that
 //! the original lacks, such as an I/O that hangs without the outage that made it hang ([`causes`]). Of LVM, it has only
 //! whole commands ([`lvm`]).
 //!
@@ -192,8 +191,7 @@ enum DetectionPoint {
 struct Search<'a> {
     /// The settings from which each candidate's world is built.
     case: &'a Case<'a>,
-    /// The message of the original violation, without digits.
-    words: String,
+    original: Verdict,
     detected_at: DetectionPoint,
     /// The causes of the original run. A candidate may have no others.
     allowed: Causes,
@@ -241,22 +239,19 @@ impl<'a> Search<'a> {
             DetectionPoint::Deadline => walked.exact.commands.len() - heal_index.unwrap_or(0),
             _ => 0,
         };
-        let words = walked.verdict.without_digits();
+        let original = walked.verdict.clone();
         let allowed = walked.causes.clone();
         let has_manager = !case.setup.vms.is_empty() && case.scenario.check.is_none();
         let required = match &walked.verdict {
             _ if keeps_conduct => allowed.without_ios(),
-            // Two owners of a lease need no manager.
-            Verdict::Violated(violation) if has_manager && violation.property != Property::Exclusion => {
-                allowed.recent_faults(&violation.hosts, violation.at)
-            }
+            Verdict::Violated(violation) if has_manager => allowed.reasons_of_manager(&violation.hosts, violation.at),
             _ => Causes::default(),
         };
         let conduct = walked.conduct.clone();
         let best = Candidate::new(walked.exact.clone(), walked);
         Search {
             case,
-            words,
+            original,
             detected_at,
             allowed,
             required,
@@ -337,14 +332,22 @@ impl<'a> Search<'a> {
         true
     }
 
-    /// Returns whether a run has the same violation as the original: with the same message apart from numbers,
-    /// found at the same kind of point, and with causes of the original.
+    /// Returns whether a run has the same violation as the original: found
+    /// at the same kind of point, and with causes of the original.
     fn has_same_violation(&self, walked: &ShrinkAttempt) -> bool {
-        walked.claim() != Claim::Holds
-            && walked.verdict.without_digits() == self.words
+        let is_same = match (&walked.verdict, &self.original) {
+            (Verdict::Violated(new), Verdict::Violated(old)) => {
+                (new.symptom, &new.hosts, new.subject) == (old.symptom, &old.hosts, old.subject)
+            }
+            // An assertion has nothing but its message.
+            (new @ Verdict::Asserted { .. }, old) => new.without_digits() == old.without_digits(),
+            _ => false,
+        };
+        is_same
             && self.is_detected_alike(walked)
             && walked.causes.are_among(&self.allowed)
             && self.required.are_among(&walked.causes)
+            && (self.keeps_conduct || walked.causes.keep_distances_of(&self.required))
             && walked.conduct.is_part_of(&self.conduct)
             && (!self.keeps_conduct || self.conduct.is_part_of(&walked.conduct))
     }
@@ -369,7 +372,10 @@ impl<'a> Search<'a> {
                     _ => 0,
                 };
                 let same_commands = old.iter().map(|command| &command.what).eq(new.iter().map(|command| &command.what));
-                walked.judged_at().is_some() && same_commands && duration(&old) == duration(&new)
+                walked.judged_at().is_some()
+                    && same_commands
+                    && duration(&old) == duration(&new)
+                    && walked.causes.has_late_answers_of(&self.allowed)
             }
         }
     }
@@ -530,6 +536,11 @@ impl<'a> Search<'a> {
         // The commands that must stay can move as a whole, so the gap before the first of them is included.
         while index < self.best.plan.commands.len().min(self.removable_commands() + 1) && !self.stopped {
             let at = self.best.plan.commands[index].at;
+            // These faults must keep their distance from the end, so later gaps need not be tried.
+            let has_machines = !self.case.setup.vms.is_empty();
+            if has_machines && self.best.walked.causes.first_of(&self.required).is_some_and(|fault| fault < at) {
+                return;
+            }
             // The gap before the first command begins at the start of the run.
             let before = index.checked_sub(1).map_or(Instant::START, |index| self.best.plan.commands[index].at);
             let gap = at.micros_since(before);
@@ -647,8 +658,10 @@ impl<'a> Search<'a> {
                 let found = rounder.into_iter().filter(|rounder| *rounder != at).any(|rounder| {
                     let mut plan = self.best.plan.clone();
                     plan.commands[index].at = Instant(rounder);
+                    // With machines, a decision of the manager must not come before its reason.
+                    let keeps_order = plan.commands.is_sorted_by_key(|command| (command.at, command.order));
                     plan.sort();
-                    self.attempt(plan)
+                    (keeps_order || self.case.setup.vms.is_empty()) && self.attempt(plan)
                 });
                 if found {
                     break;

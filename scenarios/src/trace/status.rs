@@ -126,6 +126,7 @@ pub enum NoStatus {
 pub fn host_at(run: &dyn Run, case: &Case<'_>, label: &str, at: Instant) -> Result<HostAt, NoStatus> {
     let mut log = HostLog::new(case, find_host(run, case, label, at)?);
     let mut player = Player::new(case, &mut log);
+    player.go_past_violation();
     player.play(run, at)?;
     let (world, log) = player.world_and_sink();
     log.describe(world, at).ok_or_else(|| NoStatus::NoDaemon { host: label.to_owned(), at })
@@ -149,6 +150,7 @@ pub fn machines_at(run: &dyn Run, case: &Case<'_>, label: &str, at: Instant) -> 
     let host = find_host(run, case, label, at)?;
     let mut nothing = ();
     let mut player = Player::new(case, &mut nothing);
+    player.go_past_violation();
     player.play(run, at)?;
     let processes = player.world_and_sink().0.processes(host);
     let machines = processes.filter_map(|(process, state)| {
@@ -169,6 +171,7 @@ pub fn client_at(run: &dyn Run, label: &str, at: Instant, words: &[&str]) -> Res
     let (case, mut nobody) = (run.head().case(), ());
     let host = find_host(run, &case, label, at)?;
     let mut player = Player::new(&case, &mut nobody);
+    player.go_past_violation();
     player.play(run, at)?;
     Ok(player.world().run_client(host, at, words))
 }

@@ -4,7 +4,7 @@
 //! reverse. A *finding* is one such run with its result. The *sides* compare both runs in *rows*: one for each answer
 //! to a request, and one for each sector at the end.
 
-use super::Finding;
+use super::{Finding, Origin};
 use crate::arguments::Detail;
 use crate::misuse::Misuse;
 use crate::sanlock;
@@ -27,6 +27,13 @@ pub(super) fn print(findings: &[Finding], real: &External, detail: Detail, scree
     let name = sanlock::title(real);
     if let [finding @ Finding { result: Ok((confirmation, sides)), .. }] = findings {
         screen.prose(&format!("{}.\n{}.\n", headline(finding, &name), capitalised(&evidence(finding))))?;
+        if finding.rests_on_other_run() {
+            screen.prose(&format!(
+                "The real sanlock did not show it with the choices of {}. The hosts and times below are those of the \
+                 other run. --search 0 shows where your trace differs.\n",
+                finding.word
+            ))?;
+        }
         print_limits(findings, screen)?;
         return print_sides(confirmation, sides, detail, screen);
     }
@@ -49,7 +56,7 @@ pub(super) fn print(findings: &[Finding], real: &External, detail: Detail, scree
             "{} ({}): {}, {}\n",
             finding.word,
             claim_words(finding),
-            if finding.result.is_ok() { finding.conclusion().words() } else { "cannot run it" },
+            if finding.result.is_ok() { conclusion_words(finding) } else { "cannot run it" },
             evidence(finding)
         ))
     })?;
@@ -77,6 +84,10 @@ fn capitalised(text: &str) -> String {
     text[..1].to_uppercase() + &text[1..]
 }
 
+fn conclusion_words(finding: &Finding) -> &'static str {
+    if finding.rests_on_other_run() { "confirmed only in another run" } else { finding.conclusion().words() }
+}
+
 /// Says in a few words what the original run has shown, such as "two owners".
 fn claim_words(finding: &Finding) -> &'static str {
     match finding.original.verdict {
@@ -92,7 +103,7 @@ fn headline(finding: &Finding, real: &str) -> String {
     let began_with_real = finding.original.scenario.external.is_some();
     let (first, other) = if began_with_real { (real, "the engine") } else { ("the engine", real) };
     let link = if finding.conclusion() == Conclusion::Confirmed { "and" } else { "but not the same" };
-    format!("{}: {} with {first}, {link} with {other}", capitalised(finding.conclusion().words()), claim_words(finding))
+    format!("{}: {} with {first}, {link} with {other}", capitalised(conclusion_words(finding)), claim_words(finding))
 }
 
 /// Says on what a conclusion rests: the seed that confirms the run, or how much was tried in vain, or why the real
@@ -174,14 +185,18 @@ pub(super) fn json(findings: &[Finding], skipped: &[Skipped], real: &External) -
         let found = finding.result.as_ref().ok();
         let property =
             if let Claim::Violated(property) = finding.original.verdict { Some(property.id()) } else { None };
-        json!({
+        let mut row = json!({
             "scenario": finding.original.scenario.name,
             "property": property,
             "conclusion": finding.conclusion().words(),
             "evidence": evidence(finding),
             "digest": found.map(|(confirmation, _)| format!("{:016x}", confirmation.runs[1].digest)),
             "first_difference": found.and_then(|(_, sides)| sides.first_difference()).map(difference_words),
-        })
+        });
+        if finding.origin == Origin::Trace {
+            row["only_in_another_run"] = json!(finding.rests_on_other_run());
+        }
+        row
     };
     let findings: Vec<_> = findings.iter().map(as_json).collect();
     let mut all = json!({"format": "leaselab-confirm", "version": 1, "sanlock": real.0.name(), "findings": findings});

@@ -12,7 +12,7 @@ use model::action::Part;
 use model::setup::Host;
 use model::{Action, Event, Instant};
 use sim_disk::{Ending, IoId, PathState};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// An I/O that is in flight for longer than this is slow, in microseconds. Rounding may add as much to an I/O.
 const SLOW: u64 = 1_000_000;
@@ -34,26 +34,59 @@ pub(super) struct Causes {
     faults: Vec<(Injected, Instant)>,
     /// For each kind of odd I/O, and whether it has failed: the longest time that no fault explains, in microseconds.
     odd_ios: BTreeMap<(IoKind, bool), u64>,
+    /// The result codes that each host has given since the healing. The later requests react to them, and mean nothing
+    /// if, for example, the host has never joined.
+    late_answers: BTreeSet<(Host, i32)>,
+    /// The hosts on which a machine has run.
+    machine_hosts: BTreeSet<Host>,
+    end: Instant,
 }
 
 impl Causes {
     /// Whether the `original` has all these causes, too.
     pub(super) fn are_among(&self, original: &Causes) -> bool {
         let is_known = |(kind, micros): (_, &u64)| original.odd_ios.get(kind).is_some_and(|old| *micros <= old + SLOW);
-        self.faults.iter().all(|(fault, _)| original.has(*fault)) && self.odd_ios.iter().all(is_known)
+        self.faults.iter().all(|(fault, _)| original.has(*fault))
+            && self.odd_ios.iter().all(is_known)
+            && self.machine_hosts.is_subset(&original.machine_hosts)
     }
 
-    /// Returns the faults that hit these hosts shortly before `end`.
-    pub(super) fn recent_faults(&self, hosts: &[Host], end: Instant) -> Causes {
-        let is_recent = |(it, at): &(Injected, Instant)| {
-            end.micros_since(*at) <= RECENT && it.fault.host.is_some_and(|host| hosts.contains(&host))
+    pub(super) fn has_late_answers_of(&self, original: &Causes) -> bool {
+        self.late_answers == original.late_answers
+    }
+
+    /// Whether each of the `required` faults lies as long before the end of this run as it did there, apart from
+    /// rounding. The manager reacts to a fault by its own timers, which a walk does not have.
+    pub(super) fn keep_distances_of(&self, required: &Causes) -> bool {
+        required.faults.iter().all(|(fault, before)| {
+            let is_early = |at| self.end.micros_since(at) + SLOW >= required.end.micros_since(*before);
+            self.faults.iter().any(|(other, at)| other == fault && is_early(*at))
+        })
+    }
+
+    /// Returns when the first of the `required` faults happens in this run. Of a repeated fault, the last time counts.
+    pub(super) fn first_of(&self, required: &Causes) -> Option<Instant> {
+        self.faults.iter().filter(|(fault, _)| required.has(*fault)).map(|(_, at)| *at).min()
+    }
+
+    /// Returns what may explain the manager's decisions about these hosts: that machines ran there, the faults of the
+    /// manager's view of them, and the other faults that hit them shortly before `end`.
+    pub(super) fn reasons_of_manager(&self, hosts: &[Host], end: Instant) -> Causes {
+        let is_reason = |(it, at): &(Injected, Instant)| {
+            (end.micros_since(*at) <= RECENT || it.fault.concerns_manager())
+                && it.fault.host.is_some_and(|host| hosts.contains(&host))
         };
-        Causes { faults: self.faults.iter().copied().filter(is_recent).collect(), odd_ios: BTreeMap::new() }
+        Causes {
+            faults: self.faults.iter().copied().filter(is_reason).collect(),
+            machine_hosts: self.machine_hosts.iter().copied().filter(|host| hosts.contains(host)).collect(),
+            end,
+            ..Causes::default()
+        }
     }
 
     /// Returns only the faults.
     pub(super) fn without_ios(&self) -> Causes {
-        Causes { faults: self.faults.clone(), odd_ios: BTreeMap::new() }
+        Causes { faults: self.faults.clone(), ..Causes::default() }
     }
 
     fn has(&self, fault: Injected) -> bool {
@@ -122,6 +155,10 @@ impl CauseWatch {
             Event::Resumed { host, part, .. } => set(host, Trouble::Stalled(part), false),
             Event::Completed { disk, io, ending, .. } => self.end_io(at, (disk, io), ending != Ending::Done),
             Event::Aborted { disk, io, .. } => self.end_io(at, (disk, io), true),
+            Event::CpusRun { host, .. } => _ = self.causes.machine_hosts.insert(host),
+            Event::Told { host, ref result, .. } if self.healed_at.is_some() => {
+                self.causes.late_answers.insert((host, result.as_ref().err().map_or(0, |why| why.code())));
+            }
             Event::Down { host, .. } | Event::DaemonDown { host } => {
                 let of_host = self.in_flight.iter().filter(|(_, (kind, _))| kind.host == host);
                 of_host.map(|(io, _)| *io).collect::<Vec<_>>().into_iter().for_each(|io| self.end_io(at, io, false));
@@ -159,6 +196,6 @@ impl CauseWatch {
         for io in self.in_flight.keys().copied().collect::<Vec<_>>() {
             self.end_io(end, io, false);
         }
-        self.causes
+        Causes { end, ..self.causes }
     }
 }
