@@ -15,6 +15,7 @@ use crate::file::faults::current_name;
 use crate::file::language::{self, Kind, Row, Verb};
 use crate::file::nearest::nearest;
 use crate::file::random::{Range, Signed};
+use crate::file::retries::{self, Retries};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -623,21 +624,17 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads a whole number or a text, and gives it to `parse` as a text. `expected` describes the valid values.
-    pub(crate) fn number_or_word<T>(
-        &mut self,
-        key: &'static str,
-        expected: &str,
-        parse: fn(&str) -> Option<T>,
-    ) -> Read<Option<Located<T>>> {
+    /// Reads multipath's `no_path_retry`.
+    pub(crate) fn retries(&mut self) -> Read<Option<Located<Retries>>> {
+        let key = retries::KEY;
         let Some((_, value)) = self.take(key) else { return Ok(None) };
         let at = value.span().start;
         let parsed = match value.get_ref() {
-            DeValue::String(text) => parse(text),
-            DeValue::Integer(integer) if integer.radix() == 10 => parse(&integer.as_str().replace('_', "")),
+            DeValue::String(text) => Retries::parse(text),
+            DeValue::Integer(integer) if integer.radix() == 10 => Retries::parse(&integer.as_str().replace('_', "")),
             _ => None,
         };
-        let value = parsed.ok_or_else(|| self.error(at, key, expected, describe_value(value.get_ref())))?;
+        let value = parsed.ok_or_else(|| self.error(at, key, retries::VALUES, describe_value(value.get_ref())))?;
         Ok(Some(Located { value, at }))
     }
 

@@ -1,8 +1,6 @@
 //! multipath's `no_path_retry`, which the reader resolves to a storage's `kind` or `fails_after`.
 
 use crate::file::random::Range;
-use crate::file::reader::{BadScenario, Located, Reader};
-use crate::file::vms::{StorageKind, StoragePlan};
 
 pub(crate) const KEY: &str = "no_path_retry";
 /// What the key takes.
@@ -28,18 +26,10 @@ impl Retries {
         }
     }
 
-    /// `None`: the table lacks the key.
-    pub(crate) fn read(table: &mut Reader<'_>) -> Result<Option<Located<Retries>>, BadScenario> {
-        table.number_or_word(KEY, VALUES, Retries::parse)
-    }
-
-    pub(crate) fn apply(self, storage: &mut StoragePlan) {
-        match self {
-            Retries::ForEver => storage.kind = StorageKind::Hard,
-            Retries::Count(count) => {
-                let queued = u64::from(count) * RETRY;
-                storage.gives_up = Range::secs(queued, queued + NOTICED);
-            }
-        }
+    /// Returns how long I/O waits before it fails. `None`: it never fails.
+    pub(crate) fn fails_after(self) -> Option<Range> {
+        let Retries::Count(count) = self else { return None };
+        let queued = u64::from(count) * RETRY;
+        Some(Range::secs(queued, queued + NOTICED))
     }
 }

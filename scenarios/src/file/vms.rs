@@ -260,7 +260,7 @@ impl VmCommand {
 pub(crate) fn read_storages(reader: &mut Reader<'_>) -> Read<Vec<StoragePlan>> {
     let kinds = [("multipath", StorageKind::Multipath), ("nfs", StorageKind::Nfs), ("hard", StorageKind::Hard)];
     let gives_up = language::row("storage", None, "fails_after").default_durations();
-    let of_cluster = reader.peek_table("cluster", Retries::read)?;
+    let of_cluster = reader.peek_table("cluster", Reader::retries)?;
     let (mut names, mut following_cluster) = (BTreeSet::new(), Vec::new());
     let mut storages = reader.array("storage", |index, table| {
         let name = table.text("name")?.map_or_else(|| format!("SD{}", index + 1), |found| found.value);
@@ -274,10 +274,10 @@ pub(crate) fn read_storages(reader: &mut Reader<'_>) -> Read<Vec<StoragePlan>> {
         };
         let fails_after = table.durations("fails_after")?.map(|found| found.value);
         let mut storage = StoragePlan { name, kind, gives_up: fails_after.unwrap_or(usual_gives_up) };
-        match (Retries::read(table)?, kind, fails_after) {
+        match (table.retries()?, kind, fails_after) {
             (None, StorageKind::Multipath, None) => following_cluster.push(index),
             (None, ..) => {}
-            (Some(own), StorageKind::Multipath, None) => own.value.apply(&mut storage),
+            (Some(own), StorageKind::Multipath, None) => set_retries(&mut storage, own.value),
             (Some(own), StorageKind::Multipath, Some(_)) => {
                 return Err(table.error(own.at, retries::KEY, "either this key or fails_after", "both"));
             }
@@ -294,9 +294,16 @@ pub(crate) fn read_storages(reader: &mut Reader<'_>) -> Read<Vec<StoragePlan>> {
             let expected = "a [[storage]] of the kind multipath without its own fails_after or no_path_retry";
             return Err(reader.error(retries.at, "[cluster] no_path_retry", expected, "none"));
         }
-        following_cluster.into_iter().for_each(|index| retries.value.apply(&mut storages[index]));
+        following_cluster.into_iter().for_each(|index| set_retries(&mut storages[index], retries.value));
     }
     Ok(storages)
+}
+
+fn set_retries(storage: &mut StoragePlan, retries: Retries) {
+    match retries.fails_after() {
+        Some(time) => storage.gives_up = time,
+        None => storage.kind = StorageKind::Hard,
+    }
 }
 
 /// Reads the name of a storage, and returns its index. `None`: the key is missing.

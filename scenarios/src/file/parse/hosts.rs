@@ -12,7 +12,6 @@ use crate::file::language;
 use crate::file::profile::ProfileName;
 use crate::file::random::{Range, Signed};
 use crate::file::reader::{Located, Names, Reader};
-use crate::file::retries::Retries;
 use model::lvm::LvmRelease;
 use model::setup::{Device, LABEL, is_label};
 use std::collections::{BTreeMap, BTreeSet};
@@ -181,7 +180,7 @@ fn read_cluster(
     }
     read_host_keys(table, &mut usual, allowed, lockspaces)?;
     // The storages have already taken this key.
-    Retries::read(table)?;
+    table.retries()?;
     Ok((count, usual))
 }
 
