@@ -2,6 +2,8 @@
 
 use scenarios::{Run, Trace};
 use std::io;
+use text::html;
+use text::html::Html;
 
 /// A page keeps the trace of a run with up to so many actions, which is about 2 MB.
 const ACTIONS_MAX: u64 = 20_000;
@@ -9,8 +11,18 @@ const BEGIN: &str = "<script type=text/plain id=trace>";
 const END: &str = "</script>";
 
 /// Whether the page about this run keeps its trace.
-pub(crate) fn has_trace(head: &Trace) -> bool {
+fn has_trace(head: &Trace) -> bool {
     head.actions <= ACTIONS_MAX
+}
+
+/// Tells the reader how to use the page in place of the files that its command names.
+pub(crate) fn hint(head: &Trace) -> Html {
+    let real = if head.scenario.external.is_some() { " --sanlock PATH" } else { "" };
+    let replay = has_trace(head).then(|| html!("<code>leaselab replay PAGE{}</code> repeats the run, and ", real));
+    html!(
+        "<p class=small>If you have only this page: {}<code>leaselab scenario show PAGE</code> prints its scenario.</p>",
+        replay.unwrap_or_default()
+    )
 }
 
 /// Returns the element with the trace, for the end of the page. Empty if the run is too long.

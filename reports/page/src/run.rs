@@ -235,7 +235,7 @@ impl RunPage<'_> {
         let content = html!(
             "{}{}<details class=noprint><summary>The scenario, to change and run again</summary><pre>{}</pre></details>\n\
              <details><summary>For engineers: the property, the deadlines, and what the daemons did</summary>{}</details>\n{}",
-            command(self.again),
+            html!("{}{}", command(self.again), crate::kept::hint(self.head)),
             confirmation.unwrap_or_default(),
             source,
             self.for_engineers(),
