@@ -48,7 +48,8 @@ fn a_trace_makes_the_gate_red_while_its_violation_happens() {
     // With the name of the hardened engine, the trace is that of a fixed bug.
     let fixed = read(&folder.join("traces/open.trace")).replace("\nprofile sanlock_3_8_5", "\nprofile hardened");
     std::fs::write(folder.join("fixed"), fixed).unwrap();
-    assert!(run(&folder, "gate fixed", 0).contains("1 trace passed"));
+    assert!(run(&folder, "gate fixed --report pages", 0).contains("1 trace passed"));
+    assert!(read(&folder.join("pages/index.html")).contains("The rule I-EX was not broken"));
 
     std::fs::write(folder.join("traces/calm.toml"), CALM).unwrap();
     assert!(run(&folder, "gate traces --quick", 0).contains("only with --add-traces traces"));

@@ -95,6 +95,10 @@ impl ChecksPage<'_> {
             [one] => lead.extend(outcome::never_happened(one)),
             several => lead.extend(outcome::never_happened_in_each(several)),
         }
+        // The headline of a red gate only counts.
+        if let (Purpose::Gate, [_], [worst]) = (self.purpose, self.judged, &wrong[..]) {
+            lead.insert(0, format!("{}.", outcome::headline(worst)));
+        }
         lead.extend(notes.lines().map(str::to_owned));
         let worst = self
             .worst
@@ -105,7 +109,7 @@ impl ChecksPage<'_> {
             "<div class=two>{}{}</div>\n<div class=two>{}{}</div>\n{}{}{}",
             section("What went wrong", self.wrong_list(&wrong)),
             section("The worst, step by step", worst.unwrap_or_default()),
-            section("Verdicts by engine", self.totals_table()),
+            section("Verdicts in all", self.totals_table()),
             section("See it yourself", self.commands(&wrong, command_of)),
             more.clone(),
             self.all_checks_section(&wrong),
@@ -231,7 +235,7 @@ impl ChecksPage<'_> {
         html!(
             "{}{}",
             if has_known { note } else { Html::default() },
-            table("sum", &["Engine", "No violation", "Violated, as known", "Not as expected"], rows)
+            table("sum", &["Simulated", "No violation", "Violated, as known", "Not as expected"], rows)
         )
     }
 

@@ -66,6 +66,9 @@ pub(super) fn write(
             .find(|(_, judged)| std::ptr::eq(*judged, check))
             .map(|(checked, _)| checked.again())
     };
+    // The test of a trace looks only at the property that it states.
+    let only = if let [one] = checked { one.retested.as_ref().and_then(|run| run.wanted) } else { None };
+    let index = ChecksPage { only, ..index };
     Destination::new(&folder.join("index.html"), Content::Page)?.write_text(&index.text_with_section(
         &command_of,
         notes,
