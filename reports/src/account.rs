@@ -15,6 +15,7 @@ mod logged;
 mod lvm;
 mod observer;
 mod outage;
+mod periods;
 mod rules;
 mod spans;
 mod steps;

@@ -109,7 +109,12 @@ fn the_summary_names_a_child_and_a_lost_abort() {
 fn a_split_brain_of_a_vm_has_both_faults_the_second_copy_and_advice() {
     let folder = folder("steps-vm");
     let text = unwrapped(&stdout(&leaselab_in(&folder, &format!("{OUT_OF_MEMORY} --report page.html"))));
-    let steps = ["The manager lost contact with kvm1", "sanlock was killed on kvm1", "kvm2 was given the lease of pg"];
+    let steps = [
+        "The manager lost contact with kvm1",
+        "sanlock was killed on kvm1",
+        "A second copy of pg was started on kvm2",
+        "kvm2 was given the lease of pg",
+    ];
     assert_in_order(
         &text,
         &[&steps[..], &["if the scenario sets none", "or reboot the host", "To accept it"]].concat(),
@@ -163,4 +168,12 @@ fn a_host_that_shrinking_has_removed_has_no_lane() {
     leaselab_in(&folder, "shrink run.trace -o small.trace");
     leaselab_in(&folder, "report small.trace -o page.html");
     assert_eq!(read(&folder.join("page.html")).matches("<h3>Host ").count(), 2);
+}
+
+#[test]
+fn a_downtime_has_the_hang_the_kill_and_advice() {
+    let text =
+        unwrapped(&stdout(&leaselab("simulate ROOT/tests/data/harm/ovirt-75-slo.toml --seed 0 --property I-UP")));
+    let steps = ["Host C lost its storage", "Host C lost its leases", "web was killed by sanlock", "web began to run"];
+    assert_in_order(&text, &[&["web was down for 109 seconds"], &steps[..], &["leaselab tune --length 75s"]].concat());
 }

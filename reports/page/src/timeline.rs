@@ -99,7 +99,7 @@ impl<'a> Timeline<'a> {
         section(
             &title,
             html!(
-                "{}<p class='key below'>{}<span><i class='sw gone'></i>fault or downtime</span> {}{}</p>",
+                "{}<p class='key below'>{}<span><i class='sw gone'></i>fault or downtime</span> <span>{}{}</span></p>",
                 drawn,
                 key.collect::<Html>(),
                 if finding.steps.is_empty() { "" } else { "The numbers are the steps below." },
@@ -209,6 +209,7 @@ impl<'a> Timeline<'a> {
         let all = (0..).zip(&self.names.0.vms).map(|(number, vm)| (Subject::Machine(Process(number)), vm.lease));
         let mut machines =
             all.filter(|(machine, lease)| matters(*machine, *lease)).map(|(machine, _)| machine).collect::<Vec<_>>();
+        machines.retain(|machine| subject.is_none() || spans.iter().any(|span| span.subject() == Some(*machine)));
         machines.sort_by_key(|machine| !stopped.contains(machine));
         machines.truncate(MACHINES_MAX);
         machines
@@ -301,17 +302,17 @@ impl<'a> Timeline<'a> {
 }
 
 /// Returns places for marks that are near their ascending `moments`, a `width` apart, and within the window. All are
-/// shares of the window.
+/// shares of the window. Marks give way to the left if they can, so that causes stay before their effects.
 fn spread(moments: &[f64], width: f64) -> Vec<f64> {
     let mut places = moments.to_vec();
     let (mut least, mut most) = (width / 2.0, 1.0 - width / 2.0);
-    for place in &mut places {
-        *place = place.max(least);
-        least = *place + width;
-    }
     for place in places.iter_mut().rev() {
         *place = place.min(most);
         most = *place - width;
+    }
+    for place in &mut places {
+        *place = place.max(least);
+        least = *place + width;
     }
     places
 }

@@ -2,44 +2,48 @@
 
 use super::facts::Kind;
 use super::{Account, Advice, Names, SECOND, State, lvm};
-use model::Instant;
 use model::history::Property;
 use scenarios::{Case, Verdict};
 
 /// An outage this long is no failover of a storage, and nothing for which one would choose timeouts.
 const OUTAGE_MAX: u64 = 300 * SECOND;
+/// A loss that comes later than this after the end of an outage has another cause.
+const EFFECT_MAX: u64 = 30 * SECOND;
 
 /// Returns what helps against the result of a run, the most important advice first.
 pub fn advice(case: &Case<'_>, account: &Account) -> Vec<Advice> {
-    if !case.setup.lvm.is_empty() {
-        return lvm::advice(case, account);
-    }
+    let has_lvm = !case.setup.lvm.is_empty();
     let is_about_availability = match &account.verdict {
-        Verdict::Holds => true,
+        Verdict::Holds => !has_lvm,
         Verdict::Violated(violation) => violation.property == Property::Up,
         Verdict::Asserted { .. } => false,
     };
     // An incident gets its advice from its logs.
     let advice = against_outage(Names(&case.setup), account).filter(|_| is_about_availability && !account.is_incident);
-    advice.into_iter().collect()
+    advice.into_iter().chain(if has_lvm { lvm::advice(case, account) } else { Vec::new() }).collect()
 }
 
-/// Returns the advice for a host that has lost its leases in an outage of its storage.
+/// Returns the advice for a host that has lost its leases or stopped a VM in an outage of its storage.
 fn against_outage(names: Names<'_>, account: &Account) -> Option<Advice> {
     let steps = &account.finding.steps;
-    let loss = steps.iter().find(|step| matches!(step.kind, Kind::LeasesLost | Kind::MachineKilled))?;
+    let loss = steps.iter().find(|step| {
+        matches!(step.kind, Kind::LeasesLost | Kind::KillPath | Kind::MachineKilled | Kind::MachinePaused)
+    })?;
     let cut =
         steps.iter().rfind(|step| (step.kind, step.host) == (Kind::StorageLost, loss.host) && step.at <= loss.at)?;
     let outage = account
         .spans
         .iter()
         .find(|span| (Some(span.host), span.state, span.from) == (cut.host, State::NoStorage, cut.at))?;
-    let lasted =
-        Some(outage.to.micros_since(outage.from)).filter(|it| outage.to != Instant::NEVER && *it < OUTAGE_MAX)?;
+    let lasted = outage.to.micros_since(outage.from);
+    if lasted >= OUTAGE_MAX || loss.at > outage.to.after_micros(EFFECT_MAX) {
+        return None;
+    }
     let text = format!(
-        "{:#} could not renew its leases in time. `leaselab tune --length {}s` looks for settings that survive this outage, \
+        "{:#} was without its storage for too long. `leaselab tune{} --length {}s` looks for settings that survive this outage, \
          and says what they cost.",
         names.host(outage.host),
+        if names.0.lvm.is_empty() { "" } else { " --lvm" },
         lasted.div_ceil(SECOND)
     );
     Some(Advice::new("Choose timeouts for such an outage", text, None))

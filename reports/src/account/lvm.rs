@@ -2,7 +2,7 @@
 //!
 //! A lock protects an active volume, and no process. So the *spans* of such a run say when a volume was active, and its
 //! harm is a *late write*: one that reaches a volume after another host has activated it. A *hazard* is a step that
-//! leaves an active volume without its protection. `narrator` turns events into facts, `finding` words the result, and
+//! leaves an active volume without its protection. `narrator` turns events into facts, `finding` words a failover, and
 //! `advice` says what helps.
 
 mod advice;
@@ -11,7 +11,7 @@ mod narrator;
 
 pub use advice::Advice;
 pub(super) use advice::advice;
-pub(super) use finding::{describe_failover, describe_violation};
+pub(super) use finding::describe_failover;
 pub(super) use narrator::LvmNarrator;
 
 use super::facts::{Fact, Kind};
@@ -56,8 +56,8 @@ pub(super) fn is_about_volumes(property: Property) -> bool {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct LateWrites {
     /// The host that had activated the volume, and when.
-    other: (Host, Instant),
-    count: u64,
+    pub(super) other: (Host, Instant),
+    pub(super) count: u64,
     /// When the last one landed.
     until: Instant,
 }

@@ -45,13 +45,19 @@ pub(super) fn add_faults(finding: &mut Finding, facts: &[Fact], at: Instant, pro
     } else if odd_ios.len() <= ODD_IOS_MAX {
         added.extend_from_slice(&odd_ios);
     }
-    let is_missing = |steps: &[Fact], fact: &Fact| steps.iter().all(|step| step.place != fact.place);
-    added.retain(|fact| is_missing(&finding.steps, fact));
+    // A killed daemon does its harm when it starts again.
+    let restart = |kill: &Fact| {
+        facts.iter().find(|fact| (fact.kind, fact.host) == (Kind::DaemonStarted, kill.host) && fact.place > kill.place)
+    };
+    let kills = added.iter().filter(|fault| fault.kind == Kind::DaemonKilled && is_concerned(fault));
+    finding.steps.extend(kills.filter_map(restart).filter(|start| start.at <= at).cloned());
     finding.steps.extend(added);
     finding.steps.sort_by_key(Fact::order);
+    finding.steps.dedup_by_key(|step| step.order());
 
     // The record of a long run lacks its oldest facts, and that of any run the repeats of a failed I/O.
-    let left_out = faults.iter().chain(&odd_ios).filter(|fact| is_missing(&finding.steps, fact)).count();
+    let left_out =
+        faults.iter().chain(&odd_ios).filter(|fact| finding.steps.iter().all(|step| step.place != fact.place)).count();
     if left_out > 0 {
         let count = counted(left_out as u64, "more fault");
         finding.lead.push(format!("The run had at least {count}. Shrinking its trace removes the needless ones."));

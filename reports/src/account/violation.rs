@@ -1,21 +1,22 @@
 //! The *finding* of a run in which a rule was broken: a headline, a *lead* of a few sentences, and the *steps* that
 //! explain the violation.
 //!
-//! The input is the record of the run. Its *facts* are notable events as sentences. Its *spans* are periods in which a
-//! host had a fault or a *subject*: a lease or a virtual machine. A *copy* of a machine is its process on one host. An
-//! *incident* is a real failure that a scenario replays from logs.
+//! [`super::periods`] finds each lasting harm once. Only the words depend on the subject.
+
+mod volumes;
 
 use super::facts::{Fact, Kind};
 use super::headlines::headline;
 use super::observer::RunRecord;
+use super::periods::{Outage, Overlap};
 use super::steps::{Focus, add_faults, causes};
 use super::words::instant_of;
-use super::{Clock, Finding, Names, Phrase, Severity, Span, State, Subject, rule};
+use super::{Clock, Finding, Names, Phrase, Severity, Span, Subject, rule};
 use crate::outcome::OWN_FAILURE;
 use lease_core::printable::shown;
 use model::Instant;
 use model::history::{Property, Symptom, Violation};
-use model::setup::{Host, Process, Setup};
+use model::setup::{Host, Process, ResourceIx, Setup};
 use scenarios::Case;
 use text::number::length;
 
@@ -88,6 +89,9 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord, violation: &Violation
             Symptom::DaemonKillsItself => Some(Kind::DaemonKilled),
             _ => None,
         },
+        is_incident: case.scenario.incident.is_some(),
+        harm: rule.harm(),
+        causes: None,
         first: None,
         end: None,
         lead: format!("At {}, {}.", record.clock.time(at), in_plain_words(&violation.what, names, record.clock)),
@@ -103,20 +107,8 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord, violation: &Violation
         },
     };
 
-    // Some properties have more precise words.
-    match violation.property {
-        Property::Exclusion | Property::Residue if !case.setup.lvm.is_empty() => None,
-        Property::Exclusion => draft.describe_two_owners(case.scenario.incident.is_some()),
-        Property::OneCopy | Property::Image => draft.describe_two_copies(violation.property),
-        Property::Deadline => draft.describe_overdue_use(),
-        Property::Up => draft.describe_downtime(),
-        Property::Residue => draft.describe_stale_claim(),
-        _ => None,
-    };
-
-    // Complete the lead.
-    let Draft { mut finding, first, moment, restated, end, lead, .. } = draft;
-    finding.lead.push(format!("{lead} {}", rule.harm()));
+    draft.describe(violation);
+    let mut finding = draft.finish(violation.property);
     if let (Property::Up, Some(Subject::Machine(vm))) = (violation.property, finding.subject) {
         finding.lead.extend(case.explain_window(usize::from(vm.0)));
     }
@@ -132,22 +124,6 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord, violation: &Violation
             .lead
             .push("This is one replay that agrees with the logs. They do not prove that it went this way.".to_owned());
     }
-
-    // Choose the steps. The violation (`moment`) and the first owner's grant or start (`first`) are added as steps
-    // separately. Other facts of the kind of `first` are about earlier owners, and do not matter.
-    let is_moment = |fact: &Fact| (fact.at, fact.host) == (at, moment.host) && Some(fact.kind) == restated;
-    let has_own_step = |fact: &Fact| is_moment(fact) || first.as_ref().is_some_and(|first| first.kind == fact.kind);
-    let others = record.facts.iter().filter(|fact| !has_own_step(fact)).cloned().collect::<Vec<_>>();
-    let focus = Focus { at, hosts: &finding.hosts, subject, property: Some(violation.property) };
-    // There are at most five steps, and one of them is the violation.
-    let mut steps = causes(&others, &focus, 4 - first.iter().chain(&end).count());
-    steps.extend(first);
-    steps.sort_by_key(|step| step.at);
-    finding.steps = steps.into_iter().chain([moment]).chain(end).collect();
-    if !case.setup.lvm.is_empty() {
-        super::lvm::describe_violation(&mut finding, case, record, violation);
-    }
-    add_faults(&mut finding, &record.facts, at, Some(violation.property));
     finding
 }
 
@@ -160,9 +136,15 @@ struct Draft<'a> {
     at: Instant,
     /// The name of the lease or machine that the violation is about.
     subject_name: Phrase,
+    is_incident: bool,
+    /// Its lead has the paragraphs after the first one. Its steps are those that stay in any case.
     finding: Finding,
     /// The first sentences of the lead: who did what, and when.
     lead: String,
+    /// The sentence that follows them, and says why that matters.
+    harm: &'static str,
+    /// The steps that explain the violation. `None`: they are chosen from all facts.
+    causes: Option<Vec<Fact>>,
     /// The step in which the first owner got the subject.
     first: Option<Fact>,
     /// The step of the violation.
@@ -174,15 +156,93 @@ struct Draft<'a> {
 }
 
 impl Draft<'_> {
+    /// Puts in the words for the harm of a violation. Whatever rule was broken first, they tell of late writes that follow.
+    fn describe(&mut self, violation: &Violation) {
+        let late =
+            self.record.facts.iter().filter(|fact| matches!(fact.kind, Kind::LateWrites(_)) && fact.at >= violation.at);
+        let late = late.min_by_key(|fact| fact.subject != violation.subject);
+        if let Property::ActiveVolume | Property::GroupMetadata | Property::Exclusion = violation.property
+            && let Some(write) = late.filter(|write| write.subject == violation.subject)
+            && self.describe_two_writers(write, violation).is_some()
+        {
+            return;
+        }
+        match (violation.property, self.lock()) {
+            (Property::Exclusion, Some(lock)) => self.describe_two_holders(lock),
+            (Property::Exclusion, None) => self.describe_two_owners(),
+            (Property::OneCopy | Property::Image, _) => self.describe_two_copies(violation.property),
+            (Property::Deadline, _) => self.describe_overdue_use(),
+            (Property::Up | Property::Reactivation, _) => self.describe_downtime(violation.symptom),
+            (Property::Residue, None) => self.describe_stale_claim(),
+            (Property::Progress, Some(lock)) => self.describe_lost_global_lock(lock),
+            _ => None,
+        };
+        if let Some(write) = late {
+            self.add_later_writes(write);
+        }
+    }
+
+    /// Puts the lead together, and chooses the steps.
+    fn finish(self, property: Property) -> Finding {
+        let Draft { mut finding, record, first, moment, restated, end, lead, harm, causes: chosen, .. } = self;
+        finding.lead.insert(0, format!("{lead} {harm}").trim_end().to_owned());
+        let at = moment.at;
+        let chosen = chosen.unwrap_or_else(|| {
+            // Other facts of the kind of `first` are about earlier owners.
+            let is_moment = |fact: &Fact| (fact.at, fact.host) == (at, moment.host) && Some(fact.kind) == restated;
+            let has_own_step =
+                |fact: &Fact| is_moment(fact) || first.as_ref().is_some_and(|first| first.kind == fact.kind);
+            let others = record.facts.iter().filter(|fact| !has_own_step(fact)).cloned().collect::<Vec<_>>();
+            let focus = Focus { at, hosts: &finding.hosts, subject: finding.subject, property: Some(property) };
+            causes(&others, &focus, 4 - first.iter().chain(&end).count())
+        });
+        finding.steps.extend([moment].into_iter().chain(first).chain(end).chain(chosen));
+        add_faults(&mut finding, &record.facts, at, Some(property));
+        finding
+    }
+
+    /// Returns the subject if it is a lock of LVM.
+    fn lock(&self) -> Option<ResourceIx> {
+        let Subject::Lease(lock) = self.finding.subject? else { return None };
+        (!self.names.0.lvm.is_empty()).then_some(lock)
+    }
+
+    fn time(&self, at: Instant) -> String {
+        self.record.clock.time(at)
+    }
+
+    fn call_split_brain(&mut self) {
+        self.finding.kind = if self.is_incident { "Possible split brain" } else { "Split brain" };
+    }
+
+    /// Gives the finding its overlap, and the step that ended that, with `detail`.
+    fn set_overlap(&mut self, &Overlap { from, ended }: &Overlap, detail: &str) {
+        self.finding.overlap = Some((from, ended.to.min(self.record.end)));
+        self.end = self.record.closing(ended).map(|fact| fact.with_detail(detail));
+    }
+
+    /// Returns the start of the VM for which a host took the subject, its lease, while another host had that VM.
+    fn second_copy(&self, span: Span) -> Option<Fact> {
+        let vm = self.names.0.vms.iter().position(|vm| vm.lease.map(Subject::Lease) == span.subject())?;
+        let wanted = (Some(span.host), Some(Subject::Machine(Process(vm as u16))));
+        let last = self.record.facts.iter().rfind(|fact| {
+            (fact.host, fact.subject) == wanted
+                && fact.at <= span.from
+                && matches!(fact.kind, Kind::SecondCopy | Kind::MachineEnded)
+        });
+        last.filter(|fact| fact.kind == Kind::SecondCopy).cloned()
+    }
+
     /// Rewords the draft for a lease with two owners: which hosts, for how long, what ended the overlap, and how each
     /// host got the lease. Returns `None` and stops at the first of these details that the run does not show; the words
     /// up to there stay.
-    fn describe_two_owners(&mut self, is_incident: bool) -> Option<()> {
-        self.finding.kind = if is_incident { "Possible split brain" } else { "Split brain" };
+    fn describe_two_owners(&mut self) -> Option<()> {
+        self.call_split_brain();
         let [first, second] = self.sort_both_spans()?;
+        let overlap = Overlap::new([first, second], self.at);
         let (first_host, second_host, overlap_end) =
-            (self.names.host(first.host), self.names.host(second.host), first.to.min(second.to));
-        let owned = if is_incident { "may have owned" } else { "owned" };
+            (self.names.host(first.host), self.names.host(second.host), overlap.ended.to);
+        let owned = if self.is_incident { "may have owned" } else { "owned" };
         let how_long =
             self.how_long(self.at, overlap_end).map_or("at once".to_owned(), |length| format!("for {length}"));
         self.finding.headline = format!("Two hosts {owned} the same lease {how_long}");
@@ -191,25 +251,25 @@ impl Draft<'_> {
             self.period_words(self.at, overlap_end),
             self.subject_name
         );
-        self.finding.overlap = Some((self.at, overlap_end.min(self.record.end)));
-        self.end = self.fact_at_first_end([first, second], "One owner was left.");
+        self.set_overlap(&overlap, "One owner was left.");
+        self.finding.steps.extend(self.second_copy(second));
         let both_used =
             Fact::new(Kind::Violation, format!("{first_host:#} and {second_host} both used {}", self.subject_name));
         self.moment.text = both_used.text;
         // If the second grant is the moment of the violation, it becomes that step. If the first owner was stalled at
         // that grant, the violation begins only when it runs again, and the sentence above stays.
-        let grant = self.fact_at_beginning(second, Kind::Granted).filter(|grant| grant.at == self.at)?;
+        let grant = self.record.opening(second).filter(|grant| grant.at == self.at)?;
         let detail = format!("{} {first_host:#} still used it.", grant.detail);
         self.moment = Fact { kind: Kind::Violation, ..grant }.with_detail(detail.trim_start());
         self.restated = Some(Kind::Granted);
-        self.first = self.fact_at_beginning(first, Kind::Granted).map(|grant| grant.with_detail(""));
+        self.first = self.record.opening(first).map(|grant| grant.with_detail(""));
         Some(())
     }
 
     /// Rewords the draft for a machine that ran on two hosts, or resumed from old memory. `None` if the run shows no
     /// time in which both copies ran.
     fn describe_two_copies(&mut self, property: Property) -> Option<()> {
-        self.finding.kind = "Split brain";
+        self.call_split_brain();
         let &[old, new] = &self.finding.hosts[..] else { return None };
         let (machine, old_host, new_host) = (self.subject_name.clone(), self.names.host(old), self.names.host(new));
         // The lead has this sentence after a time, the step has it alone. So the caller passes its first words.
@@ -226,18 +286,18 @@ impl Draft<'_> {
         self.lead =
             format!("At {}, {}", self.record.clock.time(self.at), sentence("the old copy", &machine.to_string()));
         (self.moment.text, self.moment.host) = (sentence("The old copy", &format!("{machine:#}")), Some(old));
-        self.first = self.fact_at_beginning(self.last_span_of(new)?, Kind::MachineRuns);
+        self.first = self.record.opening(self.last_span_of(new)?);
 
         // If both copies ran at the same time, add that period and the step that ended it.
         let [first, second] = self.sort_both_spans()?;
-        let overlap_end = Some(first.to.min(second.to)).filter(|end| *end > second.from)?;
+        let overlap = Some(Overlap::new([first, second], second.from)).filter(|overlap| !overlap.is_empty())?;
         self.lead = format!(
             "{}, {machine} ran on both {old_host} and {new_host}. {}",
-            self.period_words(second.from, overlap_end),
+            self.period_words(overlap.from, overlap.ended.to),
             self.lead
         );
-        self.finding.overlap = Some((second.from, overlap_end.min(self.record.end)));
-        self.end = self.fact_at_first_end([first, second], "One copy was left.").filter(|end| end.at >= self.at);
+        self.set_overlap(&overlap, "One copy was left.");
+        self.end.take_if(|end| end.at < self.at);
         Some(())
     }
 
@@ -254,8 +314,7 @@ impl Draft<'_> {
         );
         self.moment.text = format!("{who:#} still used {it}.");
         self.moment.detail = "Its watchdog should have reset it by then.".to_owned();
-        // There is only one span, and the fact that ended it is the last step.
-        self.end = self.fact_at_first_end([span, span], "");
+        self.end = self.record.closing(span).map(|fact| fact.with_detail(""));
         Some(())
     }
 
@@ -269,35 +328,64 @@ impl Draft<'_> {
         Some(())
     }
 
-    /// Rewords the draft for a machine that was down for longer or shorter than its scenario states. `None` if the run
-    /// shows only a part of that downtime.
-    fn describe_downtime(&mut self) -> Option<()> {
-        let subject @ Subject::Machine(vm) = self.finding.subject? else { return None };
-        // The shortest and the longest downtime that the scenario allows.
-        let (least, most) = self.names.0.vms[usize::from(vm.0)].back?;
-        let runs = || self.record.spans.iter().filter(|span| span.state == State::Has(subject));
-        let last_run = runs().rfind(|span| span.to <= self.at)?;
-        // As in the property, the time counts from the fault that cut the machine off, if there was one.
-        let is_cut =
-            |span: &&Span| matches!(span.state, State::NoStorage) && span.from <= last_run.to && last_run.to <= span.to;
-        let cut = self.record.spans.iter().filter(|span| span.host == last_run.host).find(is_cut);
-        let since = cut.map_or(last_run.to, |cut| cut.from);
-        let next_run = runs().find(|span| span.from >= self.at).copied();
-        let down = self.how_long(since, next_run.map_or(Instant::NEVER, |span| span.from))?;
-        // Say which of the two limits was broken.
-        let is_late = self.at.micros_since(since) > most;
-        let allowed_words = match most {
-            0 => "but was to run without a break".to_owned(),
-            _ if is_late => format!("not for {} at most", length(most)),
-            _ if self.at.micros_since(since) < least => format!("not for {} at least", length(least)),
+    /// Rewords the draft for a VM, volume or lease that was down for longer or shorter than its scenario states.
+    fn describe_downtime(&mut self, symptom: Symptom) -> Option<()> {
+        let (subject, lock, at, record) = (self.finding.subject?, self.lock(), self.at, self.record);
+        let Outage { from, to, last, next } = record.outage(subject, at)?;
+        let limits = match (symptom, subject) {
+            (Symptom::WrongDowntime, Subject::Machine(vm)) => self.names.0.vms[usize::from(vm.0)].back,
+            (Symptom::WrongTimeInactive, Subject::Lease(lock)) => self.names.0.lvm.lock(lock).back,
             _ => return None,
         };
-        self.finding.headline = format!("{:#} was down for {down}, {allowed_words}", self.subject_name);
-        self.finding.hosts = [last_run.host]
-            .into_iter()
-            .chain(next_run.map(|span| span.host).filter(|host| *host != last_run.host))
-            .collect();
-        self.end = self.fact_at_beginning(next_run?, Kind::MachineRuns).filter(|end| end.at > self.at);
+        let allowed = match limits {
+            Some((_, 0)) => "but was to run without a break".to_owned(),
+            Some((_, most)) if at.micros_since(from) > most => format!("not for {} at most", length(most)),
+            Some((least, _)) if at.micros_since(from) < least => format!("not for {} at least", length(least)),
+            _ => return None,
+        };
+        let (it, in_full, down) = match lock {
+            Some(lock) => (self.names.guarded(lock), self.names.in_full(lock), "out of use"),
+            None => (self.subject_name.clone(), self.subject_name.to_string(), "down"),
+        };
+        if let Some(lasted) = self.how_long(from, to) {
+            self.finding.headline = format!("{it:#} was {down} for {lasted}, {allowed}");
+        }
+        let (period, who) = (self.period_words(from, to), self.names.host(last.host));
+        self.lead = format!("{period}, {in_full} was {down}. {who:#} had it last.");
+        if symptom == Symptom::WrongTimeInactive {
+            self.lead += " The scenario states the allowed time as active_within.";
+        }
+
+        let is_failure = |fact: &Fact| matches!(fact.kind, Kind::CommandFailed(_));
+        let failure =
+            record.facts.iter().rfind(|fact| is_failure(fact) && fact.subject == Some(subject) && fact.at <= at);
+        let waiting = next.map(|span| span.host).or(failure.and_then(|fact| fact.host));
+        self.finding.hosts = [last.host].into_iter().chain(waiting.filter(|host| *host != last.host)).collect();
+        self.moment.host = waiting.or(Some(last.host));
+        self.moment.text = match to == at {
+            true => format!("{it:#} was in use again."),
+            false => format!("{it:#} had been {down} for longer than allowed."),
+        };
+        let of_old = |kind| {
+            record
+                .facts
+                .iter()
+                .find(|fact| (fact.kind, fact.host) == (kind, Some(last.host)) && (from..=to).contains(&fact.at))
+        };
+        self.end = next
+            .and_then(|span| record.opening(span))
+            .or_else(|| of_old(Kind::Repaired).filter(|fact| fact.at == to).cloned());
+        let kill = record.facts.iter().find(|fact| {
+            (fact.kind, fact.subject) == (Kind::MachineKilled, Some(subject)) && (from..=to).contains(&fact.at)
+        });
+        let given_up = of_old(Kind::KillPath).or(of_old(Kind::LeasesLost));
+        self.finding.steps.extend([failure, given_up, kill].into_iter().flatten().cloned());
+        self.finding.steps.extend(record.closing(last).filter(|fact| fact.at <= to));
+        if lock.is_some() {
+            let causes = self.causes_in_lvm(last.from, at, Some(Property::Reactivation));
+            self.causes = Some(causes.into_iter().filter(|step| !is_failure(step)).collect());
+            self.first = record.opening(last);
+        }
         Some(())
     }
 
@@ -317,23 +405,6 @@ impl Draft<'_> {
         spans.sort_by_key(|span| span.from);
         self.finding.hosts = spans.map(|span| span.host).to_vec();
         Some(spans)
-    }
-
-    /// Returns the fact of this kind with which a span began. `None` if the record has none, for example because old
-    /// facts were dropped.
-    fn fact_at_beginning(&self, span: Span, kind: Kind) -> Option<Fact> {
-        let wanted = (span.from, Some(span.host), span.subject(), kind);
-        self.record.facts.iter().find(|fact| (fact.at, fact.host, fact.subject, fact.kind) == wanted).cloned()
-    }
-
-    /// Returns the fact that ended whichever of two spans ended first, with `detail` added. A reset or a power loss is
-    /// preferred to a fact about the subject. `None` if no such fact was kept.
-    fn fact_at_first_end(&self, spans: [Span; 2], detail: &str) -> Option<Fact> {
-        let span = spans.into_iter().min_by_key(|span| span.to)?;
-        let at_end = || self.record.facts.iter().filter(|fact| (fact.at, fact.host) == (span.to, Some(span.host)));
-        let down = at_end().find(|fact| matches!(fact.kind, Kind::Reset | Kind::PowerLost));
-        down.or_else(|| at_end().rfind(|fact| fact.subject == span.subject()))
-            .map(|fact| fact.clone().with_detail(detail))
     }
 
     /// Formats the time between two moments; if `to` is never, as "at least" the rest of the run. `None` if the run

@@ -176,6 +176,18 @@ impl Names<'_> {
         }
     }
 
+    /// Names a volume for a reader who does not know LVM's short form.
+    pub(super) fn in_full(self, lock: ResourceIx) -> String {
+        let setup = self.0;
+        let group = shown(&setup.lvm.group(setup.resource(lock).lockspace).name);
+        match setup.lvm.lock(lock).kind {
+            LockKind::Volume => {
+                format!("the volume {} of the shared volume group {group}", setup.resource(lock).name.shown())
+            }
+            _ => format!("the metadata of the shared volume group {group}"),
+        }
+    }
+
     /// Names a process: by its virtual machine, by its role in oVirt's storage pool, as `lvmlockd`, or as `a program`.
     pub fn program(self, process: Process) -> Phrase {
         if self.0.lvm.group_of(process).is_some() {
