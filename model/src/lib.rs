@@ -52,6 +52,8 @@ pub mod external;
 #[cfg(feature = "checker")]
 mod few;
 pub mod history;
+#[doc(hidden)]
+pub mod holders;
 pub mod hosted;
 pub mod illegal;
 pub mod instant;
@@ -63,8 +65,6 @@ pub mod notice;
 pub mod outage;
 pub mod pool;
 mod released;
-#[doc(hidden)]
-pub mod service;
 pub mod setup;
 #[doc(hidden)]
 pub mod text;

@@ -1,7 +1,4 @@
 //! Outages: since when a host cannot use a disk, because the path is not open or the whole host is paused.
-//!
-//! The history (I-UP) and the simulator both use this to find when a virtual machine really stopped working, which may
-//! be long before its process ends. A *path* is a host's connection to a disk.
 
 use crate::action::Part;
 use crate::event::Event;

@@ -1,6 +1,6 @@
 //! I-ACTIVE: how long no host can use a logical volume.
 //!
-//! A volume is *down* from the moment at which its last host stops serving it ([`Service`]). The setup states the range in which
+//! A volume is *down* from the moment at which its last host stops serving it ([`Holders::is_served`]). The setup states the range in which
 //! a host must have activated it again (`back`). If the old host can serve it again, only the upper end applies.
 
 use super::facts::Facts;
@@ -8,8 +8,8 @@ use super::kinds::{Kind, Kinds};
 use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use crate::event::Event;
+use crate::holders::{Holders, Protected, Step};
 use crate::instant::Instant;
-use crate::service::Service;
 use crate::setup::{ResourceIx, Setup};
 use std::collections::BTreeMap;
 
@@ -31,7 +31,7 @@ pub(super) struct Reactivation {
     judged: Vec<ResourceIx>,
     /// Since when each volume is down, or `None` while it is served. A volume that was never active is missing.
     down: BTreeMap<ResourceIx, Option<Instant>>,
-    service: Service,
+    holders: Holders,
 }
 
 impl Reactivation {
@@ -48,13 +48,14 @@ impl Reactivation {
 
     /// Follows which hosts serve each volume, and checks the time of each volume that is down or has just come back.
     fn follow(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Verdict {
-        let activated = self.service.on_event(at, event);
+        let changes = self.holders.follow(at, event, facts.setup);
+        let activated = changes.iter().find(|change| change.step == Step::Begins).map(|change| change.it);
         let mut verdict = Ok(());
         for &lock in &self.judged {
-            let is_served = self.service.is_served(lock, facts.setup.lvm.lock(lock).place.disk);
+            let is_served = self.holders.is_served(Protected::Volume(lock));
             let before = self.down.get(&lock).copied();
             if let Some(Some(since)) = before {
-                verdict = verdict.and(check_time(since, at, lock, activated == Some(lock), facts));
+                verdict = verdict.and(check_time(since, at, lock, activated == Some(Protected::Volume(lock)), facts));
             }
             match (is_served, before) {
                 (true, _) => drop(self.down.insert(lock, None)),

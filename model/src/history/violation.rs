@@ -3,6 +3,7 @@
 
 use super::property::Property;
 use super::symptom::Symptom;
+use crate::holders::Protected;
 use crate::instant::Instant;
 use crate::setup::{Host, Process, ResourceIx};
 use lease_core::printable::shown;
@@ -43,6 +44,15 @@ impl From<ResourceIx> for Subject {
 impl From<Process> for Subject {
     fn from(machine: Process) -> Subject {
         Subject::Machine(machine)
+    }
+}
+
+impl From<Protected> for Subject {
+    fn from(it: Protected) -> Subject {
+        match it {
+            Protected::Lease(resource) | Protected::Volume(resource) => Subject::Lease(resource),
+            Protected::Machine(vm) => Subject::Machine(vm),
+        }
     }
 }
 

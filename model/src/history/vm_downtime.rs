@@ -10,9 +10,9 @@ use super::kinds::{Kind, Kinds};
 use super::symptom::Symptom;
 use super::violation::{Verdict, Violation};
 use crate::event::Event;
+use crate::holders::{Change, Holders, Protected, Step};
 use crate::instant::Instant;
-use crate::outage::Outages;
-use crate::setup::{Host, HostSet, Process, Setup};
+use crate::setup::{Process, Setup};
 
 pub(super) const EVENTS: Kinds = Kinds::of(&[
     Kind::PathChanged,
@@ -27,46 +27,35 @@ pub(super) const EVENTS: Kinds = Kinds::of(&[
 /// The state of the machines whose scenario limits their downtime.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct VmDowntime {
-    /// By machine: the hosts on which its CPUs run. Empty if no machine must be back.
-    machines: Vec<HostSet>,
+    is_judged: bool,
     /// The machines that are down, and since when.
     down: Vec<(Process, Instant)>,
-    /// Since when hosts have been paused or without a disk.
-    outages: Outages,
+    holders: Holders,
 }
 
 impl VmDowntime {
-    /// Begins with no machine running. Follows no machine at all if the setup limits no downtime.
     pub(super) fn new(setup: &Setup) -> VmDowntime {
-        let is_judged = setup.vms.iter().any(|vm| vm.back.is_some());
-        let machines = if is_judged { vec![HostSet::default(); setup.vms.len()] } else { Vec::new() };
-        VmDowntime { machines, ..VmDowntime::default() }
+        VmDowntime { is_judged: setup.vms.iter().any(|vm| vm.back.is_some()), ..VmDowntime::default() }
     }
 
-    /// Follows where the CPUs of each machine run, and checks the downtime when a machine starts again.
+    /// Notes when a machine goes down, and checks the time when it starts again.
     pub(super) fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Verdict {
-        if self.machines.is_empty() {
+        if !self.is_judged || !EVENTS.contains(Kind::of(event)) {
             return Ok(());
         }
-        match *event {
-            Event::PathChanged { .. } | Event::Stalled { .. } | Event::Resumed { .. } => {
-                self.outages.on_event(at, event)
-            }
-            Event::CpusRun { host, process, .. } => {
-                self.machines[usize::from(process.0)].insert(host);
-                if let Some(index) = self.down.iter().position(|(vm, _)| *vm == process) {
-                    let (_, since) = self.down.remove(index);
-                    return check_downtime(since, at, process, true, facts);
+        for Change { it, step, .. } in self.holders.follow(at, event, facts.setup) {
+            let Protected::Machine(vm) = it else { continue };
+            match step {
+                Step::Begins => {
+                    if let Some(index) = self.down.iter().position(|(down, _)| *down == vm) {
+                        return check_downtime(self.down.remove(index).1, at, vm, true, facts);
+                    }
                 }
+                Step::Ends { outage, .. } if self.holders.of(it).is_empty() => {
+                    self.down.push((vm, outage.unwrap_or(at)))
+                }
+                _ => {}
             }
-            Event::CpusStop { host, process } | Event::Ended { host, process } => {
-                self.note_stop(at, host, process, facts)
-            }
-            Event::Down { host, .. } => {
-                (0..self.machines.len()).for_each(|vm| self.note_stop(at, host, Process(vm as u16), facts));
-                self.outages.on_event(at, event);
-            }
-            _ => {}
         }
         Ok(())
     }
@@ -82,18 +71,6 @@ impl VmDowntime {
     #[inline]
     pub(super) fn check_overdue(&self, at: Instant, facts: &Facts<'_>) -> Verdict {
         self.down.iter().try_for_each(|(vm, since)| check_downtime(*since, at, *vm, false, facts))
-    }
-
-    /// Records that a copy no longer runs. If no other copy runs, the machine is down: since `at`, or since the host
-    /// lost the disk or was paused. Ignores a process that is no running copy.
-    fn note_stop(&mut self, at: Instant, host: Host, process: Process, facts: &Facts<'_>) {
-        let vm = usize::from(process.0);
-        let Some(runs) = self.machines.get_mut(vm).filter(|runs| runs.contains(host)) else { return };
-        runs.remove(host);
-        if runs.is_empty() {
-            let disk = facts.setup.vms[vm].place.disk;
-            self.down.push((process, self.outages.since(host, disk).unwrap_or(at)));
-        }
     }
 }
 

@@ -19,7 +19,7 @@ use crate::illegal::Illegal;
 use crate::instant::Instant;
 use crate::lvm::WriteStage;
 use crate::notice::Notice;
-use crate::setup::{Host, Process, ResourceIx};
+use crate::setup::{Host, Process, ResourceIx, Role};
 use lease_core::api::Place;
 use sim_disk::{PathState, sector};
 use std::collections::BTreeMap;
@@ -284,7 +284,7 @@ impl World {
     /// Checks that the host exists, and that the number of the process is that of a virtual machine.
     fn check_is_machine(&self, host: Host, process: Process) -> Result<(), Illegal> {
         self.existing_host(host)?;
-        if usize::from(process.0) < self.setup.vms.len() { Ok(()) } else { Err(Illegal::NoSuchProcess) }
+        if self.setup.role(process) == Role::Machine { Ok(()) } else { Err(Illegal::NoSuchProcess) }
     }
 
     /// Returns the setup of the machine of which this process is a copy.

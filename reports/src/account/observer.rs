@@ -61,7 +61,7 @@ impl<'a> Observer<'a> {
             names: Names(&case.setup),
             narrator: Narrator::new(&case.setup, Some(case.scenario)),
             facts: Vec::new(),
-            spans: Spans::of_account(&case.setup),
+            spans: Spans::default(),
             incident: case.scenario.incident.clone(),
             clock: Clock::Run,
             now: Instant::START,

@@ -4,8 +4,8 @@
 use super::{Names, Subject};
 use lease_core::api::Mode;
 use model::action::Part;
-use model::lvm::LvmStep;
-use model::setup::{Host, ResourceIx, Setup};
+use model::holders::{Change, Holder, Holders};
+use model::setup::Host;
 use model::{Event, Instant};
 use sim_disk::PathState;
 use std::collections::BTreeMap;
@@ -50,7 +50,7 @@ impl Span {
 /// The origin of a state. A state with several origins lasts until the last of them ends.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Origin {
-    /// The whole host, or the part of it that uses a lease or is stalled.
+    /// The whole host, or the part of it that is stalled.
     Part(Part),
     /// The host's path to the disk with this number.
     Disk(u8),
@@ -63,22 +63,10 @@ pub(super) struct Spans {
     pub(super) ended: Vec<Span>,
     /// The states that still last: since when, and their origins.
     open: BTreeMap<(Host, State), (Instant, Vec<Origin>)>,
-    /// Whether a lease counts as used while its volume is active, and not while a process holds it.
-    follows_volumes: bool,
+    holders: Holders,
 }
 
 impl Spans {
-    /// Creates the spans for the account of a run in this cluster.
-    pub(super) fn of_account(setup: &Setup) -> Spans {
-        Spans { follows_volumes: !setup.lvm.is_empty(), ..Spans::default() }
-    }
-
-    /// Notes in which mode an origin uses a lease from now on. `None`: not at all.
-    fn set_use(&mut self, at: Instant, host: Host, lease: ResourceIx, origin: Origin, mode: Option<Mode>) {
-        self.set_origin(at, host, State::Has(Subject::Lease(lease)), origin, mode == Some(Mode::Exclusive));
-        self.set_origin(at, host, State::Shares(Subject::Lease(lease)), origin, mode == Some(Mode::Shared));
-    }
-
     /// Whether a host is in this state at present.
     pub(super) fn has(&self, host: Host, state: State) -> bool {
         self.open.contains_key(&(host, state))
@@ -87,32 +75,18 @@ impl Spans {
     /// Begins and ends the spans that an event affects.
     pub(super) fn event(&mut self, at: Instant, event: &Event, names: Names<'_>) {
         let whole_host = Origin::Part(Part::Host);
-        let of_process = |process| Origin::Part(Part::Process(process));
+        for Change { it, holder: Holder { host, .. }, .. } in self.holders.follow(at, event, names.0) {
+            for (state, mode) in [(State::Has(it.into()), Mode::Exclusive), (State::Shares(it.into()), Mode::Shared)] {
+                if it.is_shown(names.0) {
+                    let is_on = self.holders.of(it).iter().any(|holder| (holder.host, holder.mode) == (host, mode));
+                    self.set_origin(at, host, state, whole_host, is_on);
+                }
+            }
+        }
         match *event {
-            Event::Lvm { host, step: LvmStep::Open { lock, mode } } if self.follows_volumes => {
-                self.set_use(at, host, lock, whole_host, Some(mode));
-            }
-            Event::Lvm { host, step: LvmStep::Close { lock } } if self.follows_volumes => {
-                self.set_use(at, host, lock, whole_host, None);
-            }
-            Event::UseBegins { .. } | Event::UseChanges { .. } | Event::UseEnds { .. } if self.follows_volumes => {}
-            Event::UseBegins { host, process, resource, mode, .. }
-            | Event::UseChanges { host, process, resource, mode, .. } => {
-                self.set_use(at, host, resource, of_process(process), Some(mode));
-            }
-            Event::UseEnds { host, process, resource, .. } => {
-                self.set_use(at, host, resource, of_process(process), None)
-            }
-            Event::CpusRun { host, process, .. }
-            | Event::CpusStop { host, process }
-            | Event::Ended { host, process } => {
-                if let Some(machine) = names.machine(process) {
-                    self.set_origin(at, host, State::Has(machine), whole_host, matches!(event, Event::CpusRun { .. }));
-                }
-                // The stall of a process ends with the process.
-                if matches!(event, Event::Ended { .. }) {
-                    self.set_origin(at, host, State::Stalled, of_process(process), false);
-                }
+            // The stall of a process ends with the process.
+            Event::Ended { host, process } => {
+                self.set_origin(at, host, State::Stalled, Origin::Part(Part::Process(process)), false);
             }
             Event::Down { host, .. } => {
                 // All states of the host end with its power, except that its path to the storage stays broken.

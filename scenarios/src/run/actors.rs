@@ -16,14 +16,14 @@ use crate::run::hosted::{self, HasHosted, Hosted};
 use crate::run::io_outcomes::{self, HasIos, Ios};
 use crate::run::lvm::{self, HasLvm, Lvm};
 use crate::run::machines::copies::{HasMachines, Machines};
-use crate::run::machines::{agent, copies, guest, libvirt, schedule};
+use crate::run::machines::{agent, guest, libvirt, schedule};
 use crate::run::management::network::{HasNetwork, Network};
 use crate::run::management::pool::{self, HasPool, Pool};
 use crate::run::queue::{Entry, EventQueue};
 use crate::run::steps::QueuedStep;
 use crate::run::tape::{StepOutput, moment_of};
 use lease_core::api::EngineEvent;
-use model::setup::{Host, Process};
+use model::setup::{Host, Role};
 use model::{Event, Instant, Notice};
 
 /// A run as its loop, its faults and its script see it.
@@ -146,16 +146,6 @@ impl HasLvm for AllActors {
     }
 }
 
-/// Returns whether this process is a connection of lvmlockd.
-fn is_of_lvm(cx: &Simulation<'_>, process: Process) -> bool {
-    cx.case.setup.lvm.group_of(process).is_some()
-}
-
-/// Returns whether this process is the pool manager or a storage job.
-fn is_of_pool(cx: &Simulation<'_>, process: Process) -> bool {
-    cx.case.setup.pool_program(process).is_some()
-}
-
 /// Passes everything that the last step has caused to the actors: vanished and new I/Os, a test of wdmd, events and
 /// notices.
 fn dispatch_outputs(cx: &mut Simulation<'_>) {
@@ -207,12 +197,12 @@ fn on_notice(cx: &mut Simulation<'_>, notice: Notice) {
             schedule_within(cx, entry, at, at);
         }
         Notice::Ghost { disk, io, write, latest } => io_outcomes::on_ghost(cx, disk, io, write, latest),
-        // QEMU ignores the state of its connection.
-        Notice::Disconnected { process, .. } if copies::is_vm(cx, process) => {}
-        // lvmlockd notices it with its next request.
-        Notice::Disconnected { process, .. } if is_of_lvm(cx, process) => {}
-        Notice::Disconnected { host, process } if is_of_pool(cx, process) => pool::on_disconnected(cx, host, process),
-        Notice::Disconnected { host, process } => processes::on_disconnected(cx, host, process),
+        Notice::Disconnected { host, process } => match cx.case.setup.role(process) {
+            // QEMU ignores the state of its connection, and lvmlockd notices it with its next request.
+            Role::Machine | Role::Lvmlockd(_) => {}
+            Role::Pool => pool::on_disconnected(cx, host, process),
+            Role::Client => processes::on_disconnected(cx, host, process),
+        },
         Notice::GuestGhost { host, write } => guest::on_ghost_write(cx, host, write),
     }
 }
@@ -229,28 +219,27 @@ fn on_event(cx: &mut Simulation<'_>, index: usize) {
         lvm::on_event(cx, &event);
     }
     match event {
-        // lvmlockd ignores SIGTERM while it has a lockspace, and forbids SIGKILL.
-        Event::Told { process: Some(process), .. }
-        | Event::Signalled { process, .. }
-        | Event::KillpathRun { process, .. }
-            if is_of_lvm(cx, process) => {}
-        Event::Told { host, process, request, result } => match process {
-            Some(process) if copies::is_vm(cx, process) => libvirt::on_answer(cx, host, process, &request, &result),
-            Some(process) if is_of_pool(cx, process) => pool::on_answer(cx, host, process, &result),
-            Some(process) => processes::on_answer(cx, host, process, &request, &result),
-            None => {
-                agents::on_answer(cx, host, &request, &result);
-                if let Ok(answer) = &result {
-                    pool::on_agent_answer(cx, host, &request, answer);
-                }
-            }
+        Event::Told { host, process: Some(process), request, result } => match cx.case.setup.role(process) {
+            Role::Machine => libvirt::on_answer(cx, host, process, &request, &result),
+            Role::Pool => pool::on_answer(cx, host, process, &result),
+            Role::Lvmlockd(_) => {}
+            Role::Client => processes::on_answer(cx, host, process, &request, &result),
         },
-        Event::Signalled { host, process, signal } if copies::is_vm(cx, process) => {
-            libvirt::on_signal(cx, host, process, signal);
+        Event::Told { host, process: None, request, result } => {
+            agents::on_answer(cx, host, &request, &result);
+            if let Ok(answer) = &result {
+                pool::on_agent_answer(cx, host, &request, answer);
+            }
         }
-        // Any signal ends a process of the pool, and with it the host's agent.
-        Event::Signalled { host, process, .. } if is_of_pool(cx, process) => pool::crash(cx, host, process),
-        Event::Signalled { host, process, signal } => processes::on_signal(cx, host, process, signal),
+        Event::Signalled { host, process, signal } => match cx.case.setup.role(process) {
+            Role::Machine => libvirt::on_signal(cx, host, process, signal),
+            // Any signal ends a process of the pool, and with it the host's agent.
+            Role::Pool => pool::crash(cx, host, process),
+            // lvmlockd ignores SIGTERM while it has a lockspace, and forbids SIGKILL.
+            Role::Lvmlockd(_) => {}
+            Role::Client => processes::on_signal(cx, host, process, signal),
+        },
+        Event::KillpathRun { process, .. } if matches!(cx.case.setup.role(process), Role::Lvmlockd(_)) => {}
         Event::GuestWrites { host, process, write } => guest::on_write_issued(cx, host, process, write),
         Event::KillpathRun { host, process, .. } => killpath::on_killpath_run(cx, host, process),
         Event::Engine { host, event } => {

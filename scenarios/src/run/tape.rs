@@ -10,7 +10,8 @@ use crate::run::digest::Digest;
 use crate::run::guided::situation::Situation;
 use crate::run::losses::Losses;
 use lease_core::api::{Coverage, DiskId, EngineEvent};
-use model::setup::{Host, Setup};
+use model::holders::Holders;
+use model::setup::{Host, Process, Setup};
 use model::{Event, Instant, Notice, Sink};
 use sim_disk::IoId;
 
@@ -78,6 +79,8 @@ pub(crate) struct RunSink<'a> {
     pub(super) host_micros: u64,
     /// The host whose wdmd has run a test in the last step.
     pub(super) tested: Option<Host>,
+    setup: &'a Setup,
+    holders: Holders,
     pub(super) losses: Losses,
     /// How often the engines have reached each coverage mark.
     pub(super) coverage: [u64; Coverage::ALL.len()],
@@ -85,7 +88,7 @@ pub(crate) struct RunSink<'a> {
 
 impl<'a> RunSink<'a> {
     /// Creates the sink of a run that has not begun. It passes all events on to `observer`.
-    pub(super) fn new(setup: &Setup, observer: Observer<'a>) -> RunSink<'a> {
+    pub(super) fn new(setup: &'a Setup, observer: Observer<'a>) -> RunSink<'a> {
         RunSink {
             digest: Digest::default(),
             observer,
@@ -97,18 +100,20 @@ impl<'a> RunSink<'a> {
             up_since: vec![None; setup.hosts.len()],
             host_micros: 0,
             tested: None,
-            losses: Losses::new(setup),
+            setup,
+            holders: Holders::default(),
+            losses: Losses::default(),
             coverage: [0; Coverage::ALL.len()],
         }
     }
 
     /// Returns since when the path of a host to a disk has not been open. `None`: the path is open.
     pub(crate) fn cut_since(&self, host: Host, disk: DiskId) -> Option<Instant> {
-        self.losses.cut_since(host, disk)
+        self.holders.outages().cut_since(host, disk)
     }
 
     /// Notes that a virtual machine was stopped on purpose, so its end does not count as a loss.
-    pub(crate) fn stopped_on_purpose(&mut self, vm: u16) {
+    pub(crate) fn stopped_on_purpose(&mut self, vm: Process) {
         self.losses.stopped_on_purpose(vm);
     }
 }
@@ -120,7 +125,7 @@ impl Sink for RunSink<'_> {
         match event {
             Event::Chosen(_) => {
                 self.digest.take(at, event);
-                self.losses.on_event(at, event);
+                self.holders.follow(at, event, self.setup);
             }
             Event::Sampled { .. } | Event::Completed { .. } => self.digest.take(at, event),
             &Event::ReadIssued { host, disk, io, length, .. } => {
@@ -149,7 +154,12 @@ impl RunSink<'_> {
     #[inline(never)]
     fn on_rare_event(&mut self, at: Instant, event: &Event) {
         self.digest.take(at, event);
-        self.losses.on_event(at, event);
+        self.losses.on_event(event);
+        for change in self.holders.follow(at, event, self.setup) {
+            if change.it.is_measured(self.setup) {
+                self.losses.on_change(at, change, &self.holders);
+            }
+        }
         match event {
             Event::Vanished { disk, io } => self.vanished.push((*disk, *io)),
             Event::Up { host, .. } => self.up_since[usize::from(host.0)] = Some(at),

@@ -219,11 +219,6 @@ pub(crate) fn draw_vm_on(cx: &mut Context<'_, impl HasMachines>, host: Host) -> 
     cx.dice.vms.one_of(&vms)
 }
 
-/// Returns whether processes with this number are copies of a virtual machine.
-pub(crate) fn is_vm(cx: &Context<'_, impl HasMachines>, process: Process) -> bool {
-    usize::from(process.0) < cx.case.setup.vms.len()
-}
-
 /// Returns how long a machine may have been stopped by an I/O error and still resume: 8 times io_timeout, in
 /// microseconds.
 pub(crate) fn longest_stop(cx: &Context<'_, impl HasMachines>, host: Host) -> u64 {
