@@ -466,7 +466,7 @@ impl<'a> Series<'a> {
         let go_on = |seed, at| subject.report_and_continue(seed, at, budget, progress);
         let keep_going = &|| keep_going() && budget.may_go_on();
         let kind = (options.generated, options.guided);
-        let (summary, excused) = run_campaign_with_excuses(&campaign, kind, keep_going, &go_on, &mut |outcome| {
+        let (summary, excused) = run_campaign_with_excuses(&campaign, kind, keep_going, &go_on, &mut |outcome, _| {
             progress.add(1);
             self.add_outcome(outcome, options);
         });

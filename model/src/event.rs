@@ -354,6 +354,11 @@ pub trait Sink {
     /// follow at this very moment are the simulator's, not the scenario's. This is no event, so no digest contains it.
     fn healing(&mut self, _at: Instant) {}
 
+    /// Called when a person shuts a VM down or suspends it. Its events are those of a crash or a pause, so a replay of
+    /// actions does not call this.
+    #[doc(hidden)]
+    fn stopped_on_purpose(&mut self, _at: Instant, _vm: Process) {}
+
     /// Called at the end of a run or a replay, with what its checks have not judged.
     #[doc(hidden)]
     fn excused(&mut self, _excused: &Excused) {}
@@ -371,6 +376,10 @@ impl Sink for &mut dyn Sink {
 
     fn healing(&mut self, at: Instant) {
         (**self).healing(at);
+    }
+
+    fn stopped_on_purpose(&mut self, at: Instant, vm: Process) {
+        (**self).stopped_on_purpose(at, vm);
     }
 
     fn excused(&mut self, excused: &Excused) {

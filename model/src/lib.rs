@@ -51,6 +51,8 @@ pub mod excuse;
 pub mod external;
 #[cfg(feature = "checker")]
 mod few;
+#[doc(hidden)]
+pub mod harm;
 pub mod history;
 #[doc(hidden)]
 pub mod holders;

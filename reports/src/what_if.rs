@@ -200,7 +200,8 @@ impl Column {
 
     /// Whether no run lost anything. A machine that was only paused and went on counts as saved, although it was down.
     fn saves(&self) -> bool {
-        let was_down = self.downtime_median_seconds.is_some() && self.paused.value == 0.0;
+        let was_down =
+            (self.restart_median_seconds.is_some() || self.still_down.value > 0.0) && self.paused.value == 0.0;
         // A volume is out of use in any outage. It is saved if its host keeps it.
         let was_down = if self.volumes_written_twice.is_some() { self.resets.value > 0.0 } else { was_down };
         self.keeps_leases() && self.killed.value == 0.0 && !was_down

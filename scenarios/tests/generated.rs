@@ -17,6 +17,7 @@ const NEVER_DRAWN: [(&str, &str); 10] = [
         "expect.hardened expect.sanlock_3_8_5 expect.sanlock_5_1 expect.without_leases expect.bugs expect.pinned",
         "`hardened` must hold in each seed",
     ),
+    ("expect.never expect.max_downtime", "faults do harm under each engine"),
     ("behaviours run.profile host.profile faults.NAME.only", "the command line chooses the engine"),
     ("host.no_path_retry storage.no_path_retry", "the reader turns them into `kind` or `fails_after`"),
     ("host.device host.use_watchdog", "assumption A2"),

@@ -14,6 +14,7 @@ mod gate;
 mod general;
 mod generated;
 mod guided;
+mod harm;
 mod help;
 mod import;
 mod kept_causes;

@@ -74,7 +74,10 @@ fn each_property_and_each_audit_has_a_case() {
     let own = OF_MUTANTS.iter().chain(&OF_WITNESSES).map(|(id, ..)| *id);
     let ids = pages::simulated_properties().chain(own).collect::<Vec<_>>();
     assert_eq!(Property::ALL.iter().find(|property| !ids.contains(&property.id())), None);
-    assert_eq!(OF_AUDITS.map(|(symptom, ..)| symptom)[..], scenarios::AUDITED);
+    let mut audited = OF_AUDITS.map(|(symptom, ..)| symptom).to_vec();
+    audited.extend(crate::harm::FORBIDDEN.map(|(_, _, symptom, _)| symptom));
+    audited.dedup();
+    assert_eq!(audited, scenarios::AUDITED);
 }
 
 #[test]

@@ -196,10 +196,10 @@ properties! {
         harm: "Its memory no longer matches its disk, which can destroy its file systems.",
     }
     Up = "I-UP" {
-        title: "A VM that lost its host runs again within the time that its scenario states, neither later nor earlier.",
-        rank: 24, lasts: true, short: "downtime",
-        can: "A VM can be down for longer or shorter than stated",
-        harm: "The scenario states the allowed time as restart_within.",
+        title: "No kill, reset or downtime happens that the scenario forbids, and a VM that lost its host runs again within the stated time, neither later nor earlier.",
+        rank: 24, lasts: true, short: "outage",
+        can: "An outage can break the limits that its scenario states",
+        harm: "A scenario states its limits as never, max_downtime or restart_within.",
     }
     Belief = "I-BELIEF" {
         title: "The manager never believes that a VM runs on two hosts while only one copy has run at a time.",

@@ -101,7 +101,11 @@ symptoms! {
     Image:
         ResumedFromOldMemory "A paused machine resumes after it has run on another host.";
     Up:
-        WrongDowntime "A machine is down for longer or shorter than its scenario states.";
+        WrongDowntime "A machine is down for longer or shorter than its scenario states.",
+        ForbiddenReset "The watchdog resets a host, and the scenario forbids that.",
+        ForbiddenKill "A machine or a program is killed, or an active volume loses its lock, and the scenario forbids that.",
+        ForbiddenDowntime "A machine, a volume or a lease cannot work for longer than the scenario allows.",
+        NeverInUse "In a scenario that forbids harm, a host never joins, and a machine, volume or lease is never used.";
     Belief:
         BelievedOnTwoHosts "The manager believes that a machine runs on two hosts.";
     PoolManager:

@@ -4,12 +4,12 @@
 use super::outage::downtimes;
 use super::spans::{Span, Spans, State};
 use super::{Names, Subject};
-use lease_core::api::EngineEvent;
+use model::harm::RunHarm;
 use model::history::Volumes;
-use model::lvm::LvmStep;
-use model::setup::{Host, LockKind, Process, ResourceIx};
+use model::holders::Protected;
+use model::setup::ResourceIx;
 use model::{Event, Instant, Sink};
-use scenarios::{Case, Loss, Verdict, Wait, run_while};
+use scenarios::{Case, Verdict, Wait, run_with_harm};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The harm of one run.
@@ -30,112 +30,58 @@ pub struct Harm {
     pub written_twice: u64,
     /// Whether any host activated a volume.
     pub has_used_volume: bool,
-    /// The time from each loss of a machine, or of the owner of a lease, to its next start. For a volume, all its time out
-    /// of use in the run.
+    /// For each machine, volume or lease that was down, all the time in which it could not work.
     pub downtimes: Vec<Wait>,
     /// The time from each stop of a machine to its next start, as the account of a run states it. Unlike `downtimes`,
     /// it leaves out the time in which the machine waited for its storage, and machines that did not run again.
     pub restarts: Vec<Wait>,
     /// Whether an assertion ended the run early.
     pub has_asserted: bool,
+    /// Each single reset, kill and downtime, and the hosts that never joined.
+    pub details: RunHarm,
 }
 
 /// Runs a case to its end, whatever rule it breaks, and counts its harm. Returns `None` if `go_on` ends it earlier.
 pub fn harm(case: Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
     // Without checks, no violation ends the run.
     let case = Case { blind: true, ..case };
-    let [exposed, failed, paused] = <[BTreeSet<_>; 3]>::default();
-    let (names, harm, spans) = (Names(&case.setup), Harm::default(), Spans::default());
-    let mut tally =
-        Tally { names, harm, spans, exposed, failed, paused, volumes: Volumes::default(), written: BTreeSet::new() };
-    let outcome = Some(run_while(&case, &mut tally, &mut |_| go_on())).filter(|outcome| !outcome.stopped)?;
-    let spans = tally.spans.finish();
+    let (names, spans, volumes) = (Names(&case.setup), Spans::default(), Volumes::default());
+    let mut tally = Tally { names, spans, volumes, written: BTreeSet::new() };
+    let (outcome, details) = run_with_harm(&case, &mut tally, &mut |_| go_on());
+    let (spans, has_volumes) = (tally.spans.finish(), !case.setup.lvm.is_empty());
     let restarts = downtimes(&spans).into_values().flatten().filter(|(_, to)| *to != Instant::NEVER);
-    let has_asserted = matches!(outcome.verdict, Verdict::Asserted { .. });
-    // A fenced host may keep a volume active without harm, so only writes count.
-    if !case.setup.lvm.is_empty() {
-        let (written_twice, downtimes) = (tally.written.len() as u64, Loss::totals(&outcome.losses));
-        return Some(Harm { written_twice, downtimes, has_asserted, ..tally.harm });
-    }
-    Some(Harm {
-        two_owners: overlap_micros(&spans, Instant(outcome.micros)),
+    let is_volume = |it| matches!(it, Subject::Lease(lock) if Protected::Volume(lock).is_measured(&case.setup));
+    let wait = |(micros, is_over)| if is_over { Wait::Over(micros) } else { Wait::Longer(micros) };
+    (!outcome.stopped).then(|| Harm {
+        has_lost_leases: details.has_lost_leases,
+        killed: details.kills.iter().filter(|kill| !matches!(kill.it, Protected::Volume(_))).count() as u64,
+        paused: details.pauses,
+        resets: details.resets.len() as u64,
+        // A fenced host may keep a volume active without harm, so only writes count.
+        two_owners: if has_volumes { 0 } else { overlap_micros(&spans, Instant(outcome.micros)) },
+        written_twice: tally.written.len() as u64,
+        has_used_volume: has_volumes && spans.iter().filter_map(Span::subject).any(is_volume),
+        downtimes: details.total_downtimes().into_values().map(wait).collect(),
         restarts: restarts.map(|(from, to)| Wait::Over(to.micros_since(from))).collect(),
-        downtimes: outcome.losses.iter().map(|loss| loss.wait).collect(),
-        has_asserted,
-        ..tally.harm
+        has_asserted: matches!(outcome.verdict, Verdict::Asserted { .. }),
+        details,
     })
 }
 
-/// Receives the events of a run, and counts kills, pauses and resets.
+/// Finds what two hosts had at once.
 struct Tally<'a> {
     names: Names<'a>,
-    harm: Harm,
     spans: Spans,
-    /// The processes whose end would count as a kill.
-    exposed: BTreeSet<(Host, Process)>,
-    /// The machines that have had an I/O error since their CPUs started.
-    failed: BTreeSet<(Host, Process)>,
-    /// The machines that such an error has paused.
-    paused: BTreeSet<(Host, Process)>,
     volumes: Volumes,
     /// The locks of the volumes that two hosts have written.
     written: BTreeSet<ResourceIx>,
 }
 
-impl Tally<'_> {
-    /// Stops following a process. If it `is_killed` while it ran a machine or held a lease, counts a kill, and no
-    /// longer counts its pause after an I/O error.
-    fn end_process(&mut self, process: (Host, Process), is_killed: bool) {
-        let was_paused = self.paused.remove(&process);
-        if self.exposed.remove(&process) && is_killed {
-            self.harm.killed += 1;
-            self.harm.paused -= u64::from(was_paused);
-        }
-    }
-}
-
 impl Sink for Tally<'_> {
-    /// Follows which processes run a machine or hold a lease (`exposed`), and counts the harm that an event does.
     fn event(&mut self, at: Instant, event: &Event) {
         self.spans.event(at, event, self.names);
-        let counts_programs = self.names.0.vms.is_empty() && self.names.0.lvm.is_empty();
-        let is_volume = |lock: &ResourceIx| self.names.0.lvm.lock(*lock).kind == LockKind::Volume;
+        let is_volume = |lock: &ResourceIx| Protected::Volume(*lock).is_measured(self.names.0);
         self.written.extend(self.volumes.written_twice(at, event, self.names.0).filter(is_volume));
-        match *event {
-            Event::Lvm { step: LvmStep::Open { lock, .. }, .. } => self.harm.has_used_volume |= is_volume(&lock),
-            Event::Engine { event: EngineEvent::Killing { failed: true, .. }, .. } => self.harm.has_lost_leases = true,
-            Event::UseBegins { host, process, .. } if counts_programs => drop(self.exposed.insert((host, process))),
-            // A program that releases its lease can no longer be killed for it.
-            Event::Asked { host, process: Some(process), request: lease_core::api::Request::Release { .. } }
-                if counts_programs =>
-            {
-                self.end_process((host, process), false);
-            }
-            Event::CpusRun { host, process, .. } => {
-                self.exposed.insert((host, process));
-                self.failed.remove(&(host, process));
-                self.paused.remove(&(host, process));
-            }
-            Event::GuestTold { host, process, failed: true, .. } => drop(self.failed.insert((host, process))),
-            Event::CpusStop { host, process }
-                if self.failed.contains(&(host, process)) && self.exposed.contains(&(host, process)) =>
-            {
-                // The machine stops after an I/O error. Each such pause counts once.
-                self.harm.paused += u64::from(self.paused.insert((host, process)));
-            }
-            Event::Signalled { host, process, .. } => self.end_process((host, process), true),
-            // The host agent ends a paused machine that has a lease.
-            Event::Ended { host, process } => self.end_process((host, process), self.paused.contains(&(host, process))),
-            // The action comes before the events that end the processes.
-            Event::Chosen(model::Action::Fire { host }) | Event::Chosen(model::Action::PowerLoss { host }) => {
-                // The watchdog's reset counts as a kill of each process. A power loss is not the fault of the leases.
-                let is_reset = matches!(event, Event::Chosen(model::Action::Fire { .. }));
-                self.harm.resets += u64::from(is_reset);
-                let on_host = self.exposed.iter().copied().filter(|(other, _)| *other == host).collect::<Vec<_>>();
-                on_host.into_iter().for_each(|process| self.end_process(process, is_reset));
-            }
-            _ => {}
-        }
     }
 }
 

@@ -8,6 +8,7 @@ pub(crate) mod cluster;
 pub(crate) mod commands;
 pub(crate) mod durations;
 pub(crate) mod faults;
+pub(crate) mod forbidden;
 pub(crate) mod formula;
 pub(crate) mod incident;
 pub(crate) mod known;

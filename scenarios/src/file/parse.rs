@@ -53,6 +53,7 @@ use crate::file::behaviours::Behaviours;
 use crate::file::check::CheckPlan;
 use crate::file::cluster::HostPlan;
 use crate::file::faults::{Fault, FaultWish, Mix, PerFault, Trigger, current_name};
+use crate::file::forbidden::Forbidden;
 use crate::file::incident::{IncidentClock, LoggedOutage};
 use crate::file::known::KNOWN_BUGS;
 use crate::file::lvm::LvmPlan;
@@ -144,6 +145,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
 
     // The state space comes next, because it also changes what other tables may contain.
     let mut manager = reader.table("manager", vms::read_manager)?;
+    manager.settings.forbidden = expect.forbidden;
     let mut check = match has_check {
         true => Some(reader.table("check", |table| Ok((table.at(), CheckPlan::read(table, beyond, &manager)?)))?),
         false => None,
@@ -320,6 +322,7 @@ struct ExpectTable {
     hardened: Expected,
     without_leases: Expected,
     pinned: Vec<u64>,
+    forbidden: Forbidden,
 }
 
 /// Reads the table `[expect]`. `has_check` and `has_vms`: whether the file has `[check]`, and virtual machines.
@@ -337,6 +340,7 @@ fn read_expect_table(table: &mut Reader<'_>, has_check: bool, has_vms: bool) -> 
         without_leases: if has_vms { read_expectation(table, "without_leases", has_check)? } else { Expected::Holds },
         // A search has no seeds. The upper end is the largest integer of TOML.
         pinned: if has_check { Vec::new() } else { table.number_list("pinned", Range::new(0, i64::MAX as u64))? },
+        forbidden: if has_check { Forbidden::default() } else { Forbidden::read(table)? },
     })
 }
 

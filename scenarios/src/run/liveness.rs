@@ -32,6 +32,7 @@ pub(crate) fn heal(cx: &mut Simulation<'_>) {
     }
     cx.phase = Phase::Liveness;
     cx.actors.healed_at = cx.now;
+    cx.run_sink.meter.close(cx.now);
     cx.mark(Mark::Heal);
     if let Some(sink) = &mut cx.run_sink.observer.0 {
         sink.healing(cx.now);

@@ -11,6 +11,7 @@ pub(crate) mod clients;
 pub(crate) mod context;
 pub(crate) mod digest;
 mod fencing;
+mod forbidden;
 mod formatting;
 pub(crate) mod guided;
 pub(crate) mod hosted;

@@ -11,8 +11,15 @@ use model::{Instant, World};
 use std::fmt;
 
 /// The symptoms that only the *audits* find. These are checks of the simulator, which see what no action of the world
-/// shows: the commands of LVM, and the orders of the manager.
-pub const AUDITED: [Symptom; 2] = [Symptom::CommandBreaksRule, Symptom::ManagerActsWithoutNeed];
+/// shows: the commands of LVM, the orders of the manager, and which stops are harm.
+pub const AUDITED: [Symptom; 6] = [
+    Symptom::CommandBreaksRule,
+    Symptom::ManagerActsWithoutNeed,
+    Symptom::ForbiddenReset,
+    Symptom::ForbiddenKill,
+    Symptom::ForbiddenDowntime,
+    Symptom::NeverInUse,
+];
 
 // `Verdict` can get no new field. So the message of an assertion outside the daemons begins with one of these tags.
 const IN_WORLD: &str = "leaselab's own checker failed: ";

@@ -10,7 +10,7 @@ use crate::run::digest::Digest;
 use crate::run::guided::situation::Situation;
 use crate::run::losses::Losses;
 use lease_core::api::{Coverage, DiskId, EngineEvent};
-use model::holders::Holders;
+use model::harm::HarmMeter;
 use model::setup::{Host, Process, Setup};
 use model::{Event, Instant, Notice, Sink};
 use sim_disk::IoId;
@@ -80,7 +80,7 @@ pub(crate) struct RunSink<'a> {
     /// The host whose wdmd has run a test in the last step.
     pub(super) tested: Option<Host>,
     setup: &'a Setup,
-    holders: Holders,
+    pub(super) meter: HarmMeter,
     pub(super) losses: Losses,
     /// How often the engines have reached each coverage mark.
     pub(super) coverage: [u64; Coverage::ALL.len()],
@@ -101,7 +101,7 @@ impl<'a> RunSink<'a> {
             host_micros: 0,
             tested: None,
             setup,
-            holders: Holders::default(),
+            meter: HarmMeter::default(),
             losses: Losses::default(),
             coverage: [0; Coverage::ALL.len()],
         }
@@ -109,11 +109,15 @@ impl<'a> RunSink<'a> {
 
     /// Returns since when the path of a host to a disk has not been open. `None`: the path is open.
     pub(crate) fn cut_since(&self, host: Host, disk: DiskId) -> Option<Instant> {
-        self.holders.outages().cut_since(host, disk)
+        self.meter.holders().outages().cut_since(host, disk)
     }
 
     /// Notes that a virtual machine was stopped on purpose, so its end does not count as a loss.
-    pub(crate) fn stopped_on_purpose(&mut self, vm: Process) {
+    pub(crate) fn note_stop_on_purpose(&mut self, at: Instant, vm: Process) {
+        if let Some(sink) = &mut self.observer.0 {
+            sink.stopped_on_purpose(at, vm);
+        }
+        self.meter.stopped_on_purpose(at, vm);
         self.losses.stopped_on_purpose(vm);
     }
 }
@@ -125,7 +129,7 @@ impl Sink for RunSink<'_> {
         match event {
             Event::Chosen(_) => {
                 self.digest.take(at, event);
-                self.holders.follow(at, event, self.setup);
+                self.meter.follow(at, event, self.setup);
             }
             Event::Sampled { .. } | Event::Completed { .. } => self.digest.take(at, event),
             &Event::ReadIssued { host, disk, io, length, .. } => {
@@ -155,9 +159,9 @@ impl RunSink<'_> {
     fn on_rare_event(&mut self, at: Instant, event: &Event) {
         self.digest.take(at, event);
         self.losses.on_event(event);
-        for change in self.holders.follow(at, event, self.setup) {
+        for change in self.meter.follow(at, event, self.setup) {
             if change.it.is_measured(self.setup) {
-                self.losses.on_change(at, change, &self.holders);
+                self.losses.on_change(at, change, self.meter.holders());
             }
         }
         match event {

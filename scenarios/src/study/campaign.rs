@@ -12,11 +12,12 @@ use crate::file::faults::{Fired, PerFault};
 use crate::file::profile::ProfileName;
 use crate::file::scenario::Scenario;
 use crate::run::case::Case;
-use crate::run::simulate::{Outcome, run_case, run_while};
+use crate::run::simulate::{Outcome, run_case, run_while, run_with_harm};
 use crate::study::waits::Waits;
 use crate::trace::bisect::{Divergence, first_divergence};
 use lease_core::api::Coverage;
 use model::excuse::Excused;
+use model::harm::RunHarm;
 use model::history::Counts;
 use model::{Instant, Sink};
 use std::collections::BTreeMap;
@@ -154,18 +155,24 @@ pub fn run_campaign_while(
     go_on: GoOn<'_>,
     each: &mut dyn FnMut(&Outcome),
 ) -> Summary {
-    run_each(campaign, keep_going, &|seed, excused| run_seed(campaign, seed, excused, go_on), each).0
+    run_each(campaign, keep_going, &|seed, excused| run_seed(campaign, seed, excused, go_on), &mut |outcome, _| {
+        each(outcome)
+    })
+    .0
 }
 
+/// The outcome of a seed, how a second run of it differed, and its harm. An expedition has only an outcome.
+pub(super) type SeedResult = (Outcome, Option<Unrepeatable>, Option<RunHarm>);
+
 /// Runs a seed as [`run_seed`] does, and adds its excuses to the second argument.
-type RunSeed<'a> = &'a (dyn Fn(u64, &mut Excused) -> (Outcome, Option<Unrepeatable>) + Sync);
+type RunSeed<'a> = &'a (dyn Fn(u64, &mut Excused) -> SeedResult + Sync);
 
 /// Calls `run` for the seeds of a campaign on its threads, and sums up the outcomes and the excuses in order.
 pub(super) fn run_each(
     campaign: &Campaign<'_>,
     keep_going: &(dyn Fn() -> bool + Sync),
     run: RunSeed<'_>,
-    each: &mut dyn FnMut(&Outcome),
+    each: &mut dyn FnMut(&Outcome, Option<&RunHarm>),
 ) -> (Summary, Excused) {
     let run = |seed| {
         let mut excused = Excused::default();
@@ -201,7 +208,7 @@ pub(super) fn run_each(
         let mut seed_to_merge = campaign.seeds.start;
         for (seed, result) in receiver {
             waiting.insert(seed, result);
-            while let Some(((outcome, unrepeatable), excused)) = waiting.remove(&seed_to_merge) {
+            while let Some(((outcome, unrepeatable, harm), excused)) = waiting.remove(&seed_to_merge) {
                 seed_to_merge += 1;
                 // Seeds after the one that has ended the campaign are dropped, so that the number of threads does not
                 // matter.
@@ -215,7 +222,7 @@ pub(super) fn run_each(
                 }
                 // The finished runs of an expedition count even if it was stopped.
                 if !outcome.stopped || outcome.guidance.is_some() {
-                    each(&outcome);
+                    each(&outcome, harm.as_ref());
                 }
                 all_excused.add(&excused);
                 builder.add(seed_to_merge - 1, outcome, unrepeatable);
@@ -235,28 +242,19 @@ pub fn run_first_seed(campaign: &Campaign<'_>, sink: &mut dyn Sink, go_on: GoOn<
 }
 
 /// Returns the outcome of a campaign's only run, and its summary.
-pub(super) fn with_summary(
-    campaign: &Campaign<'_>,
-    (outcome, unrepeatable): (Outcome, Option<Unrepeatable>),
-) -> (Outcome, Summary) {
+pub(super) fn with_summary(campaign: &Campaign<'_>, (outcome, unrepeatable, _): SeedResult) -> (Outcome, Summary) {
     let mut builder = SummaryBuilder::new(campaign);
     builder.add(outcome.seed, outcome.clone(), unrepeatable);
     (outcome, builder.finish())
 }
 
-/// Runs one seed. One seed in [`SAMPLED_ONE_IN`] is run a second time, to check that runs are repeatable. Returns the
-/// outcome, and the first difference if the two runs differ.
-pub(super) fn run_seed(
-    campaign: &Campaign<'_>,
-    seed: u64,
-    sink: &mut dyn Sink,
-    go_on: GoOn<'_>,
-) -> (Outcome, Option<Unrepeatable>) {
+/// Runs one seed. One seed in [`SAMPLED_ONE_IN`] is run a second time, to check that runs are repeatable.
+pub(super) fn run_seed(campaign: &Campaign<'_>, seed: u64, sink: &mut dyn Sink, go_on: GoOn<'_>) -> SeedResult {
     // Each run makes its case again. So the comparison also finds a `prepare` that does not always make the same
     // change.
     let make_case = || campaign.case(campaign.scenario, seed);
     let mut go_on = |at| go_on(seed, at);
-    let outcome = run_while(&make_case(), sink, &mut go_on);
+    let (outcome, harm) = run_with_harm(&make_case(), sink, &mut go_on);
     // A run that was stopped cannot be compared, and counts as agreeing.
     let agrees = !seed.is_multiple_of(SAMPLED_ONE_IN) || outcome.stopped || {
         let again = run_while(&make_case(), &mut (), &mut go_on);
@@ -268,7 +266,7 @@ pub(super) fn run_seed(
         });
         Unrepeatable { seed, first_divergence }
     });
-    (outcome, unrepeatable)
+    (outcome, unrepeatable, Some(harm))
 }
 
 /// A summary to which more outcomes can be added.

@@ -97,8 +97,8 @@ pub fn run_guided_campaign(
     run_each(
         campaign,
         keep_going,
-        &|number, excused| (run_expedition(campaign, number, &scenario_of, excused, go_on), None),
-        each,
+        &|number, excused| (run_expedition(campaign, number, &scenario_of, excused, go_on), None, None),
+        &mut |outcome, _| each(outcome),
     )
     .0
 }

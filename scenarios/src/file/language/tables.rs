@@ -567,6 +567,12 @@ pub static SECTIONS: &[Section] = sections! {
         "hardened": RESULT, Is("\"holds\"");
         /// The result under the profile `without_leases`. Only a file with a `[[vm]]` has this key.
         "without_leases": RESULT, Is("\"holds\"");
+        /// The [harm](output.md#harm) that no run may do, as in `["kill", "reset", "downtime"]`. A run that does violates
+        /// I-UP. A VM that waits for its storage is down, so limit an outage with `max_downtime`. A file with `[check]`
+        /// has neither key.
+        "never": List("kinds of harm"), Is("[]");
+        /// For how long each VM, volume or lease may be down in one run, in all. A longer time violates I-UP.
+        "max_downtime": Duration, Means("no limit");
         /// Whether the scenario may go beyond the fault model, that is, break an assumption on which leases rely.
         "beyond": Flag, NO;
         /// The [known bugs](catalogue.md) that the scenario is about, as in `["B51"]`.

@@ -106,7 +106,7 @@ pub(crate) fn end(cx: &mut Context<'_, impl HasMachines>, host: Host, process: P
 /// count as a loss.
 pub(crate) fn shut_down(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) -> Result<(), Illegal> {
     end(cx, host, process)?;
-    cx.run_sink.stopped_on_purpose(process);
+    cx.run_sink.note_stop_on_purpose(cx.now, process);
     let copy = cx.actors.machines_mut().copy(host, process);
     copy.is_shut_down = true;
     if copy.state == CopyState::Running {
@@ -164,7 +164,7 @@ pub(crate) fn suspend(
     cx.act(Action::StopCpus { host, process })?;
     cx.actors.machines_mut().copy(host, process).state =
         if by_guest { CopyState::Asleep } else { CopyState::Suspended };
-    cx.run_sink.stopped_on_purpose(process);
+    cx.run_sink.note_stop_on_purpose(cx.now, process);
     if !by_guest {
         on_cpus_stopped(cx, host, process);
     }

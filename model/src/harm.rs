@@ -1,0 +1,232 @@
+//! Measures the *harm* of a run, which it can do without breaking a rule: resets, kills, failed joins and downtime.
+//!
+//! Harm counts up to the scenario's end. The test of the recovery that may follow has faults that the simulator adds.
+
+use crate::event::Event;
+use crate::holders::{Change, End, Holders, Protected, Step};
+use crate::instant::Instant;
+use crate::setup::{Host, Process, Setup};
+use lease_core::api::EngineEvent;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A shorter pause of a working VM is no downtime, because each live migration has one. In microseconds.
+const SHORT_PAUSE: u64 = 2_000_000;
+
+/// The harm of one run, to all that [`Protected::is_measured`].
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct RunHarm {
+    pub resets: Vec<(Instant, Host)>,
+    pub kills: Vec<Kill>,
+    /// In the order of their ends.
+    pub downtimes: Vec<Downtime>,
+    /// How often an I/O error paused a VM that was not killed afterwards.
+    pub pauses: u64,
+    /// Whether a host gave its leases up because it could not renew them.
+    pub has_lost_leases: bool,
+    /// The hosts with a failed join, and none that succeeded.
+    pub never_joined: BTreeSet<Host>,
+}
+
+impl RunHarm {
+    /// Returns for each thing that was down for how many microseconds in all, and whether it was back at the end.
+    pub fn total_downtimes(&self) -> BTreeMap<Protected, (u64, bool)> {
+        let mut totals = BTreeMap::new();
+        for down in &self.downtimes {
+            let total = totals.entry(down.it).or_insert((0, true));
+            *total = (total.0 + down.micros(), down.is_over);
+        }
+        totals
+    }
+}
+
+/// The forced end of a VM, of a program that uses a lease, or of the lock of an active volume.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Kill {
+    pub at: Instant,
+    /// For a program, one of its leases.
+    pub it: Protected,
+    pub host: Host,
+    pub by: Killer,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Killer {
+    Sanlock,
+    Watchdog,
+    /// The host's agent ends a VM that an I/O error has paused.
+    Agent,
+}
+
+/// A time in which no holder of a thing could work, although none had given it up on purpose.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Downtime {
+    pub it: Protected,
+    /// The host on which it stopped working.
+    pub host: Host,
+    pub from: Instant,
+    pub to: Instant,
+    /// `false`: it still lasted at `to`.
+    pub is_over: bool,
+    is_pause: bool,
+}
+
+impl Downtime {
+    pub fn micros(&self) -> u64 {
+        self.to.micros_since(self.from)
+    }
+
+    /// Returns the downtime up to a moment. `None`: that is too short to count.
+    fn until(self, to: Instant) -> Option<Downtime> {
+        Some(Downtime { to, ..self }).filter(|down| down.micros() >= if down.is_pause { SHORT_PAUSE } else { 1 })
+    }
+}
+
+/// The state of a VM's process in which its CPUs have run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Guest {
+    Sound,
+    HasError,
+    PausedByError,
+}
+
+/// Follows the events of a run, and measures its harm.
+#[derive(Clone, Debug, Default)]
+pub struct HarmMeter {
+    holders: Holders,
+    harm: RunHarm,
+    /// The downtimes that still last.
+    down: BTreeMap<Protected, Downtime>,
+    /// The sum of those that are over, in microseconds.
+    totals: BTreeMap<Protected, u64>,
+    /// The VMs that a person has stopped.
+    stopped: BTreeSet<Protected>,
+    guests: BTreeMap<(Host, Process), Guest>,
+    /// A process counts once, however many leases it has and signals it gets.
+    killed: BTreeSet<(Host, Process)>,
+    joined: BTreeSet<Host>,
+    is_closed: bool,
+}
+
+impl HarmMeter {
+    pub fn holders(&self) -> &Holders {
+        &self.holders
+    }
+
+    /// Returns the harm so far. Before [`HarmMeter::close`], it lacks the downtimes that still last.
+    pub fn harm(&self) -> &RunHarm {
+        &self.harm
+    }
+
+    /// Returns the latest downtime of a thing that has been down for more than `micros` in all.
+    pub fn down_longer_than(&self, micros: u64, now: Instant) -> Option<Downtime> {
+        let earlier = |down: &Downtime| self.totals.get(&down.it).copied().unwrap_or(0);
+        let mut lasting = self.down.values().filter_map(|down| down.until(now));
+        lasting.find(|down| earlier(down) + down.micros() > micros).or_else(|| {
+            let (it, _) = self.totals.iter().find(|(_, total)| **total > micros)?;
+            self.harm.downtimes.iter().rfind(|down| down.it == *it).copied()
+        })
+    }
+
+    /// Ends the measurement, unless it has ended before. The holders are still followed.
+    pub fn close(&mut self, at: Instant) {
+        self.is_closed = true;
+        self.harm.downtimes.extend(std::mem::take(&mut self.down).into_values().filter_map(|down| down.until(at)));
+    }
+
+    /// Notes that a person stops a VM, or has just stopped it. It is not down until it has run again.
+    pub fn stopped_on_purpose(&mut self, at: Instant, vm: Process) {
+        self.stopped.insert(Protected::Machine(vm));
+        self.end_downtime(at, Protected::Machine(vm));
+    }
+
+    /// Follows an event, and returns what [`Holders::follow`] does.
+    #[inline(always)]
+    pub fn follow(&mut self, at: Instant, event: &Event, setup: &Setup) -> Vec<Change> {
+        let changes = self.holders.follow(at, event, setup);
+        if !matches!(event, Event::Chosen(_)) && !self.is_closed {
+            changes.iter().filter(|change| change.it.is_measured(setup)).for_each(|change| self.on_change(at, change));
+            self.on_event(at, event);
+        }
+        changes
+    }
+
+    fn on_change(&mut self, at: Instant, &Change { it, holder, step }: &Change) {
+        let (host, end) = (holder.host, if let Step::Ends { by, .. } = step { Some(by) } else { None });
+        if step == Step::Begins {
+            self.stopped.remove(&it);
+        } else if step == Step::Killed {
+            self.kill(Kill { at, it, host, by: Killer::Sanlock }, holder.process);
+        } else if end == Some(End::Reset) && !holder.is_killed {
+            self.kill(Kill { at, it, host, by: Killer::Watchdog }, holder.process);
+        }
+        let is_given_up = end == Some(End::Release) && !holder.is_killed && self.holders.of(it).is_empty();
+        if self.holders.is_served(it) {
+            self.end_downtime(at, it);
+        } else if !is_given_up && !self.stopped.contains(&it) {
+            let is_pause = end == Some(End::Pause);
+            self.down.entry(it).or_insert(Downtime { it, host, from: at, to: at, is_over: false, is_pause });
+        }
+    }
+
+    fn end_downtime(&mut self, at: Instant, it: Protected) {
+        if let Some(down) = self.down.remove(&it).and_then(|down| down.until(at)) {
+            *self.totals.entry(it).or_default() += down.micros();
+            self.harm.downtimes.push(Downtime { is_over: true, ..down });
+        }
+    }
+
+    /// Follows hosts, and the processes of VMs, which can be killed while they are paused and so hold nothing.
+    fn on_event(&mut self, at: Instant, event: &Event) {
+        match *event {
+            Event::Engine { event: EngineEvent::Killing { failed: true, .. }, .. } => self.harm.has_lost_leases = true,
+            Event::Engine { host, event: EngineEvent::JoinFailed { .. } } if !self.joined.contains(&host) => {
+                self.harm.never_joined.insert(host);
+            }
+            Event::Engine { host, event: EngineEvent::Joined { .. } } => {
+                self.joined.insert(host);
+                self.harm.never_joined.remove(&host);
+            }
+            Event::Spawned { host, process } => _ = self.killed.remove(&(host, process)),
+            Event::CpusRun { host, process, .. } => _ = self.guests.insert((host, process), Guest::Sound),
+            Event::GuestTold { host, process, failed: true, .. } => {
+                if let Some(guest @ Guest::Sound) = self.guests.get_mut(&(host, process)) {
+                    *guest = Guest::HasError;
+                }
+            }
+            Event::CpusStop { host, process } => {
+                if let Some(guest @ Guest::HasError) = self.guests.get_mut(&(host, process)) {
+                    *guest = Guest::PausedByError;
+                    self.harm.pauses += 1;
+                }
+            }
+            Event::Signalled { host, process, .. } => self.end_guest(at, (host, process), Some(Killer::Sanlock)),
+            Event::Ended { host, process } => {
+                let is_paused = self.guests.get(&(host, process)) == Some(&Guest::PausedByError);
+                self.end_guest(at, (host, process), is_paused.then_some(Killer::Agent));
+            }
+            Event::Down { host, by_watchdog } => {
+                self.harm.resets.extend(by_watchdog.then_some((at, host)));
+                for guest in self.guests.keys().copied().filter(|(on, _)| *on == host).collect::<Vec<_>>() {
+                    self.end_guest(at, guest, by_watchdog.then_some(Killer::Watchdog));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn end_guest(&mut self, at: Instant, (host, vm): (Host, Process), killer: Option<Killer>) {
+        if let (Some(guest), Some(by)) = (self.guests.remove(&(host, vm)), killer) {
+            self.harm.pauses -= u64::from(guest == Guest::PausedByError);
+            self.kill(Kill { at, it: Protected::Machine(vm), host, by }, Some(vm));
+        }
+    }
+
+    fn kill(&mut self, kill: Kill, process: Option<Process>) {
+        if process.is_none_or(|process| self.killed.insert((kill.host, process))) {
+            self.harm.kills.push(kill);
+        }
+    }
+}

@@ -1,0 +1,33 @@
+//! The harm that a scenario forbids: `never` and `max_downtime` of `[expect]`.
+
+use crate::file::reader::{BadScenario, Reader};
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Forbidden {
+    pub(crate) kill: bool,
+    pub(crate) reset: bool,
+    /// For how long each VM, volume or lease may be down in one run. `None`: for any time.
+    pub(crate) downtime_micros_max: Option<u64>,
+}
+
+impl Forbidden {
+    pub(crate) fn read(table: &mut Reader<'_>) -> Result<Forbidden, BadScenario> {
+        let mut forbidden = Forbidden::default();
+        for word in table.texts("never")?.unwrap_or_default() {
+            match word.value.as_str() {
+                "kill" => forbidden.kill = true,
+                "reset" => forbidden.reset = true,
+                "downtime" => forbidden.downtime_micros_max = Some(0),
+                _ => return Err(table.unknown_word("never", &word, ["kill", "reset", "downtime"].into_iter())),
+            }
+        }
+        let Some(most) = table.durations("max_downtime")? else { return Ok(forbidden) };
+        if most.value.low != most.value.high {
+            return Err(table.error(most.at, "max_downtime", "one duration, such as \"90s\"", "a range"));
+        }
+        if forbidden.downtime_micros_max.is_some() {
+            return Err(table.error(most.at, "max_downtime", "either this key or \"downtime\" in never", "both"));
+        }
+        Ok(Forbidden { downtime_micros_max: Some(most.value.high), ..forbidden })
+    }
+}

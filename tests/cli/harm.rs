@@ -1,0 +1,118 @@
+//! The harm of runs that break no rule: how it is counted, how answers begin with it, and how a scenario forbids it.
+
+mod raw;
+
+use crate::one_verdict::all_agree;
+use crate::support::{assert_misuse, folder, json, leaselab_in, printed, read, root, stdout, unwrapped};
+use model::history::Symptom;
+use scenarios::{Case, ProfileName, Scenario, Verdict, generated, run_with_harm, simulate};
+use std::path::{Path, PathBuf};
+
+/// A scenario, a line of `[expect]` that it breaks, the symptom, and words of the answer.
+pub(crate) const FORBIDDEN: [(&str, &str, Symptom, &str); 9] = [
+    ("restart-only", "never = ['kill', 'reset']", Symptom::ForbiddenReset, "The watchdog reset host A."),
+    ("restart-only", "never = ['kill']", Symptom::ForbiddenKill, "a reset by the watchdog killed pg on host A"),
+    ("ovirt-75", "never = ['kill']", Symptom::ForbiddenKill, "and the scenario allows no kill"),
+    ("incus-75", "never = ['kill']", Symptom::ForbiddenKill, "took away the lock of the active volume vg0/data on n1"),
+    ("lease-75", "never = ['kill']", Symptom::ForbiddenKill, "sanlock killed the program with lease R1"),
+    ("ovirt-75", "max_downtime = '76s'", Symptom::ForbiddenDowntime, "more than the 76 s that the scenario allows"),
+    ("incus-75", "never = ['downtime']", Symptom::ForbiddenDowntime, "and the scenario allows no downtime"),
+    ("lease-75", "max_downtime = '74s'", Symptom::ForbiddenDowntime, "lease R1 had been down for more than the 74 s"),
+    ("slow-storage", "never = ['kill']", Symptom::NeverInUse, "Host A never joined"),
+];
+
+fn text_of(name: &str) -> String {
+    read(&root().join(format!("tests/data/harm/{name}.toml")))
+}
+
+/// Returns a new folder that has this scenario as `it.toml`.
+fn folder_with(name: &str, text: &str) -> PathBuf {
+    let folder = folder(name);
+    std::fs::write(folder.join("it.toml"), text).expect("it can be written");
+    folder
+}
+
+#[track_caller]
+fn answer(folder: &Path, line: &str, status: i32) -> String {
+    let output = leaselab_in(folder, line);
+    assert_eq!(output.status.code(), Some(status), "{line}\n{}", printed(&output));
+    unwrapped(&stdout(&output))
+}
+
+#[test]
+fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
+    for seed in 0..500 {
+        let scenario = generated(seed);
+        let case = Case::new(&scenario, ProfileName::Hardened, seed);
+        let (raw, (_, harm)) = (raw::figures(&case), run_with_harm(&case, &mut (), &mut |_| true));
+        let down = harm.total_downtimes().into_iter().map(|(it, (micros, _))| (it.index(), micros)).collect();
+        assert_eq!(
+            (harm.resets.len() as u64, harm.kills.len() as u64, down),
+            (raw.resets, raw.kills, raw.down),
+            "{seed}"
+        );
+    }
+}
+
+#[test]
+fn downtime_includes_the_wait_for_the_storage() {
+    let folder = folder("harm-downtime");
+    let mut before = 0.0;
+    for seconds in [20, 70, 75, 85, 88] {
+        let line = format!("what-if vm-storage-loss --outage {seconds}s --set io_timeout=10,no_path_retry=16");
+        leaselab_in(&folder, &format!("{line} --seeds 20 --json it.json"));
+        let columns = json(&folder.join("it.json"))["columns"].take();
+        let column = columns.as_array().and_then(|all| all.last()).expect("it has columns");
+        let median = column["downtime_median_seconds"]["value"].as_f64().expect("a VM was down");
+        assert!(median >= f64::from(seconds).max(before), "{seconds} s: {median}");
+        before = median;
+    }
+}
+
+#[test]
+fn forbidden_harm_is_a_violation_in_each_form() {
+    for (name, line, symptom, words) in FORBIDDEN {
+        let folder = folder_with("harm-forbidden", &format!("{}\n[expect]\n{line}\n", text_of(name)));
+        let (text, page) = all_agree(&folder, "simulate it.toml --seeds 5", "I-UP");
+        let (gate, page) = (answer(&folder, "gate it.toml --quick", 1), unwrapped(&page));
+        assert!(unwrapped(&text).contains(words) && gate.contains(words), "{name} {line}\n{text}\n{gate}");
+        assert!(page.contains(words.trim_end_matches('.')), "{name} {line}\n{page}");
+        let trace = scenarios::Trace::parse("run.trace", &read(&folder.join("run.trace"))).expect("it is a trace");
+        let verdict = scenarios::replay(&trace, &trace.case(), &mut ()).verdict;
+        assert!(matches!(&verdict, Verdict::Violated(it) if it.symptom == symptom), "{verdict}");
+    }
+}
+
+#[test]
+fn a_survived_outage_and_a_planned_stop_are_not_forbidden() {
+    let holds = |text: String| {
+        let scenario = Scenario::parse("it", "it.toml", &text).expect("it is well-formed");
+        for seed in 0..20 {
+            let outcome = simulate(&scenario, ProfileName::Sanlock385, seed, &mut ());
+            assert!(outcome.verdict.holds() && outcome.happened[0], "{seed}: {}\n{text}", outcome.verdict);
+        }
+    };
+    // With `heal`, leaselab takes a host away after the scenario's end.
+    for name in ["ovirt-75", "incus-75", "lease-75"] {
+        let text = text_of(name).replace("io_timeout = 10", "io_timeout = 15").replace("heal = false", "");
+        holds(text + "\n[expect]\nnever = ['kill', 'reset']\nmax_downtime = '76s'");
+    }
+    let never = "\n[expect]\nnever = ['kill', 'reset', 'downtime']";
+    for verb in ["'shut-down-vm'", "'suspend-vm'", "'migrate-vm'\nto = 'B'"] {
+        holds(text_of("restart-only").replace("\"kill-daemon\"\nlasts = \"1s..5s\"", verb) + never);
+    }
+    holds(text_of("incus-75").replace("\"cut\"\nlasts = \"75s\"", "'deactivate'") + never);
+}
+
+#[test]
+fn wrong_limits_of_harm_are_refused() {
+    for (lines, words) in [
+        ("never = ['kills']", "kill, reset, downtime"),
+        ("never = 'kill'", "expected a list"),
+        ("max_downtime = '1s..2s'", "expected one duration"),
+        ("max_downtime = '1s'\nnever = ['downtime']", "found both"),
+    ] {
+        let folder = folder_with("harm-refused", &format!("[expect]\n{lines}"));
+        assert_misuse(&leaselab_in(&folder, "simulate it.toml"), &["it.toml:2", words]);
+    }
+}
