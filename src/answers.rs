@@ -16,6 +16,7 @@ use crate::screen::Screen;
 use crate::selection::{changes, is_own, word};
 use model::excuse::Excused;
 use reports::excuses::{self, ExcusedIn};
+use reports::harm::HarmIn;
 use reports::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
 use reports::{outcome, table};
 use scenarios::{Case, ProfileName, Run as _, SEARCHED, Scenario};
@@ -29,6 +30,7 @@ pub(crate) struct Finished<'a> {
     pub(crate) subject: Subject<'a>,
     pub(crate) judged: CheckResult,
     pub(crate) excused: Excused,
+    pub(crate) harm: HarmIn,
     /// The run of `--seed`, if it was kept and still shows what `judged` describes.
     pub(crate) run: Option<DescribedRun>,
     /// How many seeds were searched in vain for a split brain after a lesser violation. `None`: there was no such
@@ -69,7 +71,10 @@ impl Answers<'_> {
                     screen.prose(&format!("{sentence}\nConfirm: {command}\n"))?;
                 }
             }
-            None => screen.prose(&format!("{}.\n{engine}", outcome::headline_about(judged, self.options.property)))?,
+            None => {
+                let (headline, harm) = finished.harm.opening(judged, self.options.property);
+                screen.prose(&format!("{headline}.\n{engine}{harm}"))?;
+            }
         }
         screen.prose(&self.evidence(finished))?;
 
@@ -133,13 +138,17 @@ impl Answers<'_> {
     /// Returns what supports the headline: the verdict, how far the search went, and for a scenario without a violation
     /// what its runs have tested.
     fn evidence(&self, finished: &Finished<'_>) -> String {
-        let Finished { subject, judged, excused, run, searched_on } = finished;
+        let Finished { subject, judged, excused, run, searched_on, .. } = finished;
         let (scenario, first_seed) = (subject.scenario, self.options.seeds.range().start);
         // The headline says all of a result that simply holds.
         let mut text = match self.is_alone && holds_as_expected(judged) {
             true => outcome::rarity(judged).map_or(String::new(), |text| text + "\n"),
             false => outcome::line(judged),
         };
+        let harm = finished.harm.sentences().join(". ");
+        if run.is_some() && judged.property.is_none() && judged.runs() > 1 && !harm.is_empty() {
+            text = format!("In all {} runs: {harm}.\n{text}", judged.runs());
+        }
         // The account of a single run says that itself.
         if judged.property.is_none() && (run.is_none() || judged.runs() > 1) {
             text.extend(excuses::sentence(excused, self.options.property, judged.runs()).map(|text| text + "\n"));
@@ -164,8 +173,6 @@ impl Answers<'_> {
         } else if self.is_alone || is_own(scenario) {
             text += &exposure::describe(*subject, judged, first_seed, self.options.jobs);
         }
-        let has_recovery_times = run.is_none() && !self.options.generated;
-        text.extend(outcome::recovery(judged).filter(|_| has_recovery_times).map(|text| text + "\n"));
         if self.is_alone && !matches!(self.options.seeds, Seeds::One(_)) {
             let case = Case::new(scenario, subject.profile, first_seed);
             let windows = (0..scenario.vms.len()).filter_map(|vm| case.explain_window(vm));

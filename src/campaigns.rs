@@ -16,12 +16,14 @@ use crate::progress::Progress;
 use crate::stopwatch::Stopwatch;
 use lease_core::mutants::Mutant;
 use model::excuse::Excused;
+use model::harm::RunHarm;
 use model::history::Property;
 use model::{Instant, Sink};
+use reports::harm::HarmIn;
 use reports::results::{CampaignEvidence, CheckResult, Counts, Extent, Guided, OneSeed, ViolatedProperty};
 use scenarios::{
     Campaign, Case, Expected, Outcome, ProfileName, Route, SEARCHED, Scenario, Summary, Unrepeatable, Witness,
-    run_campaign_with_excuses, run_first_generated_seed, run_first_seed,
+    run_campaign_with_excuses, run_first_seed_with_harm,
 };
 use std::collections::BTreeSet;
 use std::fmt;
@@ -193,8 +195,8 @@ const FIRST_TURN: u64 = 2;
 /// of the other scenarios.
 const TURN_ACTIONS: u64 = 50_000;
 
-/// The result of a campaign, and what its checks have not judged.
-pub(crate) type Judged = (CheckResult, Excused);
+/// The result of a campaign, what its checks have not judged, and its harm.
+pub(crate) type Judged = (CheckResult, Excused, HarmIn);
 
 /// Runs a campaign for each subject, and shows their progress in a new display. Returns their results in the same
 /// order.
@@ -369,6 +371,7 @@ struct Series<'a> {
     seconds: f64,
     counts: Counts,
     excused: Excused,
+    harm: HarmIn,
 }
 
 impl<'a> Series<'a> {
@@ -390,6 +393,7 @@ impl<'a> Series<'a> {
             seconds: 0.0,
             counts: Counts::default(),
             excused: Excused::default(),
+            harm: HarmIn::default(),
         }
     }
 
@@ -466,10 +470,11 @@ impl<'a> Series<'a> {
         let go_on = |seed, at| subject.report_and_continue(seed, at, budget, progress);
         let keep_going = &|| keep_going() && budget.may_go_on();
         let kind = (options.generated, options.guided);
-        let (summary, excused) = run_campaign_with_excuses(&campaign, kind, keep_going, &go_on, &mut |outcome, _| {
-            progress.add(1);
-            self.add_outcome(outcome, options);
-        });
+        let (summary, excused) =
+            run_campaign_with_excuses(&campaign, kind, keep_going, &go_on, &mut |outcome, harm| {
+                progress.add(1);
+                self.add_outcome(outcome, harm, options);
+            });
         self.seconds += watch.elapsed().as_secs_f64();
         self.excused.add(&excused);
         self.add_summary(summary);
@@ -481,19 +486,22 @@ impl<'a> Series<'a> {
         let (subject, prepare) = (self.subject, |case: &mut Case<'_>| options.prepare(case));
         let campaign = subject.campaign(self.next..self.next.saturating_add(1), options, &prepare);
         let (watch, budget) = (Stopwatch::start(), self.budget);
-        let run = if options.generated { run_first_generated_seed } else { run_first_seed };
-        let (outcome, summary) =
-            run(&campaign, sink, &|seed, at| subject.report_and_continue(seed, at, budget, progress));
+        let ((outcome, summary), harm) = run_first_seed_with_harm(&campaign, options.generated, sink, &|seed, at| {
+            subject.report_and_continue(seed, at, budget, progress)
+        });
         self.seconds += watch.elapsed().as_secs_f64();
         if !outcome.stopped {
-            self.add_outcome(&outcome, options);
+            self.add_outcome(&outcome, harm.as_ref(), options);
         }
         self.add_summary(summary);
         outcome
     }
 
     /// Remembers the digest of a finished seed, whether it ends the campaign, and its single result if the user has asked for that.
-    fn add_outcome(&mut self, outcome: &Outcome, options: &CampaignOptions) {
+    fn add_outcome(&mut self, outcome: &Outcome, harm: Option<&RunHarm>, options: &CampaignOptions) {
+        if let Some(harm) = harm {
+            self.harm.add(harm);
+        }
         self.last_digest = outcome.digest;
         self.is_ended |= outcome.ends_campaign() && !options.count;
         if let Some(guided) = Guided::of(outcome) {
@@ -572,6 +580,8 @@ impl<'a> Series<'a> {
             counts: self.counts,
         };
         let sanlock = scenario.external.as_ref().map(|real| real.0.name().to_owned());
-        (CheckResult { sanlock, ..evidence.judge_with(guided) }, self.excused)
+        let judged = CheckResult { sanlock, ..evidence.judge_with(guided) };
+        let harm = self.harm.of(&judged);
+        (judged, self.excused, harm)
     }
 }

@@ -4,18 +4,26 @@ use crate::campaigns::Subject;
 use crate::interrupt;
 use reports::results::CheckResult;
 use scenarios::{Case, hits_a_holder, map_in_parallel};
-use text::number::grouped;
+use text::number::{grouped, length};
 
 /// At most this many seeds are run again, with at most about this many actions.
 const SEEDS_MAX: u64 = 100;
 const ACTIONS_MAX: u64 = 1_000_000;
+
+/// From this latency on, the storage counts as slow.
+const SLOW_MICROS: u64 = 1_000_000;
 
 /// Runs the first seeds of a campaign again, from `first_seed` on, and returns a paragraph about them. Empty after an
 /// interrupt, or if a single run costs too much.
 pub(crate) fn describe(subject: Subject<'_>, judged: &CheckResult, first_seed: u64, jobs: usize) -> String {
     let Subject { scenario, profile } = subject;
     if scenario.script.is_empty() && scenario.faults.iter().all(|(_, wish)| wish.is_none()) {
-        return "Nothing goes wrong in this scenario: it has no [[event]] and no [faults].\n".to_owned();
+        return match scenario.latency.high {
+            ..SLOW_MICROS => {
+                "Nothing goes wrong in this scenario: it has no [[event]] and no [faults.NAME].\n".to_owned()
+            }
+            slow => format!("The only fault of this scenario is its latency: an I/O takes up to {}.\n", length(slow)),
+        };
     }
     let runs = judged.counts.seeds.min(SEEDS_MAX).min(subject.runs_within(ACTIONS_MAX, judged));
     let is_hit = |index| hits_a_holder(&Case::new(scenario, profile, first_seed + index), &interrupt::may_go_on);

@@ -117,6 +117,7 @@ pub(crate) fn checks_page<'a>(judged: &'a [CheckResult], scenarios: &'a [Scenari
         scenarios,
         other_answers: &[],
         only: None,
+        harm: &[],
         worst: None,
         version,
         again,

@@ -94,6 +94,7 @@ impl RunFiles {
     /// written, reports the error and goes on.
     pub(crate) fn write_verdicts(
         &self,
+        harm: &[reports::harm::HarmIn],
         judged: &[CheckResult],
         scenarios: &[Scenario],
         only: Option<model::history::Property>,
@@ -104,7 +105,7 @@ impl RunFiles {
             return Ok(());
         }
         let again = crate::selection::command_line();
-        let index = page::ChecksPage { only, ..checks_page(judged, scenarios, &again) };
+        let index = page::ChecksPage { only, harm, ..checks_page(judged, scenarios, &again) };
         let command_of = |check: &CheckResult| self.commands.borrow().get(check.page.as_ref()?).cloned();
         let fill = |file: &mut File| file.write_all(index.text_with_commands(&command_of).as_bytes());
         match self.pages.write("index.html", fill) {

@@ -56,6 +56,8 @@ pub mod estimate;
 pub mod excuses;
 #[doc(hidden)]
 pub mod findings;
+#[doc(hidden)]
+pub mod harm;
 pub mod json;
 pub mod junit;
 #[doc(hidden)]

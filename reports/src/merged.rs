@@ -1,6 +1,7 @@
 //! Reads the [parts](crate::parts) of a campaign, checks that they belong together, and adds them up.
 
 use crate::excuses::ExcusedIn;
+use crate::harm::HarmIn;
 use crate::parts::{Header, Shard};
 use crate::results::{CampaignEvidence, CheckResult, Counts, Extent, Guided, ViolatedProperty};
 use crate::scope::{FinishedSeeds, Scope};
@@ -94,6 +95,10 @@ impl Merged {
             if let Some(all) = parts.iter().map(|part| part.scope.excused.get(index)).collect::<Option<Vec<_>>>() {
                 scope.excused.push(ExcusedIn::new(&story.name, profile.id(), &ExcusedIn::sum(all)));
             }
+            let judged = &results[index];
+            let of_parts = parts.iter().map(|part| HarmIn::find(&part.scope.harm, judged));
+            let harm = of_parts.fold(HarmIn::default(), |sum, part| sum.merged(&part));
+            scope.harm.extend(harm.has_runs().then(|| harm.of(judged)));
             scope.finished.extend(has_budget.then_some(finished));
         }
         Ok(Merged { results, subjects, scope })

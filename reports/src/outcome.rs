@@ -196,17 +196,17 @@ pub fn engine_line(profile: ProfileName, real: Option<&str>) -> String {
         (Some(version), _) => &format!("the real sanlock {}", shown(&version)),
         (None, ProfileName::Sanlock385) => "sanlock_3_8_5, leaselab's reimplementation of sanlock 3.8.5",
         (None, ProfileName::Sanlock51) => "sanlock_5_1, leaselab's reimplementation of sanlock 5.1.1",
-        (None, ProfileName::Hardened) => "hardened, sanlock without its weak points. It exists only in leaselab",
+        (None, ProfileName::Hardened) => "hardened, sanlock without its weak points (only in leaselab)",
         (None, ProfileName::WithoutLeases) => "without_leases, in which VMs start without their leases",
     };
-    format!("Engine: {engine}.\n")
+    format!("Simulated: {engine}.\n")
 }
 
 /// Says how rare a violation must be, after a campaign that has found none. `None` for all other checks, and if there
 /// were too few seeds to say.
 pub fn rarity(judged: &CheckResult) -> Option<String> {
     let one_in = judged.share.filter(|share| share.violating == 0)?.seeds / 3;
-    (one_in > 1).then(|| format!("With 95 % confidence, fewer than 1 in {} seeds would fail.", grouped(one_in)))
+    (one_in > 1).then(|| format!("With 95 % confidence, fewer than 1 in {} seeds would break a rule.", grouped(one_in)))
 }
 
 /// Returns a line that names a check and explains its result.
@@ -217,23 +217,4 @@ pub fn line(judged: &CheckResult) -> String {
         (Some(seed), None) => format!(", seed {seed}"),
     };
     format!("{} ({}){seed}: {}\n", shown(&judged.scenario), judged.engine(), shown(&explanation(judged)))
-}
-
-/// Says how long leases were without an owner. `None` if no owner was lost.
-pub fn recovery(judged: &CheckResult) -> Option<String> {
-    let waits = &judged.counts.next_owner;
-    let wait_words = |share| {
-        let quantile = waits.quantile(share)?;
-        // If runs ended during a wait, the quantile is a range. A range of at most 2 % counts as exact.
-        let is_exact = quantile.most.is_some_and(|most| most <= quantile.seconds * 1.02);
-        Some(format!("{:.0} s{}", quantile.seconds, if is_exact { "" } else { " or more" }))
-    };
-    let (half, longest) = (wait_words(0.5)?, wait_words(1.0)?);
-    Some(match waits.count() {
-        1 => format!("An owner was lost once. The wait for the next one was {longest}."),
-        times => format!(
-            "An owner was lost {} times. The median wait for the next one was {half}, the longest {longest}.",
-            grouped(times)
-        ),
-    })
 }

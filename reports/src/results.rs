@@ -8,7 +8,7 @@
 
 mod counts;
 mod judging;
-mod serial;
+pub(crate) mod serial;
 
 #[doc(hidden)]
 pub use crate::released::results::*;

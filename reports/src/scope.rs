@@ -2,6 +2,7 @@
 //! JSON has these facts beside the results.
 
 use crate::excuses::ExcusedIn;
+use crate::harm::HarmIn;
 use crate::results::CheckResult;
 use model::checker::StuckReason;
 use model::history::Property;
@@ -36,6 +37,10 @@ pub struct Scope {
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub excused: Vec<ExcusedIn>,
+    /// The resets, kills and downtime of each campaign that is not guided.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub harm: Vec<HarmIn>,
 }
 
 impl Scope {

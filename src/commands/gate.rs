@@ -232,6 +232,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         screen.lines(&report::reasons(&checked, &judged))?;
     }
     let mut scope = Scope::without(impossible);
+    scope.harm = checked::own_harm(&checked);
     let with_runs = checked.iter().filter(|checked| checked.excused.answers > 0);
     scope.excused = with_runs.map(|it| ExcusedIn::new(&it.judged.scenario, it.judged.profile, &it.excused)).collect();
     let outputs = outputs.describing(&judged, |index| Some(checked[index].failure()));

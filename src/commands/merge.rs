@@ -15,6 +15,7 @@ use clap::Args;
 use inputs::Source;
 use lease_core::printable::quoted;
 use reports::excuses::{self, ExcusedIn};
+use reports::harm::HarmIn;
 use reports::merged::Merged;
 use reports::outcome;
 use reports::results::{CampaignVerdict, CheckResult, Expectation, worst};
@@ -57,18 +58,18 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let mut sorted = judged.iter().zip(&subjects).collect::<Vec<_>>();
     sorted.sort_by_key(|(judged, _)| outcome::worst_first(judged));
     let answers = sorted.into_iter().map(|(judged, (scenario, profile))| {
+        let (headline, harm) = HarmIn::find(&scope.harm, judged).opening(judged, options.wanted());
         let headline = match (judged.verdict, judged.standing) {
             (CampaignVerdict::Holds, Expectation::Expected) if scope.options_unknown => {
                 format!("The rules that these parts checked were not broken in {}", counted(judged.runs(), "run"))
             }
-            _ => outcome::headline_about(judged, options.wanted()),
+            _ => headline,
         };
-        let recovery = outcome::recovery(judged).map_or(String::new(), |text| text + "\n");
         let again = again(judged, scenario, *profile, &options).map_or(String::new(), |it| format!("Again: {it}\n"));
         let excused = scope.excused.iter().filter(|it| it.scenario == judged.scenario && judged.property.is_none());
         let not_judged = excuses::sentence(&ExcusedIn::sum(excused), options.wanted(), judged.runs());
         let not_judged = not_judged.map_or(String::new(), |text| text + "\n");
-        format!("{headline}.\n{not_judged}{recovery}{}{again}", outcome::line(judged))
+        format!("{headline}.\n{harm}{not_judged}{}{again}", outcome::line(judged))
     });
     screen.prose(&answers.collect::<Vec<_>>().join("\n"))?;
     if scope.options_unknown {

@@ -218,6 +218,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         part::note(&mut scope, arguments, &options, trials.iter().map(|trial| &trial.deciding.judged));
     }
     let finished = trials.iter().map(|trial| &trial.deciding).chain(trials.iter().flat_map(|it| &it.in_production));
+    scope.harm = finished.clone().filter(|it| it.harm.has_runs()).map(|it| it.harm.clone()).collect();
     scope.excused = finished.map(|it| ExcusedIn::new(&it.judged.scenario, it.judged.profile, &it.excused)).collect();
     let drawn = options.generated.then(|| generated::scenario_to_show(&trials[0].deciding)).flatten();
     let mut trials = trials;
@@ -244,7 +245,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let judged = deciding.chain(failed).chain(failed_canaries.clone().cloned()).collect::<Vec<_>>();
     let shown = trials.iter_mut().map(|trial| trial.shown(&options).judged.clone());
     let shown = shown.chain(failed_canaries.cloned()).collect::<Vec<_>>();
-    run_files.write_verdicts(&shown, &scenarios, arguments.property, screen)?;
+    run_files.write_verdicts(&scope.harm, &shown, &scenarios, arguments.property, screen)?;
     run_files.explain_missing(&shown, screen)?;
     if arguments.detail.verbose {
         screen.lines(&canary::describe(&canaries))?;
@@ -274,7 +275,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 fn print_answers(trials: &mut [Trial<'_>], answers: &Answers<'_>, screen: &mut Screen) -> Result<(), Misuse> {
     let options = answers.options;
     let shown = trials.iter_mut().map(|trial| trial.shown(options).judged.clone()).collect::<Vec<_>>();
-    screen.with_headline(crate::colour::severity(&shown));
+    let has_harm = answers.is_alone && !trials[0].shown(options).harm.sentences().is_empty();
+    screen.with_headline(crate::colour::severity(&shown).min(crate::colour::severity_if(false, has_harm)));
     if !answers.is_alone {
         screen.prose(&format!("{}.\n", outcome::headline_of_all(&shown, options.property)))?;
     }

@@ -281,7 +281,7 @@ fn a_violation_is_told_although_its_trace_cannot_be_written() {
 #[test]
 fn one_seed_is_told_although_nothing_was_violated() {
     let told = stdout(&leaselab(&["simulate", "power-loss", "--seed", "1"]));
-    assert!(told.contains("power") && told.starts_with("No rule was broken in this run."), "{told}");
+    assert!(told.contains("power") && told.starts_with("No split brain in this run."), "{told}");
     assert!(told.contains("Again: leaselab simulate power-loss --profile hardened --seed 1\n"), "{told}");
 }
 

@@ -7,6 +7,7 @@ use crate::support::{assert_misuse, folder, json, leaselab_in, printed, read, ro
 use model::history::Symptom;
 use scenarios::{Case, ProfileName, Scenario, Verdict, generated, run_with_harm, simulate};
 use std::path::{Path, PathBuf};
+use text::number::counted;
 
 /// A scenario, a line of `[expect]` that it breaks, the symptom, and words of the answer.
 pub(crate) const FORBIDDEN: [(&str, &str, Symptom, &str); 9] = [
@@ -41,16 +42,58 @@ fn answer(folder: &Path, line: &str, status: i32) -> String {
 
 #[test]
 fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
+    let (mut resets, mut kills, mut tenths) = (0, [0; 3], [const { Vec::new() }; 3]);
     for seed in 0..500 {
         let scenario = generated(seed);
         let case = Case::new(&scenario, ProfileName::Hardened, seed);
         let (raw, (_, harm)) = (raw::figures(&case), run_with_harm(&case, &mut (), &mut |_| true));
+        let kind = if scenario.vms.is_empty() { 1 + usize::from(scenario.lvm.is_empty()) } else { 0 };
+        resets += raw.resets;
+        kills[kind] += raw.kills;
+        tenths[kind].extend(raw.down.values().map(|micros| micros / 100_000));
         let down = harm.total_downtimes().into_iter().map(|(it, (micros, _))| (it.index(), micros)).collect();
         assert_eq!(
             (harm.resets.len() as u64, harm.kills.len() as u64, down),
             (raw.resets, raw.kills, raw.down),
             "{seed}"
         );
+    }
+
+    let folder = folder("harm-generated");
+    let text = answer(&folder, "simulate --generated --seeds 500 --json it.json --report it.html", 0);
+    let page = unwrapped(&crate::pages::visible_text(&read(&folder.join("it.html"))));
+    let harm = json(&folder.join("it.json"))["harm"][0].take();
+    let says = |words: String| assert!(text.contains(&words) && page.contains(&words), "{words}\n{text}\n{page}");
+    assert_eq!(harm["resets"], resets);
+    says(format!("No split brain in 500 runs. The watchdog reset {}", counted(resets, "host")));
+    let kinds = [("vms", "VM", "VM"), ("volumes", "volume", "active volume"), ("leases", "lease", "program")];
+    for (((key, noun, victim), kills), mut tenths) in kinds.into_iter().zip(kills).zip(tenths) {
+        let killed = |how: &str| harm[key][format!("killed_{how}")].as_u64().expect("it is a count");
+        assert_eq!(killed("by_sanlock") + killed("by_reset") + killed("while_paused"), kills);
+        says(format!(" {}.", counted(killed("by_sanlock"), victim)));
+        says(format!(" {}.", counted(killed("by_reset"), victim)));
+        tenths.sort_unstable();
+        let [median, longest] = [(tenths.len() - 1) / 2, tenths.len() - 1].map(|index| tenths[index] as f64 / 10.0);
+        let down = &harm[key]["downtime"];
+        assert!(down["losses"] == tenths.len() && down["quantiles"][0]["seconds"] == median, "{down}");
+        let things = counted(tenths.len() as u64, noun);
+        says(format!("{things} were down for up to {longest:.0} s. The median downtime was {median:.0} s."));
+    }
+}
+
+#[test]
+fn an_answer_begins_with_the_harm() {
+    for (name, line, status, words) in [
+        ("restart-only", "simulate it.toml --seeds 10", 0, "No split brain in 10 runs. The watchdog reset 10 hosts."),
+        ("ovirt-75", "simulate it.toml", 0, "No split brain in 100 runs. sanlock killed 153 VMs."),
+        ("ovirt-75", "simulate it.toml --seed 1", 0, "web was down for 109 seconds"),
+        ("ovirt-75", "gate it.toml --quick", 0, "runs: sanlock killed"),
+        ("incus-75", "simulate it.toml --seeds 30", 0, "30 volumes were down for up to 75 s"),
+        ("slow-storage", "simulate it.toml --seeds 5", 0, "No split brain in 5 runs. 10 hosts never joined."),
+        ("slow-storage", "simulate it.toml --seed 0", 0, "The only fault of this scenario is its latency"),
+    ] {
+        let text = answer(&folder_with("harm-first", &text_of(name)), line, status);
+        assert!(text.contains(words), "{name}: {line}\n{text}");
     }
 }
 

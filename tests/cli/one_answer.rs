@@ -107,7 +107,7 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
             assert_ne!(run.status.code(), Some(2), "{context}");
 
             // The JSON says what was found. The answer must be about its worst result.
-            let engine = text.lines().take(3).find_map(|line| line.strip_prefix("Engine: ")?.split(',').next());
+            let engine = text.lines().take(3).find_map(|line| line.strip_prefix("Simulated: ")?.split(',').next());
             let engine = engine.unwrap_or_else(|| panic!("the first lines name no engine: {context}"));
             let document = json(&folder.join("run.json"));
             let results = ["results", "in_production"].map(|key| &document[key][0]);
@@ -132,7 +132,7 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
             assert_eq!(folder.join("run.html").exists(), page, "{context}");
             if page {
                 let html = page_text(&folder.join("run.html"));
-                let headline = text.lines().take_while(|line| !line.starts_with("Engine: ")).last().expect("a line");
+                let headline = text.lines().take_while(|line| !line.starts_with("Simulated: ")).last().expect("a line");
                 assert!(html.contains(headline.trim_end_matches('.')), "{context}");
                 assert!(html.contains(if has_run { &identity } else { engine }), "{context}");
                 assert!(violated.is_none_or(|it| html.contains(&format!("The property is {it}"))), "{context}");
@@ -203,7 +203,7 @@ fn exit_status_and_results_follow_the_engine_that_the_file_names() {
 
     let catalogue = stdout(&leaselab_in(&folder, "simulate daemon-crash --seeds 0..6"));
     let lines = catalogue.lines().collect::<Vec<_>>();
-    assert!(lines[1].starts_with("Engine: hardened") && lines[2].contains("(two owners)"), "{catalogue}");
+    assert!(lines[1].starts_with("Simulated: hardened") && lines[2].contains("(two owners)"), "{catalogue}");
     assert!(stdout(&shell(&folder, lines[3])).starts_with("Two hosts owned the same lease"), "{catalogue}");
 }
 
@@ -219,7 +219,7 @@ fn a_pass_is_stated_once_and_says_whether_a_holder_was_hit() {
     let early =
         answer("[[event]]\nat = \"21s\"\nhost = \"A\"\ndo = \"cut\"\nlasts = \"1s\"\n[cluster]\nstarts = \"10s\"\n");
     assert!(early.contains("No fault hit a host that held a lease in any of 12 runs"), "{early}");
-    assert!(early.contains("fewer than 1 in 4 seeds would fail"), "{early}");
+    assert!(early.contains("fewer than 1 in 4 seeds would break a rule"), "{early}");
     assert!(early.starts_with("No rule was broken") && !early.contains("no violation") && !early.contains("verdicts"));
     let aimed = answer(
         "[[event]]\nafter = \"grant\"\nat = \"1s\"\ndo = \"cut\"\nlasts = \"1s\"\n[workload]\nhold = \"9s\"\nzero_hold_one_in = 0\n",

@@ -155,7 +155,7 @@ fn a_trace_that_cannot_be_judged_never_holds() {
     run(&folder, &format!("report {trace} -o run.html"), 0);
     let html = read(&folder.join("run.html"));
     assert!(page(&folder, "run.html").lines().nth(2).is_some_and(|it| it.starts_with("Not decided: ")));
-    for all_clear in ["No rule was broken", "No property was violated", "Every property held"] {
+    for all_clear in ["No rule was broken", "No split brain", "No property was violated", "Every property held"] {
         assert!(!html.contains(all_clear), "{all_clear}");
     }
 }

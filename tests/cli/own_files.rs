@@ -20,7 +20,7 @@ fn a_file_of_ones_own_runs_under_the_engine_in_production_first() {
     let text = printed(&run);
     // Programs that were written for version 0.1.0 state no profile, and expect `hardened`.
     assert_eq!(run.status.code(), Some(0), "{text}");
-    assert!(text.lines().nth(1).is_some_and(|line| line.starts_with("Engine: sanlock_3_8_5")), "{text}");
+    assert!(text.lines().nth(1).is_some_and(|line| line.starts_with("Simulated: sanlock_3_8_5")), "{text}");
     assert!(text.contains("Again: leaselab simulate my.toml --profile sanlock_3_8_5 --seed 0\n"), "{text}");
     assert!(text.contains("The other engine, hardened: holds.\nThe exit status is about hardened."), "{text}");
     let results = json(&folder.join("own.json"));

@@ -22,7 +22,7 @@ fn simulate_explains_two_owners() {
         expect![[r#"
             status 0
             Two hosts owned the same lease for 77 seconds.
-            Engine: sanlock_3_8_5, leaselab's reimplementation of sanlock 3.8.5.
+            Simulated: sanlock_3_8_5, leaselab's reimplementation of sanlock 3.8.5.
             From 5:22 to 6:39, host A and host C both used lease R1. A lease exists to
             prevent exactly this: both could write to the disk that it guards.
 
@@ -63,7 +63,7 @@ fn simulate_explains_two_copies_of_a_machine() {
         expect![[r#"
             status 0
             Two copies of db wrote to one disk.
-            Engine: without_leases, in which VMs start without their leases.
+            Simulated: without_leases, in which VMs start without their leases.
             From 2:36 to the end of the run at 17:37, db ran on both host A and host C. At
             2:37, the old copy of db on host A wrote to its disk, although db had started on
             host C. This can destroy its file systems.
@@ -92,8 +92,9 @@ fn simulate_explains_a_failover() {
         expect![[r#"
             status 0
             db was killed when host A lost its storage.
-            Engine: hardened, sanlock without its weak points. It exists only in leaselab.
-            db was down for 51 seconds, from 2:56 to 3:47.
+            Simulated: hardened, sanlock without its weak points (only in leaselab).
+            db was down for 2 min 17 s, from 1:30 to 3:47.
+            sanlock killed 1 VM.
 
               1. 1:30  Host A lost its storage.
               2. 2:39  Host A lost its leases, and began to end their programs. Its last
@@ -114,14 +115,13 @@ fn simulate_sums_up_seeds_that_hold() {
         "simulate power-loss --seeds 0..20",
         expect![[r#"
             status 0
-            No rule was broken in 20 runs.
-            Engine: hardened, sanlock without its weak points. It exists only in leaselab.
+            No split brain in 20 runs. 15 leases were down for up to 202 s.
+            Simulated: hardened, sanlock without its weak points (only in leaselab).
             sanlock 3.8.5 violates a property here (wrong host status):
             leaselab simulate power-loss --profile sanlock_3_8_5 --property I-STATUS
-            With 95 % confidence, fewer than 1 in 6 seeds would fail.
+            The median downtime was 147 s. Still down at the scenario's end: 2.
+            With 95 % confidence, fewer than 1 in 6 seeds would break a rule.
             A fault hit a host that held a lease in 15 of 20 runs.
-            An owner was lost 25 times. The median wait for the next one was 147 s, the
-            longest 215 s.
         "#]],
     );
 }
@@ -135,13 +135,13 @@ fn simulate_sums_up_several_scenarios() {
             Not decided: 1 of 3 verdicts.
 
             Not decided: an expected violation did not show in 5 runs.
+            3 leases were down for up to 160 s. The median downtime was 137 s. Still down at
+            the scenario's end: 1.
             power-loss (sanlock_3_8_5): expected violated I-STATUS, found no violation in 5
             seeds: too few to say how rare one would be
-            An owner was lost 4 times. The median wait for the next one was 160 s, the
-            longest 201 s.
 
             Host A used its lease 3 min 14 s too long.
-            Engine: sanlock_3_8_5, leaselab's reimplementation of sanlock 3.8.5.
+            Simulated: sanlock_3_8_5, leaselab's reimplementation of sanlock 3.8.5.
             At 3:31, host A still used lease R1, although it had not renewed for so long
             that it counted as dead. From then on another host may take the lease.
 
@@ -160,7 +160,7 @@ fn simulate_sums_up_several_scenarios() {
             Again: leaselab simulate no-watchdog --profile sanlock_3_8_5 --seed 0
 
             Host B refused lease R1 for a reason that was not true.
-            Engine: sanlock_3_8_5, leaselab's reimplementation of sanlock 3.8.5.
+            Simulated: sanlock_3_8_5, leaselab's reimplementation of sanlock 3.8.5.
             At 4:41, host B refuses R1 because another host owns it, but no other host that
             lived did so since that was asked at 4:41. Programs act on these answers.
 

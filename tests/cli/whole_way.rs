@@ -67,7 +67,7 @@ fn a_shrunk_trace_keeps_its_cause_and_is_red_until_the_fix() {
     }
     if sanlock_is_installed() {
         let real = run(&folder, &format!("replay small.trace --expect holds --sanlock {SANLOCK}"), 1);
-        assert!(real.contains("Engine: the real sanlock"), "{real}");
+        assert!(real.contains("Simulated: the real sanlock"), "{real}");
     }
 
     // Another engine is not yet a fixed one: with the fix the test is green, and with any other change still red.

@@ -10,6 +10,7 @@ use crate::{engines, settings};
 use lease_core::printable::shown;
 use model::history::Property;
 use reports::account::{Account, Severity, rule};
+use reports::harm::HarmIn;
 use reports::outcome;
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use scenarios::{ProfileName, Scenario};
@@ -41,6 +42,8 @@ pub struct ChecksPage<'a> {
     pub judged: &'a [CheckResult],
     /// The property that was searched for, if all others were ignored.
     pub only: Option<Property>,
+    /// The harm of the campaigns that the page is to name.
+    pub harm: &'a [HarmIn],
     /// The scenarios of the checks.
     pub scenarios: &'a [Scenario],
     /// The answers of the engine that differ from those of real daemons.
@@ -80,7 +83,8 @@ impl ChecksPage<'_> {
         // The lead explains the only check, or else names the worst one.
         let mut lead = match (self.judged, wrong.first()) {
             ([one], _) => {
-                [self.scenario_title(one), outcome::line(one)].into_iter().chain(outcome::recovery(one)).collect()
+                let (_, harm) = HarmIn::find(self.harm, one).opening(one, self.only);
+                harm.lines().map(str::to_owned).chain([self.scenario_title(one), outcome::line(one)]).collect()
             }
             (_, Some(worst)) => {
                 let (scenario, engine) = (shown(&worst.scenario), worst.engine());
@@ -93,7 +97,10 @@ impl ChecksPage<'_> {
         };
         match self.judged {
             [one] => lead.extend(outcome::never_happened(one)),
-            several => lead.extend(outcome::never_happened_in_each(several)),
+            several => {
+                lead.extend(reports::harm::lines(self.harm, several));
+                lead.extend(outcome::never_happened_in_each(several));
+            }
         }
         // The headline of a red gate only counts.
         if let (Purpose::Gate, [_], [worst]) = (self.purpose, self.judged, &wrong[..]) {
@@ -132,7 +139,10 @@ impl ChecksPage<'_> {
     /// the checks that are not as expected, the worst first.
     fn top_verdict(&self, wrong: &[&CheckResult]) -> (Severity, &'static str, String) {
         let all = grouped(self.judged.len() as u64);
-        let headline = outcome::headline_of_all(self.judged, self.only);
+        let headline = match self.judged {
+            [one] => HarmIn::find(self.harm, one).opening(one, self.only).0,
+            several => outcome::headline_of_all(several, self.only),
+        };
         match (self.purpose, wrong.first().map(|worst| outcome::severity(worst))) {
             (Purpose::InterruptedGate, _) => {
                 (Severity::Warning, "Not decided", format!("Not decided: interrupted after {all} verdicts"))
@@ -146,6 +156,9 @@ impl ChecksPage<'_> {
             (Purpose::Campaign, None) => match self.judged {
                 // An expected violation or an undecided search should not look like a success.
                 [one] if one.verdict != CampaignVerdict::Holds => (Severity::Warning, "As expected", headline),
+                [one] if !HarmIn::find(self.harm, one).sentences().is_empty() => {
+                    (Severity::Warning, "Outage", headline)
+                }
                 _ => (Severity::Good, "As expected", headline),
             },
         }

@@ -63,8 +63,17 @@ impl Account {
         // Without a violation, the lead states downtimes. They must agree with the new times.
         if self.verdict.holds() {
             let (facts, spans) = (self.facts.clone(), self.spans.clone());
-            self.finding =
-                outage::finding(case, &RunRecord { clock: self.clock, facts, spans, end: self.end, healed_at: None });
+            self.finding = outage::finding(
+                case,
+                &RunRecord {
+                    clock: self.clock,
+                    facts,
+                    spans,
+                    end: self.end,
+                    healed_at: None,
+                    harm: Default::default(),
+                },
+            );
         }
         others
     }

@@ -9,6 +9,7 @@ use super::spans::{Span, Spans, State};
 use super::{Clock, Names, SECOND, Subject};
 use lease_core::api::EngineEvent;
 use model::excuse::Excused;
+use model::harm::{HarmMeter, RunHarm};
 use model::setup::Host;
 use model::{Event, Instant, Sink};
 use scenarios::{Case, IncidentClock};
@@ -27,6 +28,7 @@ pub struct Observer<'a> {
     pub(super) narrator: Narrator,
     facts: Vec<Fact>,
     spans: Spans,
+    meter: HarmMeter,
     /// In the replay of an incident: the renewal whose time of day the logs state. Its `nth` counts down to that
     /// renewal.
     incident: Option<IncidentClock>,
@@ -48,6 +50,8 @@ pub(super) struct RunRecord {
     pub(super) clock: Clock,
     pub(super) facts: Vec<Fact>,
     pub(super) spans: Vec<Span>,
+    /// Empty for an incident, whose account has the times of the logs.
+    pub(super) harm: RunHarm,
     /// Until when the run is known.
     pub(super) end: Instant,
     /// When the test of the recovery began. `None`: the run has no such test, or has ended before it.
@@ -62,6 +66,7 @@ impl<'a> Observer<'a> {
             narrator: Narrator::new(&case.setup, Some(case.scenario)),
             facts: Vec::new(),
             spans: Spans::default(),
+            meter: HarmMeter::default(),
             incident: case.scenario.incident.clone(),
             clock: Clock::Run,
             now: Instant::START,
@@ -104,7 +109,16 @@ impl<'a> Observer<'a> {
         }
         self.facts.sort_by_key(Fact::order);
         self.facts = super::lvm::condensed(self.facts);
-        RunRecord { clock: self.clock, facts: self.facts, spans, end: end.max(self.now), healed_at: self.healed_at }
+        self.meter.close(end.max(self.now));
+        let harm = if self.incident.is_some() { RunHarm::default() } else { self.meter.harm().clone() };
+        RunRecord {
+            harm,
+            clock: self.clock,
+            facts: self.facts,
+            spans,
+            end: end.max(self.now),
+            healed_at: self.healed_at,
+        }
     }
 
     /// Stores a fact, unless it repeats a fact of the last minute, and notes whether it reports lost leases. Drops the
@@ -160,11 +174,13 @@ impl Sink for Observer<'_> {
         if let Some(fact) = self.narrator.fact(self.names, at, event) {
             self.add_fact(if self.healed_at == Some(at) { fact.added_by_leaselab() } else { fact });
         }
+        self.meter.follow(at, event, self.names.0);
         self.spans.event(at, event, self.names);
     }
 
     fn healing(&mut self, at: Instant) {
         self.healed_at = Some(at);
+        self.meter.close(at);
     }
 
     fn excused(&mut self, excused: &Excused) {

@@ -7,7 +7,9 @@
 use super::facts::{Fact, Kind};
 use super::observer::RunRecord;
 use super::{Finding, Names, Phrase, SECOND, Severity, Span, State, Subject};
+use crate::harm::{HarmIn, no_worse};
 use model::Instant;
+use model::holders::Protected;
 use scenarios::Case;
 use std::collections::BTreeMap;
 use text::number::grouped;
@@ -42,6 +44,12 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
     });
     let when = cause_words.as_ref().map_or(String::new(), |words| format!(" when {words}"));
 
+    let mut harm = HarmIn::default();
+    harm.add(&record.harm);
+    let worst = harm.sentences().into_iter().next();
+    // Machines get their own sentences about downtime.
+    let mut losses = if case.setup.vms.is_empty() { harm.sentences() } else { harm.losses() };
+
     // Choose the headline. The first two cases are replays of an incident that differ from their logs.
     let has_lost_leases = gave_up.is_some() || record.facts.iter().any(|fact| fact.kind == Kind::Reset);
     let logs_show_loss = case.scenario.incident.as_ref().map(|incident| incident.lost);
@@ -55,16 +63,24 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
         (Severity::Warning, "Outage", lost_machines_headline(names, record, &down) + &when)
     } else if is_incident && has_lost_leases {
         (Severity::Warning, "Outage", format!("Leases were lost{when}"))
-    } else if cause_words.is_some() && record.facts.iter().any(|fact| fact.kind == Kind::MachineRuns) {
+    } else if losses.is_empty()
+        && cause_words.is_some()
+        && record.facts.iter().any(|fact| fact.kind == Kind::MachineRuns)
+    {
         (Severity::Good, "Nothing lost", format!("All VMs ran on{when}"))
     } else if is_incident {
         (Severity::Good, "Nothing lost", format!("No lease was lost in this replay{when}"))
+    } else if let Some(worst) = worst {
+        // The finding about a volume may get another headline.
+        losses.retain(|loss| *loss != worst || !case.setup.lvm.is_empty());
+        (Severity::Warning, "Outage", format!("{} in this run. {worst}", no_worse(case.wanted)))
     } else {
         (Severity::Good, "No violation", format!("{} in this run", crate::outcome::nothing_broken(case.wanted)))
     };
 
     // Write the lead: when the machines were down, and what else the reader must know.
     let run_noun = if is_incident { "replay" } else { "run" };
+    let down = if is_incident { down } else { times_without_work(record) };
     let mut lead = down
         .iter()
         .take(NAMED)
@@ -95,7 +111,17 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
     if !case.setup.lvm.is_empty() && !only_replay_loses && !only_logs_lose {
         super::lvm::describe_failover(&mut finding, case, record);
     }
+    finding.lead.extend((!losses.is_empty()).then(|| losses.join(". ") + "."));
     finding
+}
+
+/// Returns the times in which each machine could not work, whether it ran or not.
+fn times_without_work(record: &RunRecord) -> BTreeMap<Subject, Vec<Downtime>> {
+    let mut times = BTreeMap::<Subject, Vec<_>>::new();
+    for down in record.harm.downtimes.iter().filter(|down| matches!(down.it, Protected::Machine(_))) {
+        times.entry(down.it.into()).or_default().push((down.from, if down.is_over { down.to } else { Instant::NEVER }));
+    }
+    times
 }
 
 /// Says when a host first left a lockspace and so killed its machines, because such a loss has no fault as its cause. A

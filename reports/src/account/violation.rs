@@ -109,7 +109,7 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord, violation: &Violation
 
     draft.describe(violation);
     let mut finding = draft.finish(violation.property);
-    if let (Property::Up, Some(Subject::Machine(vm))) = (violation.property, finding.subject) {
+    if let (Symptom::WrongDowntime, Some(Subject::Machine(vm))) = (violation.symptom, finding.subject) {
         finding.lead.extend(case.explain_window(usize::from(vm.0)));
     }
     if let Some(healed_at) = record.healed_at.filter(|healed_at| *healed_at <= at) {

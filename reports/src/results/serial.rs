@@ -36,7 +36,7 @@ pub(super) fn rarest_first<S: Serializer>(
 
 /// Writes the waits for a next owner as JSON: their number, some quantiles, and how many waits had each length in
 /// seconds.
-pub(super) fn waits_map<S: Serializer>(waits: &Waits, serializer: S) -> Result<S::Ok, S::Error> {
+pub(crate) fn waits_map<S: Serializer>(waits: &Waits, serializer: S) -> Result<S::Ok, S::Error> {
     /// A quantile: this `share` of the waits took `seconds`, or up to `at_most` (null: no upper end is known).
     #[derive(Serialize)]
     struct AtLeast {
@@ -59,7 +59,7 @@ pub(super) fn waits_map<S: Serializer>(waits: &Waits, serializer: S) -> Result<S
 }
 
 /// Reads the waits that [`waits_map`] has written. Ignores the quantiles, which follow from the counts.
-pub(super) fn waits_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Waits, D::Error> {
+pub(crate) fn waits_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Waits, D::Error> {
     /// How many waits ended after each time, and how many had lasted that long when their runs ended.
     #[derive(Deserialize)]
     struct Written {

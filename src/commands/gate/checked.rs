@@ -19,6 +19,7 @@ use lease_core::mutants::Mutant;
 use model::excuse::Excused;
 use model::history::Property;
 use reports::account::Account;
+use reports::harm::HarmIn;
 use reports::results::{CheckResult, Expectation};
 use scenarios::{Case, ProfileName, Run, Scenario, Trace};
 
@@ -33,6 +34,7 @@ pub(crate) struct GateCheck<'a> {
     /// The verdict, and whether the scenario expects it (`standing`).
     pub(crate) judged: CheckResult,
     pub(crate) excused: Excused,
+    pub(crate) harm: HarmIn,
     /// The result of the search, if the scenario has a `[check]` part.
     pub(crate) answer: Option<Answer>,
     /// The repeated run, if the verdict is about a trace.
@@ -46,13 +48,14 @@ pub(crate) struct GateCheck<'a> {
 impl<'a> GateCheck<'a> {
     /// Wraps the result of a campaign, without a deliberate bug. If the result is undecided after an interrupt, it is
     /// marked as interrupted.
-    pub(crate) fn of_campaign(subject: Subject<'a>, (judged, excused): Judged) -> GateCheck<'a> {
+    pub(crate) fn of_campaign(subject: Subject<'a>, (judged, excused, harm): Judged) -> GateCheck<'a> {
         let interrupted = judged.standing == Expectation::Undecided && interrupt::interrupted();
         GateCheck {
             scenario: subject.scenario,
             profile: subject.profile,
             judged,
             excused,
+            harm,
             answer: None,
             retested: None,
             mutant: None,
@@ -62,7 +65,7 @@ impl<'a> GateCheck<'a> {
 
     /// Wraps the result of a search, and keeps its path to a violation.
     pub(crate) fn of_search(subject: Subject<'a>, answer: Answer) -> GateCheck<'a> {
-        let checked = GateCheck::of_campaign(subject, (answer.judged.clone(), Excused::default()));
+        let checked = GateCheck::of_campaign(subject, (answer.judged.clone(), Excused::default(), Default::default()));
         GateCheck { answer: Some(answer), ..checked }
     }
 
@@ -148,4 +151,10 @@ impl<'a> GateCheck<'a> {
     pub(crate) fn line(&self) -> String {
         format!("{} ({}): {}", self.scenario.name, self.profile, self.judged.why)
     }
+}
+
+/// Returns the harm in the user's own scenarios. Those of the catalogue are meant to do harm.
+pub(super) fn own_harm(checked: &[GateCheck<'_>]) -> Vec<HarmIn> {
+    let own = checked.iter().filter(|check| crate::selection::is_own(check.scenario) && check.harm.has_runs());
+    own.map(|check| check.harm.clone()).collect()
 }

@@ -117,7 +117,10 @@ pub(super) fn run<'a>(
     let mut gate = Gate::new(options);
     let self_tests = canary::run(&ProfileName::ENGINES, options.jobs, options.blind);
     for (profile, judged) in ProfileName::ENGINES.into_iter().zip(self_tests) {
-        gate.store_verdict(GateCheck::of_campaign(Subject { scenario: canary, profile }, (judged, Excused::default())));
+        gate.store_verdict(GateCheck::of_campaign(
+            Subject { scenario: canary, profile },
+            (judged, Excused::default(), Default::default()),
+        ));
     }
     // If the checks do not notice the canary, no other verdict has a meaning.
     if gate.findings.checked.iter().any(|canary| canary.judged.verdict != CampaignVerdict::Violated) {

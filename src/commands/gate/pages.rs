@@ -58,7 +58,9 @@ pub(super) fn write(
     // The verdict of a trace has the name of its file.
     let named = |check: &GateCheck<'_>| Scenario { name: check.judged.scenario.clone(), ..check.scenario.clone() };
     let scenarios = &checked.iter().map(named).collect::<Vec<_>>();
-    let index = ChecksPage { purpose, other_answers, worst: worst.as_ref(), ..checks_page(judged, scenarios, &again) };
+    let harm = &super::checked::own_harm(checked);
+    let index =
+        ChecksPage { purpose, harm, other_answers, worst: worst.as_ref(), ..checks_page(judged, scenarios, &again) };
     let command_of = |check: &CheckResult| {
         checked
             .iter()

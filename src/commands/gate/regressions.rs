@@ -118,7 +118,10 @@ impl Regression {
             judged.why = format!("the violation of this trace does not happen: {property} holds");
         }
         let subject = Subject { scenario: &self.trace.scenario, profile: run.profile };
-        Some(GateCheck { retested: Some(run), ..GateCheck::of_campaign(subject, (judged, Excused::default())) })
+        Some(GateCheck {
+            retested: Some(run),
+            ..GateCheck::of_campaign(subject, (judged, Excused::default(), Default::default()))
+        })
     }
 }
 

@@ -42,6 +42,10 @@ pub(super) fn green(
         all => format!("all {all} verdicts are as expected"),
     };
     let mut text = format!("GREEN after {seconds} s: {verdicts}.\n");
+    let harm = reports::harm::lines(&super::checked::own_harm(checked), checked.iter().map(|check| &check.judged));
+    if !harm.is_empty() {
+        let _ = writeln!(text, "{}\nTo forbid such harm, set never or max_downtime under [expect].", harm.join("\n"));
+    }
     let worlds = (worlds > 0).then(|| format!(", and model checking of {}", counted(worlds as u64, "world")));
     let _ = writeln!(text, "That took {runs}{}.", worlds.unwrap_or_default());
     text += &accepted_violations(checked).unwrap_or_default();

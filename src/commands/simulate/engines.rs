@@ -159,8 +159,8 @@ pub(super) fn run<'a>(
         }
         _ => campaigns::run(&subjects, options).into_iter().map(|judged| (judged, None)).collect(),
     };
-    let mut all = subjects.iter().zip(results).map(|(subject, ((judged, excused), run))| {
-        let mut finished = Finished { subject: *subject, judged, excused, run, searched_on: None };
+    let mut all = subjects.iter().zip(results).map(|(subject, ((judged, excused, harm), run))| {
+        let mut finished = Finished { subject: *subject, judged, excused, harm, run, searched_on: None };
         // The parts of a campaign must have the results of the whole. And the template has no runs of its own.
         if arguments.shard.is_none() && !options.generated {
             search_on(&mut finished, options, budget);

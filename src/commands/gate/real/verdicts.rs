@@ -38,13 +38,15 @@ impl RealGate {
         let check = |scenario: &'a scenarios::Scenario, judged| {
             GateCheck::of_campaign(Subject { scenario, profile: self.plan.profile_in(scenario) }, judged)
         };
-        let self_test =
-            results.self_test.iter().map(|judged| check(&self.canary, (judged.clone(), Excused::default())));
+        let self_test = results
+            .self_test
+            .iter()
+            .map(|judged| check(&self.canary, (judged.clone(), Excused::default(), Default::default())));
         let groups = by_scenario(&results.runs, &self.plan).into_iter();
         let verdicts = groups.map(|(scenario, runs)| {
             let mut excused = Excused::default();
             runs.iter().for_each(|run| excused.add(&run.excused));
-            check(scenario, (self.judge(scenario, &runs), excused))
+            check(scenario, (self.judge(scenario, &runs), excused, Default::default()))
         });
         self_test.chain(verdicts).collect()
     }
