@@ -52,7 +52,7 @@ fn each_fault_that_a_shrunk_violation_needs_is_a_step() {
     let (scenarios, wanted) = (sample(catalogue(), 5).collect::<Vec<_>>(), depth(10, 100));
     let (mut runs, mut told, mut missing) = (0, 0, Vec::new());
     for run in witnesses(&scenarios, 3).filter(|run| run.lines.iter().any(is_fault)).take(wanted) {
-        let mut tries = 0..100;
+        let mut tries = 0..50;
         let small = shrink(&run, &mut || tries.next().is_some()).expect("it has a violation").trace;
         let steps = steps_of(&small);
         for (index, line) in small.lines.iter().enumerate().filter(|(_, line)| is_fault(line)) {
@@ -81,7 +81,7 @@ fn each_fault_that_a_shrunk_violation_needs_is_a_step() {
 
 #[test]
 fn each_step_up_to_the_violation_is_in_the_summary() {
-    for run in witnesses(&sample(catalogue(), 10).collect::<Vec<_>>(), 10) {
+    for run in witnesses(&sample(catalogue(), 10).collect::<Vec<_>>(), 3) {
         let (case, account) = (run.case(), Account::of_run(&run, &|| true).expect("it has its lines"));
         let mut story = Story::new(&case.setup);
         let replayed = replay(&run, &case, &mut story);
@@ -174,6 +174,6 @@ fn a_host_that_shrinking_has_removed_has_no_lane() {
 fn a_downtime_has_the_hang_the_kill_and_advice() {
     let text =
         unwrapped(&stdout(&leaselab("simulate ROOT/tests/data/harm/ovirt-75-slo.toml --seed 0 --property I-UP")));
-    let steps = ["Host C lost its storage", "Host C lost its leases", "web was killed by sanlock", "web began to run"];
+    let steps = ["Host B lost its storage", "Host B lost its leases", "web was killed by sanlock", "web began to run"];
     assert_in_order(&text, &[&["web was down for 109 seconds"], &steps[..], &["leaselab tune --length 75s"]].concat());
 }

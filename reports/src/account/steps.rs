@@ -15,9 +15,8 @@ use text::number::counted;
 const AGE: u64 = 150 * SECOND;
 /// A fact with fewer points is chosen only while fewer than two facts are chosen.
 const WORTH: i64 = 5;
-/// Up to this many faults all become steps, and so do up to this many odd I/Os. Shrunk runs seldom have more.
+/// Up to this many faults all become steps, and so do the odd I/Os if they fit beside them. Shrunk runs seldom have more.
 const FAULTS_MAX: usize = 8;
-const ODD_IOS_MAX: usize = 6;
 /// Of more faults, this many become steps: those that explain most.
 const LIKELY_FAULTS: usize = 4;
 
@@ -42,7 +41,7 @@ pub(super) fn add_faults(finding: &mut Finding, facts: &[Fact], at: Instant, pro
     added.retain(|fault| faults.len() <= FAULTS_MAX || is_concerned(fault));
     if added.len() > FAULTS_MAX {
         added = causes(&added, &focus, LIKELY_FAULTS);
-    } else if odd_ios.len() <= ODD_IOS_MAX {
+    } else if added.len() + odd_ios.len() <= FAULTS_MAX {
         added.extend_from_slice(&odd_ios);
     }
     // A killed daemon does its harm when it starts again.
