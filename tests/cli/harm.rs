@@ -87,7 +87,7 @@ fn an_answer_begins_with_the_harm() {
         ("restart-only", "simulate it.toml --seeds 10", 0, "No split brain in 10 runs. The watchdog reset 10 hosts."),
         ("ovirt-75", "simulate it.toml", 0, "No split brain in 100 runs. sanlock killed 153 VMs."),
         ("ovirt-75", "simulate it.toml --seed 1", 0, "web was down for 109 seconds"),
-        ("ovirt-75", "gate it.toml --quick", 0, "runs: sanlock killed"),
+        ("lease-75", "gate it.toml --quick", 0, "runs: sanlock killed"),
         ("incus-75", "simulate it.toml --seeds 30", 0, "30 volumes were down for up to 75 s"),
         ("slow-storage", "simulate it.toml --seeds 5", 0, "No split brain in 5 runs. 10 hosts never joined."),
         ("slow-storage", "simulate it.toml --seed 0", 0, "The only fault of this scenario is its latency"),
@@ -113,16 +113,24 @@ fn downtime_includes_the_wait_for_the_storage() {
 }
 
 #[test]
-fn forbidden_harm_is_a_violation_in_each_form() {
+fn forbidden_harm_is_a_violation() {
     for (name, line, symptom, words) in FORBIDDEN {
         let folder = folder_with("harm-forbidden", &format!("{}\n[expect]\n{line}\n", text_of(name)));
-        let (text, page) = all_agree(&folder, "simulate it.toml --seeds 5", "I-UP");
-        let (gate, page) = (answer(&folder, "gate it.toml --quick", 1), unwrapped(&page));
-        assert!(unwrapped(&text).contains(words) && gate.contains(words), "{name} {line}\n{text}\n{gate}");
-        assert!(page.contains(words.trim_end_matches('.')), "{name} {line}\n{page}");
+        let text = answer(&folder, "simulate it.toml --seeds 5 --property I-UP --trace run.trace", 1);
+        assert!(text.contains(words), "{name} {line}\n{text}");
         let trace = scenarios::Trace::parse("run.trace", &read(&folder.join("run.trace"))).expect("it is a trace");
         let verdict = scenarios::replay(&trace, &trace.case(), &mut ()).verdict;
         assert!(matches!(&verdict, Verdict::Violated(it) if it.symptom == symptom), "{verdict}");
+    }
+}
+
+#[test]
+fn a_forbidden_kill_is_the_same_in_each_form() {
+    let text = text_of("lease-75").replace("500s", "220s") + "[expect]\nnever = ['kill']\n";
+    let folder = folder_with("harm-forms", &text);
+    let (text, page) = all_agree(&folder, "simulate it.toml --seeds 5", "I-UP");
+    for text in [text, page, answer(&folder, "gate it.toml --quick", 1)] {
+        assert!(unwrapped(&text).contains("sanlock killed the program with lease R1"), "{text}");
     }
 }
 

@@ -111,7 +111,7 @@ fn the_highest_seeds_are_like_any_others() {
     // More threads than seeds must not begin again at seed 0.
     let seeds = format!("--seeds {}..{last}", last - 1);
     let (_, said) = working_at_most(10, &folder, &format!("simulate power-loss {seeds} -j 4"));
-    assert!(said.starts_with("No rule was broken in 1 run."), "{said}");
+    assert!(said.starts_with("No split brain in 1 run."), "{said}");
     let (_, said) = working_at_most(10, &folder, &format!("simulate --generated --guided {seeds} --budget 100ms -j 1"));
     assert!(said.contains(" guided runs") && !said.contains(" 0 guided runs"), "{said}");
 }

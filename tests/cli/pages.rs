@@ -153,8 +153,11 @@ fn each_outcome_has_its_headline() {
         "# A short outage.\n[[vm]]\nname = 'db'\non = 'A'\n[[event]]\nat = '90s'\nhost = 'A'\ndo = 'cut'\nlasts = '9s'\n",
     );
     for (command, headline) in [
-        ("simulate power-loss --seeds 0..20", "No rule was broken in 20 runs"),
-        ("simulate power-loss --seeds 0..20 --property I-FMT", "The rule I-FMT was not broken in 20 runs"),
+        ("simulate power-loss --seeds 0..20", "No split brain in 20 runs. 15 leases were down for up to 202 s"),
+        (
+            "simulate power-loss --seeds 0..20 --property I-FMT",
+            "The rule I-FMT was not broken in 20 runs. 15 leases were down for up to 202 s",
+        ),
         ("simulate idle.toml --seeds 0..3 --profile hardened", "Not tested: release (line 4) never happened"),
         ("simulate idle.toml --seed 0 --profile hardened", "Not tested: release (line 4) never happened"),
         ("simulate blip.toml --seed 0 --profile hardened", "All VMs ran on when host A lost its storage"),

@@ -36,7 +36,7 @@ pub(crate) fn check_fault_model() {
     for row in page.table("Assumptions") {
         let mut arguments = if row[4].starts_with("check-") { format!("check {}", row[4]) } else { row[4].to_owned() };
         if row[3].starts_with("hardened` holds") {
-            check(&arguments, "No rule");
+            check(&arguments, if row[4].starts_with("check-") { "No rule" } else { "No split brain" });
             arguments += " --profile sanlock_3_8_5";
         }
         check(&arguments, "is violated");

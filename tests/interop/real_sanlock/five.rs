@@ -91,7 +91,12 @@ fn an_hour_without_faults_has_no_failed_renewal_and_leaves_a_sound_disk() {
     assert!(outcome.counts.renewals > 300 && outcome.counts.failed_renewals == 0, "{:?}", outcome.counts);
 
     for name in ["caw-failover", "classic-split-read", "dead-mark-after-fencing"] {
-        says(here, &format!("simulate {name} --seed 0 --sanlock {program} --keep-image {name}.img"), 0, " in this run.");
+        says(
+            here,
+            &format!("simulate {name} --seed 0 --sanlock {program} --keep-image {name}.img"),
+            0,
+            " in this run.",
+        );
         says(here, &format!("doctor {name}.img"), 0, "Nothing is wrong");
     }
 }
