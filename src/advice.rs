@@ -8,7 +8,7 @@ use crate::interrupt::may_go_on;
 use page::remedies::{Count, Proof, Remedy, lost_leases};
 use scenarios::{ProfileName, Range, Scenario};
 use tune::advice::{Advice, candidates};
-use tune::formulas::Setting;
+use tune::formulas::{POLLING_INTERVAL, Setting};
 use tune::scripted;
 
 /// What the proof of a remedy counts.
@@ -33,8 +33,8 @@ fn explanation(advice: &Advice, watchdog: f64) -> String {
     }
     let wait = |io_timeout: u32| Setting { io_timeout: f64::from(io_timeout), watchdog }.next_owner(0.5);
     format!(
-        "{} With multipath, no_path_retry {} goes with it. The price: a lease of a dead host is free after about {:.0} s \
-         instead of {:.0} s.",
+        "{} With multipath, no_path_retry {} goes with it (section overrides, with polling_interval {POLLING_INTERVAL}). \
+         The price: a lease of a dead host is free after about {:.0} s instead of {:.0} s.",
         advice.reason(),
         advice.settings(watchdog).no_path_retry,
         wait(advice.io_timeout),

@@ -43,6 +43,8 @@
 #[doc(hidden)]
 pub mod account;
 #[doc(hidden)]
+pub mod availability;
+#[doc(hidden)]
 pub mod causes;
 #[doc(hidden)]
 pub mod confidence;

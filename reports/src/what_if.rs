@@ -5,7 +5,10 @@
 //! of settings. An *incident* is a real failure that a scenario replays from logs. The *moment* of an
 //! outage is the age of the last renewal when it begins.
 
+mod worst;
+
 use crate::account::Harm;
+use crate::availability::Availability;
 use crate::confidence::clopper_pearson;
 use scenarios::Wait;
 use serde::Serialize;
@@ -142,6 +145,10 @@ pub struct Column {
     pub paused: Estimate,
     /// See [`Harm::resets`].
     pub resets: Estimate,
+    /// The hosts that tried to join a lockspace, and never did.
+    pub never_joined: Estimate,
+    #[serde(skip)]
+    pub availability: Availability,
     /// The downtime that half of all downtimes do not exceed. `None`: nothing was down.
     pub downtime_median_seconds: Option<Estimate>,
     /// The downtime that 99 % of all downtimes do not exceed. `None`: nothing was down.
@@ -176,6 +183,8 @@ impl Column {
             killed: mean(|run| run.killed as f64),
             paused: mean(|run| run.paused as f64),
             resets: mean(|run| run.resets as f64),
+            never_joined: mean(|run| run.details.never_joined.len() as f64),
+            availability: Availability::default(),
             downtime_median_seconds: Estimate::quantile(runs, |run| &run.downtimes, 0.5),
             downtime_99_seconds: Estimate::quantile(runs, |run| &run.downtimes, 0.99),
             restart_median_seconds: Estimate::quantile(runs, |run| &run.restarts, 0.5),
@@ -258,6 +267,9 @@ pub struct Comparison {
     /// and no choice names a kind.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub kinds_of_lease: Vec<String>,
+    /// The longest io_timeout of the scenario as it is, in seconds.
+    #[serde(skip)]
+    pub io_timeout: u32,
     /// Two or more choices of settings.
     pub columns: Vec<Column>,
 }
@@ -265,34 +277,75 @@ pub struct Comparison {
 /// Returns a figure of a column. `None`: there was nothing to measure, which counts as no harm.
 type Measure = fn(&Column) -> Option<Estimate>;
 
-/// The columns that may still be the best, by their indices, and the words for the first reason that ruled one out.
+/// Why columns were ruled out.
+enum Reason {
+    /// They lack what these words say.
+    Lacks(&'static str),
+    /// They have more of a harm. The words are for a column with none of it, with the least of all, and with less than
+    /// the `loser`.
+    More { words: [String; 3], measure: Measure, loser: usize },
+}
+
+/// The columns that may still be the best, by their indices, and the first reason that ruled one out.
 struct Contest<'a> {
     columns: &'a [Column],
     left: Vec<usize>,
-    reason: Option<String>,
+    reason: Option<Reason>,
 }
 
 impl Contest<'_> {
-    /// Keeps the columns that are `good`, unless none is. `words` say what they have in common.
-    fn prefer(&mut self, words: &str, good: impl Fn(&Column) -> bool) {
-        let kept = self.left.iter().copied().filter(|index| good(&self.columns[*index])).collect::<Vec<_>>();
-        if !kept.is_empty() && kept.len() < self.left.len() {
-            self.left = kept;
-            self.reason.get_or_insert(words.to_owned());
+    /// Keeps the columns that are `good`, unless none is. Returns the first that it has ruled out.
+    fn keep(&mut self, good: impl Fn(&Column) -> bool) -> Option<usize> {
+        let (kept, others) = self.left.iter().partition::<Vec<usize>, _>(|index| good(&self.columns[**index]));
+        self.left = Some(kept).filter(|kept| !kept.is_empty())?;
+        others.first().copied()
+    }
+
+    /// Prefers the columns that are `good`. `words` say what they have in common.
+    fn prefer(&mut self, words: &'static str, good: impl Fn(&Column) -> bool) {
+        if self.keep(good).is_some() {
+            self.reason.get_or_insert(Reason::Lacks(words));
         }
     }
 
     /// Rules out the columns whose interval is entirely above that of another one.
-    fn prefer_least(&mut self, words: &str, measure: Measure) {
+    fn prefer_least(&mut self, words: [String; 3], measure: Measure) {
         let highs = self.left.iter().filter_map(|index| measure(&self.columns[*index]).map_or(Some(0.0), |it| it.high));
         let least = highs.fold(f64::INFINITY, f64::min);
-        self.prefer(words, |column| measure(column).is_none_or(|estimate| estimate.low <= least));
+        if let Some(loser) = self.keep(|column| measure(column).is_none_or(|estimate| estimate.low <= least)) {
+            self.reason.get_or_insert(Reason::More { words, measure, loser });
+        }
     }
+
+    /// Says what speaks for the `best` column. A superlative must also hold against the columns that could not win.
+    fn words_for(&self, best: usize) -> Option<String> {
+        Some(match self.reason.as_ref()? {
+            Reason::Lacks(words) => (*words).to_owned(),
+            Reason::More { words: [none, least, less], measure, loser } => {
+                let value = |index: usize| measure(&self.columns[index]).map_or(0.0, |it| it.value);
+                match value(best) {
+                    0.0 => none.clone(),
+                    own if (0..self.columns.len()).all(|other| other == best || own < value(other)) => least.clone(),
+                    _ => format!("{less} than {}", self.columns[*loser].name_within()),
+                }
+            }
+        })
+    }
+}
+
+/// Returns the words of [`Reason::More`] for a harm that is counted.
+fn fewer(verb: &str, things: &str) -> [String; 3] {
+    ["no", "the fewest", "fewer"].map(|amount| format!("{verb} {amount} {things}"))
+}
+
+/// Returns the words of [`Reason::More`] for a time.
+fn shorter(time: &str) -> [String; 3] {
+    ["no", "the shortest", "a shorter"].map(|amount| format!("has {amount} {time}"))
 }
 
 impl Comparison {
     /// Returns the word for what uses the leases.
-    fn things(&self) -> &'static str {
+    pub fn things(&self) -> &'static str {
         match (self.has_volumes, self.has_machines) {
             (true, _) => "volumes",
             (_, true) => "VMs",
@@ -301,7 +354,10 @@ impl Comparison {
     }
 
     /// Returns the index of the best column, and the words for what makes it the best. Settings that can reset hosts,
-    /// or with which two hosts wrote to a volume, never are. Two owners weigh most, then resets, kills, the advice, pauses and downtime. A difference counts only
+    /// keep them from joining, or with which two hosts wrote to a volume, never are. Nor is an io_timeout that is too short
+    /// for the outage, if one of those is long enough.
+    ///
+    /// Two owners weigh most, then resets, kills, the advice, pauses and downtime. A difference counts only
     /// if the intervals do not overlap. In an incident, only a choice that keeps the leases can be the best, and the
     /// advice weighs more than kills: a machine that multipath has paused is sometimes ended, with any io_timeout.
     fn best(&self) -> Option<(usize, String)> {
@@ -313,19 +369,23 @@ impl Comparison {
         let may_win = |column: &Column| {
             !column.can_reset_hosts
                 && !column.has_two_writers()
+                && !self.keeps_hosts_out(column)
+                && (column.is_enough
+                    || !columns.iter().any(|other| other.is_enough && other.can_reset_hosts)
+                    || self.is_incident)
                 && !self.adopts_in_vain(column)
                 && (!self.is_incident || helps(column))
         };
         let left = (0..columns.len()).filter(|index| may_win(&columns[*index])).collect::<Vec<_>>();
-        let (mut contest, fewest_kills) =
-            (Contest { columns, left, reason: None }, format!("kills the fewest {things}"));
-        contest.prefer_least("has the least time with two owners", |column| Some(column.two_owners_seconds));
-        contest.prefer_least("resets the fewest hosts", |column| Some(column.resets));
+        let mut contest = Contest { columns, left, reason: None };
+        let kills = || fewer("kills", things);
+        contest.prefer_least(shorter("time with two owners"), |column| Some(column.two_owners_seconds));
+        contest.prefer_least(fewer("resets", "hosts"), |column| Some(column.resets));
         if !self.is_incident {
-            contest.prefer_least(&fewest_kills, |column| Some(column.killed));
+            contest.prefer_least(kills(), |column| Some(column.killed));
         }
         contest.prefer("keeps the leases in such an outage", |column| column.is_enough);
-        contest.prefer_least("loses the fewest leases", |column| Some(column.lost_leases));
+        contest.prefer_least(fewer("loses", "leases"), |column| Some(column.lost_leases));
         if let Some(advice) = self.advice.as_ref().filter(|advice| advice.survives_all) {
             // A longer io_timeout than the recommended one only delays each fail-over.
             let enough =
@@ -333,12 +393,12 @@ impl Comparison {
             let shortest = enough.min();
             contest.prefer("is enough for such an outage", |column| Some(column.io_timeout) == shortest);
         }
-        contest.prefer_least(&fewest_kills, |column| Some(column.killed));
-        contest.prefer_least("pauses the fewest VMs", |column| Some(column.paused));
-        contest.prefer_least("leaves the fewest volumes out of use", |column| {
+        contest.prefer_least(kills(), |column| Some(column.killed));
+        contest.prefer_least(fewer("pauses", "VMs"), |column| Some(column.paused));
+        contest.prefer_least(fewer("leaves", "volumes out of use"), |column| {
             column.volumes_written_twice.map(|_| column.still_down)
         });
-        contest.prefer_least("has the shortest downtime", |column| column.downtime_median_seconds);
+        contest.prefer_least(shorter("downtime"), |column| column.downtime_median_seconds);
         contest.prefer("does no more harm, and needs no fencing", |column| !column.needs_fencing);
         // Each kind of lease has its own weak points, so chance must not choose between them.
         if contest.left.windows(2).any(|pair| columns[pair[0]].is_caw != columns[pair[1]].is_caw) && !self.is_incident {
@@ -353,7 +413,9 @@ impl Comparison {
                 "would have avoided the reset, but not the loss of the locks".to_owned()
             }
             true => format!("would have kept the leases, but not all {things}"),
-            false => contest.reason.or((contest.left.len() == 1).then(|| "is the only safe choice".to_owned()))?,
+            false => {
+                contest.words_for(best).or((contest.left.len() == 1).then(|| "is the only choice left".to_owned()))?
+            }
         };
         Some((best, reason))
     }
@@ -375,11 +437,18 @@ impl Comparison {
         column.adoption_fails && self.columns.iter().any(|other| !other.adoption_fails)
     }
 
+    /// Whether hosts fail to join with the settings of a column: clearly more often than with others, or in each run.
+    pub fn keeps_hosts_out(&self, column: &Column) -> bool {
+        let out = column.never_joined;
+        out.value >= 1.0 || self.columns.iter().any(|other| other.never_joined.high.is_some_and(|high| high < out.low))
+    }
+
     /// Returns the words that mark a column as the best or as dangerous. `None`: it is neither.
     pub fn mark(&self, index: usize) -> Option<&'static str> {
         let danger = self.columns[index].has_two_writers().then_some("two writers");
         let danger = danger.or(self.columns[index].can_reset_hosts.then_some("can reset hosts"));
         let danger = danger.or(self.adopts_in_vain(&self.columns[index]).then_some("adoption fails"));
+        let danger = danger.or(self.keeps_hosts_out(&self.columns[index]).then_some("hosts cannot join"));
         let price = if self.columns[index].fences_itself { "relies on fencing" } else { "needs fencing" };
         let danger = danger.or(self.gives_up_timeout(&self.columns[index]).then_some(price));
         danger.or((self.winner() == Some(index)).then_some("best"))
@@ -424,7 +493,12 @@ impl Comparison {
             (Some((index, reason)), Some(other)) => {
                 format!("{} {reason}; {} can reset hosts", self.columns[index].name(), other.name())
             }
-            (None, Some(column)) => format!("{} can reset hosts", column.name()),
+            (None, Some(column)) => match self.columns.iter().find(|it| !it.is_enough && !it.can_reset_hosts) {
+                Some(short) => {
+                    format!("{} can reset hosts; {} is too short for the outage", column.name(), short.name_within())
+                }
+                None => format!("{} can reset hosts", column.name()),
+            },
             (None, None) if !self.is_incident => {
                 format!("No setting is clearly better in {}", counted(self.runs, "run"))
             }
@@ -456,11 +530,11 @@ impl Comparison {
             text += " Each run moves the outage to a new moment between two renewals.";
         }
         if self.profile == scenarios::ProfileName::Hardened.id() {
-            text += " The hardened engine exists only in leaselab, and cannot be installed.";
+            text += " The profile hardened exists only in leaselab, and cannot be installed.";
         }
         let (downtime, end) = match self.has_volumes {
             true => (" A volume is out of use while no host can write to it.", "a host had it active again"),
-            false => (" Downtime counts from the failure.", "the restart"),
+            false => (" Downtime includes the wait for the storage.", "the restart"),
         };
         text += downtime;
         if self.columns.iter().any(|column| column.still_down.value > 0.0) {
@@ -488,6 +562,7 @@ impl Comparison {
         let lost = if has_logged_moment { "Leases lost, outage like it" } else { "Runs with lost leases" };
         add(lost, percent, true, |column| Some(column.lost_leases));
         add("Leases lost, logged moment", percent, true, |column| column.lost_leases_at_logged_moment);
+        add("Hosts not joined per run", count, true, |column| Some(column.never_joined));
         let killed = if self.has_machines { "VMs killed per run" } else { "Programs killed per run" };
         add(killed, count, true, |column| Some(column.killed));
         add("VMs paused per run", count, false, |column| Some(column.paused));
@@ -546,6 +621,7 @@ impl Comparison {
     pub fn json(&self) -> String {
         let mut all = serde_json::to_value(self).expect("plain numbers and texts");
         (all["format"], all["version"], all["answer"]) = ("leaselab-what-if".into(), 1.into(), self.headline().into());
+        all["harm"] = self.worst().into();
         all["best"] = self.winner().map(|index| self.columns[index].settings.clone()).into();
         format!("{all:#}\n")
     }

@@ -6,8 +6,10 @@
 //! to the next owner. *Retries* are multipath's `no_path_retry`: how long it queues I/O without a path. fio is a
 //! benchmark for disks, and vdsm is oVirt's host agent.
 
+mod compared;
 mod kinds;
 mod lvm;
+mod next;
 
 use crate::arguments::{Force, Jobs, period, seconds};
 use crate::destination::{Content, Destination};
@@ -16,6 +18,7 @@ use crate::progress::Progress;
 use crate::screen::Screen;
 use crate::selection::command_line;
 use clap::Args;
+use compared::Compared;
 use inputs::boot::USUAL_WATCHDOG;
 use inputs::{Collection, Extent, Source};
 use kinds::Kinds;
@@ -25,15 +28,17 @@ use reports::table::columns;
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::time::Duration;
+use text::html::Html;
 use text::wrap::paragraph;
 use tune::advice::Advice;
-use tune::answer::{self, Answer, Current, Outages, Settings, VDSM};
-use tune::evidence::{Evidence, evidence};
+use tune::answer::{self, Answer, Current, Outages, VDSM};
+use tune::evidence::{Evidence, Outage, evidence};
 use tune::formulas::{Setting, queue};
 use tune::length::Length;
 use tune::measurements::{Measured, measured};
 use tune::multipath::{Danger, Retries};
 use tune::page::{Cluster, Page};
+use tune::scenario::Trial;
 use tune::words;
 use tune::{listing, other_causes, simulated};
 
@@ -43,7 +48,8 @@ const EPISODES: u64 = 26_000;
 
 #[derive(Args, Debug)]
 #[command(
-    after_help = "Exit status: 0 there is a recommendation, or the comparison that --leases or --lvm asks for, 1 no io_timeout can be recommended, a failure was no outage, or no_path_retry can \
+    after_help = "tune tries each whole second up to io_timeout 60. It lowers an io_timeout only if a file shows the latency.\n\n\
+    Exit status: 0 there is a recommendation, or the comparison that --leases or --lvm asks for, 1 no io_timeout can be recommended, a failure was no outage, or no_path_retry can \
     reset hosts, 2 misuse, or nothing in the files was understood, 3 the files cannot show whether there were outages."
 )]
 pub(crate) struct Arguments {
@@ -54,12 +60,16 @@ pub(crate) struct Arguments {
     /// How long each log was kept, if it is silent while all is well: 12h, 30d, 2y
     #[arg(long, value_name = "D", value_parser = period)]
     observed: Option<Duration>,
-    /// Without logs: the number of outages per host and year
-    #[arg(long, value_name = "N", requires = "length", conflicts_with = "files")]
-    outages: Option<f64>,
-    /// The lengths of these outages: 70s, 10s..100s, exponential:20s or lognormal:8s:1 (median and spread)
-    #[arg(long, value_name = "LENGTH", requires = "outages")]
+    /// The outage that the hosts must survive, such as 90s. With --outages also 10s..100s, exponential:20s or
+    /// lognormal:8s:1 (median and spread)
+    #[arg(long, alias = "outage", value_name = "LENGTH")]
     length: Option<Length>,
+    /// Write a scenario for the gate, with the outage and the recommended settings. It forbids kills and resets
+    #[arg(long, value_name = "FILE")]
+    scenario: Option<PathBuf>,
+    /// The number of such outages per host and year. The advice then accepts a rare loss (--accept)
+    #[arg(long, value_name = "N", requires = "length")]
+    outages: Option<f64>,
     /// How often per year a host may lose its lease, which kills all clients that use the lease
     #[arg(long, value_name = "N", default_value_t = 0.1)]
     accept: f64,
@@ -79,22 +89,22 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "N", default_value_t = 1)]
     domains: u32,
     /// The number of VMs with a lease on each host, to compute how many are stopped and killed
-    #[arg(long, value_name = "N")]
+    #[arg(long = "vms", alias = "machines", value_name = "N")]
     machines: Option<u32>,
-    /// Run the engine as well, not only the formulas (with --outages; half a minute)
+    /// Check the formulas by simulation (with --outages; half a minute)
     #[arg(long, requires = "outages")]
     simulate: bool,
-    /// Also compare the kinds of lease of sanlock 5 by runs of the engine: classic and compare-and-write, with and without
+    /// Also compare the kinds of lease of sanlock 5 by simulation: classic and compare-and-write, with and without
     /// a timeout
     #[arg(long)]
     leases: bool,
-    /// Answer for shared LVM: also compare the choices of `vgchange --setlockargs`, with and without a kill command, and say
-    /// whether fencing is worth it. Files that show a lockspace lvm_VG do that by themselves
+    /// Answer for shared LVM, as Incus uses it, and compare the choices of `vgchange --setlockargs`: is fencing worth it?
+    /// With --length alone, that comparison needs --verbose. Files that show a lockspace lvm_VG imply this option
     #[arg(long)]
     lvm: bool,
     #[command(flatten)]
     jobs: Jobs,
-    /// List all outages, files and settings
+    /// Add the table of other io_timeouts, all outages and files, a what-if command, and the steps for LVM
     #[arg(short, long)]
     verbose: bool,
     /// Write the table as CSV
@@ -128,6 +138,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let csv = Destination::of(arguments.csv.as_deref(), Content::Csv)?;
     let json = Destination::of(arguments.json.as_deref(), Content::Json)?;
     let page = Destination::of(arguments.page.as_deref(), Content::Page)?;
+    let scenario = Destination::of(arguments.scenario.as_deref(), Content::Other)?;
     for (flag, number) in [("--outages", arguments.outages), ("--accept", Some(arguments.accept))] {
         if let Some(number) = number.filter(|number| !number.is_finite() || *number <= 0.0) {
             return Err(Misuse::new(format_args!("{flag}: expected a number above 0, found {number}")));
@@ -138,17 +149,25 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let mut measurements = read_files(&arguments.files)?;
     let mut outages = match (arguments.outages, arguments.length) {
         (Some(rate), Some(length)) => Outages::Assumed { rate, length },
-        _ => Outages::seen(&mut measurements.evidence, arguments.observed.map(|observed| observed.as_secs_f64())),
+        (None, Some(length)) => Outages::ToSurvive {
+            seconds: length.longest().ok_or_else(|| {
+                Misuse::new(format_args!(
+                    "--length: expected a longest outage such as 90s, or --outages, found {length}"
+                ))
+            })?,
+        },
+        (_, None) => {
+            Outages::seen(&mut measurements.evidence, arguments.observed.map(|observed| observed.as_secs_f64()))
+        }
     };
     // Files that show only other failures are no evidence of a reliable storage.
     let other_causes = other_causes::report(&measurements.evidence, arguments.verbose);
-    let has_only_other_causes = other_causes.is_some() && outages.logged().is_empty();
+    let has_only_other_causes = other_causes.is_some() && outages.logged().is_empty() && arguments.length.is_none();
     if has_only_other_causes {
         outages = Outages::Unknown;
     }
     let files = listing::read(&measurements.collection.files, arguments.verbose);
-    let stated = arguments.io_timeout.map(|seconds| Current { seconds, stated: true, differs: false });
-    let current = stated.unwrap_or_else(|| Current::of(&measurements.evidence));
+    let current = current(&measurements, arguments);
     // With different watchdogs, the shortest one limits no_path_retry.
     let stated = arguments.watchdog.map(u32::from).or_else(|| Some(answer::watchdogs(&measurements.evidence)?.0));
     let mut answer = answer::answer(&outages, current, f64::from(stated.unwrap_or(USUAL_WATCHDOG)), arguments.accept);
@@ -169,6 +188,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         && other_causes.is_none()
         && let Some(why) =
             listing::silent(&measurements.collection, &measurements.evidence, &outages).map_err(Misuse::new)?
+        && arguments.length.is_none()
     {
         let left_out = paragraphs(&other_causes::left_out(&measurements.evidence));
         screen.say(&format!("{warning}{}\n{left_out}{files}", paragraph(&why, "", "")))?;
@@ -180,8 +200,19 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let basis = seen + &notes(&measurements, &answer, arguments) + &files;
     let needs_care = danger.is_some() || other_causes.is_some();
     let other_causes = other_causes.map(|text| text + "\n").unwrap_or_default();
-    let text = if has_only_other_causes { basis.clone() } else { answer_text(&answer, &outages, &basis, arguments) };
-    screen.with_headline(crate::colour::severity_if(needs_care, answer.recommended != Some(current.seconds)));
+    let trial = Trial::of(&answer, &outages, arguments.no_path_retry);
+    if let Some((file, trial)) = scenario.as_ref().zip(trial) {
+        next::parsed(&trial).map_err(|why| Misuse::new(format_args!("--scenario: {why}")))?;
+        file.write_text(&trial.text())?;
+    }
+    let mut text =
+        if has_only_other_causes { basis.clone() } else { answer_text(&answer, &outages, &basis, arguments) };
+    text.extend(trial.map(|trial| next::commands(&trial, &answer, &outages, arguments)));
+    screen.with_headline(crate::colour::severity_if(
+        needs_care,
+        answer.recommended != Some(current.seconds)
+            || words::harm(&answer, &outages, arguments.no_path_retry).is_some(),
+    ));
     screen.lines(&format!("{warning}{other_causes}{text}"))?;
     if let Outages::Assumed { rate, length } = &outages
         && arguments.simulate
@@ -190,11 +221,21 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     let kinds = arguments.leases.then(|| Kinds::run(&answer, &outages, arguments.jobs.number())).transpose()?;
     let compare = || Choices::run(&answer, &outages, arguments.no_path_retry, arguments.jobs.number());
-    // Without the flag, a setting that no scenario can have only leaves the comparison out.
-    let choices =
-        if arguments.lvm { Some(compare()?) } else { (!groups.is_empty()).then(compare).and_then(Result::ok) };
-    let kinds_text = kinds.iter().map(Kinds::text).chain(choices.iter().map(Choices::text)).collect::<String>();
-    screen.say(&kinds_text)?;
+    let is_plain = matches!(outages, Outages::ToSurvive { .. });
+    let shows_choices = arguments.verbose || !is_plain;
+    let choices = match arguments.lvm {
+        _ if !shows_choices && json.is_none() && page.is_none() => None,
+        true => Some(compare()?),
+        // Without the flag, a setting that no scenario can have only leaves the comparison out.
+        false => (!groups.is_empty()).then(compare).and_then(Result::ok),
+    };
+    let (of_kinds, of_choices) = (kinds.as_ref().map(Kinds::table), choices.as_ref().map(Choices::table));
+    let printed = of_kinds.iter().chain(of_choices.iter().filter(|_| shows_choices));
+    screen.say(&printed.map(Compared::text).collect::<String>())?;
+    let lacks_scenario = scenario.is_some() && trial.is_none();
+    if lacks_scenario {
+        screen.explain_missing_file("No scenario was written, because there is no recommendation.")?;
+    }
 
     // Write the files.
     if let Some(csv) = csv {
@@ -203,6 +244,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if let Some(json) = json {
         let mut text = serde_json::to_value(&answer).map_err(|error| Misuse::new(error.to_string()))?;
         text["seen"] = listing::as_json(&outages);
+        text["harm"] = words::harm(&answer, &outages, arguments.no_path_retry).into();
+        text["largest_io_timeout"] = tune::advice::limit(current.seconds).into();
         text["proven"] = answer.is_proven().into();
         text["other_causes"] = other_causes::described(&measurements.evidence).into();
         text["danger"] = danger.as_ref().map(|danger| danger.headline.clone()).into();
@@ -218,71 +261,52 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if let Some(page) = page {
         let no_path_retry = arguments.no_path_retry.map(|own| own.count);
         let cluster = Cluster { hosts: arguments.hosts, machines: arguments.machines, no_path_retry };
-        let basis = other_causes + &basis + &kinds_text;
+        let basis = other_causes + &basis;
         let content = Page { answer: &answer, outages: &outages, cluster, seen: &basis, again: &command_line() };
-        page.write_text(&content.text())?;
+        let availability = trial.and_then(|trial| next::availability(&trial, arguments.jobs.number()));
+        let comparisons = of_choices.iter().chain(&of_kinds).map(Compared::html).collect::<Html>();
+        page.write_text(&content.with_simulations(availability.unwrap_or_default(), comparisons))?;
     }
-    Ok(u8::from(answer.recommended.is_none() && !arguments.leases && !arguments.lvm || needs_care))
+    let is_answered = answer.recommended.is_some() || arguments.leases || arguments.lvm && !is_plain;
+    Ok(u8::from(!is_answered || needs_care || lacks_scenario))
 }
 
-/// Returns the text for the terminal: the headline, the `basis` (outages, assumptions and files), the settings with
-/// their tables, and how certain they are. If a setting should change, ends with a command that compares the
-/// current value with the recommended one.
+/// Returns today's io_timeout, and the latency that may justify a shorter one.
+fn current(read: &Measurements, arguments: &Arguments) -> Current {
+    let logged = Current::of(&read.evidence);
+    let slowest_io = logged.slowest_io.into_iter().chain(read.measured).reduce(f64::max);
+    // Assumed outages lower nothing against the outages of the files.
+    let slowest_io = slowest_io.filter(|_| uncounted(read, arguments).is_empty());
+    match arguments.io_timeout {
+        Some(seconds) => Current { seconds, stated: true, differs: false, slowest_io },
+        None => Current { slowest_io, ..logged },
+    }
+}
+
+/// Returns the outages in the files that `--length` takes the place of.
+fn uncounted(read: &Measurements, arguments: &Arguments) -> Vec<Outage> {
+    read.evidence.iter().filter(|_| arguments.length.is_some()).flat_map(|host| host.outages.clone()).collect()
+}
+
+/// Returns the text for the terminal: the harm, the advice with its settings, the `basis` (outages, assumptions and
+/// files), the tables that were asked for, and how certain the advice is.
 fn answer_text(answer: &Answer, outages: &Outages, basis: &str, arguments: &Arguments) -> String {
-    let tables = settings_table(answer, outages)
+    let has_table = arguments.verbose || answer.recommended.is_none();
+    let tables = if has_table { format!("\n{}", settings_table(answer, outages)) } else { String::new() }
         + &cluster_losses(answer, arguments)
         + &retry_checks(answer, arguments)
         + &machines_table(answer, outages, arguments);
-    let mut text = format!("{}.\n", words::headline(answer, outages)) + &paragraph(&format!("{}.", answer.why), "", "");
-    let _ = write!(text, "\n{basis}");
-    for part in [words::settings(answer), tables].iter().filter(|part| !part.is_empty()) {
+    let harm = words::harm(answer, outages, arguments.no_path_retry);
+    let sentences = harm.into_iter().chain([words::headline(answer, outages), answer.why.clone()]);
+    let mut text = sentences.map(|sentence| paragraph(&format!("{sentence}."), "", "")).collect::<String>();
+    for part in [&words::settings(answer, arguments.verbose), basis].iter().filter(|part| !part.is_empty()) {
         let _ = write!(text, "\n{part}");
     }
+    text += &tables;
     if let Some(certainty) = words::certainty(answer, outages) {
         let _ = write!(text, "\n{}", paragraph(&certainty, "", ""));
     }
-    if let Some((failure, command)) = comparison(answer, outages, arguments) {
-        let _ = writeln!(text, "\nTo see both in {failure}:\n{command}");
-    }
     text
-}
-
-/// Returns a `what-if` command that compares today's settings with the recommended ones, and the words for its failure.
-/// That is the failure for which the change is recommended. `None`: nothing should change, or no scenario can have
-/// today's io_timeout.
-fn comparison(answer: &Answer, outages: &Outages, arguments: &Arguments) -> Option<(String, String)> {
-    let (today, chosen) = (answer.current_row().setting, answer.chosen_row().setting);
-    let fitting = |setting: &Setting| Retries::new(Settings::of(setting).no_path_retry);
-    // `what-if` takes a 16-bit number, or `queue`.
-    let as_set = |own: Retries| if own.count > u32::from(u16::MAX) { Retries::new(u32::MAX) } else { own };
-    let own = arguments.no_path_retry.map_or(fitting(&today), as_set);
-    let storage_loss = if answer.is_for_lvm { "lvm-storage-lost" } else { "vm-storage-loss" };
-    let (failure, scenario) = match answer.recommended? {
-        _ if !(3..=255).contains(&answer.current.seconds) => return None,
-        new if new > answer.current.seconds => {
-            // Take the outage that has decided, or else the longest one that the recommendation survives.
-            let advice = Advice::of_logs(outages.logged(), answer.current.seconds).filter(|it| it.io_timeout == new);
-            let seconds = advice.and_then(|advice| advice.survived?.most()).unwrap_or(chosen.survives()).ceil();
-            (format!("an outage of {seconds} s"), format!("{storage_loss} --outage {seconds}s"))
-        }
-        // For LVM, an outage that outlasts both settings shows the takeover.
-        new if new < answer.current.seconds && answer.is_for_lvm => {
-            let seconds = 2.0 * (today.lost_after() + today.watchdog);
-            (format!("an outage of {seconds} s"), format!("{storage_loss} --outage {seconds}s"))
-        }
-        new if new < answer.current.seconds => ("the crash of a host".to_owned(), "vm-power-loss".to_owned()),
-        _ if !own.fits(&today) => {
-            let seconds = (today.lost_after() + today.watchdog + 60.0).max(300.0);
-            (format!("an outage of {seconds} s"), format!("{storage_loss} --outage {seconds}s"))
-        }
-        _ => return None,
-    };
-    let has_usual_watchdog = today == Setting::new(today.io_timeout);
-    let watchdog = if has_usual_watchdog { String::new() } else { format!(",watchdog={}", today.watchdog) };
-    let key = if answer.is_for_lvm { "sanlock-timeout" } else { "io_timeout" };
-    let set =
-        |setting: &Setting, retries| format!("--set {key}={},no_path_retry={retries}{watchdog}", setting.io_timeout);
-    Some((failure, format!("leaselab what-if {scenario} {} {}", set(&today, own), set(&chosen, fitting(&chosen)))))
 }
 
 /// Turns the reason why a file cannot be read into an error for the user.
@@ -328,7 +352,7 @@ fn read_files(paths: &[PathBuf]) -> Result<Measurements, Misuse> {
 fn notes(read: &Measurements, answer: &Answer, arguments: &Arguments) -> String {
     let mut notes = listing::traces(&read.evidence);
     notes.extend(other_causes::left_out(&read.evidence));
-    let (Current { seconds, stated, differs }, watchdog) = (answer.current, answer.current_row().setting.watchdog);
+    let (Current { seconds, stated, differs, .. }, watchdog) = (answer.current, answer.current_row().setting.watchdog);
     let logged = answer::watchdogs(&read.evidence).filter(|_| arguments.watchdog.is_none());
     // A log that is silent about the watchdog stands for the default, so only another timeout counts as stated.
     let is_logged = logged.is_some_and(|(shortest, _)| shortest != USUAL_WATCHDOG);
@@ -348,10 +372,23 @@ fn notes(read: &Measurements, answer: &Answer, arguments: &Arguments) -> String 
              lease. The figures are for {shortest} s."
         ));
     }
+    if arguments.length.and_then(Length::longest).is_some() {
+        notes.push("Add up to 15 s to a length from the array: iSCSI must log in again.".to_owned());
+    }
+    if let Some(advice) = Advice::of_logs(&uncounted(read, arguments), seconds) {
+        notes.push(format!(
+            "The outages in the files were not counted. For them: {}. {}",
+            advice.title(),
+            advice.reason()
+        ));
+    }
     let slowest_renewal = read.evidence.iter().filter_map(|host| host.slowest).reduce(f64::max);
     for (slowest, what) in [(slowest_renewal, "renewal"), (read.measured, "I/O of fio")] {
         if let Some(slowest) = slowest {
             notes.push(format!("The slowest {what} took {slowest:.3} s; that says nothing about outages."));
+            if slowest >= answer.chosen_row().setting.io_timeout {
+                notes.push("That is more than the io_timeout. While all I/O is so slow, no host can join.".to_owned());
+            }
         }
     }
     paragraphs(&notes)
@@ -441,6 +478,9 @@ fn retry_checks(answer: &Answer, arguments: &Arguments) -> String {
         }
     }
     if let Some(retries) = arguments.no_path_retry {
+        if !arguments.verbose {
+            return retries.sentence(&answer.chosen_row().setting) + "\n";
+        }
         let _ = writeln!(text, "\nYour no_path_retry {retries}:");
         for row in &answer.rows {
             let _ = writeln!(text, "  io_timeout {:>2}: {}", row.setting.io_timeout, retries.verdict(&row.setting));
@@ -449,10 +489,13 @@ fn retry_checks(answer: &Answer, arguments: &Arguments) -> String {
     text
 }
 
-/// Lists how many VMs of a host the outages stop and kill in a year. Empty without `--machines`. Without
+/// Lists how many VMs of a host the outages stop and kill in a year. Empty without `--vms`. Without
 /// `--no-path-retry`, each row assumes the largest value that fits.
 fn machines_table(answer: &Answer, outages: &Outages, arguments: &Arguments) -> String {
     let Some(count) = arguments.machines else { return String::new() };
+    if answer.current_row().kills.is_none() {
+        return "VMs per year are counted only from logs, or with --outages.\n".to_owned();
+    }
     let rows = answer.rows.iter().filter_map(|row| {
         let retries = arguments.no_path_retry.unwrap_or(Retries::new(row.most_retries));
         let of_all = |rate: f64| rate_text(rate * f64::from(count));
@@ -474,7 +517,7 @@ fn machines_table(answer: &Answer, outages: &Outages, arguments: &Arguments) -> 
 /// Simulates outages of this length for each setting. Returns a text with the leases lost in a host-year, beside the
 /// result of the formula. `rate` is the number of outages in a host-year.
 fn simulated_losses(answer: &Answer, rate: f64, length: &Length, jobs: usize) -> Result<String, Misuse> {
-    let mut text = String::from("\nThe engine itself (sanlock_3_8_5), leases lost per host and year:\n");
+    let mut text = String::from("\nSimulated with sanlock 3.8.5, leases lost per host and year:\n");
     for row in &answer.rows {
         let found = simulated::simulated(&row.setting, length, 0..EPISODES, jobs).map_err(Misuse::new)?;
         let formula = rate * row.setting.kills(length);

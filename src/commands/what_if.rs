@@ -13,6 +13,7 @@ use crate::selection::{self, Kind, command_line};
 use clap::Args;
 use explain::procedures::ENABLE_ADOPTION;
 use reports::account::{Harm, harm};
+use reports::availability::Availability;
 use reports::table::columns;
 use reports::what_if::{Column, Comparison, Estimate, Recommendation};
 use scenarios::{Case, ProfileName, Scenario, Settings};
@@ -42,12 +43,12 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "KEY=VALUE,...", required = true)]
     set: Vec<Settings>,
     /// Let each outage of the scenario last this long, such as 143s
-    #[arg(long, value_name = "D", value_parser = duration)]
+    #[arg(long, alias = "length", value_name = "D", value_parser = duration)]
     outage: Option<Duration>,
     /// The seeds to run with each choice. B is excluded; a single number N means 0..N
     #[arg(long, value_name = "A..B", value_parser = seeds, default_value = "0..1000")]
     seeds: Range<u64>,
-    /// The engine, in place of the one that the scenario names under [run]. A choice that needs sanlock 5 selects
+    /// The simulated sanlock, in place of the one that the scenario names under [run]. A choice that needs sanlock 5 selects
     /// sanlock_5_1 [default: sanlock_3_8_5]
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
@@ -118,6 +119,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             ),
         }),
         kinds_of_lease: kinds_of_lease(&choices, &variants, profile),
+        io_timeout: scripted::io_timeout(scenario),
         columns: Vec::new(),
     };
     interrupt::listen();
@@ -138,7 +140,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
                 ))
                 .map(|()| 1);
         }
-        if comparison.has_volumes && runs.iter().all(|run| !run.has_used_volume) {
+        if comparison.has_volumes && runs.iter().all(|run| !run.has_used_volume && run.details.never_joined.is_empty())
+        {
             return screen
                 .prose(&format!("Not decided: no host activated a volume in any run ({settings})."))
                 .map(|()| 3);
@@ -159,23 +162,29 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             can_reset_hosts: must_end_in_time
                 && retries.is_some_and(|retries| !retries.fits(&scripted::setting(variant))),
             lost_leases_at_logged_moment: is_replay.then(|| Estimate::lost_leases(&logged)),
+            availability: Availability::of(&runs, variant),
             ..Column::new(settings.to_string(), &runs)
         });
     }
 
     // Print the table, and write the files.
     let table = table(&comparison);
-    let advice = comparison.advice.iter().map(|advice| advice.text.clone());
-    let lead = comparison.danger().into_iter().chain(advice).map(|text| text + "\n").collect::<String>();
+    let opening = comparison.opening().join("\n");
     let never = comparison.never().map(|text| text + "\n").unwrap_or_default();
-    let (headline, table) = (comparison.headline(), table.trim_start_matches('\n'));
-    let needs_care = comparison.winner().is_none() || comparison.danger().is_some();
+    let table = table.trim_start_matches('\n');
+    let needs_care = comparison.winner().is_none() || comparison.needs_care();
     screen.with_headline(crate::colour::severity_if(false, needs_care));
-    screen.prose(&format!("{headline}.\n{lead}\n{table}\n{never}{}", comparison.caption()))?;
-    comparison.kinds_of_lease.iter().try_for_each(|text| screen.prose(&format!("\n{text}")))?;
+    screen.prose(&format!("{opening}\n\n{table}\n{never}{}", comparison.caption()))?;
+    comparison
+        .cautions()
+        .iter()
+        .chain(&comparison.kinds_of_lease)
+        .try_for_each(|text| screen.prose(&format!("\n{text}")))?;
     json.map_or(Ok(()), |json| json.write_text(&comparison.json()))?;
     if let Some(page) = page {
-        page.write_text(&page::what_if::page(&comparison, scenario.title(), &command_line()))?;
+        let changed = arguments.outage.map(|it| format!(" Here, each outage lasts {} s instead.", it.as_secs_f64()));
+        let title = scenario.title().to_owned() + &changed.unwrap_or_default();
+        page.write_text(&page::what_if::page(&comparison, &title, &command_line()))?;
         screen.say(&format!("Page: {}\n", page.path().display()))?;
     }
     Ok(0)
@@ -252,16 +261,21 @@ fn variants(scenario: &Scenario, choices: &[&Settings], outage: Option<Duration>
 }
 
 /// Returns the advice for the outages of the scenario. An incident gets that of its page, unless `outage` changes its
-/// length. In another scenario, the shortest io_timeout of the `variants` stands for the current one, and there is only
-/// advice about outages that end, and for which that io_timeout is not enough.
+/// length. In another scenario, there is only advice about outages that end, and for which some variant is not enough. It
+/// never goes below all `variants`, nor below the scenario's io_timeout if that is the user's or among them.
 fn advice_for(scenario: &Scenario, variants: &[Scenario], outage: Option<Duration>) -> Option<Advice> {
     let outages = scripted::outages(variants.first()?);
     match (&scenario.incident, outage) {
         (Some(_), None) => advice::for_incident(scenario),
         (Some(_), Some(_)) => Advice::of(&outages, scripted::io_timeout(scenario)),
         (None, _) if outages.iter().any(|outage| outage.most().is_none()) => None,
-        (None, _) => Advice::of(&outages, variants.iter().map(scripted::io_timeout).min()?)
-            .filter(|advice| advice.raises() || advice.outlasting.is_some()),
+        (None, _) => {
+            let shortest = variants.iter().map(scripted::io_timeout).min()?;
+            let own = scripted::io_timeout(scenario);
+            let is_present = selection::is_own(scenario) || variants.iter().any(|it| scripted::io_timeout(it) == own);
+            Advice::of(&outages, if is_present { shortest.max(own) } else { shortest })
+                .filter(|it| !it.is_met_by(shortest))
+        }
     }
 }
 

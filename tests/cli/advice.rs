@@ -5,7 +5,7 @@ use scenarios::{RandomStream, Range};
 use serde_json::Value;
 use std::fmt::Write as _;
 use std::path::Path;
-use tune::advice::candidates;
+use tune::advice::limit;
 use tune::formulas::Setting;
 use tune::length::Length;
 
@@ -82,7 +82,7 @@ fn write_incident(folder: &Path, seed: u64) -> (u32, u64) {
     let mut longest = 0;
     for number in 1..=random.within(Range::new(1, 3)) {
         let begins = 3_000 * number;
-        let lasts = random.within(Range::new(3 * n + 2, (6 * n + 30).max(190)));
+        let lasts = random.within(Range::new(3 * n + 2, if seed % 3 == 1 { 900 } else { (6 * n + 30).max(190) }));
         longest = longest.max(lasts);
         // The first host is always hit.
         for log in &mut logs {
@@ -114,7 +114,7 @@ fn check_incident(name: &str, seed: u64) -> &'static str {
     let tuned = json(&folder.join("tune.json"));
     let advised = tuned["recommended"].as_u64().expect("there is a recommendation") as u32;
     let is_enough = tuned["survivor"]["outlasting"] == 0;
-    let shorter = candidates(current).into_iter().rfind(|it| (current..advised).contains(it));
+    let shorter = (advised > current).then(|| advised - 1);
 
     // The three commands agree.
     let logs = (1..=5).map(|host| format!("node{host}.sanlock.log")).filter(|name| folder.join(name).exists());
@@ -139,7 +139,7 @@ fn check_incident(name: &str, seed: u64) -> &'static str {
     // The engine confirms them. Logs state whole seconds, so an outage may have lasted a second longer than they say.
     let seen = tuned["seen"]["outages"].as_array().expect("it is a list").iter();
     let lengths = seen.map(|outage| outage["most_s"].as_f64()).collect::<Vec<_>>();
-    let limit = *candidates(current).last().expect("there are some");
+    let limit = limit(current);
     let survived = lengths.iter().flatten().copied().filter(|it| *it <= Setting::new(f64::from(limit)).survives());
     let survived = survived.fold(0.0, f64::max);
     if is_enough {
@@ -197,7 +197,7 @@ fn this_moment_and_an_outage_like_it_are_told_apart() {
     assert!(page.contains("An io_timeout of 25 s instead of 10 s"));
     assert!(page.contains("Not recommended: 20 s, which was enough only at this moment"));
     let told = run(&folder, "what-if i.toml --set io_timeout=20 --seeds 0..100 --json w.json");
-    assert!(told.starts_with("None of these settings is sure to save the VMs in an outage like it."), "{told}");
+    assert!(told.contains(". None of these settings is sure to save the VMs in an outage like it."), "{told}");
     let twenty = &json(&folder.join("w.json"))["columns"][1];
     assert_eq!(twenty["lost_leases_at_logged_moment"]["value"], 0.0);
     let expected = Setting::new(20.0).kills(&Length::Between { low: 124.0, high: 140.0 });
@@ -212,7 +212,10 @@ fn an_own_outage_at_a_lucky_moment_is_moved_as_well() {
     std::fs::write(folder.join("own.toml"), text).expect("it can be written");
     let told =
         run(&folder, "what-if own.toml --set io_timeout=20 --set io_timeout=30 --set io_timeout=25 --seeds 0..40");
-    assert!(told.starts_with("io_timeout=25 ") && told.contains("moves the outage to a new moment"), "{told}");
+    assert!(
+        told.contains(". io_timeout=25 keeps the leases") && told.contains("moves the outage to a new moment"),
+        "{told}"
+    );
 }
 
 #[test]
@@ -261,12 +264,13 @@ fn the_what_if_that_tune_suggests_agrees_with_it() {
         format!("{SAMPLE}/node1.sanlock.log --no-path-retry queue"),
         format!("{SAMPLE}/node1.renewal --io-timeout 5"),
         "--outages 12 --length lognormal:8s:1".to_owned(),
-        "--outages 12 --length 59s --io-timeout 7".to_owned(),
-        "--outages 12 --length 8s".to_owned(),
-        "--outages 12 --length 100s --io-timeout 40".to_owned(),
+        "--outages 12 --length 58s --io-timeout 7".to_owned(),
+        format!("{SAMPLE}/node2.renewal --outages 12 --length 8s"),
+        format!("{SAMPLE}/node2.renewal --outages 12 --length 100s --io-timeout 40"),
+        "--length 75s".to_owned(),
         "--outages 12 --length 50s --no-path-retry 40".to_owned(),
     ] {
-        let told = stdout(&leaselab_in(&folder, &format!("tune {arguments} --json t.json")));
+        let told = stdout(&leaselab_in(&folder, &format!("tune {arguments} --verbose --json t.json")));
         let suggested = told.lines().last().and_then(|line| line.strip_prefix("leaselab "));
         run(&folder, &format!("{} --seeds 0..30 --json w.json", suggested.unwrap_or_else(|| panic!("{told}"))));
         let (tuned, compared) = (json(&folder.join("t.json")), json(&folder.join("w.json")));

@@ -56,7 +56,7 @@ fn what_if_never_recommends_to_give_up_the_timeout() {
 
 #[test]
 fn tune_measures_each_kind() {
-    let found = json_of(&folder("kinds-tune"), "tune --outages 1 --length 300s --leases");
+    let found = json_of(&folder("kinds-tune"), "tune --outages 1 --length 500s --leases");
     // No io_timeout survives such outages, but the comparison is an answer.
     assert!(found["recommended"].is_null());
     let kinds = found["leases"]["kinds"].as_array().expect("a list");

@@ -19,6 +19,7 @@ mod help;
 mod import;
 mod kept_causes;
 mod kinds_of_lease;
+mod known_outage;
 mod links;
 mod long_runs;
 mod lookups;

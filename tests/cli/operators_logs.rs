@@ -209,7 +209,7 @@ fn logs_of_newer_daemons_are_read_whole() {
 
 #[test]
 fn no_path_retry_goes_where_vdsm_leaves_it_alone() {
-    check(&run("tune --outages 12 --length 100s"), 0, &["overrides of a file in /etc/multipath/conf.d"], &[]);
+    check(&run("tune --outages 12 --length 100s"), 0, &["section overrides", "a file in /etc/multipath/conf.d"], &[]);
 }
 
 /// What `tune` and `scenario import` make of a log.

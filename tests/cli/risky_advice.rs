@@ -487,12 +487,16 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         },
     },
     Advice {
+        words: "oVirt: put the storage domain into maintenance",
+        evidence: "the recommended io_timeout is not the present one",
+        source: "the scenario mixed-io-timeouts",
+        input: |_, evidence| format!("tune --length {}s", if evidence { 75 } else { 50 }),
+    },
+    Advice {
         words: "So stop the lockspace on all hosts first",
         evidence: "the recommended io_timeout is not the present one",
         source: "the scenario mixed-io-timeouts",
-        input: |_, evidence| {
-            format!("tune --outages 1 --length lognormal:2s:0.1 --io-timeout {}", if evidence { 10 } else { 5 })
-        },
+        input: |_, evidence| format!("tune --length 75s --io-timeout {}", if evidence { 10 } else { 13 }),
     },
 ];
 
@@ -635,7 +639,7 @@ fn each_command_prints_the_steps_of_the_table() {
             Names::default(),
         ),
         ("doctor --status status", &procedures::ADOPT_BY_COMMAND, Names::default()),
-        ("tune --lvm --outages 12 --length lognormal:60s:0.1", &procedures::NEW_TIMEOUT, Names::default().timeout(15)),
+        ("tune --lvm --length 88s --verbose", &procedures::NEW_TIMEOUT, Names::default().timeout(15)),
         ("simulate lvm-storage-lost-dropped", &procedures::REMOVE_AND_DROP, group("vg0")),
     ];
     for (command, procedure, names) in cases {

@@ -228,41 +228,30 @@ fn tune_recommends_from_an_assumption() {
         "tune --outages 12 --length lognormal:8s:1",
         expect![[r#"
             status 0
-            Set io_timeout to 15 seconds.
-            io_timeout 15 is the shortest with which a host loses its lease at most 0.1
+            With io_timeout 10, a host loses its leases once in 5 years.
+            Set io_timeout to 13 seconds.
+            io_timeout 13 is the shortest with which a host loses its lease at most 0.1
             times per year, if outages are as assumed. With it, a lease of a dead host is
-            free after about 181 s instead of 141 s.
+            free after about 165 s instead of 141 s.
+
+            Set on every host:
+              oVirt       io_timeout = 13          [sanlock] in vdsm.conf
+              oVirt       watchdog_interval = 26   [spm] in vdsm.conf
+              LVM, Incus  --sanlock-timeout 13     option of the host's lvmlockd
+              libvirt     io_timeout = 13          qemu-sanlock.conf
+              NFS         timeo=130                mount option, in 0.1 s; or more
+              multipath   no_path_retry 20         section overrides; never above 23
+              multipath   polling_interval 5       section defaults
+            Put the last two into a file in /etc/multipath/conf.d. While hosts have
+            different io_timeouts, two can own one lease. So stop the lockspace on all hosts
+            first, and change all values then. oVirt: put the storage domain into
+            maintenance. LVM and Incus: `leaselab explain new-timeout`.
 
             Assumed: 12 outages per host and year (lognormal, median 8 s, spread 1).
             Assumed: io_timeout 10 today (--io-timeout states yours); watchdog 60 s.
 
-            Set on every host:
-              oVirt       io_timeout = 15         [sanlock] in vdsm.conf
-              oVirt       watchdog_interval = 30  [spm] in vdsm.conf
-              LVM, Incus  --sanlock-timeout 15    option of lvmlockd. The lvmcluster pools
-                                                  of Incus use the host's lvmlockd
-              libvirt     io_timeout = 15         qemu-sanlock.conf
-              multipath   no_path_retry 24        multipath.conf; never above 25, and only
-                                                  with io_timeout 15. oVirt: in the section
-                                                  overrides of a file in
-                                                  /etc/multipath/conf.d, because vdsm owns
-                                                  multipath.conf
-              NFS         timeo=150               mount option, in 0.1 s; or more
-            While hosts have different io_timeouts, two can own one lease. So stop the
-            lockspace on all hosts first. oVirt: put the storage domain into maintenance.
-            LVM and Incus: leaselab explain new-timeout
-
-            io_timeout  survives  lost per year      takeover  no_path_retry
-                   5 s      28 s           0.87  101 to 110 s   13
-                  10 s      58 s           0.19  141 to 159 s   19
-                  15 s      88 s         0.0629  181 to 207 s   25  <--
-                  20 s     118 s         0.0265  221 to 256 s   31
-                  25 s     148 s         0.0129  261 to 304 s   37
-                  30 s     178 s         0.0069  301 to 353 s   43
-            no_path_retry is a limit: with a higher value, the watchdog can reset hosts.
-
-            To see both in an outage of 88 s:
-            leaselab what-if vm-storage-loss --outage 88s --set io_timeout=10,no_path_retry=16 --set io_timeout=15,no_path_retry=24
+            Write a scenario for your gate (for Incus add --lvm; --verbose says more):
+            leaselab tune --outages 12 --length lognormal:8s:1 --scenario outage.toml
         "#]],
     );
 }
@@ -273,10 +262,24 @@ fn tune_recommends_from_logs() {
         "tune tests/data/samples/incident/node1.sanlock.log tests/data/samples/incident/node2.sanlock.log",
         expect![[r#"
             status 0
+            A host lost its leases in 1 of 2 outages.
             Consider io_timeout 25, judging by 2 outages in 8.4 minutes.
             io_timeout 25 would have survived all that was seen (longest outage 123 to
             143 s, on 17 Dec 2026). With it, a lease of a dead host is free after about
             261 s instead of 141 s.
+
+            Set on every host:
+              oVirt       io_timeout = 25          [sanlock] in vdsm.conf
+              oVirt       watchdog_interval = 50   [spm] in vdsm.conf
+              LVM, Incus  --sanlock-timeout 25     option of the host's lvmlockd
+              libvirt     io_timeout = 25          qemu-sanlock.conf
+              NFS         timeo=250                mount option, in 0.1 s; or more
+              multipath   no_path_retry 37         section overrides; never above 37
+              multipath   polling_interval 5       section defaults
+            Put the last two into a file in /etc/multipath/conf.d. While hosts have
+            different io_timeouts, two can own one lease. So stop the lockspace on all hosts
+            first, and change all values then. oVirt: put the storage domain into
+            maintenance. LVM and Incus: `leaselab explain new-timeout`.
 
             2 outages in 8.4 minutes of 2 hosts:
               17 Dec 2026 15:23:03  node1, 18 to 39 s (sanlock.log)
@@ -287,37 +290,12 @@ fn tune_recommends_from_logs() {
             io_timeout today: 10. Assumed: watchdog 60 s.
             Read all 202 lines of 2 files
 
-            Set on every host:
-              oVirt       io_timeout = 25         [sanlock] in vdsm.conf
-              oVirt       watchdog_interval = 50  [spm] in vdsm.conf
-              LVM, Incus  --sanlock-timeout 25    option of lvmlockd. The lvmcluster pools
-                                                  of Incus use the host's lvmlockd
-              libvirt     io_timeout = 25         qemu-sanlock.conf
-              multipath   no_path_retry 37        multipath.conf; never above 37, and only
-                                                  with io_timeout 25. oVirt: in the section
-                                                  overrides of a file in
-                                                  /etc/multipath/conf.d, because vdsm owns
-                                                  multipath.conf
-              NFS         timeo=250               mount option, in 0.1 s; or more
-            While hosts have different io_timeouts, two can own one lease. So stop the
-            lockspace on all hosts first. oVirt: put the storage domain into maintenance.
-            LVM and Incus: leaselab explain new-timeout
-
-            io_timeout  survives  of 2 seen      takeover  no_path_retry
-                   5 s      28 s          0  101 to 110 s   13
-                  10 s      58 s          1  141 to 159 s   19
-                  15 s      88 s          1  181 to 207 s   25
-                  20 s     118 s          1  221 to 256 s   31
-                  25 s     148 s          2  261 to 304 s   37  <--
-                  30 s     178 s          2  301 to 353 s   43
-            no_path_retry is a limit: with a higher value, the watchdog can reset hosts.
-
             8.4 minutes of logs show what happened, and not how often it happens. sanlock
             writes nothing while all is well, so say how long a log was kept (--observed
             8760h), and give the logs of many hosts.
 
-            To see both in an outage of 143 s:
-            leaselab what-if vm-storage-loss --outage 143s --set io_timeout=10,no_path_retry=16 --set io_timeout=25,no_path_retry=37
+            Write a scenario for your gate (for Incus add --lvm; --verbose says more):
+            leaselab tune tests/data/samples/incident/node1.sanlock.log tests/data/samples/incident/node2.sanlock.log --scenario outage.toml
         "#]],
     );
 }
@@ -328,9 +306,12 @@ fn what_if_compares_two_timeouts() {
         "what-if vm-storage-loss --set io_timeout=10 --set io_timeout=20 --seeds 0..20",
         expect![[r#"
             status 0
+            With each setting, 20 VMs were killed in 20 runs.
             io_timeout=10 has the shortest downtime.
-            No io_timeout up to 30 seconds helps. An outage of 300 s outlasts every
-            io_timeout up to 30: look for its cause.
+            Consider io_timeout 51. It is the shortest that survives an outage of 300 s,
+            whenever that begins. With multipath, no_path_retry 68 goes with it (section
+            overrides, with polling_interval 5). The price: a lease of a dead host is free
+            after about 469 s instead of 141 s.
 
                                    io_timeout=10            io_timeout=20
                                    ^ best
@@ -341,8 +322,8 @@ fn what_if_compares_two_timeouts() {
 
             No run had a reset or two owners of a lease.
             Scenario vm-storage-loss (sanlock_3_8_5), the same 20 seeds with each setting.
-            Each run moves the outage to a new moment between two renewals. Downtime counts
-            from the failure. In brackets: 95 % confidence.
+            Each run moves the outage to a new moment between two renewals. Downtime
+            includes the wait for the storage. In brackets: 95 % confidence.
         "#]],
     );
 }

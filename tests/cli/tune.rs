@@ -11,14 +11,16 @@ fn check(folder: &Path, arguments: &[&str], status: i32, begins: &str) -> String
     let (text, error) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     assert_eq!(output.status.code(), Some(status), "{arguments:?}: {text}{error}");
     let shown = if status == 2 { &error } else { &text };
-    // An answer begins with its headline, and `begins` is about the reason below it.
-    let (headline, reason) = if status < 2 { shown.split_once('\n').expect("it has lines") } else { ("", &**shown) };
+    // An answer begins with the harm and its headline, and `begins` is about the reason below them.
+    let shown = shown.trim_start_matches("A host lost its leases in 1 of 2 outages.\n");
+    let shown = shown.trim_start_matches("A host lost its leases in 1 of 1 outage.\n");
+    let (headline, reason) = if status < 2 { shown.split_once('\n').expect("it has lines") } else { ("", shown) };
     assert_eq!(headline.starts_with("No recommendation"), status == 1, "{headline}");
     assert!(reason.starts_with(begins), "{arguments:?}: {shown}");
     for line in text.lines().filter(|line| !line.starts_with("leaselab ")) {
         assert!(line.chars().count() <= 80, "{arguments:?}: {line}");
     }
-    shown.clone().into_owned()
+    shown.to_owned()
 }
 
 #[test]
@@ -34,9 +36,10 @@ fn the_answer_comes_first_and_fits_a_terminal() {
         check(&incident, &arguments, 0, "io_timeout 25 would have survived all that was seen (longest outage 123 to\n");
     }
     let text =
-        check(&incident, &["--outages", "12", "--length", "8s", "--machines", "30"], 0, "io_timeout 5 is the shortest");
-    assert!(text.contains("Set on every host:"), "{text}");
-    check(&incident, &["node1.renewal", "--observed", "8760h", "--accept", "100"], 0, "io_timeout 5 is the shortest");
+        check(&incident, &["--outages", "12", "--length", "8s", "--machines", "30"], 0, "With io_timeout 10, a host");
+    assert!(text.contains("Check on every host:"), "{text}");
+    check(&incident, &["node1.renewal", "--observed", "8760h", "--accept", "100"], 0, "With io_timeout 10, a host");
+    check(&incident, &["node2.renewal", "--observed", "8760h", "--accept", "100"], 0, "With io_timeout 5, a host");
     check(&incident, &["node2.renewal"], 1, "No outage was seen, so nothing speaks for another io_timeout");
     check(&incident, &[], 1, "No io_timeout is recommended");
 }
@@ -121,10 +124,10 @@ fn with_page(name: &str, arguments: &str) -> (Option<i32>, String, String) {
 #[test]
 fn the_certainty_fits_the_evidence() {
     let (_, text, page) = with_page("tune-certainty", LOGS);
-    assert!(text.starts_with("Consider io_timeout 25, judging by 2 outages in 8.4 minutes."), "{text}");
+    assert!(text.contains("outages. Consider io_timeout 25, judging by 2 outages in 8.4 minutes."), "{text}");
     assert!(page.contains("<b>Not sure:</b>") && !page.contains("Measured"), "{page}");
     let (_, text, page) = with_page("tune-certainty", &format!("{LOGS} --observed 8760h --accept 2"));
-    assert!(text.starts_with("Set io_timeout to 25 seconds.") && page.contains("<b>Measured</b>"), "{text}");
+    assert!(text.contains("outages. Set io_timeout to 25 seconds.") && page.contains("<b>Measured</b>"), "{text}");
     // A rate that the user accepts may need less than the outages seen, and the answer says so.
     let (_, text, _) = with_page("tune-certainty", &format!("{LOGS} --observed 8760h --accept 3"));
     assert!(text.contains("It does not survive all that was seen. For that: Consider io_timeout 25."), "{text}");
@@ -138,7 +141,7 @@ fn a_dangerous_multipath_setting_is_the_headline() {
         (format!("{LOGS} --no-path-retry 37"), "no_path_retry 37 can reset hosts until io_timeout is 25"),
         ("--no-path-retry queue --io-timeout 20".to_owned(), "no_path_retry queue can reset hosts: lower it to 31 now"),
         (
-            "--outages 1 --length 8s --no-path-retry 16".to_owned(),
+            "ROOT/tests/data/samples/incident/node2.renewal --outages 1 --length 8s --no-path-retry 16".to_owned(),
             "Lower no_path_retry to 8 before you set io_timeout 5",
         ),
     ] {
@@ -148,7 +151,7 @@ fn a_dangerous_multipath_setting_is_the_headline() {
     }
     for fitting in ["fail", "19"] {
         let (status, text, _) = with_page("tune-multipath", &format!("{LOGS} --no-path-retry {fitting}"));
-        assert!(status == Some(0) && text.starts_with("Consider io_timeout 25"), "{text}");
+        assert!(status == Some(0) && text.contains("outages. Consider io_timeout 25"), "{text}");
     }
     is_misuse("tune --no-path-retry ever", &["expected a number, fail or queue"]);
 }
@@ -162,7 +165,7 @@ fn the_current_io_timeout_can_be_stated() {
 
 #[test]
 fn each_product_gets_its_setting_and_a_limit_is_called_one() {
-    let (_, text, page) = with_page("tune-products", "--outages 12 --length lognormal:8s:1");
+    let (_, text, page) = with_page("tune-products", "--length 88s --verbose");
     for part in ["LVM, Incus", "--sanlock-timeout 15", "explain new-timeout", "no_path_retry 24", "never above 25"] {
         assert!(text.contains(part) && page.contains(part), "{part}: {text}");
     }
@@ -172,7 +175,7 @@ fn each_product_gets_its_setting_and_a_limit_is_called_one() {
 #[test]
 fn the_page_has_the_settings_first_and_marks_the_outages() {
     let (_, _, page) = with_page("tune-page", LOGS);
-    let parts = ["is the longest outage that a host always survives", "Set on every host", "<figure>", "<table"];
+    let parts = ["Set on every host", "<figure>", "is the longest outage that a host always survives", "<table"];
     assert!(parts.map(|part| page.find(part).unwrap_or_else(|| panic!("{part}"))).is_sorted(), "{page}");
     for part in ["<span>123 to 143 s</span>", "<span>18 to 39 s</span>", "class=reach", "<table class='compact'>"] {
         assert!(page.contains(part), "{part}: {page}");

@@ -4,6 +4,7 @@
 //! Both are plain HTML. The [`Explorer`] at the end of a run's page needs a script: it shows the data of a
 //! [`Recording`], and runs seeds again if it contains the engine as WebAssembly.
 
+pub mod availability;
 mod cause;
 mod checks;
 mod conflicts;

@@ -5,7 +5,7 @@ use explain::procedures::{NEW_TIMEOUT, Names};
 use lease_core::printable::shown;
 use reports::what_if::{Cell, Comparison, Figure};
 use text::html;
-use text::html::{Document, Html, Row, Tone, command, section, table};
+use text::html::{Document, Html, Row, Tone, command, section, table, with_code};
 
 /// Returns the page of `leaselab what-if` as HTML. `title` describes the scenario, and `again` is the command that
 /// repeats the comparison.
@@ -24,28 +24,37 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
             NEW_TIMEOUT.name
         ),
     };
-    let kinds = comparison.kinds_of_lease.iter().map(|text| html!("<p>{}</p>", text)).collect::<Vec<_>>();
+    let kinds = comparison.kinds_of_lease.iter().map(|text| html!("<p>{}</p>", with_code(text))).collect::<Vec<_>>();
+    // What never began is never down, so its curve would show no harm.
+    let complete = comparison.columns.iter().filter(|column| !comparison.keeps_hosts_out(column));
+    let curves = complete.map(|it| (it.settings.as_str(), it.availability.clone())).collect::<Vec<_>>();
+    let things = if comparison.has_volumes || comparison.has_machines { comparison.things() } else { "leases" };
+    let cautions = comparison.cautions().into_iter().map(|text| html!("<p class=caution>{}</p>", with_code(&text)));
     let body = [
-        section("The harm with each setting: shorter is better", html!("{}{}", chart, never)),
+        crate::availability::plot(things, &format!("The scenario: {}", shown(title)), &curves),
+        section(
+            "The harm with each setting: shorter is better",
+            html!("{}{}{}", chart, never, cautions.collect::<Html>()),
+        ),
         section("All figures", html!("{}{}", caption, figures_table(comparison, &figures, winner))),
         if kinds.is_empty() { Html::default() } else { section("The kinds of lease", kinds.into_iter().collect()) },
         section("Before you change a timeout", warning),
         section("See it yourself", command(again)),
         crate::engines::section(None, &[]),
     ];
-    let advice = comparison.advice.iter().map(|advice| advice.text.clone());
-    let lead = comparison.danger().into_iter().chain(advice).chain([format!("The scenario: {}", shown(title))]);
     let settings = comparison.columns.iter().map(|column| &column.settings);
-    let headline = settings.fold(comparison.headline(), |text, settings| text.replace(settings, &spaced(settings)));
+    let breakable = |text: String| settings.clone().fold(text, |text, it| text.replace(it, &spaced(it)));
+    let mut lead = comparison.opening().into_iter().map(breakable);
+    let headline = lead.next().unwrap_or_default();
     Document {
-        tone: if comparison.danger().is_some() || comparison.columns.iter().any(|it| it.needs_fencing) {
+        tone: if comparison.needs_care() || comparison.columns.iter().any(|it| it.needs_fencing) {
             Tone::Warning
         } else {
             Tone::Advice
         },
         about: ["Settings side by side", "Simulated, not measured on your hosts"],
         status: "Comparison",
-        headline: &headline,
+        headline: headline.trim_end_matches('.'),
         lead: &lead.collect::<Vec<_>>(),
         body: Html::from_iter(body),
     }

@@ -1,9 +1,8 @@
 //! `tune --leases`: shows the kinds of lease side by side, with the weak points of each.
 
+use super::compared::Compared;
 use crate::misuse::Misuse;
-use reports::table::columns;
 use serde::Serialize;
-use text::wrap::paragraph;
 use tune::answer::{Answer, Outages};
 use tune::kinds::{self, Kind, RUNS};
 
@@ -30,8 +29,7 @@ impl Kinds {
         Ok(Kinds { io_timeout: setting.io_timeout, outage_seconds, runs: RUNS, kinds, kinds_of_lease })
     }
 
-    /// Returns the table and the paragraphs for a terminal.
-    pub(super) fn text(&self) -> String {
+    pub(super) fn table(&self) -> Compared {
         let yes = |is: bool| if is { "yes" } else { "no" }.to_owned();
         let percent = |share: f64| format!("{:.0} %", 100.0 * share);
         let row = |kind: &Kind| {
@@ -45,14 +43,13 @@ impl Kinds {
                 percent(kind.reset),
             ]
         };
-        let heading = ["leases ", "timeout ", "watchdog ", "join", "takeover", "killed", "host reset"];
+        let heading = &["leases ", "timeout ", "watchdog ", "join", "takeover", "killed", "host reset"];
         let Kinds { io_timeout, outage_seconds, runs, .. } = self;
         let caption = format!(
             "The kinds of lease with io_timeout {io_timeout} (sanlock_5_1, {runs} runs each; caw is compare-and-write). The \
              takeover follows a crash. The last two columns are for an outage of {outage_seconds} s."
         );
-        let table = columns(&heading, &self.kinds.iter().map(row).collect::<Vec<_>>());
-        let notes = self.kinds_of_lease.iter().map(|text| format!("\n{}", paragraph(text, "", "")));
-        format!("\n{}{table}{}", paragraph(&caption, "", ""), notes.collect::<String>())
+        let rows = self.kinds.iter().map(row).collect();
+        Compared { title: "The kinds of lease", caption, heading, rows, notes: self.kinds_of_lease.clone() }
     }
 }

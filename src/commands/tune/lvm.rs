@@ -1,9 +1,8 @@
 //! `tune --lvm`: shows the choices of `vgchange --setlockargs` side by side, and says whether fencing is worth it.
 
+use super::compared::Compared;
 use crate::misuse::Misuse;
-use reports::table::columns;
 use serde::Serialize;
-use text::wrap::paragraph;
 use tune::answer::{Answer, Outages, Settings};
 use tune::kinds::{self, RUNS};
 use tune::lvm::{self, Choice};
@@ -48,8 +47,7 @@ impl Choices {
         })
     }
 
-    /// Returns the table and the paragraphs for a terminal.
-    pub(super) fn text(&self) -> String {
+    pub(super) fn table(&self) -> Compared {
         let seconds = |seconds: Option<f64>| seconds.map_or("blocked".to_owned(), |seconds| format!("{seconds:.0} s"));
         let row = |choice: &Choice| {
             vec![
@@ -60,15 +58,20 @@ impl Choices {
                 format!("{:.0} %", 100.0 * choice.reset),
             ]
         };
-        let heading = ["--setlockargs ", "kill command ", "lost host", "outage", "host reset"];
+        let heading = &["--setlockargs ", "kill command ", "lost host", "outage", "host reset"];
         let Choices { sanlock_timeout, no_path_retry, outage_seconds, runs, .. } = self;
         let caption = format!(
             "Shared LVM with lvmlockd --sanlock-timeout {sanlock_timeout} and no_path_retry {no_path_retry} (sanlock_5_1, \
              {runs} runs each): how long a volume is out of use after its host is lost, and in an outage of \
              {outage_seconds} s on that host, if another host keeps trying to activate it. The resets are those of the outage."
         );
-        let table = columns(&heading, &self.choices.iter().map(row).collect::<Vec<_>>());
-        let notes = [&self.fencing, &self.fencing_needs].map(|text| format!("\n{}", paragraph(text, "", "")));
-        format!("\n{}{table}{}", paragraph(&caption, "", ""), notes.concat())
+        let rows = self.choices.iter().map(row).collect();
+        Compared {
+            title: "Is fencing worth it?",
+            caption,
+            heading,
+            rows,
+            notes: vec![self.fencing.clone(), self.fencing_needs.clone()],
+        }
     }
 }

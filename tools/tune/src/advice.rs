@@ -9,6 +9,9 @@ use crate::evidence::{Kind, Outage};
 use crate::formulas::Setting;
 use crate::words::{length, longest_known_length};
 
+/// The longest io_timeout that is recommended, in seconds. With it, a takeover already needs nine minutes.
+pub const IO_TIMEOUT_MAX: u32 = 60;
+
 /// The shortest io_timeout that survives some outages.
 #[derive(Clone, PartialEq, Debug)]
 #[non_exhaustive]
@@ -23,7 +26,17 @@ pub struct Advice {
     pub outlasting: Option<Outage>,
 }
 
-/// Returns the io_timeouts that are compared for hosts with the `current` one, from the shortest to the longest.
+/// Returns the longest io_timeout that is tried for hosts with the `current` one.
+pub fn limit(current: u32) -> u32 {
+    current.max(IO_TIMEOUT_MAX)
+}
+
+/// Returns the shortest io_timeout from the `current` one up to its [`limit`] that survives an outage.
+pub fn shortest(current: u32, outage: &Outage) -> Option<u32> {
+    (current..=limit(current)).find(|it| survives(*it, outage))
+}
+
+/// Returns the io_timeouts that tables show for hosts with the `current` one, from the shortest to the longest.
 pub fn candidates(current: u32) -> Vec<u32> {
     let mut all = IO_TIMEOUTS.into_iter().chain([current]).collect::<Vec<_>>();
     all.sort_unstable();
@@ -55,8 +68,7 @@ impl Advice {
 
     /// Returns the advice for hosts with the `current` io_timeout. `None`: there are no outages.
     pub fn of(outages: &[Outage], current: u32) -> Option<Advice> {
-        let shortest =
-            |outage: &Outage| candidates(current).into_iter().find(|it| *it >= current && survives(*it, outage));
+        let shortest = |outage: &Outage| shortest(current, outage);
         // Of two outages with the same length, this returns the first one.
         let longest = |is_survived: bool| {
             let some = outages.iter().rev().filter(|outage| shortest(outage).is_some() == is_survived);
@@ -83,14 +95,9 @@ impl Advice {
         self.survived.iter().chain(outlasting).all(|outage| survives(io_timeout, outage))
     }
 
-    /// Returns the longest io_timeout that is compared.
-    fn limit(&self) -> u32 {
-        candidates(self.current).last().copied().unwrap_or(self.current)
-    }
-
     /// Whether an outage that no io_timeout is sure to survive may have been short enough for one.
     pub(crate) fn has_chance(&self) -> bool {
-        let longest = Setting::new(f64::from(self.limit())).survives();
+        let longest = Setting::new(f64::from(limit(self.current))).survives();
         self.outlasting.as_ref().is_some_and(|outage| outage.least() <= longest)
     }
 
@@ -100,7 +107,7 @@ impl Advice {
             _ if self.raises() => format!("Consider io_timeout {}", self.io_timeout),
             None => format!("Keep io_timeout at {} seconds", self.current),
             Some(_) if self.has_chance() => "No io_timeout is known to help".to_owned(),
-            Some(_) => format!("No io_timeout up to {} seconds helps", self.limit()),
+            Some(_) => format!("No io_timeout up to {} seconds helps", limit(self.current)),
         }
     }
 
@@ -116,7 +123,7 @@ impl Advice {
 
     /// Says why no io_timeout is sure to survive the outage `outlasting`, and what may. `None`: there is no such outage.
     pub(crate) fn doubt(&self) -> Option<String> {
-        let (outage, limit) = (self.outlasting.as_ref()?, self.limit());
+        let (outage, limit) = (self.outlasting.as_ref()?, limit(self.current));
         let lasts = length(outage);
         if !self.has_chance() {
             return Some(format!("An outage of {lasts} outlasts every io_timeout up to {limit}: look for its cause."));
@@ -124,8 +131,7 @@ impl Advice {
         // An outage without a known end still lasted when the next renewal was due.
         let likely = outage.most().unwrap_or(outage.least() + Setting::new(f64::from(self.current)).period());
         let likely = Outage::lasting(likely, Some(likely));
-        let may = candidates(self.current).into_iter().find(|it| *it >= self.current && survives(*it, &likely));
-        let may = may.unwrap_or(limit);
+        let may = shortest(self.current, &likely).unwrap_or(limit);
         let why = if outage.most().is_none() { ", for no line shows its end" } else { "" };
         Some(format!(
             "No io_timeout is sure to survive an outage of {lasts}{why}. If it was over within {:.0} s, io_timeout {may} \
@@ -148,13 +154,13 @@ mod tests {
     fn the_longest_length_that_fits_the_logs_decides() {
         for (least, most, current, io_timeout, title) in [
             (98.0, Some(118.0), 10, 20, "Consider io_timeout 20"),
-            (99.0, Some(119.0), 10, 25, "Consider io_timeout 25"),
+            (99.0, Some(119.0), 10, 21, "Consider io_timeout 21"),
             (5.0, Some(9.0), 20, 20, "Keep io_timeout at 20 seconds"),
             (200.0, Some(220.0), 40, 40, "Keep io_timeout at 40 seconds"),
-            (165.0, Some(185.0), 10, 10, "No io_timeout is known to help"),
+            (345.0, Some(365.0), 10, 10, "No io_timeout is known to help"),
             (80.0, None, 10, 10, "No io_timeout is known to help"),
-            (200.0, Some(220.0), 10, 10, "No io_timeout up to 30 seconds helps"),
-            (900.0, None, 10, 10, "No io_timeout up to 30 seconds helps"),
+            (400.0, Some(420.0), 10, 10, "No io_timeout up to 60 seconds helps"),
+            (900.0, None, 10, 10, "No io_timeout up to 60 seconds helps"),
         ] {
             let advice = Advice::of(&[Outage::lasting(least, most)], current).expect("there is an outage");
             assert_eq!((advice.io_timeout, advice.title().as_str()), (io_timeout, title), "{least} to {most:?}");

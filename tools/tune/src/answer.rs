@@ -6,16 +6,19 @@
 //! lease *kills* its clients. A *host-year* is one host observed for a year. The *evidence* is what the files of a host
 //! show; the length of each outage in it is known only as a range.
 
-use crate::advice::{Advice, candidates, survives, with_silent_ends};
+use crate::advice::{Advice, candidates, limit, survives, with_silent_ends};
 use crate::evidence::{Evidence, Outage, USUAL_IO_TIMEOUT};
-use crate::formulas::Setting;
+use crate::formulas::{POLLING_INTERVAL, Setting};
 use crate::length::Length;
 use crate::words::reason;
 use serde::Serialize;
 use std::collections::BTreeSet;
 
-/// The io_timeouts that are compared, in seconds.
+/// The io_timeouts that tables show beside the current and the recommended one, in seconds.
 pub const IO_TIMEOUTS: [u32; 6] = [5, 10, 15, 20, 25, 30];
+
+/// A lowered io_timeout is at least so many times the slowest measured I/O, because a measurement misses the worst hours.
+pub const LATENCY_MARGIN: f64 = 4.0;
 
 /// The length of a year, in seconds.
 pub const YEAR: f64 = 31_557_600.0;
@@ -42,6 +45,11 @@ pub enum Outages {
         rate: f64,
         /// The lengths of the outages.
         length: Length,
+    },
+    /// An outage that the hosts must survive, however rare it is.
+    ToSurvive {
+        /// Its length.
+        seconds: f64,
     },
     /// Nothing is known about outages.
     Unknown,
@@ -70,18 +78,34 @@ impl Outages {
         if let Outages::Seen { outages, .. } = self { outages } else { &[] }
     }
 
+    /// Returns the length of the longest outage that the user has stated, in seconds.
+    pub fn stated_length(&self) -> Option<f64> {
+        match self {
+            Outages::ToSurvive { seconds } => Some(*seconds),
+            Outages::Assumed { length, .. } => length.longest(),
+            Outages::Seen { .. } | Outages::Unknown => None,
+        }
+    }
+
+    /// Returns the advice that survives the stated or the logged outages. `None`: no length is known.
+    pub fn advice(&self, current: u32) -> Option<Advice> {
+        match self.stated_length() {
+            Some(seconds) => Advice::of(&[Outage::lasting(seconds, Some(seconds))], current),
+            None => Advice::of_logs(self.logged(), current),
+        }
+    }
+
     /// Estimates how often a host with this setting loses its lease in a year. `None`: nothing is known about outages.
     pub fn kills(&self, setting: &Setting) -> Option<Rate> {
         match self {
-            Outages::Unknown => None,
+            Outages::Unknown | Outages::ToSurvive { .. } => None,
             Outages::Assumed { rate, length } => Some(Rate::exactly(rate * setting.kills(length))),
             Outages::Seen { observed, outages, .. } => {
                 let years = observed.max(1.0) / YEAR;
                 // The lengths are ranges. So the interval reaches from the outages that certainly cost a lease to those
                 // that may. The estimate uses the likely lengths. `poisson` gives the interval for each count.
                 let certain = outages.iter().filter(|outage| outage.costs_lease(setting)).count();
-                let may_cost_lease =
-                    |outage: &&Outage| outage.most().is_none_or(|most| setting.loses_lease(most) > 0.0);
+                let may_cost_lease = |outage: &&Outage| outage.most().is_none_or(|most| most > setting.survives());
                 let possible =
                     outages.iter().filter(|outage| outage.costs_lease(setting) || may_cost_lease(outage)).count();
                 let loss_chances = outages.iter().map(|outage| setting.loses_lease(outage.likely_length(setting)));
@@ -98,7 +122,7 @@ impl Outages {
     /// queues I/O for `queue` seconds. `None`: unknown.
     pub fn pauses(&self, setting: &Setting, queue: f64) -> Option<f64> {
         match self {
-            Outages::Unknown => None,
+            Outages::Unknown | Outages::ToSurvive { .. } => None,
             Outages::Assumed { rate, length } => Some(rate * setting.pauses(length, queue)),
             Outages::Seen { observed, outages, .. } => {
                 let lengths = outages.iter().map(|outage| outage.likely_length(setting));
@@ -140,6 +164,8 @@ pub struct Current {
     pub stated: bool,
     /// Whether the hosts have different io_timeouts.
     pub differs: bool,
+    /// The slowest I/O that was measured, in seconds. `None`: there is no evidence about latency.
+    pub slowest_io: Option<f64>,
 }
 
 impl Current {
@@ -151,7 +177,15 @@ impl Current {
             seconds: longest.unwrap_or(USUAL_IO_TIMEOUT as u32),
             stated: longest.is_some(),
             differs: stated.len() > 1,
+            slowest_io: evidence.iter().filter_map(|host| host.slowest).reduce(f64::max),
         }
+    }
+
+    /// Returns the shortest io_timeout that may be recommended. Each I/O must end within it, so it is the current one
+    /// unless the latency was measured.
+    pub fn floor(&self) -> u32 {
+        let by_latency = |slowest: f64| ((LATENCY_MARGIN * slowest).ceil() as u32).max(IO_TIMEOUTS[0]);
+        self.slowest_io.map_or(self.seconds, by_latency).min(self.seconds)
     }
 }
 
@@ -249,6 +283,8 @@ pub struct Row {
 pub struct Settings {
     /// multipath's no_path_retry.
     pub no_path_retry: u32,
+    /// multipath's polling_interval, for which alone that value is right, in seconds.
+    pub polling_interval: u32,
     /// vdsm's `[spm] watchdog_interval`, in seconds.
     pub spm_watchdog_interval: u32,
     /// The minimum of `timeo` for NFS mounts, in tenths of a second.
@@ -256,13 +292,12 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Returns the settings of multipath, vdsm and NFS that fit an io_timeout. As vdsm recommends, multipath queues I/O
-    /// for 8 times io_timeout. For long io_timeouts, that is too long, so the maximum applies.
+    /// Returns the settings of multipath, vdsm and NFS that fit an io_timeout.
     pub fn of(setting: &Setting) -> Settings {
         let io_timeout = setting.io_timeout as u32;
         Settings {
-            // Each retry takes 5 s.
-            no_path_retry: (8 * io_timeout / 5).min(setting.most_retries()),
+            no_path_retry: setting.fitting_retries(POLLING_INTERVAL),
+            polling_interval: POLLING_INTERVAL as u32,
             spm_watchdog_interval: 2 * io_timeout,
             nfs_timeo: 10 * io_timeout,
         }
@@ -301,8 +336,7 @@ impl Answer {
     /// Rewords the reason so that it speaks only of these outages. Call this if the files show other failures, too, or
     /// have lines that were not understood.
     pub fn limit_to(&mut self, outages: &Outages) {
-        let advice = Advice::of_logs(outages.logged(), self.current.seconds);
-        self.why = reason(self, outages, advice.as_ref(), "the outages that were recognised");
+        self.why = reason(self, outages, "the outages that were recognised");
     }
 
     /// Returns the row of the current io_timeout.
@@ -321,14 +355,17 @@ impl Answer {
     }
 }
 
-/// Compares the io_timeouts for these outages. Recommends the shortest one that certainly keeps the lost leases within
-/// `accepted` in a host-year, or else the shortest that survives the outages seen. `watchdog` is the time from the
+/// Tries each whole second from [`Current::floor`] to the [`limit`] as io_timeout for these outages.
+///
+/// Recommends the shortest one that certainly keeps the lost leases within
+/// `accepted` in a host-year, or else the shortest that survives the known outages. `watchdog` is the time from the
 /// watchdog's last ping to the reset, in seconds.
 pub fn answer(outages: &Outages, current: Current, watchdog: f64, accepted: f64) -> Answer {
     let logged = with_silent_ends(outages.logged(), current.seconds);
     let survived = |io_timeout: u32| logged.iter().filter(|outage| survives(io_timeout, outage)).count();
+    let setting = |io_timeout: u32| Setting { io_timeout: f64::from(io_timeout), watchdog };
     let row = |io_timeout: u32| {
-        let setting = Setting { io_timeout: f64::from(io_timeout), watchdog };
+        let setting = setting(io_timeout);
         Row {
             setting,
             survives: setting.survives(),
@@ -339,12 +376,6 @@ pub fn answer(outages: &Outages, current: Current, watchdog: f64, accepted: f64)
             pareto: true,
         }
     };
-    let mut rows = candidates(current.seconds).into_iter().map(row).collect::<Vec<_>>();
-    // A longer io_timeout always delays the next owner. So it must reduce the number of lost leases.
-    for index in 1..rows.len() {
-        let better = rows[index - 1].kills.zip(rows[index].kills).is_none_or(|(before, now)| now.high < before.high);
-        rows[index].pareto = better;
-    }
     let advice = Advice::of(&logged, current.seconds);
     let survivor = advice.as_ref().map(|advice| Survivor {
         io_timeout: advice.io_timeout,
@@ -352,10 +383,23 @@ pub fn answer(outages: &Outages, current: Current, watchdog: f64, accepted: f64)
         barely: advice.has_chance(),
     });
     // An io_timeout is proven if even the upper end of its interval is acceptable.
-    let proven = rows.iter().find(|row| row.kills.is_some_and(|kills| kills.high <= accepted));
-    let proven = proven.map(|row| row.setting.io_timeout as u32);
-    let recommended = proven.or(survivor.map(|survivor| survivor.io_timeout));
-    let setting = |io_timeout: u32| Setting { io_timeout: f64::from(io_timeout), watchdog };
+    let is_proven = |io_timeout: &u32| outages.kills(&setting(*io_timeout)).is_some_and(|kills| kills.high <= accepted);
+    let recommended = match outages {
+        Outages::ToSurvive { .. } => {
+            outages.advice(current.seconds).filter(|it| it.outlasting.is_none()).map(|it| it.io_timeout)
+        }
+        _ => (current.floor()..=limit(current.seconds)).find(is_proven).or(survivor.map(|it| it.io_timeout)),
+    };
+    let end_of_search = (recommended.is_none()
+        && matches!(outages, Outages::Assumed { .. } | Outages::ToSurvive { .. }))
+    .then(|| limit(current.seconds));
+    let shown = candidates(current.seconds).into_iter().chain(recommended).chain(end_of_search);
+    let mut rows = shown.collect::<BTreeSet<_>>().into_iter().map(row).collect::<Vec<_>>();
+    // A longer io_timeout always delays the next owner. So it must reduce the number of lost leases.
+    for index in 1..rows.len() {
+        let better = rows[index - 1].kills.zip(rows[index].kills).is_none_or(|(before, now)| now.high < before.high);
+        rows[index].pareto = better;
+    }
     let mut answer = Answer {
         rows,
         accepted,
@@ -366,7 +410,7 @@ pub fn answer(outages: &Outages, current: Current, watchdog: f64, accepted: f64)
         settings: recommended.map(|io_timeout| Settings::of(&setting(io_timeout))),
         is_for_lvm: false,
     };
-    answer.why = reason(&answer, outages, advice.as_ref(), "all that was seen");
+    answer.why = reason(&answer, outages, "all that was seen");
     answer
 }
 
@@ -374,7 +418,7 @@ pub fn answer(outages: &Outages, current: Current, watchdog: f64, accepted: f64)
 mod tests {
     use super::*;
 
-    const YOURS: Current = Current { seconds: 10, stated: true, differs: false };
+    const YOURS: Current = Current { seconds: 10, stated: true, differs: false, slowest_io: None };
 
     fn seen(observed: f64, lengths: &[f64]) -> Outages {
         let outage = |length: &f64| Outage::between(0.0, *length);
@@ -403,18 +447,18 @@ mod tests {
             hour.rows[1]
         );
         // After forty years without an outage, there is a recommendation.
-        assert_eq!(answer(&seen(40.0 * YEAR, &[]), YOURS, 60.0, 0.1).recommended, Some(5));
+        assert_eq!(answer(&seen(40.0 * YEAR, &[]), YOURS, 60.0, 0.1).recommended, Some(10));
     }
 
     #[test]
     fn what_would_have_survived_is_recommended_by_a_few_outages() {
         for (lengths, expected, outlasting) in [
             (&[5.0][..], 10, 0),
-            (&[70.0], 15, 0),
-            (&[70.0, 5.0, 130.0], 25, 0),
+            (&[70.0], 12, 0),
+            (&[70.0, 5.0, 130.0], 22, 0),
             // No io_timeout survives an outage of two hours.
             (&[7_200.0], 10, 1),
-            (&[70.0, 7_200.0], 15, 1),
+            (&[70.0, 7_200.0], 12, 1),
         ] {
             let answer = answer(&seen(3_600.0, lengths), YOURS, 60.0, 0.1);
             let survivor = answer.survivor.expect("there were outages");
@@ -427,16 +471,16 @@ mod tests {
         let assumed = |text: &str| Outages::Assumed { rate: 12.0, length: text.parse().expect("well-formed") };
         let answer = |text| answer(&assumed(text), YOURS, 60.0, 0.1);
         assert_eq!(answer("50s").recommended, Some(10));
-        assert_eq!(answer("100s").recommended, Some(20));
+        assert_eq!(answer("100s").recommended, Some(17));
         let short = answer("5s");
-        assert_eq!((short.recommended, short.rows[1].pareto), (Some(5), false));
+        assert_eq!((short.recommended, short.rows[1].pareto), (Some(10), false));
         assert_eq!(answer("1000s").recommended, None);
     }
 
     #[test]
     fn other_settings_fit_the_io_timeout() {
         let settings = |io_timeout| Settings::of(&Setting::new(io_timeout));
-        let expected = Settings { no_path_retry: 16, spm_watchdog_interval: 20, nfs_timeo: 100 };
+        let expected = Settings { no_path_retry: 16, polling_interval: 5, spm_watchdog_interval: 20, nfs_timeo: 100 };
         assert_eq!(settings(10.0), expected);
         // vdsm recommends 32 for an io_timeout of 20, which is one too many.
         assert_eq!((settings(20.0).no_path_retry, settings(25.0).no_path_retry), (31, 37));

@@ -13,14 +13,14 @@ use crate::length::Length;
 use serde::Serialize;
 
 /// multipath's polling interval, in seconds.
-const RETRY: f64 = 5.0;
+pub const POLLING_INTERVAL: f64 = 5.0;
 /// The time that multipath needs to notice that all paths have failed and to give up, in seconds. This value was not
 /// confirmed on hardware.
 const NOTICED: f64 = 10.0;
 
 /// Returns how long multipath queues I/O with this `no_path_retry`, in seconds.
 pub fn queue(retries: u32) -> f64 {
-    f64::from(retries) * RETRY + NOTICED
+    f64::from(retries) * POLLING_INTERVAL + NOTICED
 }
 
 /// The timeouts of a host, in seconds.
@@ -109,7 +109,18 @@ impl Setting {
 
     /// Returns the largest `no_path_retry` with which multipath queues I/O no longer than [`Setting::longest_queue`].
     pub fn most_retries(&self) -> u32 {
-        ((self.longest_queue() - NOTICED) / RETRY).max(0.0) as u32
+        ((self.longest_queue() - NOTICED) / POLLING_INTERVAL).max(0.0) as u32
+    }
+
+    /// Returns the `no_path_retry` to use with a polling `interval`. As vdsm recommends, multipath then queues I/O for 8
+    /// io_timeouts, unless that is longer than [`Setting::longest_queue`].
+    pub fn fitting_retries(&self, interval: f64) -> u32 {
+        (self.lost_after().min(self.longest_queue() - NOTICED) / interval).max(0.0) as u32
+    }
+
+    /// Whether multipath lets I/O fail in an outage that the leases survive, although it could safely queue for longer.
+    pub fn gives_up_early(&self, retries: u32, interval: f64) -> bool {
+        f64::from(retries) * interval < self.survives() && retries < self.fitting_retries(interval)
     }
 
     /// Returns the share of outages that cost a host its lease, if their lengths have the distribution `length`.

@@ -6,12 +6,11 @@
 
 use crate::answer::Outages;
 use crate::formulas::Setting;
-use crate::length::Length;
 use crate::words::longest_known_length;
-use lease_core::api::EngineEvent;
 use lease_core::format::LeaseFormat;
-use model::{Action, Event, Instant, Sink};
-use scenarios::{BadScenario, Case, Loss, ProfileName, Scenario, Wait, run_case_dyn};
+use model::harm::RunHarm;
+use model::{Event, Instant, Sink};
+use scenarios::{BadScenario, Case, Loss, ProfileName, Scenario, Wait, run_with_harm};
 use serde::Serialize;
 
 /// The number of seeds for each kind and scenario.
@@ -50,10 +49,7 @@ impl Kind {
 /// Returns the length of the outage to run, in seconds: the longest that is logged or assumed. If there is no longest,
 /// returns one that outlasts both the leases and the watchdog.
 pub fn outage_seconds(outages: &Outages, setting: &Setting) -> f64 {
-    let known = match outages {
-        Outages::Assumed { length: Length::Between { high, .. }, .. } => Some(*high),
-        _ => outages.logged().iter().map(longest_known_length).reduce(f64::max),
-    };
+    let known = outages.stated_length().or(outages.logged().iter().map(longest_known_length).reduce(f64::max));
     known.unwrap_or(setting.lost_after() + setting.watchdog + 60.0).ceil().clamp(1.0, OUTAGE_MAX)
 }
 
@@ -77,8 +73,8 @@ pub fn compare(setting: &Setting, outage: f64, jobs: usize) -> Result<Vec<Kind>,
                 watchdog,
                 join_seconds: median_seconds(crashes.iter().filter_map(|run| run.join).collect()),
                 takeover_seconds: takeovers.map(median_seconds),
-                killed: share(&outages, |run| run.is_killed),
-                reset: share(&outages, |run| run.is_reset),
+                killed: share(&outages, |run| run.harm.has_lost_leases),
+                reset: share(&outages, |run| !run.harm.resets.is_empty()),
             });
         }
     }
@@ -139,9 +135,8 @@ pub(crate) struct Observed {
     /// The first request of the run, which is a join: the host, and when it asked.
     asked: Option<(model::setup::Host, Instant)>,
     join: Option<u64>,
-    pub(crate) losses: Vec<Loss>,
-    is_killed: bool,
-    pub(crate) is_reset: bool,
+    losses: Vec<Loss>,
+    pub(crate) harm: RunHarm,
 }
 
 impl Observed {
@@ -150,8 +145,8 @@ impl Observed {
         scenarios::map_in_parallel(0..RUNS, jobs, &|| true, |seed| {
             let mut observed = Observed::default();
             let case = Case { blind: true, ..Case::new(scenario, ProfileName::Sanlock51, seed) };
-            let losses = run_case_dyn(&case, &mut observed).losses;
-            Observed { losses, ..observed }
+            let (outcome, harm) = run_with_harm(&case, &mut observed, &mut |_| true);
+            Observed { losses: outcome.losses, harm, ..observed }
         })
     }
 
@@ -168,8 +163,6 @@ impl Sink for Observed {
             (Event::Told { host, .. }, Some((first, since))) if *host == first => {
                 self.join.get_or_insert(at.micros_since(since));
             }
-            (Event::Engine { event: EngineEvent::Killing { failed: true, .. }, .. }, _) => self.is_killed = true,
-            (Event::Chosen(Action::Fire { .. }), _) => self.is_reset = true,
             _ => {}
         }
     }

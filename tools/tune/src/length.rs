@@ -31,6 +31,11 @@ pub enum Length {
 }
 
 impl Length {
+    /// Returns the longest possible outage, in seconds. `None`: the distribution has no end.
+    pub fn longest(self) -> Option<f64> {
+        if let Length::Between { high, .. } = self { Some(high) } else { None }
+    }
+
     /// Returns the distribution in which each outage lasts `factor` times as long.
     pub(crate) fn times(self, factor: f64) -> Length {
         match self {

@@ -5,7 +5,7 @@
 //! compares the settings for these outages. [`words`] and [`listing`] write the result as text, and [`simulated`] runs
 //! the engine itself. [`advice`] decides which io_timeout survives known outages, also those that [`scripted`] finds in
 //! a scenario. [`other_causes`] has the failures that no io_timeout changes. [`kinds`] compares the kinds of lease of
-//! sanlock 5, and [`lvm`] the choices of shared LVM.
+//! sanlock 5, and [`lvm`] the choices of shared LVM. [`scenario`] turns the advice into a file for the gate.
 //!
 //! A few outages are enough for a recommendation, and the answer states how certain it is. Files that cannot show
 //! outages never count as proof of reliable storage.
@@ -23,6 +23,7 @@ pub mod multipath;
 pub mod other_causes;
 pub mod page;
 pub mod plots;
+pub mod scenario;
 pub mod scripted;
 pub mod simulated;
 pub mod words;

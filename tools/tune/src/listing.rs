@@ -63,6 +63,7 @@ fn group_into_incidents(outages: &[Outage]) -> Vec<Incident<'_>> {
 pub fn seen(outages: &Outages, all: bool) -> String {
     let (hosts, observed, outages) = match outages {
         Outages::Unknown => return "No outages are known.\n".to_owned(),
+        Outages::ToSurvive { .. } => return String::new(),
         Outages::Assumed { rate, length } => return format!("Assumed: {rate} outages per host and year ({length}).\n"),
         Outages::Seen { hosts, observed, outages } => (*hosts, *observed, outages),
     };

@@ -9,7 +9,7 @@ use crate::formulas::Setting;
 use crate::kinds::{Observed, RUNS, median_seconds, share};
 use crate::multipath::Retries;
 use explain::procedures::SET_UP_FENCING;
-use scenarios::{Loss, Scenario, Settings, Wait};
+use scenarios::{Scenario, Settings};
 use serde::Serialize;
 
 /// The choices that are compared, as `--set lock_args=` takes them.
@@ -58,8 +58,7 @@ pub struct Choice {
 /// Returns a message if no host can have this setting.
 pub fn compare(setting: &Setting, retries: Retries, outage: f64, jobs: usize) -> Result<Vec<Choice>, String> {
     let (crash, cut) = (scenario(setting, None)?, scenario(setting, Some(outage))?);
-    // A scenario takes a 16-bit number, or `queue`.
-    let retries = if retries.count > u32::from(u16::MAX) { Retries::new(u32::MAX) } else { retries };
+    let retries = retries.in_scenario();
     let mut choices = Vec::new();
     for lock_args in LOCK_ARGS {
         let run = |scenario: &Scenario, kill_command: bool| -> Result<Vec<Observed>, String> {
@@ -70,7 +69,7 @@ pub fn compare(setting: &Setting, retries: Retries, outage: f64, jobs: usize) ->
         let lost_host_seconds = out_of_use(&run(&crash, false)?);
         for kill_command in [false, true] {
             let runs = run(&cut, kill_command)?;
-            let (outage_seconds, reset) = (out_of_use(&runs), share(&runs, |run| run.is_reset));
+            let (outage_seconds, reset) = (out_of_use(&runs), share(&runs, |run| !run.harm.resets.is_empty()));
             choices.push(Choice { lock_args, kill_command, lost_host_seconds, outage_seconds, reset });
         }
     }
@@ -80,9 +79,8 @@ pub fn compare(setting: &Setting, retries: Retries, outage: f64, jobs: usize) ->
 /// Returns the median time for which the volume was out of use in a run, in seconds. `None`: in some run it did not come
 /// back.
 fn out_of_use(runs: &[Observed]) -> Option<f64> {
-    let total = |run: &Observed| match Loss::totals(&run.losses)[..] {
-        [Wait::Over(micros)] => Some(micros),
-        _ => None,
+    let total = |run: &Observed| {
+        run.harm.total_downtimes().into_values().next().and_then(|(micros, is_over)| is_over.then_some(micros))
     };
     runs.iter().map(total).collect::<Option<Vec<_>>>().map(median_seconds)
 }

@@ -2,7 +2,7 @@
 //! multipath queues I/O for too long, the watchdog resets a host that has lost its leases, with all its machines.
 
 use crate::answer::{Answer, Settings};
-use crate::formulas::{Setting, queue};
+use crate::formulas::{POLLING_INTERVAL, Setting, queue};
 use std::fmt;
 use std::str::FromStr;
 
@@ -30,9 +30,27 @@ impl Retries {
         100.0 * setting.resets(queue(self.count))
     }
 
-    /// Says "fits", or what the limit is and how often more retries end in a reset.
+    /// Returns the time for which multipath is sure to queue I/O, in seconds.
+    pub fn queues_for(self) -> f64 {
+        f64::from(self.count) * POLLING_INTERVAL
+    }
+
+    /// Returns the value as a scenario takes it: a 16-bit number, or `queue`.
+    pub fn in_scenario(self) -> Retries {
+        if self.count > u32::from(u16::MAX) { Retries::new(u32::MAX) } else { self }
+    }
+
+    /// Returns the [`Retries::verdict`] as a sentence for the user who has this value.
+    pub fn sentence(self, setting: &Setting) -> String {
+        format!("Your no_path_retry {self} with io_timeout {}: {}.", setting.io_timeout, self.verdict(setting))
+    }
+
+    /// Says "fits", or that the value is too low, or what the limit is and how often more retries end in a reset.
     pub fn verdict(self, setting: &Setting) -> String {
         match self.fits(setting) {
+            true if setting.gives_up_early(self.count, POLLING_INTERVAL) => {
+                format!("too low, I/O can fail after {} s", self.queues_for())
+            }
             true => "fits".to_owned(),
             false => format!("limit {}, {:.1} % end in a reset", setting.most_retries(), self.resets_percent(setting)),
         }

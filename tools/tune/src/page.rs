@@ -5,13 +5,14 @@
 //! *killed* if their host loses its lease, and *paused* if only their I/O fails. `no_path_retry` sets how long
 //! multipath queues I/O before it fails.
 
+use crate::advice::limit;
 use crate::answer::{self, Answer, Outages, Row};
 use crate::formulas::queue;
 use crate::length::Length;
 use crate::multipath::{Danger, Retries};
 use crate::{plots, words};
 use text::html;
-use text::html::{Document, Html, Tone, command, compact_table, section};
+use text::html::{Document, Html, Tone, command, compact_table, section, with_code};
 use text::number::counted;
 
 /// What the user has stated about the cluster.
@@ -43,6 +44,11 @@ pub struct Page<'a> {
 impl Page<'_> {
     /// Returns the whole page as HTML.
     pub fn text(&self) -> String {
+        self.with_simulations(Html::default(), Html::default())
+    }
+
+    /// Returns the page with what runs have shown: the `availability` in the outage, and further `comparisons`.
+    pub fn with_simulations(&self, availability: Html, comparisons: Html) -> String {
         let Page { answer, outages, cluster, .. } = self;
         let plain = |text: &str| {
             if text.trim().is_empty() { Html::default() } else { html!("<pre class=plain>{}</pre>", text.trim()) }
@@ -54,32 +60,40 @@ impl Page<'_> {
             false => html!("<div class='two even'>{}{}</div>\n", price_plot, length_plot),
         };
         let body = [
+            section(words::settings_title(answer), self.instructions()),
+            availability,
             html!(
                 "<div class=three>{}{}{}</div>\n",
                 self.benefit_section(),
                 self.cost_section(),
                 self.certainty_section()
             ),
-            section(words::settings_title(answer), self.instructions()),
+            comparisons,
             plots,
             section("All settings compared", self.comparison_table()),
             section("If your storage is better or worse than you think", self.sensitivity_table()),
+            section("How to change it", words::steps_for_lvm(answer).map(|steps| steps.html()).unwrap_or_default()),
             // The terminal's text continues a long item on an indented line. A browser breaks it by its own width.
             section("What this is based on", plain(&self.seen.replace("\n      ", " "))),
             section("See it yourself", command(self.again)),
         ];
         // A dangerous no_path_retry comes before the recommendation.
         let (own, recommendation) = (cluster.no_path_retry.map(Retries::new), words::headline(answer, outages));
+        let recommendation = match words::harm(answer, outages, own) {
+            Some(harm) => format!("{harm}. {recommendation}"),
+            None => recommendation,
+        };
         let (tone, status, headline, lead) = match own.and_then(|own| Danger::of(answer, own)) {
             Some(Danger { headline, text }) => {
                 (Tone::Bad, "Dangerous setting", headline, vec![text, format!("{recommendation}. {}.", answer.why)])
             }
             None => {
-                let most = answer.chosen_row().most_retries;
-                let fits = own.map(|own| format!("Your no_path_retry of {own} fits: the limit is {most}."));
+                let fits = own.map(|own| own.sentence(&answer.chosen_row().setting));
                 let (tone, status) = match answer.recommended {
                     None => (Tone::Warning, "Not decided"),
-                    Some(_) if answer.is_proven() => (Tone::Advice, "Recommendation"),
+                    Some(_) if answer.is_proven() || outages.stated_length().is_some() => {
+                        (Tone::Advice, "Recommendation")
+                    }
                     Some(_) => (Tone::Advice, "Suggestion from little evidence"),
                 };
                 (tone, status, recommendation, [format!("{}.", answer.why)].into_iter().chain(fits).collect())
@@ -97,7 +111,12 @@ impl Page<'_> {
     fn machines_a_year(&self, rate: Option<f64>) -> Option<String> {
         let all = rate? * f64::from(self.cluster.machines?) * f64::from(self.cluster.hosts);
         // Only numbers that round to less than 10 get a decimal.
-        words::tells_rates(self.outages).then(|| if all < 9.95 { format!("{all:.1}") } else { format!("{all:.0}") })
+        words::tells_rates(self.outages).then(|| match all {
+            ..1e-9 => "0".to_owned(),
+            1e-9..0.05 => "under 0.1".to_owned(),
+            0.05..9.95 => format!("{all:.1}"),
+            _ => format!("{all:.0}"),
+        })
     }
 
     /// Returns how many machines of the cluster are killed a year with this row's setting. `None`: unknown.
@@ -136,7 +155,7 @@ impl Page<'_> {
     /// Shows how many machines are killed a year or, if that is unknown, how long an outage a host survives.
     fn benefit_section(&self) -> Html {
         let killed =
-            self.before_and_after(|row| self.machines_killed(row), "VMs per year", "are still killed by long outages");
+            self.before_and_after(|row| self.machines_killed(row), "VMs per year", "are killed by these outages");
         let text = "is the longest outage that a host always survives";
         let survived = || self.before_and_after(|row| Some(format!("{:.0}", row.survives)), "seconds", text);
         section("What it brings", killed.or_else(survived).unwrap_or_default())
@@ -156,6 +175,11 @@ impl Page<'_> {
     fn certainty_section(&self) -> Html {
         let (word, rest, text) = match self.outages {
             Outages::Unknown => ("Unknown", String::new(), "No file shows how often the storage fails.".to_owned()),
+            Outages::ToSurvive { seconds } => (
+                "Assumed,",
+                "not measured".to_owned(),
+                format!("You said: the hosts must survive an outage of {seconds} s."),
+            ),
             Outages::Assumed { rate, length } => {
                 let length = match length {
                     Length::Lognormal { median, .. } => format!("half of them shorter than {median} s"),
@@ -195,6 +219,10 @@ impl Page<'_> {
             // A phone shows only the first four columns.
             let all = [
                 ("io_timeout", Some(format!("{} s", row.setting.io_timeout))),
+                (
+                    "Always survives",
+                    (lost.is_none() && row.survived.is_none()).then(|| format!("{:.0} s", row.survives)),
+                ),
                 ("A host loses its leases", lost),
                 ("Your outages survived", row.survived.map(|it| format!("{it} of {}", self.outages.logged().len()))),
                 ("Takeover after a crash", Some(format!("{:.0} s", row.next_owner[0]))),
@@ -222,7 +250,9 @@ impl Page<'_> {
             let cells = FACTORS.map(|length_factor| {
                 let outages = Outages::Assumed { rate: rate * rate_factor, length: length.times(length_factor) };
                 let other = answer::answer(&outages, current, self.answer.current_row().setting.watchdog, accepted);
-                other.recommended.map_or_else(|| html!("none is enough"), |seconds| html!("{} s", seconds))
+                other
+                    .recommended
+                    .map_or_else(|| html!("over {} s", limit(current.seconds)), |seconds| html!("{} s", seconds))
             });
             html::Row {
                 is_chosen: rate_factor == 1.0,
@@ -231,7 +261,8 @@ impl Page<'_> {
         });
         let table = compact_table(&["Outages", "half as long", "as you said", "twice as long"], rows);
         html!(
-            "<p>The shortest io_timeout with which a host loses its leases at most {}:</p>{}",
+            "<p>The shortest io_timeout from {} s up with which a host loses its leases at most {}:</p>{}",
+            current.floor(),
             words::how_often(accepted),
             table
         )
@@ -243,11 +274,8 @@ impl Page<'_> {
         let places = words::places(self.answer).into_iter().map(|words::Place { of, setting, place }| {
             html!("<dt>{}</dt><dd><code>{}</code></dd><dd>{}</dd>\n", of, setting, place)
         });
-        let how = words::changes(self.answer).then(|| match words::steps_for_lvm(self.answer) {
-            Some(steps) => steps.html(),
-            None => html!("<p class=caution>{}</p>", words::HOW_TO_CHANGE),
-        });
-        let text = html!("<dl class=places>{}</dl>{}", places.collect::<Html>(), how.unwrap_or_default());
+        let cautions = with_code(&words::cautions(self.answer));
+        let text = html!("<dl class=places>{}</dl><p class=caution>{}</p>", places.collect::<Html>(), cautions);
         if self.answer.recommended.is_some() { text } else { Html::default() }
     }
 }

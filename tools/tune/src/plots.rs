@@ -18,9 +18,12 @@ const RAREST: f64 = 1e-4;
 /// The largest number of the user's outages in the plot. The longest are drawn.
 const OUTAGES_MAX: usize = 4;
 
-/// Returns the outages to draw, each with its label: the longest in the logs, or the length that 1 in 100 of the assumed
-/// outages exceeds.
+/// Returns the outages to draw, each with its label: the stated one, the longest in the logs, or the length that 1 in
+/// 100 of the assumed outages exceeds.
 fn marked_outages(outages: &Outages) -> Vec<(Outage, String)> {
+    if let Some(seconds) = outages.stated_length() {
+        return vec![(Outage::lasting(seconds, Some(seconds)), format!("{seconds} s"))];
+    }
     if let Outages::Assumed { length, .. } = outages {
         let rare = (1..=3_600).map(f64::from).find(|seconds| length.longer_than(*seconds) <= 0.01);
         let marked = |seconds: f64| (Outage::lasting(seconds, Some(seconds)), format!("99 % end within {seconds} s"));

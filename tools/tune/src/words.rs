@@ -3,9 +3,10 @@
 //! The *answer* (`answer.rs`) has a *row* of figures for each io_timeout, and recommends one for the known *outages* of
 //! the storage. The length of an outage is known only as a range. A *host-year* is one host observed for a year.
 
-use crate::advice::{Advice, survives};
-use crate::answer::{Answer, Outages, Settings, YEAR, poisson};
+use crate::advice::{Advice, limit, survives};
+use crate::answer::{Answer, IO_TIMEOUTS, LATENCY_MARGIN, Outages, Settings, VDSM, YEAR, poisson};
 use crate::evidence::{Clock, Outage};
+use crate::multipath::Retries;
 use explain::procedures::{Instructions, NEW_TIMEOUT, Names};
 use inputs::moment::date_words;
 use text::number::counted;
@@ -29,6 +30,7 @@ pub fn length(outage: &Outage) -> String {
     let least = outage.least();
     match outage.most() {
         None => format!("{} or more", format_seconds(least)),
+        Some(most) if most == least && most < 600.0 => format!("{} s", (most * 1e3).round() / 1e3),
         // A range of up to 11 s, or of up to a tenth, is written as its middle.
         Some(most) if most - least <= 11.0_f64.max(least / 10.0) => format_seconds((least + most) / 2.0),
         Some(most) if most < 600.0 => format!("{least:.0} to {most:.0} s"),
@@ -48,6 +50,36 @@ fn longest(outages: &[Outage]) -> Option<&Outage> {
     outages.iter().rev().max_by(|one, two| longest_known_length(one).total_cmp(&longest_known_length(two)))
 }
 
+/// Says what the outages do with today's settings, without a full stop. `own` is the user's `no_path_retry`. `None`:
+/// they do no harm, or that is not known.
+pub fn harm(answer: &Answer, outages: &Outages, own: Option<Retries>) -> Option<String> {
+    let (today, current) = (answer.current_row(), answer.current.seconds);
+    let (does, can) = match answer.is_for_lvm {
+        true => ("costs each host its locks", "can cost a host its locks"),
+        false => ("kills each VM that has a lease", "can kill VMs that have a lease"),
+    };
+    if let Some(seconds) = outages.stated_length() {
+        if seconds > today.survives {
+            let effect = if seconds > today.setting.lost_after() { does } else { can };
+            return Some(format!("With io_timeout {current}, an outage of {seconds} s {effect}"));
+        }
+        let own = own.filter(|own| own.queues_for() < seconds)?;
+        return Some(format!("With no_path_retry {own}, I/O can fail in an outage of {seconds} s"));
+    }
+    if let Outages::Assumed { .. } = outages {
+        let rate = today.kills.map(|kills| kills.estimate).filter(|rate| *rate > answer.accepted)?;
+        return Some(format!("With io_timeout {current}, a host loses its leases {}", how_often(rate)));
+    }
+    let logged = outages.logged();
+    let lost = logged.iter().filter(|outage| outage.lost.is_some()).count();
+    let resets = match logged.iter().filter(|outage| outage.reset.is_some()).count() {
+        0 => String::new(),
+        count => format!(", and was probably reset in {count}"),
+    };
+    (lost > 0)
+        .then(|| format!("A host lost its leases in {lost} of {}{resets}", counted(logged.len() as u64, "outage")))
+}
+
 /// Returns the answer in a few words, without a full stop. It is an order only if the rate of lost leases is known.
 /// Otherwise it names the evidence.
 pub fn headline(answer: &Answer, outages: &Outages) -> String {
@@ -64,7 +96,9 @@ pub fn headline(answer: &Answer, outages: &Outages) -> String {
         }
         (Some(other), _) => format!("Set io_timeout to {other} seconds"),
         (None, Outages::Unknown) => "No recommendation yet: nothing is known about outages".to_owned(),
-        (None, Outages::Assumed { .. }) => "No recommendation: no io_timeout is enough for such outages".to_owned(),
+        (None, Outages::Assumed { .. } | Outages::ToSurvive { .. }) => {
+            format!("No recommendation: no io_timeout up to {} seconds is enough", limit(answer.current.seconds))
+        }
         (None, Outages::Seen { .. }) => "No recommendation yet: the files show no outage".to_owned(),
     }
 }
@@ -79,10 +113,11 @@ pub(crate) fn how_often(rate: f64) -> String {
     }
 }
 
-/// Returns the reason for the recommendation, or the reason why there is none. `advice` is that for the outages seen,
-/// and `everything` the words for all of them.
-pub(crate) fn reason(answer: &Answer, outages: &Outages, advice: Option<&Advice>, everything: &str) -> String {
-    let accepted = answer.accepted;
+/// Returns the reason for the recommendation, or the reason why there is none. `everything` has the words for all
+/// outages seen.
+pub(crate) fn reason(answer: &Answer, outages: &Outages, everything: &str) -> String {
+    let (accepted, advice) = (answer.accepted, outages.advice(answer.current.seconds));
+    let advice = advice.as_ref();
     let next_owner = |io_timeout: u32| {
         let row = answer.rows.iter().find(|row| row.setting.io_timeout as u32 == io_timeout);
         row.map_or(0.0, |row| row.next_owner[0])
@@ -104,12 +139,39 @@ pub(crate) fn reason(answer: &Answer, outages: &Outages, advice: Option<&Advice>
         let open = if outage.ends.1.is_none() { "; no line shows its end" } else { "" };
         format!("longest outage {}{on}{open}", length(outage))
     });
+    // The search begins at the floor, so that io_timeout is not known to be the shortest.
+    let meets_rate = |io_timeout: u32, condition: &str| {
+        let rate = format!("a host loses its lease at most {accepted} times per year, {condition}");
+        let limited_by = match answer.current.slowest_io {
+            _ if io_timeout > answer.current.floor() => {
+                return format!("io_timeout {io_timeout} is the shortest with which {rate}.");
+            }
+            None => {
+                "A shorter one needs evidence about latency: add output of fio or of sanlock client renewal".to_owned()
+            }
+            Some(_) => format!(
+                "It is not lowered below {} s, nor below {LATENCY_MARGIN} times the slowest measured I/O",
+                IO_TIMEOUTS[0]
+            ),
+        };
+        format!("With io_timeout {io_timeout}, {rate}. {limited_by}.")
+    };
     match (answer.recommended, outages) {
-        (Some(io_timeout), Outages::Assumed { .. }) => format!(
-            "io_timeout {io_timeout} is the shortest with which a host loses its lease at most {accepted} times per \
-             year, if outages are as assumed. {}",
-            price(io_timeout)
-        ),
+        (Some(io_timeout), Outages::ToSurvive { .. }) => {
+            format!("{} {}", advice.map(Advice::reason).unwrap_or_default(), price(io_timeout))
+        }
+        (Some(io_timeout), Outages::Assumed { .. }) => {
+            let missed = outages.stated_length().filter(|seconds| *seconds > answer.chosen_row().survives);
+            let missed = missed.zip(advice).map(|(seconds, advice)| {
+                let other = match advice.outlasting {
+                    None => format!("io_timeout {}", advice.io_timeout),
+                    Some(_) => format!("no io_timeout up to {}", limit(current)),
+                };
+                format!("It does not survive each outage of {seconds} s; {other} does. ")
+            });
+            let rate = meets_rate(io_timeout, "if outages are as assumed");
+            format!("{}{rate} {}", missed.unwrap_or_default(), price(io_timeout))
+        }
         (Some(io_timeout), _) if answer.is_proven() => {
             let seen = seen.unwrap_or("no outage was seen".to_owned());
             // A rate may be acceptable although an outage in the logs would cost leases again.
@@ -118,8 +180,8 @@ pub(crate) fn reason(answer: &Answer, outages: &Outages, advice: Option<&Advice>
                 format!("It does not survive all that was seen. For that: {}. {} ", advice.title(), advice.reason())
             });
             format!(
-                "io_timeout {io_timeout} is the shortest with which a host loses its lease at most {accepted} times \
-                 per year, 95 % sure ({seen}). {}{}",
+                "{} {}{}",
+                meets_rate(io_timeout, &format!("95 % sure ({seen})")),
                 rare.unwrap_or_default(),
                 price(io_timeout)
             )
@@ -142,13 +204,20 @@ pub(crate) fn reason(answer: &Answer, outages: &Outages, advice: Option<&Advice>
         }
         (None, Outages::Unknown) => {
             "No io_timeout is recommended: nothing here tells how often your storage is away, and for \
-                                     how long. Give sanlock.log of several hosts, or say what you expect: \
-                                     --outages 12 --length lognormal:8s:1"
+                                     how long. Give sanlock.log of several hosts, or the outage to survive: --length 90s"
                 .to_owned()
         }
         (None, Outages::Assumed { .. }) => format!(
             "No io_timeout is recommended: with such outages a host loses its lease more than {accepted} times per \
-             year, with every io_timeout"
+             year, with every io_timeout up to {}, where the search ends",
+            limit(current)
+        ),
+        (None, Outages::ToSurvive { .. }) => format!(
+            "The search ends at io_timeout {}, which survives {:.0} s. With it, a lease of a dead host is free only after \
+             about {:.0} s",
+            limit(current),
+            answer.rows.last().map_or(0.0, |row| row.survives),
+            next_owner(limit(current))
         ),
         (None, Outages::Seen { .. }) => {
             "No outage was seen, so nothing speaks for another io_timeout than the one that you have".to_owned()
@@ -161,7 +230,7 @@ pub fn tells_rates(outages: &Outages) -> bool {
     match outages {
         Outages::Seen { observed, .. } => *observed >= ENOUGH,
         Outages::Assumed { .. } => true,
-        Outages::Unknown => false,
+        Outages::Unknown | Outages::ToSurvive { .. } => false,
     }
 }
 
@@ -201,41 +270,57 @@ pub(crate) struct Place {
 /// Returns the settings of the recommendation for each product. Empty without a recommendation.
 pub(crate) fn places(answer: &Answer) -> Vec<Place> {
     let Some((io_timeout, settings)) = answer.recommended.zip(answer.settings) else { return Vec::new() };
-    let Settings { no_path_retry, spm_watchdog_interval, nfs_timeo } = settings;
+    let Settings { no_path_retry, polling_interval, spm_watchdog_interval, nfs_timeo } = settings;
     let place = |of, setting: String, place: &str| Place { of, setting, place: place.to_owned() };
     let limit = answer.chosen_row().most_retries;
-    let lvm = place(
-        "LVM, Incus",
-        format!("--sanlock-timeout {io_timeout}"),
-        "option of lvmlockd. The lvmcluster pools of Incus use the host's lvmlockd",
+    let lvm = place("LVM, Incus", format!("--sanlock-timeout {io_timeout}"), "option of the host's lvmlockd");
+    // In `defaults`, no_path_retry misses the arrays for which multipath has a value of its own.
+    let retries = place(
+        "multipath",
+        format!("no_path_retry {no_path_retry}"),
+        &format!("section overrides; never above {limit}"),
     );
-    let multipath = format!("multipath.conf; never above {limit}, and only with io_timeout {io_timeout}");
+    let polling = place("multipath", format!("polling_interval {polling_interval}"), "section defaults");
     if answer.is_for_lvm {
-        return vec![lvm, place("multipath", format!("no_path_retry {no_path_retry}"), &multipath)];
+        return vec![lvm, retries, polling];
     }
     vec![
         place("oVirt", format!("io_timeout = {io_timeout}"), "[sanlock] in vdsm.conf"),
         place("oVirt", format!("watchdog_interval = {spm_watchdog_interval}"), "[spm] in vdsm.conf"),
         lvm,
         place("libvirt", format!("io_timeout = {io_timeout}"), "qemu-sanlock.conf"),
-        place(
-            "multipath",
-            format!("no_path_retry {no_path_retry}"),
-            &format!(
-                "{multipath}. oVirt: in the section overrides of a file in /etc/multipath/conf.d, because vdsm owns multipath.conf"
-            ),
-        ),
         place("NFS", format!("timeo={nfs_timeo}"), "mount option, in 0.1 s; or more"),
+        retries,
+        polling,
     ]
 }
 
-/// How to change the io_timeout without harm, if the product is not known.
-pub(crate) const HOW_TO_CHANGE: &str = "While hosts have different io_timeouts, two can own one lease. So stop the lockspace \
-    on all hosts first. oVirt: put the storage domain into maintenance. LVM and Incus: leaselab explain new-timeout";
+/// Says what to mind with the recommended settings, and how to change the io_timeout without harm.
+pub(crate) fn cautions(answer: &Answer) -> String {
+    let row = answer.chosen_row();
+    let mut text = "Put the last two into a file in /etc/multipath/conf.d.".to_owned();
+    if changes(answer) {
+        text += " While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all hosts first, \
+                 and change all values then.";
+        if !answer.is_for_lvm {
+            text += " oVirt: put the storage domain into maintenance.";
+        }
+        text += " LVM and Incus: `leaselab explain new-timeout`.";
+    }
+    let documented = VDSM[VDSM.len() - 1].0;
+    if !answer.is_for_lvm && answer.recommended > Some(documented) {
+        text += &format!(" vdsm documents io_timeouts only up to {documented}.");
+    }
+    let queued = Retries::new(Settings::of(&row.setting).no_path_retry).queues_for();
+    if queued < row.survives {
+        text += &format!(" With so short a watchdog, multipath must give up early: I/O can fail after {queued} s.");
+    }
+    text
+}
 
-/// Returns the steps that set the recommended io_timeout. `None`: the answer is not for LVM, or recommends none.
+/// Returns the steps that set the recommended io_timeout. `None`: the answer is not for LVM, or changes nothing.
 pub(crate) fn steps_for_lvm(answer: &Answer) -> Option<Instructions> {
-    let seconds = answer.recommended.filter(|_| answer.is_for_lvm)?;
+    let seconds = answer.recommended.filter(|_| answer.is_for_lvm && changes(answer))?;
     Some(NEW_TIMEOUT.instructions(&Names::default().timeout(seconds)))
 }
 
@@ -249,20 +334,18 @@ pub(crate) fn settings_title(answer: &Answer) -> &'static str {
     if changes(answer) { "Set on every host" } else { "Check on every host" }
 }
 
-/// Lists the settings for each host. Empty if no io_timeout is recommended. If the io_timeout must change, adds how to
-/// do that without harm.
-pub fn settings(answer: &Answer) -> String {
+/// Lists the settings for each host, and what to mind. Empty if no io_timeout is recommended. `with_steps` adds LVM's
+/// commands for a change.
+pub fn settings(answer: &Answer, with_steps: bool) -> String {
     if answer.recommended.is_none() {
         return String::new();
     }
     let mut text = format!("{}:\n", settings_title(answer));
     for Place { of, setting, place } in places(answer) {
-        let start = format!("  {of:<10}  {setting:<22}  ");
+        let start = format!("  {of:<10}  {setting:<23}  ");
         text += &paragraph(&place, &start, &" ".repeat(start.len()));
     }
-    if changes(answer) {
-        let steps = steps_for_lvm(answer).map(|steps| format!("\n{}", steps.text()));
-        text += &steps.unwrap_or_else(|| paragraph(HOW_TO_CHANGE, "", ""));
-    }
+    text += &paragraph(&cautions(answer), "", "");
+    text.extend(steps_for_lvm(answer).filter(|_| with_steps).map(|steps| format!("\n{}", steps.text())));
     text
 }

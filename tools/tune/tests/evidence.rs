@@ -118,7 +118,7 @@ fn logs_of_the_system_show_lost_leases_and_lost_paths() {
          Aug  3 13:42:44 n1 multipathd: mpatha: remaining active paths: 2\n\
          Aug  3 13:42:45 n1 kernel: x",
         "1 outage in 1.2 minutes of 1 host:\n  3 Aug 13:41:35  n1, 69 s (journal)",
-        Some(15),
+        Some(12),
     );
     // Here, only wdmd reports the lost lease.
     check(
@@ -205,7 +205,7 @@ fn moments_are_never_made_up() {
     );
     let kernel = "[ 7264.012345] multipathd: x\n[ 7264.012345] nfs: server a not responding, still trying\n\
                   [ 7294.012345] nfs: server a OK\n";
-    check(kernel, "1 outage in 30 s of 1 host:\n  second 7264 since boot  25 to 90 s (journal)", Some(20));
+    check(kernel, "1 outage in 30 s of 1 host:\n  second 7264 since boot  25 to 90 s (journal)", Some(16));
     // Another log of the same host shows when it booted.
     let log = "2026-12-17 15:21:55 7152 [32579]: s1 lockspace LS:1:/mnt/a/ids:0\n";
     let (found, _) = outages_and_answer(&[kernel, log], None);
@@ -267,9 +267,9 @@ fn an_outage_without_an_end_gets_no_promise() {
         )
     };
     for (timeout, says) in [
-        (10, "no line shows its end. If it was over within 118 s, io_timeout 20 is enough."),
-        (20, "no line shows its end. If it was over within 178 s, io_timeout 30 is enough."),
-        (25, "outlasts every io_timeout up to 30"),
+        (10, "no line shows its end. If it was over within 106 s, io_timeout 18 is enough."),
+        (20, "no line shows its end. If it was over within 202 s, io_timeout 34 is enough."),
+        (50, "outlasts every io_timeout up to 60"),
     ] {
         let (_, answer) = outages_and_answer(&[&lost(timeout)], None);
         assert!(answer.recommended == Some(timeout) && answer.why.contains(says), "{}", answer.why);
@@ -285,7 +285,7 @@ fn vdsm_writes_its_loggers_in_small_letters() {
         );
         let (found, answer) = outages_and_answer(&[&text], None);
         assert!(found.contains("120 to 150 s (vdsm.log)"), "{found}");
-        assert_eq!(answer.recommended, Some(30));
+        assert_eq!(answer.recommended, Some(26));
     }
 }
 

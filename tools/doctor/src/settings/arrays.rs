@@ -1,5 +1,5 @@
-//! Finds arrays whose storage multipath queues for too long. multipath looks for a setting in this order: in the
-//! settings of the map, in `overrides`, in `devices` and its built-in table, and in `defaults`.
+//! Finds arrays whose storage multipath queues for too long or too briefly. multipath looks for a setting in this
+//! order: in the settings of the map, in `overrides`, in `devices` and its built-in table, and in `defaults`.
 //!
 //! An *array* is a storage system, known by vendor and product, and a *map* is one multipath device. When all its paths
 //! are down, multipath *queues* I/O for `no_path_retry` checks (a `Retry`). A client cannot be killed while its I/O is
@@ -10,6 +10,7 @@ use super::multipath::{Device, Located, Multipath, Retry, Values};
 use super::patterns::{example, matches};
 use crate::findings::Finding;
 use lease_core::printable::shown;
+use tune::evidence::USUAL_IO_TIMEOUT;
 use tune::formulas::{Setting, queue};
 
 /// A year in seconds.
@@ -102,11 +103,37 @@ impl QueueChecker<'_> {
         )
     }
 
+    /// Adds a finding if I/O to this storage fails in an outage that the leases survive. That is a choice with the usual
+    /// io_timeout, but it defeats the purpose of a raised one.
+    fn check_early_failure(&mut self, which: &str, located: &Located<Retry>) {
+        let times = if let Retry::Times(times) = located.value { times } else { 0 };
+        if !self.setting.gives_up_early(times, self.interval) {
+            return;
+        }
+        let what = format!(
+            "{which}: when all paths are down, I/O can fail after {:.0} s, although the leases survive {:.0} s \
+             (io_timeout {}). VMs then pause, and volumes get I/O errors",
+            f64::from(times) * self.interval,
+            self.setting.survives(),
+            self.setting.io_timeout
+        );
+        let finding = match self.setting.io_timeout > USUAL_IO_TIMEOUT {
+            true => Finding::wrong("queue-too-short", located.place.clone(), what),
+            false => Finding::note("queue-too-short", located.place.clone(), what),
+        };
+        self.found.push(finding.advise(format!(
+            "no_path_retry {} fits this io_timeout and polling_interval {}. In \"overrides\" it counts for all arrays, \
+             except for a map with a value of its own",
+            self.setting.fitting_retries(self.interval),
+            self.interval
+        )));
+    }
+
     /// Adds a finding if a client that waits for this storage cannot be killed in time. `which` names the storage in
     /// the finding.
     fn check_retry(&mut self, which: &str, located: &Located<Retry>) {
         if !self.is_too_long(located.value) {
-            return;
+            return self.check_early_failure(which, located);
         }
         let seconds = self.queued_seconds(located.value);
         // A year or more is as bad as for ever. `resets` is the probability that a long outage resets the host.

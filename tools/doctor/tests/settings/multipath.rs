@@ -95,15 +95,15 @@ fn all_devs_is_known() {
 #[test]
 fn arrays_that_multipath_knows_by_itself_are_a_note() {
     let notes = |text: &str| of(&read(&[("multipath.conf", text)]), Weight::Note).concat();
-    for text in ["defaults {\n user_friendly_names yes\n}\n", "defaults {\n no_path_retry 4\n}\n"] {
+    for text in ["defaults {\n user_friendly_names yes\n}\n", "defaults {\n no_path_retry 16\n}\n"] {
         let notes = notes(text);
         assert!(
             notes.starts_with("built-in-arrays multipath.conf: ") && notes.contains("such as NETAPP LUN"),
             "{notes}"
         );
     }
-    assert_eq!(notes("overrides {\n no_path_retry 4\n}\n"), "");
-    assert_eq!(notes("devices {\n device {\n  vendor .*\n  product .*\n  no_path_retry 4\n }\n}\n"), "");
+    assert_eq!(notes("overrides {\n no_path_retry 16\n}\n"), "");
+    assert_eq!(notes("devices {\n device {\n  vendor .*\n  product .*\n  no_path_retry 16\n }\n}\n"), "");
 }
 
 #[test]

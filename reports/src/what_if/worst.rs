@@ -1,0 +1,85 @@
+//! The first lines of a comparison, which name the worst that happened, and the cautions below its table.
+
+use super::{Column, Comparison, Estimate, Measure};
+use explain::procedures::{REMOVE_AND_DROP, START_LOCKS};
+use text::number::counted;
+
+impl Comparison {
+    /// Returns the paragraphs with which the answer begins: the harm, the verdict, a danger, and the advice.
+    pub fn opening(&self) -> Vec<String> {
+        let sentences = self.worst().into_iter().chain([self.headline()]).map(|sentence| sentence + ".");
+        sentences.chain(self.danger()).chain(self.advice.iter().map(|advice| advice.text.clone())).collect()
+    }
+
+    /// Whether a setting is dangerous, or did more harm than downtime.
+    pub fn needs_care(&self) -> bool {
+        self.danger().is_some() || self.worst_damage().is_some()
+    }
+
+    /// Names the worst harm, and the settings that had most of it, without a full stop. `None`: there was none.
+    pub fn worst(&self) -> Option<String> {
+        let downtime = |it: Estimate| {
+            format!("the median downtime was {}{:.0} s", if it.is_lower_bound { "over " } else { "" }, it.value)
+        };
+        self.worst_damage().or_else(|| self.most(|column| column.downtime_median_seconds, &downtime))
+    }
+
+    fn worst_damage(&self) -> Option<String> {
+        let runs = counted(self.runs, "run");
+        let total = |mean: Estimate, noun: &str| counted((mean.value * self.runs as f64).round() as u64, noun);
+        let thing = self.things().trim_end_matches('s');
+        let killed = |it: Estimate| {
+            let were = if it.value * (self.runs as f64) < 1.5 { "was" } else { "were" };
+            format!("{} {were} killed in {runs}", total(it, thing))
+        };
+        let harms: [(Measure, Words<'_>); 6] = [
+            (|it| it.volumes_written_twice, &|it| format!("two hosts wrote to {} in {runs}", total(it, "volume"))),
+            (|it| Some(it.two_owners_seconds), &|it| {
+                format!("{runs} had {:.0} s of split brain", (it.value * self.runs as f64).max(1.0))
+            }),
+            (|it| Some(it.resets), &|it| format!("the watchdog reset {} in {runs}", total(it, "host"))),
+            (|it| Some(it.killed), &killed),
+            (|it| Some(it.never_joined), &|it| format!("{} never joined in {runs}", total(it, "host"))),
+            (|it| Some(it.lost_leases), &|it| {
+                format!("a host lost its leases in {} of {}", total(it, "run"), self.runs)
+            }),
+        ];
+        harms.into_iter().find_map(|(measure, words)| self.most(measure, words))
+    }
+
+    /// Says which settings had most of a harm, and whether the others had it, too.
+    fn most(&self, measure: Measure, words: Words<'_>) -> Option<String> {
+        let harmed = self.columns.iter().filter_map(|it| Some((it, measure(it).filter(|harm| harm.value > 0.0)?)));
+        let harmed = harmed.collect::<Vec<_>>();
+        let (column, most) = harmed.iter().rev().max_by(|one, two| one.1.value.total_cmp(&two.1.value))?;
+        let (text, is_everywhere) = (words(*most), harmed.len() == self.columns.len());
+        Some(match is_everywhere && harmed.iter().all(|(_, harm)| words(*harm) == text) {
+            true => format!("With each setting, {text}"),
+            false => format!("With {}, {text}", column.name_within()),
+        })
+    }
+
+    /// Returns what the figures do not show, as paragraphs.
+    pub fn cautions(&self) -> Vec<String> {
+        let lowered = self.columns.iter().any(|column| column.io_timeout < self.io_timeout).then(|| {
+            format!(
+                "Do not lower the io_timeout below {} by these runs alone. Each I/O must end within it, or no host can \
+                 join, and the runs do not know the latency of your storage. `leaselab tune` reads it from output of fio.",
+                self.io_timeout
+            )
+        });
+        let outlives_locks = |column: &Column| column.lost_leases.value > column.resets.value;
+        let unlocked = (self.has_volumes && self.columns.iter().any(outlives_locks)).then(|| {
+            format!(
+                "Some hosts lost their locks and were not reset, as happens with a kill command, or if the storage \
+                 returns before the watchdog fires. sanlock has given up their lockspace all the same, and without a kill \
+                 command their volumes stay active. On such a host, follow `leaselab explain {}`, and then `leaselab explain {}`.",
+                REMOVE_AND_DROP.name, START_LOCKS.name
+            )
+        });
+        lowered.into_iter().chain(unlocked).collect()
+    }
+}
+
+/// Returns the words for so much of a harm.
+type Words<'a> = &'a dyn Fn(Estimate) -> String;

@@ -1,0 +1,206 @@
+//! From an outage of known length to settings and to a gate: `tune`, `what-if` and `doctor` agree, and the simulator
+//! confirms them.
+
+use crate::support::{depth, folder, is_misuse, json, leaselab, leaselab_in, printed, read, stdout, unwrapped};
+use reports::account::harm;
+use scenarios::{Case, Scenario};
+use serde_json::Value;
+use std::path::Path;
+use tune::answer::{Current, Outages, answer};
+use tune::length::Length;
+use tune::scenario::Trial;
+use tune::simulated::simulated;
+
+/// Runs a command, checks its exit status, and returns its output.
+#[track_caller]
+fn run(folder: &Path, command: &str, status: i32) -> String {
+    let output = leaselab_in(folder, command);
+    assert_eq!(output.status.code(), Some(status), "{command}: {}", printed(&output));
+    stdout(&output)
+}
+
+fn text_of(command: &str) -> String {
+    unwrapped(&stdout(&leaselab(command)))
+}
+
+fn json_of(command: &str) -> Value {
+    serde_json::from_slice(&leaselab(&format!("{command} --json -")).stdout).expect(command)
+}
+
+fn trial(seconds: f64, current: u32, is_for_lvm: bool) -> Trial {
+    let outages = Outages::ToSurvive { seconds };
+    let mut answer = answer(&outages, Current { seconds: current, ..Current::of(&[]) }, 60.0, 0.1);
+    answer.is_for_lvm = is_for_lvm;
+    Trial::of(&answer, &outages, None).expect("the limit is not reached")
+}
+
+/// Checks that the advice keeps the lease at 1,000 random moments, and that one second less loses it at some moment.
+fn check_advice(seconds: u32) {
+    let seconds = f64::from(seconds);
+    let (advised, _) = trial(seconds, 10, false).advised;
+    let lost = simulated(&advised, &Length::Between { low: seconds, high: seconds }, 0..1_000, 1).expect("it runs");
+    assert_eq!(lost.share, 0.0, "{seconds} s");
+    for is_for_lvm in [false, true] {
+        let trial = trial(seconds, (advised.io_timeout as u32 - 1).max(10), is_for_lvm);
+        let scenario = Scenario::parse("outage", "outage.toml", &trial.text()).expect("it is well-formed");
+        let is_harmed = |scenario: &Scenario, seed| {
+            let harm = harm(Case::new(scenario, scenario.sanlock_profile(), seed), &|| true).expect("it ends");
+            !harm.details.kills.is_empty() || harm.resets + harm.paused > 0
+        };
+        assert!(!(0..10).any(|seed| is_harmed(&scenario, seed)), "{trial:?}");
+        if trial.today != trial.advised {
+            let less = scenario.with_settings(&trial.choices()[0].parse().expect("settings")).expect("they fit");
+            assert!((0..1_000).any(|seed| is_harmed(&less, seed)), "{trial:?}");
+        }
+    }
+}
+
+#[test]
+fn the_advice_survives_and_one_second_less_does_not() {
+    depth(&[59][..], &[20, 58, 59, 75, 120, 202, 299, 300]).iter().copied().for_each(check_advice);
+}
+
+#[test]
+#[ignore = "minutes: cargo test --workspace --test cli each_length -- --ignored"]
+fn each_length_from_20_to_300_seconds_gets_exact_advice() {
+    (20..=300).for_each(check_advice);
+}
+
+#[test]
+fn downtime_does_not_fall_when_the_outage_grows() {
+    let lengths = depth(&[70, 75, 88][..], &[20, 50, 60, 70, 75, 80, 85, 88, 100, 120, 150, 200, 300]);
+    for scenario in ["vm-storage-loss", "lvm-storage-lost"] {
+        let sets = "--set io_timeout=10,no_path_retry=16 --set io_timeout=15,no_path_retry=24 --seeds 9";
+        let mut before = [0.0; 2];
+        for seconds in lengths {
+            let found = json_of(&format!("what-if {scenario} --outage {seconds}s {sets}"));
+            for (column, before) in before.iter_mut().enumerate() {
+                let down = found["columns"][column]["downtime_median_seconds"]["value"].as_f64().expect("it was down");
+                assert!(
+                    down.round() >= f64::from(*seconds).min(120.0).max(*before),
+                    "{scenario}, {seconds} s: {down} after {before}"
+                );
+                *before = down.round();
+            }
+        }
+    }
+}
+
+#[test]
+fn four_printed_commands_lead_to_a_red_and_a_green_gate() {
+    for (name, option) in [("journey-ovirt", ""), ("journey-incus", " --lvm")] {
+        let folder = folder(name);
+        let next = |command: &str| {
+            let text = run(&folder, command, 0);
+            assert!(text.lines().count() <= 24 && text.lines().all(|line| line.len() <= 80), "{text}");
+            assert!(text.starts_with("With io_timeout 10, an outage of 90 s "), "{text}");
+            for part in ["no_path_retry 25 section overrides", "polling_interval 5 section defaults"] {
+                assert!(unwrapped(&text).contains(part), "{text}");
+            }
+            text.lines().filter_map(|line| line.strip_prefix("leaselab ")).map(str::to_owned).collect::<Vec<_>>()
+        };
+        let write = next(&format!("tune --length 90s{option}")).remove(0);
+        let gates = next(&write);
+        run(&folder, &format!("{} --quick --fail-fast", gates[0]), 1);
+        run(&folder, &format!("{} --quick", gates[1]), 0);
+        // People edit the scenario, so it is not replaced.
+        run(&folder, &write, 2);
+    }
+}
+
+#[test]
+fn whole_seconds_are_searched_up_to_a_stated_limit() {
+    for (arguments, advised) in [
+        ("--length 75s", 13),
+        ("--outages 4 --length 75s", 13),
+        ("--outages 4 --length 200s", 34),
+        ("--length 10s..120s", 21),
+        ("--length 358s", 60),
+        ("--length 75s --io-timeout 20", 20),
+    ] {
+        assert_eq!(json_of(&format!("tune {arguments}"))["recommended"], advised, "{arguments}");
+    }
+    assert!(!text_of("tune --outages 4 --length 75s --io-timeout 20").contains("shortest"));
+    let folder = folder("tune-limit");
+    let text = run(&folder, "tune --length 359s --lvm --scenario s.toml", 1);
+    assert!(text.contains("no io_timeout up to 60 seconds") && !folder.join("s.toml").exists(), "{text}");
+    is_misuse("tune --length lognormal:8s:1", &["expected a longest outage"]);
+}
+
+#[test]
+fn an_accepted_loss_is_named_in_the_first_lines() {
+    let text = text_of("tune --outages 2 --length 120s --verbose");
+    assert!(text.contains("to 20 seconds. It does not survive each outage of 120 s; io_timeout 21 does."), "{text}");
+    assert!(text.contains("what-if vm-storage-loss --outage 120s"), "{text}");
+}
+
+#[test]
+fn what_if_gives_the_advice_of_tune_without_a_false_superlative() {
+    let what_if = |rest: &str| json_of(&format!("what-if vm-storage-loss --seeds 20 --outage {rest}"));
+    let found = what_if("75s --set io_timeout=10 --set io_timeout=15 --set io_timeout=13");
+    assert_eq!((&found["answer"], &found["advice"]["io_timeout"]), (&"io_timeout=13 kills no VMs".into(), &13.into()));
+    assert!(found["harm"].to_string().contains("VMs were killed in 20 runs"), "{found}");
+    let found = what_if("120s --set io_timeout=20,no_path_retry=31 --set io_timeout=24,no_path_retry=39");
+    assert_eq!((&found["best"], &found["advice"]["io_timeout"]), (&Value::Null, &21.into()));
+    assert!(found["answer"].to_string().contains("no_path_retry=31 is too short"), "{found}");
+    assert_eq!(what_if("40s --set io_timeout=5")["advice"]["io_timeout"], 10);
+}
+
+#[test]
+fn only_measured_latency_lowers_a_timeout() {
+    let folder = folder("tune-latency");
+    let advised = |files: &str| {
+        run(&folder, &format!("tune --outages 12 --length lognormal:3s:0.5 {files} --json t.json"), 0);
+        json(&folder.join("t.json"))["recommended"].clone()
+    };
+    assert_eq!(advised(""), 10);
+    for (millis, expected) in [(7_000, 10), (1_900, 8), (20, 5)] {
+        std::fs::write(folder.join("fio.log"), format!("1, {millis}000000, 0, 4096\n")).expect("it can be written");
+        assert_eq!(advised("fio.log"), expected);
+    }
+    assert_eq!(advised("fio.log ROOT/tests/data/samples/incident/node1.sanlock.log"), 10);
+}
+
+#[test]
+fn what_if_begins_with_hosts_that_never_joined() {
+    let text = text_of("what-if ROOT/tests/data/slow-storage.toml --set io_timeout=10 --set io_timeout=5 --seeds 5");
+    assert!(text.starts_with("With io_timeout=5, 10 hosts never joined in 5 runs. io_timeout=10 "), "{text}");
+    assert!(text.contains("^ hosts cannot join") && text.contains("Do not lower the io_timeout"), "{text}");
+}
+
+#[test]
+fn what_if_says_what_to_do_on_a_host_that_outlives_its_locks() {
+    let text =
+        |seconds| text_of(&format!("what-if lvm-storage-lost --outage {seconds}s --set io_timeout=13 --seeds 5"));
+    assert!(text(75).contains("explain remove-and-drop") && !text(400).contains("remove-and-drop"));
+}
+
+#[test]
+fn too_low_a_no_path_retry_is_named() {
+    let folder = folder("doctor-retries");
+    std::fs::create_dir(folder.join("sysconfig")).expect("it can be made");
+    std::fs::write(folder.join("sysconfig/lvmlockd"), "OPTIONS=\"--sanlock-timeout 15\"\n").expect("it can be written");
+    for (interval, retries, status) in [(5, "4", 1), (5, "fail", 1), (5, "24", 0), (2, "24", 1), (10, "12", 0)] {
+        let text =
+            format!("defaults {{\n polling_interval {interval}\n}}\noverrides {{\n no_path_retry {retries}\n}}\n");
+        std::fs::write(folder.join("multipath.conf"), text).expect("it can be written");
+        let text = run(&folder, "doctor --etc .", status);
+        assert_eq!(text.contains(&format!("no_path_retry {} fits", 120 / interval)), status == 1, "{text}");
+    }
+    let text = text_of("tune --length 75s --io-timeout 15 --no-path-retry 4");
+    assert!(text.starts_with("With no_path_retry 4, I/O can fail") && text.contains("too low"), "{text}");
+}
+
+#[test]
+fn pages_plot_the_availability() {
+    let folder = folder("availability");
+    for (command, parts) in [
+        ("tune --length 75s --lvm", ["<h2>Is fencing worth it?</h2>", "<code>leaselab explain new-timeout</code>"]),
+        ("what-if vm-storage-loss --outage 75s --set io_timeout=13 --seeds 9", ["VMs that can work", "<h1>With the"]),
+    ] {
+        run(&folder, &format!("{command} --report p.html"), 0);
+        let page = read(&folder.join("p.html"));
+        assert!(parts.iter().all(|part| page.contains(part)) && !page.contains("99 % end within"), "{page}");
+        assert!(page.contains("<small>all work again after 75 s</small>"), "{page}");
+    }
+}
