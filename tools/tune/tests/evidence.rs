@@ -92,7 +92,8 @@ fn the_io_timeout_is_read_or_assumed_and_never_invented() {
         ("2026-04-13 14:28:45 13307 [701]: s1 lockspace LS:1:/dev/x/ids:0", None),
     ] {
         let current = Current::of(&read(&[Source::text("x", None, text)]));
-        let expected = Current { seconds: expected.unwrap_or(10), stated: expected.is_some(), differs: false };
+        let expected =
+            Current { seconds: expected.unwrap_or(10), stated: expected.is_some(), differs: false, slowest_io: None };
         assert_eq!(current, expected, "{text}");
     }
     let (_, answer) = outages_and_answer(
