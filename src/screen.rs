@@ -104,6 +104,13 @@ impl Screen {
         self
     }
 
+    /// Writes a headline of several sentences, each on a line of its own.
+    pub(crate) fn long_headline(&mut self, severity: Severity, sentences: &[String]) -> Result<(), Misuse> {
+        self.coloured(severity, wrap::lines(&sentences.join("\n"), WIDTH).trim_end())?;
+        self.is_muted |= self.is_quiet;
+        Ok(())
+    }
+
     /// Writes a text without breaking its lines.
     pub(crate) fn say(&mut self, text: &str) -> Result<(), Misuse> {
         self.print(text, str::to_owned)

@@ -208,12 +208,18 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let mut text =
         if has_only_other_causes { basis.clone() } else { answer_text(&answer, &outages, &basis, arguments) };
     text.extend(trial.map(|trial| next::commands(&trial, &answer, &outages, arguments)));
-    screen.with_headline(crate::colour::severity_if(
-        needs_care,
-        answer.recommended != Some(current.seconds)
-            || words::harm(&answer, &outages, arguments.no_path_retry).is_some(),
-    ));
-    screen.lines(&format!("{warning}{other_causes}{text}"))?;
+    let harm = words::harm(&answer, &outages, arguments.no_path_retry);
+    let severity =
+        crate::colour::severity_if(needs_care, answer.recommended != Some(current.seconds) || harm.is_some());
+    let headline =
+        harm.iter().chain(&[words::headline(&answer, &outages)]).map(|it| format!("{it}.")).collect::<Vec<_>>();
+    if needs_care {
+        let headline = if has_only_other_causes { String::new() } else { paragraphs(&headline) };
+        screen.with_headline(severity).lines(&format!("{warning}{other_causes}{headline}"))?;
+    } else {
+        screen.long_headline(severity, &headline)?;
+    }
+    screen.lines(&text)?;
     if let Outages::Assumed { rate, length } = &outages
         && arguments.simulate
     {
@@ -244,7 +250,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if let Some(json) = json {
         let mut text = serde_json::to_value(&answer).map_err(|error| Misuse::new(error.to_string()))?;
         text["seen"] = listing::as_json(&outages);
-        text["harm"] = words::harm(&answer, &outages, arguments.no_path_retry).into();
+        text["harm"] = harm.into();
         text["largest_io_timeout"] = tune::advice::limit(current.seconds).into();
         text["proven"] = answer.is_proven().into();
         text["other_causes"] = other_causes::described(&measurements.evidence).into();
@@ -288,7 +294,7 @@ fn uncounted(read: &Measurements, arguments: &Arguments) -> Vec<Outage> {
     read.evidence.iter().filter(|_| arguments.length.is_some()).flat_map(|host| host.outages.clone()).collect()
 }
 
-/// Returns the text for the terminal: the harm, the advice with its settings, the `basis` (outages, assumptions and
+/// Returns the text below the headline: the reason, the settings, the `basis` (outages, assumptions and
 /// files), the tables that were asked for, and how certain the advice is.
 fn answer_text(answer: &Answer, outages: &Outages, basis: &str, arguments: &Arguments) -> String {
     let has_table = arguments.verbose || answer.recommended.is_none();
@@ -296,9 +302,7 @@ fn answer_text(answer: &Answer, outages: &Outages, basis: &str, arguments: &Argu
         + &cluster_losses(answer, arguments)
         + &retry_checks(answer, arguments)
         + &machines_table(answer, outages, arguments);
-    let harm = words::harm(answer, outages, arguments.no_path_retry);
-    let sentences = harm.into_iter().chain([words::headline(answer, outages), answer.why.clone()]);
-    let mut text = sentences.map(|sentence| paragraph(&format!("{sentence}."), "", "")).collect::<String>();
+    let mut text = paragraph(&format!("{}.", answer.why), "", "");
     for part in [&words::settings(answer, arguments.verbose), basis].iter().filter(|part| !part.is_empty()) {
         let _ = write!(text, "\n{part}");
     }

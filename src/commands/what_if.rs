@@ -169,12 +169,14 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
     // Print the table, and write the files.
     let table = table(&comparison);
-    let opening = comparison.opening().join("\n");
+    let opening = comparison.opening();
+    let (headline, lead) = opening.split_at(1 + usize::from(comparison.worst().is_some()));
     let never = comparison.never().map(|text| text + "\n").unwrap_or_default();
     let table = table.trim_start_matches('\n');
     let needs_care = comparison.winner().is_none() || comparison.needs_care();
-    screen.with_headline(crate::colour::severity_if(false, needs_care));
-    screen.prose(&format!("{opening}\n\n{table}\n{never}{}", comparison.caption()))?;
+    screen.long_headline(crate::colour::severity_if(false, needs_care), headline)?;
+    lead.iter().try_for_each(|text| screen.prose(text))?;
+    screen.prose(&format!("\n{table}\n{never}{}", comparison.caption()))?;
     comparison
         .cautions()
         .iter()

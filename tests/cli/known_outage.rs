@@ -121,6 +121,7 @@ fn whole_seconds_are_searched_up_to_a_stated_limit() {
         assert_eq!(json_of(&format!("tune {arguments}"))["recommended"], advised, "{arguments}");
     }
     assert!(!text_of("tune --outages 4 --length 75s --io-timeout 20").contains("shortest"));
+    assert!(text_of("tune --length 75s --quiet").ends_with("lease. Set io_timeout to 13 seconds."));
     let folder = folder("tune-limit");
     let text = run(&folder, "tune --length 359s --lvm --scenario s.toml", 1);
     assert!(text.contains("no io_timeout up to 60 seconds") && !folder.join("s.toml").exists(), "{text}");

@@ -79,7 +79,7 @@ fn files_without_settings_say_nothing() {
 
 #[test]
 fn a_file_that_cannot_be_read_leaves_it_open() {
-    let multipath = ("multipath.conf", &b"overrides {\n no_path_retry 4\n}\n"[..]);
+    let multipath = ("multipath.conf", &b"overrides {\n no_path_retry 16\n}\n"[..]);
     let found = Configuration::read(&folder(&[multipath, ("sanlock/sanlock.conf", &[1; 64])]));
     let found = found.expect("there are settings");
     assert_eq!(found.extent(), "Read 1 file: multipath.conf; not there: vdsm.conf, qemu.conf.");

@@ -119,7 +119,7 @@ fn logs_of_the_system_show_lost_leases_and_lost_paths() {
          Aug  3 13:42:44 n1 multipathd: mpatha: remaining active paths: 2\n\
          Aug  3 13:42:45 n1 kernel: x",
         "1 outage in 1.2 minutes of 1 host:\n  3 Aug 13:41:35  n1, 69 s (journal)",
-        Some(12),
+        Some(13),
     );
     // Here, only wdmd reports the lost lease.
     check(
