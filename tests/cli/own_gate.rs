@@ -84,3 +84,16 @@ fn a_page_or_a_trace_is_enough_to_repeat_its_run() {
     assert_misuse(&leaselab_in(&folder, "replay old.html"), &["old.html", "scenario show"]);
     assert_eq!(stdout(&leaselab_in(&folder, "scenario show old.html")), scenario);
 }
+
+#[test]
+fn the_gate_names_the_harm_that_no_file_forbids() {
+    let folder = desk("own-gate-harm");
+    std::fs::write(folder.join("failover.toml"), crate::settings::FAILOVER).unwrap();
+    for (words, status) in
+        [("failover.toml --report pages", 0), ("failover.toml bug.toml", 1), ("vm-storage-loss --set io_timeout=10", 0)]
+    {
+        let text = run(&folder, &format!("gate --quick {words}"), status);
+        assert!(text.contains("sanlock killed "), "{text}");
+    }
+    assert!(read(&folder.join("pages/index.html")).contains("sanlock killed "));
+}

@@ -7,7 +7,7 @@ use scenarios::{ProfileName, Scenario};
 pub(crate) const FAILOVER: &str = include_str!("../data/failover.toml");
 
 /// Returns [`FAILOVER`] with the demand that a VM never stops.
-pub(crate) fn strict_failover() -> String {
+fn strict_failover() -> String {
     FAILOVER.replace("lease = \"pg\"", "lease = \"pg\"\nrestart_within = \"0s\"")
 }
 

@@ -4,7 +4,7 @@
 //! scenario under one profile. A *wrong* verdict makes the gate fail (*red*).
 
 use super::minimum::GateOptions;
-use super::plan::{OWN_ACTIONS, SEARCH};
+use super::plan::{OWN_ACTIONS, SEARCH, is_of_user};
 use super::regressions;
 use crate::budget::Budget;
 use crate::campaigns::{Judged, Seeds, Subject};
@@ -153,8 +153,8 @@ impl<'a> GateCheck<'a> {
     }
 }
 
-/// Returns the harm in the user's own scenarios. Those of the catalogue are meant to do harm.
+/// Returns the harm in the scenarios about the user's hosts. The others are meant to do harm.
 pub(super) fn own_harm(checked: &[GateCheck<'_>]) -> Vec<HarmIn> {
-    let own = checked.iter().filter(|check| crate::selection::is_own(check.scenario) && check.harm.has_runs());
+    let own = checked.iter().filter(|check| is_of_user(check.scenario) && check.harm.has_runs());
     own.map(|check| check.harm.clone()).collect()
 }

@@ -6,7 +6,7 @@
 //! a few steps, and its *summary* the longer text for engineers. The *quick* gate runs fewer seeds, but always those
 //! that a scenario has *pinned*.
 
-use super::checked::GateCheck;
+use super::checked::{GateCheck, own_harm};
 use super::plan::{Depth, Selection};
 use crate::answers::witness_command;
 use crate::campaigns::Subject;
@@ -42,10 +42,7 @@ pub(super) fn green(
         all => format!("all {all} verdicts are as expected"),
     };
     let mut text = format!("GREEN after {seconds} s: {verdicts}.\n");
-    let harm = reports::harm::lines(&super::checked::own_harm(checked), checked.iter().map(|check| &check.judged));
-    if !harm.is_empty() {
-        let _ = writeln!(text, "{}\nTo forbid such harm, set never or max_downtime under [expect].", harm.join("\n"));
-    }
+    text += &allowed_harm(checked);
     let worlds = (worlds > 0).then(|| format!(", and model checking of {}", counted(worlds as u64, "world")));
     let _ = writeln!(text, "That took {runs}{}.", worlds.unwrap_or_default());
     text += &accepted_violations(checked).unwrap_or_default();
@@ -62,6 +59,14 @@ pub(super) fn green(
         text += "This was the quick gate. Run it without --quick before you merge.\n";
     }
     text
+}
+
+/// Names the harm in the user's scenarios that broke no rule. Empty: there is none.
+fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
+    match reports::harm::lines(&own_harm(checked), checked.iter().map(|check| &check.judged)).join("\n") {
+        harm if harm.is_empty() => harm,
+        harm => harm + "\nTo forbid such harm, set never or max_downtime under [expect].\n",
+    }
 }
 
 /// Says how many traces have passed. Empty: none has.
@@ -130,7 +135,7 @@ pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different], red_findin
     if let Some(first) = different.first() {
         let _ = writeln!(text, "{:>5}  answers or timelines differ, the first: {first}", different.len());
     }
-    text
+    text + &allowed_harm(checked)
 }
 
 /// Says where the details are. `file` is the detailed report, if it was written.
