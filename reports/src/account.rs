@@ -97,6 +97,8 @@ pub struct Account {
     pub facts: Vec<Fact>,
     /// The states of the hosts in the time that `facts` covers.
     pub spans: Vec<Span>,
+    /// The times in which a VM, a volume or a lease could not work.
+    pub downtimes: Vec<model::harm::Downtime>,
     /// The hosts that have booted before the verdict.
     pub booted: Vec<Host>,
     /// Until when the run is known. This may be after its violation.
@@ -204,7 +206,7 @@ impl Account {
                 record.clock.time(at)
             )
         }));
-        let observer::RunRecord { clock, mut facts, spans, end, .. } = record;
+        let observer::RunRecord { clock, mut facts, spans, harm, end, .. } = record;
         // Each migration and each refused start has a second copy. It matters only as a step.
         facts.retain(|fact| fact.kind != Kind::SecondCopy);
         facts.retain(|fact| case.setup.lvm.is_empty() || !lvm::is_routine(fact));
@@ -215,6 +217,7 @@ impl Account {
             clock,
             facts,
             spans,
+            downtimes: harm.downtimes,
             booted,
             end,
         }

@@ -9,12 +9,12 @@
 //! *gap*. Times are microseconds since the start of the run.
 
 use crate::conflicts::{Conflict, Conflicts};
-use crate::recorder::UseKey;
 use crate::words::{path_label, renewal_kind, signal_name, stall_label};
 use lease_core::api::{DiskId, EngineEvent, LsId, Mode};
 use model::action::Part;
-use model::lvm::{LvmStep, WriteStage};
-use model::setup::{Host, Process, ResourceIx, Setup};
+use model::holders::{Change, End, Holders, Protected, Step};
+use model::lvm::WriteStage;
+use model::setup::{Host, Process, Setup};
 use model::{Event, Instant};
 use reports::account::Names;
 use sim_disk::{IoId, PathState};
@@ -32,6 +32,9 @@ pub(crate) struct Bar {
     kind: &'static str,
     words: String,
 }
+
+/// A host, its process unless the whole host has the thing, and the thing.
+type Holding = (Host, Option<Process>, Protected);
 
 /// A daemon's I/O whose bar has begun and not ended.
 #[derive(Debug)]
@@ -91,14 +94,11 @@ pub(crate) struct Lanes {
     pub(crate) conflicts: Vec<Conflict>,
     /// Finds these periods.
     contest: Conflicts,
-    /// The uses of resources that still last: since when, in which mode, and the label.
-    using: BTreeMap<UseKey, (u64, Mode, String)>,
+    holders: Holders,
+    /// The unfinished bars of leases, machines and volumes. A stopped copy of a machine has one, too.
+    held: BTreeMap<Holding, Bar>,
     /// The unfinished writes of virtual machines, by their number: since when, to which disk, and the label.
     guests: BTreeMap<u64, (u64, DiskId, String)>,
-    /// For each copy of a virtual machine: since when it runs (true) or is stopped (false).
-    copies: BTreeMap<(Host, Process), (u64, bool)>,
-    /// The volumes and the metadata that hosts have open: since when, and in which mode.
-    open: BTreeMap<(Host, ResourceIx), (u64, Mode)>,
     /// Since when the key of a host is removed from a disk.
     fenced: BTreeMap<(Host, DiskId), u64>,
     /// The I/Os of daemons that are in flight.
@@ -163,20 +163,10 @@ impl Lanes {
     pub(crate) fn event(&mut self, at: u64, event: &Event, setup: &Setup) {
         let conflicts = self.contest.event(at, event, setup);
         self.conflicts.extend(conflicts.into_iter().filter(|(since, ..)| self.window.shows(*since)));
+        for change in self.holders.follow(Instant(at), event, setup) {
+            self.follow_holder(at, change, event, setup);
+        }
         match event {
-            // Uses of resources.
-            Event::UseBegins { host, process, resource, lver, mode }
-            | Event::UseChanges { host, process, resource, lver, mode } => {
-                let key = UseKey { host: *host, process: *process, resource: *resource };
-                self.end_use(at, key);
-                let name = &setup.resources[usize::from(resource.0)].name;
-                let shared = if *mode == Mode::Shared { ", shared" } else { "" };
-                let words = format!("{name} v{lver}{shared} ({})", setup.process_name(*host, *process));
-                self.using.insert(key, (at, *mode, words));
-            }
-            Event::UseEnds { host, process, resource, .. } => {
-                self.end_use(at, UseKey { host: *host, process: *process, resource: *resource });
-            }
             // Virtual machines.
             Event::GuestWrites { host, process, write } => {
                 let words = format!("{} writes to its disk", setup.process_name(*host, *process));
@@ -186,17 +176,9 @@ impl Lanes {
             Event::GuestTold { write, .. } | Event::GuestLost { write, .. } => {
                 self.end_guest_write(at, *write, "write")
             }
-            Event::CpusRun { host, process, .. } => self.set_copy_state(at, (*host, *process), Some(true), setup),
-            Event::CpusStop { host, process } | Event::MemoryReceived { host, process, .. } => {
-                self.set_copy_state(at, (*host, *process), Some(false), setup);
-            }
-            Event::Ended { host, process } => self.set_copy_state(at, (*host, *process), None, setup),
+            Event::MemoryReceived { host, process, .. } => self.begin_stopped(at, *host, *process, setup),
+            Event::Ended { host, process } => self.end_holding(at, (*host, Some(*process), Protected::Machine(*process))),
             // Shared LVM.
-            Event::Lvm { host, step: LvmStep::Open { lock, mode } } => {
-                self.end_volume(at, (*host, *lock), setup);
-                self.open.insert((*host, *lock), (at, *mode));
-            }
-            Event::Lvm { host, step: LvmStep::Close { lock } } => self.end_volume(at, (*host, *lock), setup),
             Event::VolumeWrite { host, lock, write, stage: WriteStage::Issued } => {
                 let words = format!("{} writes to {}", setup.label(*host), Names(setup).guarded(*lock));
                 self.guests.insert(*write, (at, setup.lvm.lock(*lock).place.disk, words));
@@ -259,10 +241,9 @@ impl Lanes {
             }
             Event::Down { host, by_watchdog } => {
                 self.end_daemon(at, *host, setup);
-                for vm in 0..setup.vms.len() {
-                    self.set_copy_state(at, (*host, Process(vm as u16)), None, setup);
+                for key in self.held.keys().filter(|(of, ..)| of == host).copied().collect::<Vec<_>>() {
+                    self.end_holding(at, key);
                 }
-                setup.lvm.all_locks().for_each(|lock| self.end_volume(at, (*host, lock), setup));
                 for stall in self.stalled.keys().filter(|(of, _)| of == host).copied().collect::<Vec<_>>() {
                     self.end_stall(at, stall);
                 }
@@ -302,20 +283,41 @@ impl Lanes {
         }
     }
 
-    /// Ends the bar for a process's use of a resource, if one has begun.
-    fn end_use(&mut self, at: u64, key: UseKey) {
-        if let Some((start, mode, words)) = self.using.remove(&key) {
-            let kind = if mode == Mode::Shared { "shares" } else { "owns" };
-            self.window.add_if_shown(&mut self.uses[usize::from(key.host.0)], Bar { start, end: at, kind, words });
+    /// Ends or begins the bar of a holder that `event` has changed.
+    fn follow_holder(&mut self, at: u64, Change { it, holder, step, .. }: Change, event: &Event, setup: &Setup) {
+        let (key, is_shared) = ((holder.host, holder.process, it), holder.mode == Mode::Shared);
+        match (step, it) {
+            (Step::Ends { by: End::Pause, .. }, Protected::Machine(vm)) => return self.begin_stopped(at, holder.host, vm, setup),
+            (Step::Ends { .. }, _) => return self.end_holding(at, key),
+            (Step::Begins | Step::Converts, _) => {}
+            _ => return,
         }
+        let words = match (it, event) {
+            (Protected::Lease(lease), Event::UseBegins { process, lver, .. } | Event::UseChanges { process, lver, .. }) => {
+                let (name, shared) = (&setup.resource(lease).name, if is_shared { ", shared" } else { "" });
+                format!("{name} v{lver}{shared} ({})", setup.process_name(holder.host, *process))
+            }
+            (Protected::Volume(lock), _) => format!("{}, {}", Names(setup).guarded(lock), if is_shared { "shared" } else { "exclusive" }),
+            _ => format!("{} runs", it.name(setup)),
+        };
+        self.begin_holding(at, key, if is_shared { "shares" } else { "owns" }, words);
     }
 
-    /// Ends the bar for a volume that is active on a host, or for a change of the metadata, if one has begun.
-    fn end_volume(&mut self, at: u64, (host, lock): (Host, ResourceIx), setup: &Setup) {
-        if let Some((start, mode)) = self.open.remove(&(host, lock)) {
-            let (kind, how) = if mode == Mode::Shared { ("shares", "shared") } else { ("owns", "exclusive") };
-            let words = format!("{}, {how}", Names(setup).guarded(lock));
-            self.window.add_if_shown(&mut self.machines[usize::from(host.0)], Bar { start, end: at, kind, words });
+    /// Begins the bar of a copy that has memory, and does not run. It is drawn like a shared lease.
+    fn begin_stopped(&mut self, at: u64, host: Host, vm: Process, setup: &Setup) {
+        let it = Protected::Machine(vm);
+        self.begin_holding(at, (host, Some(vm), it), "shares", format!("{} is stopped", it.name(setup)));
+    }
+
+    fn begin_holding(&mut self, at: u64, key: Holding, kind: &'static str, words: String) {
+        self.end_holding(at, key);
+        self.held.insert(key, Bar { start: at, end: at, kind, words });
+    }
+
+    fn end_holding(&mut self, at: u64, key @ (host, _, it): Holding) {
+        if let Some(bar) = self.held.remove(&key) {
+            let lanes = if matches!(it, Protected::Lease(_)) { &mut self.uses } else { &mut self.machines };
+            self.window.add_if_shown(&mut lanes[usize::from(host.0)], Bar { end: at, ..bar });
         }
     }
 
@@ -330,21 +332,6 @@ impl Lanes {
     fn end_guest_write(&mut self, at: u64, write: u64, kind: &'static str) {
         if let Some((start, disk, words)) = self.guests.remove(&write) {
             self.window.add_if_shown(&mut self.ios[usize::from(disk.0)], Bar { start, end: at, kind, words });
-        }
-    }
-
-    /// Ends the bar for a copy of a virtual machine, and begins its next bar. `runs` is whether the copy runs from here
-    /// on or is stopped; `None` if it has ended, and gets no further bar. Ignores processes that are no machines.
-    fn set_copy_state(&mut self, at: u64, copy: (Host, Process), runs: Option<bool>, setup: &Setup) {
-        let Some(vm) = setup.vms.get(usize::from(copy.1.0)) else { return };
-        if let Some((start, ran)) = self.copies.remove(&copy) {
-            // A running machine is drawn like an owned lease, and a stopped machine like a shared lease.
-            let (kind, words) = if ran { ("owns", "runs") } else { ("shares", "is stopped") };
-            let words = format!("{} {words}", vm.name);
-            self.window.add_if_shown(&mut self.machines[usize::from(copy.0.0)], Bar { start, end: at, kind, words });
-        }
-        if let Some(runs) = runs {
-            self.copies.insert(copy, (at, runs));
         }
     }
 
@@ -419,17 +406,11 @@ impl Lanes {
 
     /// Ends everything that still lasts at the end of the run.
     pub(crate) fn finish(&mut self, setup: &Setup, end: u64) {
-        for key in self.using.keys().copied().collect::<Vec<_>>() {
-            self.end_use(end, key);
+        for key in self.held.keys().copied().collect::<Vec<_>>() {
+            self.end_holding(end, key);
         }
         for write in self.guests.keys().copied().collect::<Vec<_>>() {
             self.end_guest_write(end, write, "write");
-        }
-        for copy in self.copies.keys().copied().collect::<Vec<_>>() {
-            self.set_copy_state(end, copy, None, setup);
-        }
-        for key in self.open.keys().copied().collect::<Vec<_>>() {
-            self.end_volume(end, key, setup);
         }
         for key in self.fenced.keys().copied().collect::<Vec<_>>() {
             self.end_fencing(end, key);

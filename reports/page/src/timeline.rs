@@ -236,6 +236,9 @@ impl<'a> Timeline<'a> {
             }
             bars.extend(until.map(|until| self.bar("gone", until, Instant::NEVER, "down")));
             let tracks = [bars, second_copies].into_iter().map(|bars| track("", bars.into_iter().collect()));
+            let downtimes = self.account.downtimes.iter().filter(|down| Subject::from(down.it) == machine);
+            let downtimes = downtimes.map(|down| self.bar("gone", down.from, down.to, "cannot work"));
+            let tracks = tracks.chain([track("thin", downtimes.collect())]);
             lane("", &self.names.subject(machine).to_string(), "not started", tracks.collect())
         });
         lanes.collect()

@@ -85,6 +85,7 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord, violation: &Violation
         moment: Fact { at, host: hosts.last().copied(), subject, ..Fact::new(Kind::Violation, headline.clone()) },
         // For these symptoms, the violation is itself a fact of the run, which must not appear twice.
         restated: match violation.symptom {
+            Symptom::ForbiddenReset => Some(Kind::Reset),
             Symptom::OwnerNotOnDisk => Some(Kind::Granted),
             Symptom::DaemonKillsItself => Some(Kind::DaemonKilled),
             _ => None,
