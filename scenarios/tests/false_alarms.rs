@@ -41,6 +41,7 @@ fn clients_and_the_manager_cause_no_violation_themselves() {
         ("generated5-8183228", "", "a host removes the key of another, and stays away before it has marked it dead"),
         ("generated5-90000740042", "0:f2412427-c1e8,2388:f2412427-7b26,2544:1fdc05bf-8de", "the same, with a stall"),
         ("generated-100000760654", "0:c5e954b0-91e0", "an agent is killed while its report is delayed"),
+        ("generated-103105115", "", "a failed post-copy migration stops a VM that has a write in flight"),
     ] {
         let (scenario, seed) = (generated_named(name).unwrap(), name.rsplit('-').next().unwrap().parse().unwrap());
         let route = if route.is_empty() { Default::default() } else { route.parse().unwrap() };

@@ -11,6 +11,7 @@
 //! The *ledger* is the history's record of what each host holds and does. An *instance* is one daemon's use of a host
 //! id, from its join until it leaves or dies. A *hold* is a resource that one process was granted and still uses.
 
+use super::answers::Answers;
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};
 use super::ledger::{Hold, HostInstance, HostLedger, Ledger, Phase};
@@ -54,7 +55,7 @@ enum Due {
 }
 
 /// Checks that a grant, a signal or a step of a lockspace's recovery is allowed at this moment.
-pub(super) fn on_event(at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
+pub(super) fn on_event(at: Instant, event: &Event, answers: &Answers, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
     match event {
         // A lockspace that has failed, or is being left, grants nothing.
         Event::UseBegins { host, process, resource, .. } => {
@@ -85,7 +86,7 @@ pub(super) fn on_event(at: Instant, event: &Event, ledger: &Ledger, facts: &Fact
             return Err(Violation::new(Symptom::WrongKillSequence, at, &[*host], what).into());
         }
         Event::Signalled { host, process, signal: Signal::Kill } => {
-            return check_grace_period(at, *host, *process, ledger, facts);
+            return check_grace_period(at, *host, *process, answers, ledger, facts);
         }
         // A daemon must not give up a lockspace before the failure age.
         Event::Engine { host, event: EngineEvent::Killing { lockspace, failed: true } } => {
@@ -157,7 +158,7 @@ fn check_within_grace_period(
     let mut killing = ledger.holds_of(host).filter(|hold| hold.process == process).filter_map(|hold| {
         let instance = ledger.instance_behind(hold)?;
         let Phase::Killing { since, failed } = instance.phase else { return None };
-        Some((instance, kill_time(hold, instance, since, failed, facts)))
+        Some((instance, kill_time(hold.host, instance, since, failed, facts)))
     });
     let now = facts.now(host, at);
     if let Some((instance, first)) = killing.next()
@@ -184,20 +185,35 @@ fn exceeds_signal_limit(host: Host, process: Process, ledger: &Ledger, facts: &F
 
 /// Checks that a holder in a failed lockspace had its full grace period before SIGKILL. There is no grace period if the
 /// lockspace is removed, its host id is lost, or the process accepts no SIGTERM.
-fn check_grace_period(at: Instant, host: Host, process: Process, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
+fn check_grace_period(
+    at: Instant,
+    host: Host,
+    process: Process,
+    answers: &Answers,
+    ledger: &Ledger,
+    facts: &Facts<'_>,
+) -> Verdict {
     let state = ledger.host(host);
     let refuses_sigterm = state.client(process).is_some_and(|client| client.restricted.term);
     // A signal because of a request record is not part of a recovery.
     if state.acts_on_request(at) || refuses_sigterm {
         return Ok(());
     }
-    let grace_ends = ledger.holds_of(host).filter(|hold| hold.process == process).filter_map(|hold| {
-        let instance = ledger.instance_behind(hold)?;
+    let grace_end = |instance: &HostInstance| {
         let Phase::Killing { since, failed } = instance.phase else { return None };
         let at_once = instance.lost.is_some() || instance.unwanted;
-        Some(if at_once { since } else { kill_time(hold, instance, since, failed, facts) })
-    });
-    let Some(over) = grace_ends.min().filter(|over| facts.now(host, at) < *over) else { return Ok(()) };
+        Some(if at_once { since } else { kill_time(host, instance, since, failed, facts) })
+    };
+    let now = facts.now(host, at);
+    let holds = ledger.holds_of(host).filter(|hold| hold.process == process);
+    let grace_ends = holds.filter_map(|hold| grace_end(ledger.instance_behind(hold)?));
+    let Some(over) = grace_ends.min().filter(|over| now < *over) else { return Ok(()) };
+    // A process that has hung up during an acquire may have a lease of which it has never heard.
+    let is_over =
+        |resource| state.current(facts.resource(resource).lockspace).and_then(grace_end).is_some_and(|end| end <= now);
+    if state.client(process).is_some_and(|client| client.hung_up) && answers.daemon(host).may_hold(process, is_over) {
+        return Ok(());
+    }
     let (who, label) = (facts.process(host, process), facts.label(host));
     let what =
         format!("{who} gets SIGKILL, though it has time to end by itself until {} on {label}'s clock", over.second());
@@ -306,7 +322,7 @@ fn next_signal(hold: &Hold, instance: &HostInstance, host: &HostLedger, facts: &
     match instance.phase {
         Phase::Killing { since, failed } => {
             let limit = facts.setup.hosts[usize::from(hold.host.0)].config.parameters.kill_limit;
-            let kill_from = kill_time(hold, instance, since, failed, facts);
+            let kill_from = kill_time(hold.host, instance, since, failed, facts);
             // A process that never accepts SIGKILL receives SIGTERM again instead.
             let killed =
                 if client.restricted.kill { client.last_signal >= kill_from } else { client.last_kill >= since };
@@ -335,8 +351,8 @@ fn next_signal(hold: &Hold, instance: &HostInstance, host: &HostLedger, facts: &
 /// Returns the time on the host's clock from which the daemon only sends SIGKILL. `since` is when the daemon began to
 /// kill. If the lockspace has `failed`, the result is the end of the grace period, but not before `since`. If an
 /// administrator removes the lockspace, the result is `since`.
-fn kill_time(hold: &Hold, instance: &HostInstance, since: Time, failed: bool, facts: &Facts<'_>) -> Time {
-    let parameters = &facts.setup.hosts[usize::from(hold.host.0)].config.parameters;
+fn kill_time(host: Host, instance: &HostInstance, since: Time, failed: bool, facts: &Facts<'_>) -> Time {
+    let parameters = &facts.setup.hosts[usize::from(host.0)].config.parameters;
     let over = instance.last_success.after(parameters.failure_age(instance.io_timeout) + parameters.kill_grace).start();
     if failed { over.max(since) } else { since }
 }

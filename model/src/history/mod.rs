@@ -567,7 +567,7 @@ listeners! { |h, e|
     life::EVENTS => life::check_one_renewal_loop(e.at, e.event, &h.ledger, e.facts),
     generations::EVENTS => h.generations.on_event(e.at, e.event, &h.ledger, e.facts),
     agreement::EVENTS => h.agreement.on_event(e.at, e.event, &h.ledger, e.facts),
-    killing::EVENTS => killing::on_event(e.at, e.event, &h.ledger, e.facts),
+    killing::EVENTS => killing::on_event(e.at, e.event, &h.answers, &h.ledger, e.facts),
     durable::EVENTS => durable::on_event(e.at, e.event, &h.ledger, e.facts),
     calm::EVENTS => h.calm.on_event(e, &h.ledger, &mut h.excused),
     status::EVENTS => h.status.on_event(e, &h.ledger, &mut h.excused),

@@ -25,9 +25,10 @@ use crate::event::Event;
 use crate::excuse::{Excuse, Excused};
 use crate::instant::Instant;
 use crate::setup::{Host, Process, ResourceIx, Setup};
-use lease_core::api::{Answer, Mode, Request};
+use lease_core::api::{Answer, DiskId, Mode, Request};
 use lease_core::format::{SectorKind, trimmed};
 use lease_core::numbers::{Generation, Lver};
+use sim_disk::IoId;
 use std::sync::Arc;
 
 pub(super) const EVENTS: Kinds =
@@ -106,10 +107,10 @@ impl Values {
                 Ok(())
             }
             // A value that lands outside a release comes from a late write, which is accepted.
-            Event::Landed { host, disk, offset, .. } => {
+            Event::Landed { host, disk, io, offset, .. } => {
                 if let Some(role) = facts.sector_role(*disk, *offset)
                     && let (Area::Resource(resource), SectorKind::Lvb) = (role.area, role.kind)
-                    && !is_releasing(*host, resource, ledger, facts)
+                    && !is_releasing(*host, (*disk, *io), resource, ledger, facts)
                     && let Some(bytes) = facts.value(*host, resource)
                 {
                     let value = &mut self.0[usize::from(resource.0)];
@@ -249,18 +250,19 @@ fn is_joined(host: Host, resource: ResourceIx, ledger: &Ledger, facts: &Facts<'_
 }
 
 /// Whether a write of the value may belong to a release: the host is in the lockspace, and has an open request to
-/// release, rename or share the resource.
-fn is_releasing(host: Host, resource: ResourceIx, ledger: &Ledger, facts: &Facts<'_>) -> bool {
+/// release, rename or share the resource that is older than the write.
+fn is_releasing(host: Host, write: (DiskId, IoId), resource: ResourceIx, ledger: &Ledger, facts: &Facts<'_>) -> bool {
     let hands_on = |request: &Request| {
         matches!(
             request,
             Request::Release { .. } | Request::Rename { .. } | Request::Convert { mode: Mode::Shared, .. }
         ) && facts.resource_of(request) == Some(resource)
     };
+    let Some(write) = ledger.host(host).under_way.iter().find(|it| (it.disk, it.io) == write) else { return false };
     // A host whose lease was taken over may still wait for its release.
     let instance = ledger.host(host).current(facts.resource(resource).lockspace);
     let is_owner = facts.leader(host, resource).zip(instance).is_none_or(|(leader, it)| leader.owner_id == it.host_id);
     is_owner
         && is_joined(host, resource, ledger, facts)
-        && ledger.host(host).requests.iter().any(|asked| hands_on(&asked.request))
+        && ledger.host(host).requests.iter().any(|asked| asked.at <= write.issued && hands_on(&asked.request))
 }

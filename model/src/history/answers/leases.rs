@@ -301,8 +301,14 @@ pub(super) fn released(case: &Case<'_>, renamed: Option<&Name>) -> Verdict {
     let (Some(renamed), Some(resource)) = (renamed, case.resource) else {
         return Ok(());
     };
+    // Another host that completes the same version writes the old name again. Its write can land at any time.
+    let own_id = case.state.current(case.facts.resource(resource).lockspace).map(|instance| instance.host_id);
+    let was_undone = |writer| case.disks.area(resource).nameless >= case.asked && own_id.is_some_and(|id| id != writer);
     if case.is_resource_damaged()
-        || case.facts.leader(case.host, resource).is_none_or(|leader| leader.resource_name.same(renamed))
+        || case
+            .facts
+            .leader(case.host, resource)
+            .is_none_or(|it| it.resource_name.same(renamed) || was_undone(it.write_id))
     {
         return Ok(());
     }

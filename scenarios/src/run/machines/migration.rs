@@ -83,6 +83,8 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, migrati
         // The answer is lost. Each host has only a part of the memory, so libvirt ends both copies.
         (CopyState::HandedOver, CopyState::Running) if post_copy => {
             let _ = cx.act(Action::StopCpus { host: to, process: vm });
+            // Its process may still wait for a write, and must not be reported as running meanwhile.
+            cx.actors.machines_mut().copy(to, vm).state = CopyState::Ending;
             libvirt::release(cx, to, vm);
             let _ = (libvirt::end(cx, to, vm), libvirt::end(cx, from, vm));
         }
