@@ -142,7 +142,10 @@ impl HarmIn {
 /// Returns a line for each of the worst results that did harm and broke no rule, and one that counts the others.
 pub fn lines<'a>(all: &[HarmIn], judged: impl IntoIterator<Item = &'a CheckResult>) -> Vec<String> {
     const NAMED: usize = 3;
-    let unbroken = judged.into_iter().filter(|judged| judged.property.is_none()).map(|it| HarmIn::find(all, it));
+    let held = judged.into_iter().filter(|judged| judged.property.is_none()).collect::<Vec<_>>();
+    // Files in two folders can have one name, and each has its own harm.
+    let has_held = |it: &&HarmIn| held.iter().any(|held| held.scenario == it.scenario && held.profile == it.profile);
+    let unbroken = all.iter().filter(has_held).cloned();
     let mut harmed = unbroken.filter(|harm| !harm.sentences().is_empty()).collect::<Vec<_>>();
     harmed.sort_by_key(|harm| (harm.resets == 0, harm.losses().is_empty()));
     let line = |it: &HarmIn| {

@@ -44,11 +44,9 @@ pub(crate) fn section(real: Option<&str>, profiles: &[ProfileName]) -> Html {
         };
         html!("<dt>{}</dt> <dd>{}</dd>\n", *profile, sanlock)
     });
-    let terms = html!(
-        "<dl class=terms>{}<dt>{}</dt> <dd>The protocol of sanlock with all known weak points fixed. {}</dd></dl>",
-        releases.collect::<Html>(),
-        ProfileName::Hardened,
-        HARDENED
-    );
+    let hardened = profiles.iter().find(|it| **it == ProfileName::Hardened).map(|profile| {
+        html!("<dt>{}</dt> <dd>The protocol of sanlock with all known weak points fixed. {}</dd>", *profile, HARDENED)
+    });
+    let terms = html!("<dl class=terms>{}</dl>", releases.chain(hardened).collect::<Html>());
     html::section("What was simulated", terms)
 }

@@ -177,7 +177,9 @@ impl Lanes {
                 self.end_guest_write(at, *write, "write")
             }
             Event::MemoryReceived { host, process, .. } => self.begin_stopped(at, *host, *process, setup),
-            Event::Ended { host, process } => self.end_holding(at, (*host, Some(*process), Protected::Machine(*process))),
+            Event::Ended { host, process } => {
+                self.end_holding(at, (*host, Some(*process), Protected::Machine(*process)))
+            }
             // Shared LVM.
             Event::VolumeWrite { host, lock, write, stage: WriteStage::Issued } => {
                 let words = format!("{} writes to {}", setup.label(*host), Names(setup).guarded(*lock));
@@ -287,17 +289,24 @@ impl Lanes {
     fn follow_holder(&mut self, at: u64, Change { it, holder, step, .. }: Change, event: &Event, setup: &Setup) {
         let (key, is_shared) = ((holder.host, holder.process, it), holder.mode == Mode::Shared);
         match (step, it) {
-            (Step::Ends { by: End::Pause, .. }, Protected::Machine(vm)) => return self.begin_stopped(at, holder.host, vm, setup),
+            (Step::Ends { by: End::Pause, .. }, Protected::Machine(vm)) => {
+                return self.begin_stopped(at, holder.host, vm, setup);
+            }
             (Step::Ends { .. }, _) => return self.end_holding(at, key),
             (Step::Begins | Step::Converts, _) => {}
             _ => return,
         }
         let words = match (it, event) {
-            (Protected::Lease(lease), Event::UseBegins { process, lver, .. } | Event::UseChanges { process, lver, .. }) => {
+            (
+                Protected::Lease(lease),
+                Event::UseBegins { process, lver, .. } | Event::UseChanges { process, lver, .. },
+            ) => {
                 let (name, shared) = (&setup.resource(lease).name, if is_shared { ", shared" } else { "" });
                 format!("{name} v{lver}{shared} ({})", setup.process_name(holder.host, *process))
             }
-            (Protected::Volume(lock), _) => format!("{}, {}", Names(setup).guarded(lock), if is_shared { "shared" } else { "exclusive" }),
+            (Protected::Volume(lock), _) => {
+                format!("{}, {}", Names(setup).guarded(lock), if is_shared { "shared" } else { "exclusive" })
+            }
             _ => format!("{} runs", it.name(setup)),
         };
         self.begin_holding(at, key, if is_shared { "shares" } else { "owns" }, words);

@@ -97,7 +97,7 @@ impl RunPage<'_> {
             self.certainty_section(),
             self.reproduction_section(),
             self.terms_section(),
-            engines::section(self.real().as_deref(), &[self.head.sanlock_profile()]),
+            engines::section(self.real().as_deref(), &[self.head.sanlock_profile(), scenarios::ProfileName::Hardened]),
         ];
         // The first line of the page says where the run is from, and which clock its times use.
         let engine = engines::name(&case);

@@ -40,7 +40,7 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
         if kinds.is_empty() { Html::default() } else { section("The kinds of lease", kinds.into_iter().collect()) },
         section("Before you change a timeout", warning),
         section("See it yourself", command(again)),
-        crate::engines::section(None, &[]),
+        crate::engines::section(None, &[scenarios::ProfileName::Hardened]),
     ];
     let settings = comparison.columns.iter().map(|column| &column.settings);
     let breakable = |text: String| settings.clone().fold(text, |text, it| text.replace(it, &spaced(it)));

@@ -65,7 +65,7 @@ impl<'a> Trial<'a> {
             _ if judged.standing == Expectation::Expected => "holds".to_owned(),
             _ => judged.why.clone(),
         };
-        format!("The other engine, {}: {found}.\n", judged.profile)
+        format!("Also simulated, {}: {found}.\n", judged.profile)
     }
 }
 
