@@ -10,7 +10,7 @@ use toml::{Table, Value};
 
 /// What is never drawn, with the reason. An entry also stands for all that is within it. Faults and verbs beyond the
 /// fault model need no entry.
-const NEVER_DRAWN: [(&str, &str); 10] = [
+const NEVER_DRAWN: [(&str, &str); 11] = [
     ("check host.renewal_interval host.failure_age", "they belong to model checking"),
     ("incident host.label event.procedure run.bound", "they change no run, or only when it is judged"),
     (

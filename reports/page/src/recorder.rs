@@ -8,7 +8,7 @@
 use crate::lanes::Lanes;
 use crate::survey::Parts;
 use lease_core::api::DiskId;
-use model::setup::{Host, Process, ResourceIx, Setup};
+use model::setup::{Host, Setup};
 use model::{Action, Event, Instant, Sink};
 use reports::account::Clock;
 use reports::status::{StatusQuery, text};
@@ -16,14 +16,6 @@ use reports::story::Story;
 use scenarios::status::{HostAt, Listener};
 use sim_disk::{Bytes, IoId};
 use std::collections::BTreeMap;
-
-/// A process that uses a resource.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct UseKey {
-    pub(crate) host: Host,
-    pub(crate) process: Process,
-    pub(crate) resource: ResourceIx,
-}
 
 /// A range of steps that are not shown: the first and the last moment, and the number of steps.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
