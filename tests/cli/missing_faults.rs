@@ -102,3 +102,12 @@ fn each_view_of_a_search_names_the_fault() {
     let result = results.iter().find(|result| result["scenario"] == "world").unwrap();
     assert_eq!(result["never_happened"], json!(["late_renewals"]));
 }
+
+#[test]
+fn late_writes_that_never_land_are_named() {
+    let here = &folder("missing-faults-landing");
+    for (leases, is_named) in [("[[lockspace]]\nleases = \"caw\"\n", true), ("", false)] {
+        let (_, text, _) = search(here, &format!("{leases}{BALLOTS}late_writes = 1"), "");
+        assert_eq!(text.contains("Not tested: writes timed out, but none landed"), is_named, "{text}");
+    }
+}

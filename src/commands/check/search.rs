@@ -278,7 +278,11 @@ fn search_space<S: Whole>(
     let mut world = plan.words(&case.setup);
     let bounds_of_space = space.bounds().iter().map(|bound| bound.describe(outcome.is_complete())).collect::<Vec<_>>();
     world.extend_from_slice(&bounds_of_space);
-    let bounds = plan.bound_words().into_iter().chain(bounds_of_space).collect();
+    // A compare-and-write is aborted at its timeout, so `late_writes` can happen without its worst effect.
+    let lands_none =
+        space.has_happened(PlannedFault::LateWrite) && space.reached().contains(&("late write lands", false));
+    let untested = lands_none.then(|| "Not tested: writes timed out, but none landed after its timeout.".to_owned());
+    let bounds = untested.into_iter().chain(plan.bound_words()).chain(bounds_of_space).collect();
     let searched = Searched {
         complete: outcome.is_complete(),
         unique_states: outcome.unique,
