@@ -267,7 +267,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if let Some(page) = page {
         let no_path_retry = arguments.no_path_retry.map(|own| own.count);
         let cluster = Cluster { hosts: arguments.hosts, machines: arguments.machines, no_path_retry };
-        let basis = other_causes + &basis;
+        let basis = other_causes + &time_to_log_in(arguments) + &basis;
         let content = Page { answer: &answer, outages: &outages, cluster, seen: &basis, again: &command_line() };
         let availability = trial.and_then(|trial| next::availability(&trial, arguments.jobs.number()));
         let comparisons = of_choices.iter().chain(&of_kinds).map(Compared::html).collect::<Html>();
@@ -302,7 +302,7 @@ fn answer_text(answer: &Answer, outages: &Outages, basis: &str, arguments: &Argu
         + &cluster_losses(answer, arguments)
         + &retry_checks(answer, arguments)
         + &machines_table(answer, outages, arguments);
-    let mut text = paragraph(&format!("{}.", answer.why), "", "");
+    let mut text = paragraph(&format!("{}.", answer.why), "", "") + &time_to_log_in(arguments);
     for part in [&words::settings(answer, arguments.verbose), basis].iter().filter(|part| !part.is_empty()) {
         let _ = write!(text, "\n{part}");
     }
@@ -311,6 +311,16 @@ fn answer_text(answer: &Answer, outages: &Outages, basis: &str, arguments: &Argu
         let _ = write!(text, "\n{}", paragraph(&certainty, "", ""));
     }
     text
+}
+
+/// Says that hosts see a longer outage than the array has. Empty if the user has stated no length.
+fn time_to_log_in(arguments: &Arguments) -> String {
+    /// The longest that login and path test took on real hosts.
+    const SECONDS: f64 = 15.0;
+    arguments.length.and_then(Length::longest).map_or(String::new(), |length| {
+        let longer = (length + SECONDS).ceil();
+        format!("Is that the array's own time? iSCSI adds up to {SECONDS} s, so use --length {longer}s.\n")
+    })
 }
 
 /// Turns the reason why a file cannot be read into an error for the user.
@@ -375,9 +385,6 @@ fn notes(read: &Measurements, answer: &Answer, arguments: &Arguments) -> String 
             "Hosts have different watchdog timeouts, from {shortest} to {longest} s: while they do, two hosts can own one \
              lease. The figures are for {shortest} s."
         ));
-    }
-    if arguments.length.and_then(Length::longest).is_some() {
-        notes.push("Add up to 15 s to a length from the array: iSCSI must log in again.".to_owned());
     }
     if let Some(advice) = Advice::of_logs(&uncounted(read, arguments), seconds) {
         notes.push(format!(

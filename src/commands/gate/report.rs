@@ -65,7 +65,9 @@ pub(super) fn green(
 fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
     match reports::harm::lines(&own_harm(checked), checked.iter().map(|check| &check.judged)).join("\n") {
         harm if harm.is_empty() => harm,
-        harm => harm + "\nTo forbid such harm, set never or max_downtime under [expect].\n",
+        harm => {
+            harm + "\nWaiting for storage counts as down. [expect] allows this harm; its keys never and max_downtime set the limits.\n"
+        }
     }
 }
 
