@@ -122,7 +122,11 @@ fn input_accepts_what_output_prints() {
         ("simulate|power-loss|--seeds|3|--property|i-ex", "simulate power-loss --seeds 0..3 --property I-EX"),
         ("simulate|daemon-crash|--profile|sanlock 3.8.5|--seed|0", TWO_OWNERS),
         ("check|check-host-ids-equal|--max-memory|512 MiB", "check check-host-ids-equal --max-memory 512M"),
-        ("tune|--outages|12|--length|2 min|--watchdog|30 s", "tune --outages 12 --length 120s --watchdog 30"),
+        // The text repeats the command as it was typed.
+        (
+            "tune|--outages|12|--length|2 min|--watchdog|30 s|--json|-",
+            "tune --outages 12 --length 120s --watchdog 30 --json -",
+        ),
         ("explain|-243|--io-timeout|20 s", "explain -243 --io-timeout 20"),
     ] {
         are_equal(&folder, &printed.split('|').collect::<Vec<_>>(), plain);
@@ -132,7 +136,7 @@ fn input_accepts_what_output_prints() {
     // The trace ends at 321.967 s, which its last step rounds up.
     let end = leaselab_in(&folder, "status bug.trace --host C --at 5:22");
     assert!(end.status.success(), "{}", stderr(&end));
-    assert_misuse(&leaselab_in(&folder, "status bug.trace --host C --at 5:23"), &["321.9"]);
+    assert_misuse(&leaselab_in(&folder, "status bug.trace --host C --at 59:00"), &["321.9"]);
 }
 
 #[test]

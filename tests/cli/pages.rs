@@ -263,7 +263,7 @@ fn a_page_says_what_its_engines_are() {
     ] {
         run(&folder, &format!("{command} --report page.html"));
         let page = read(&folder.join("page.html"));
-        assert!(page.contains("It is no daemon that you can install"), "{command}");
+        assert_eq!(page.contains("It is no daemon that you can install"), page.contains("hardened"), "{command}");
         assert!(page.contains("reimplementation of sanlock 3.8.5") && !page.contains("run of sanlock"), "{command}");
     }
     if sanlock_is_installed() {

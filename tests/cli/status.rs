@@ -70,7 +70,7 @@ fn machines_of_a_host() {
     };
     run(&format!("simulate vm-fail-fast --seed 0 --trace {trace}"));
     let told = run(&format!("replay {trace} --verbose"));
-    let stopped = told.lines().find(|line| line.contains("db on A is stopped")).expect("an I/O error stops it");
+    let stopped = told.lines().rfind(|line| line.contains("db was paused on host A")).expect("an I/O error stops it");
     let at = stopped.split_whitespace().nth(1).and_then(|at| at.parse::<f64>().ok()).expect("a moment") + 1.0;
     let list = |state: &str| format!(" Id   Name   State\n{}\n 1    db     {state}\n\n", "-".repeat(16 + state.len()));
     assert_eq!(run(&format!("status {trace} --host A --at {at} --what machines")), list("paused"));

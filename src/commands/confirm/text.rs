@@ -171,7 +171,13 @@ fn side_by_side_table(title: &str, rows: &[&Row]) -> String {
     let cells = |row: &&Row| {
         let time = row.at.map(|at| format!("{:>4} s", at.0 / 1_000_000)).unwrap_or_default();
         let mark_and_time = format!("{}{time}", if row.differs() { '!' } else { ' ' });
-        vec![mark_and_time, row.subject.clone(), row.found[0].clone(), row.found[1].clone()]
+        // Zero stands for the default, and only makes the table wider.
+        vec![
+            mark_and_time,
+            row.subject.trim_end_matches(" io_timeout=0").to_owned(),
+            row.found[0].clone(),
+            row.found[1].clone(),
+        ]
     };
     if rows.is_empty() {
         return String::new();
