@@ -110,7 +110,9 @@ impl Values {
             Event::Landed { host, disk, io, offset, .. } => {
                 if let Some(role) = facts.sector_role(*disk, *offset)
                     && let (Area::Resource(resource), SectorKind::Lvb) = (role.area, role.kind)
-                    && !is_releasing(*host, (*disk, *io), resource, ledger, facts)
+                    && let sets_value =
+                        self.0[usize::from(resource.0)].set.iter().any(|it| it.host == *host && it.handed_on)
+                    && !is_releasing(*host, (*disk, *io), sets_value, resource, ledger, facts)
                     && let Some(bytes) = facts.value(*host, resource)
                 {
                     let value = &mut self.0[usize::from(resource.0)];
@@ -250,8 +252,16 @@ fn is_joined(host: Host, resource: ResourceIx, ledger: &Ledger, facts: &Facts<'_
 }
 
 /// Whether a write of the value may belong to a release: the host is in the lockspace, and has an open request to
-/// release, rename or share the resource that is older than the write.
-fn is_releasing(host: Host, write: (DiskId, IoId), resource: ResourceIx, ledger: &Ledger, facts: &Facts<'_>) -> bool {
+/// release, rename or share the resource. A write from before that request belongs to it only if the
+/// release `sets_value`, because it must then wait for the host's older writes.
+fn is_releasing(
+    host: Host,
+    write: (DiskId, IoId),
+    sets_value: bool,
+    resource: ResourceIx,
+    ledger: &Ledger,
+    facts: &Facts<'_>,
+) -> bool {
     let hands_on = |request: &Request| {
         matches!(
             request,
@@ -264,5 +274,9 @@ fn is_releasing(host: Host, write: (DiskId, IoId), resource: ResourceIx, ledger:
     let is_owner = facts.leader(host, resource).zip(instance).is_none_or(|(leader, it)| leader.owner_id == it.host_id);
     is_owner
         && is_joined(host, resource, ledger, facts)
-        && ledger.host(host).requests.iter().any(|asked| asked.at <= write.issued && hands_on(&asked.request))
+        && ledger
+            .host(host)
+            .requests
+            .iter()
+            .any(|asked| (sets_value || asked.at <= write.issued) && hands_on(&asked.request))
 }
