@@ -5,7 +5,7 @@ use super::super::{Ballots, Kind, Move};
 use super::canonical::RandomStream;
 use super::{CALM, decide, findings};
 use crate::checker::plan::{BallotPlan, Reductions};
-use crate::checker::search::{Options, Order};
+use crate::checker::search::{Options, Order, explore};
 use crate::checker::{Finding, Space, stateright};
 use crate::history::Property;
 use crate::limits::Limits;
@@ -14,6 +14,7 @@ use crate::world::World;
 use lease_core::format::LeaseFormat;
 use lease_core::profile::Profile;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 const SHARED: BallotPlan = BallotPlan { shared: true, acquires: Some(2), ..CALM };
 const UNANSWERED: BallotPlan = BallotPlan { acquires: Some(2), errors: Some(1), residue: true, ..CALM };
@@ -63,7 +64,10 @@ fn each_weak_point_is_found_and_repeated_in_the_simulator() {
         assert!(holds.is_complete() && holds.findings.is_empty(), "{plan:?}");
 
         let space = world(2, profile, plan);
-        let outcome = decide(&space, Order::BreadthFirst);
+        // With two threads, chance decides which of the shortest paths is found.
+        let options =
+            Options { threads: 1, order: Order::BreadthFirst, first_finding_only: true, ..Options::default() };
+        let outcome = explore(&space, &options, &|_| {}, &AtomicBool::new(false));
         assert_eq!(findings(&outcome), [Finding::Violated(property)], "{plan:?}");
         let path = outcome.findings[0].path.as_ref().expect("paths are kept");
         let mut world = World::new(setup(2, profile, plan), Limits::FAULT_MODEL);
