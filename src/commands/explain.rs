@@ -103,6 +103,9 @@ fn add_names(question: &str, answer: &mut Answer) {
         }
         let near = scenarios::nearest(&subject_of(question), names.iter().map(|name| name.name.as_str()));
         answer.unknown.nearest.splice(0..0, near.map(str::to_owned));
+        let catalogue = names.iter().filter(|name| matches!(name.kind, Kind::Scenario | Kind::Procedure));
+        let found = ::explain::search(question, catalogue.map(|name| (name.name.as_str(), name.meaning.as_str())));
+        answer.unknown.nearest.extend(found.into_iter().take(3).map(|name| format!("leaselab explain {name}")));
     }
 }
 

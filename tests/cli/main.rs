@@ -56,4 +56,5 @@ mod support;
 mod timed_parts;
 mod tune;
 mod what_if;
+mod whole_messages;
 mod whole_way;

@@ -164,7 +164,7 @@ fn only_lost_storage_is_an_emergency_of_lvm() {
 fn a_code_belongs_to_its_program() {
     check_file("c2-code-of-lvmlockd.txt", &["lock manager (-214)", "sanlock does not run"], &["damaged", "create"]);
     check("1772359200 send vgchange[812][3] start_vg result -213", &["host id is missing"], &["outbid"]);
-    check("Mar  1 10:00:00 node1 lvmlockd[7]: something new error -214", &["EMANAGER"], &["damaged"]);
+    assert!(!answer("Mar  1 10:00:00 node1 lvmlockd[7]: something new error -214").is_recognised());
     check("1772359200 S lvm_vg1 R VGLK lock_san acquire error -223", &["no lease at this place"], &["orphan"]);
     check(&logged(&["s1:r2 acquire_token disk error -214"]), &["is damaged"], &["LVM"]);
     check("-214", &["SANLK_DBLOCK_CHECKSUM", "EMANAGER", "whose code"], &["create it again"]);
@@ -213,7 +213,7 @@ fn an_unknown_ending_is_named_and_is_no_success() {
     let output = leaselab_reading(logged(&["s1 host 2 1 3560 is asleep"]).as_bytes(), "explain -");
     let text = unwrapped(&stdout(&output));
     assert!(output.status.code() == Some(3) && text.contains("asleep` is not known"), "{text}");
-    check(&logged(&["s1 check_our_lease failed 80 (paused)"]), &["`(paused)` is not known"], &["SIGKILL", "reset"]);
+    assert!(!answer(&logged(&["s1 check_our_lease failed 80 (paused)"])).is_recognised());
 }
 
 /// Returns one known line of each kind, except questions, and except lines that name no message.
@@ -227,13 +227,14 @@ fn known_lines() -> Vec<&'static str> {
 fn a_small_number_in_unknown_text_is_no_code() {
     for lines in [
         "+ lvchange -ay vg1/db\n+ (( 13 != 0 ))",
+        "pwrite gave errno 5",
         "lvcreate ended with exit code 5",
         "\"cmd\": \"vgs\",\n\"rc\": 5,",
         "major minor\n9 15",
     ] {
         assert_eq!(answer(lines).explanations, [], "{lines}");
     }
-    for lines in ["5", "13\n5", "what is error 5?", "pwrite gave errno 5", "something else\n-5"] {
+    for lines in ["5", "13\n5", "what is error 5?", "errno 5", "something else\n-5"] {
         assert!(answer(lines).explanations.iter().any(|it| it.id == "EIO"), "{lines}");
     }
 }

@@ -601,8 +601,10 @@ const OF_PROCEDURES: &str = "--lockstart|--lock-start|--lockstop|--lock-stop|--d
     --lockopt adopt|--lockopt force|--setpersist|--persist|dmsetup remove|wipe_table|systemctl start|systemctl stop|\
     systemctl restart|systemctl edit";
 /// Texts that name such a command, and do not advise it.
-const MENTIONS: [&str; 6] = [
-    // The patterns of a message and of questions.
+const MENTIONS: [&str; 8] = [
+    // The patterns of messages and of questions.
+    "before locking (vgchange --persist start)",
+    "needs update (run vgchange --persist start)",
     "Once VG is unused, run lvmlockctl --drop {vg}",
     "lockstart|--lock-start|--lockstart",
     "lock-start|--lock-start|--lockstart",

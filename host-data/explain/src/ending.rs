@@ -1,12 +1,12 @@
 //! Reads what follows the fixed part of a known message, so that a failure or an unknown ending is not lost.
 //!
 //! The *ending* is the text after a message that its pattern does not have. The *tail* is the ending, or the free text
-//! with which an *open* pattern such as `release_token {what*}` ends.
+//! with which an *open* pattern such as `oom-kill: {what*}` ends.
 
 use crate::line::Line;
 use crate::question::is_filler;
 use crate::recognise::{BEFORE_CODE, Hit};
-use crate::table::{STEP_FAILED, Severity, Source, UNKNOWN_ENDING};
+use crate::table::{Severity, Source, UNKNOWN_ENDING};
 use ::text::wrap::cut;
 use std::ops::Range;
 
@@ -16,8 +16,8 @@ const FAILURES: [&str; 11] =
 /// The maximum length of an ending in the answer, in columns.
 const SHOWN_MAX: usize = 60;
 
-/// Reads the words after the message of `hit`, up to the word with index `end`. A routine message becomes a failed step
-/// if they report a failure, and an unknown line if they are unknown.
+/// Reads the words after the message of `hit`, up to the word with index `end`. If they are unknown, so is the message,
+/// unless it reports a failure and its program adds free text.
 pub(crate) fn read(line: &Line, hit: &mut Hit, mut end: usize) {
     // vdsm ends each line with its place in the source, such as `(monitor:509)`.
     let is_place = |word: &str| word.split_once(':').is_some_and(|(_, number)| crate::line::is_number(number));
@@ -39,10 +39,13 @@ pub(crate) fn read(line: &Line, hit: &mut Hit, mut end: usize) {
         (hit.code, hit.code_is_fixed) = (code, false);
     }
     let has_failed = hit.code.is_some_and(|code| code < 0);
+    let is_quoted = !hit.is_open && line.gap_before(tail.start).contains(['"', '\'', '`', '.']);
     if is_routine && (has_failed || tail.clone().any(|word| FAILURES.contains(&line.small(word)))) {
-        hit.entry = &STEP_FAILED;
-    } else if is_routine && hit.ending.is_some() {
-        (hit.entry, hit.code) = (&UNKNOWN_ENDING, None);
+        hit.ending = Some(cut(line.between(tail.start, end), SHOWN_MAX));
+    }
+    if hit.ending.is_some() && (is_routine || hit.source.has_fixed_forms() && !is_quoted) {
+        (hit.entry, hit.code_is_fixed) = (&UNKNOWN_ENDING, true);
+        hit.values.clear();
     }
 }
 

@@ -5,13 +5,17 @@
 //! names took. A *kind* is an entry together with one result code or signal, on one host.
 //! A *tag* such as `s3` stands for a lockspace in sanlock's log.
 
+use crate::beginning::has_epoch;
 use crate::line::{Head, Line};
 use crate::nearest::nearest;
 use crate::pattern::NamedValues;
 use crate::procedures::{Instructions, Names, Procedure};
 use crate::recognise::{Doubt, Hit, Recogniser, find_code, find_lvm_code};
 use crate::subject::{self, Subjects};
-use crate::table::{Condition, Entry, Key, NO_EXPIRY, Role, See, Severity, Source, UNKNOWN_ENDING};
+use crate::table::{
+    Condition, Entry, IN_WORDS_OF_LVM, Key, NO_EXPIRY, NOTHING_TO_UNLOCK, Role, STARTED_AGAIN, See, Severity, Source,
+    UNKNOWN_ENDING, has_meaning_in,
+};
 use crate::template::{Values, depends_on, fill};
 use crate::timing::{IoTimeout, Timings, Watchdog};
 use serde::Serialize;
@@ -26,6 +30,10 @@ const ASK_WHOSE: &str = "Explain the whole line: it shows whose code this is.";
 const JOINED_MAX: usize = 4_000;
 /// The maximum length of a line in the answer, in characters.
 const SHOWN_MAX: usize = 400;
+/// With this many kinds, further hosts and codes get none of their own. So memory does not grow with a log.
+const KINDS_MAX: usize = 4_000;
+/// Limits the subjects of a kind, and the lines with bare numbers.
+const LISTED_MAX: usize = 100;
 
 /// The explanations of all lines.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
@@ -116,6 +124,8 @@ pub struct Explainer {
     last: Option<MatchedLine>,
     /// The lines that have only small numbers. They are codes only if no line is unknown.
     bare_numbers: Vec<MatchedLine>,
+    /// The client of lvmlockd's last request, if that was to unlock.
+    unlocking: Option<u32>,
 }
 
 /// What the lines of one explanation have in common.
@@ -137,6 +147,8 @@ struct MatchedLine {
     /// The logger's prefix. `None`: the line has none.
     head: Option<Head>,
     hits: Vec<Hit>,
+    /// The unknown lines after it. Together with a later one they may still complete it.
+    following: Vec<String>,
 }
 
 /// All lines with the same message.
@@ -172,6 +184,7 @@ impl Explainer {
             unknown: Unknown::default(),
             last: None,
             bare_numbers: Vec::new(),
+            unlocking: None,
         }
     }
 
@@ -179,6 +192,11 @@ impl Explainer {
     pub fn with_watchdog(mut self, watchdog: Option<u32>) -> Explainer {
         self.timings.given_watchdog = watchdog;
         self
+    }
+
+    /// States the io_timeout of a lockspace, in seconds, as the host's status has it. What the lines state counts more.
+    pub fn note_lockspace(&mut self, name: &str, io_timeout: u32) {
+        self.timings.of_status.insert(name.to_owned(), io_timeout);
     }
 
     /// Reads a line. `head` is the prefix that a logger has written. A line without a prefix may continue the previous
@@ -189,45 +207,54 @@ impl Explainer {
         if line.len() == 0 {
             return self.finish_line();
         }
+        let head =
+            head.or_else(|| has_epoch(&line).then(|| Head { program: Some("lvmlockd".to_owned()), ..Head::default() }));
         let hits = self.recogniser.hits(&line, head.as_ref());
-        // Join the line to the last one if both together match better, or if it matches nothing and follows a log line.
         if let (None, Some(last)) = (&head, &mut self.last) {
-            let joined = format!("{} {}", last.text, line.shown());
+            let joined =
+                last.following.iter().fold(last.text.clone(), |text, more| text + " " + more) + " " + line.shown();
             if joined.len() <= JOINED_MAX {
                 let best_weight = |hits: &[Hit]| hits.iter().map(|hit| hit.weight).max().unwrap_or(0);
                 let joined_hits = self.recogniser.hits(&Line::new(&joined), last.head.as_ref());
                 let matches_better = best_weight(&joined_hits) > best_weight(&hits).max(best_weight(&last.hits))
                     && joined_hits.first().is_some_and(|hit| hit.ending.is_none());
-                if matches_better || hits.is_empty() && last.head.is_some() {
-                    last.hits = if matches_better { joined_hits } else { std::mem::take(&mut last.hits) };
-                    last.text = joined;
+                if matches_better {
+                    (last.text, last.hits, last.following) = (joined, joined_hits, Vec::new());
                     return;
+                }
+                if hits.is_empty() && last.head.is_some() && last.following.len() < 4 {
+                    return last.following.push(line.shown().to_owned());
                 }
             }
         }
         self.finish_line();
-        self.last = Some(MatchedLine { text: line.shown().to_owned(), head, hits });
+        self.last = Some(MatchedLine { text: line.shown().to_owned(), head, hits, following: Vec::new() });
     }
 
     /// Counts the last line, or keeps it for later. Call this when no line can continue it.
     fn finish_line(&mut self) {
         let Some(last) = self.last.take() else { return };
         if !last.hits.is_empty() && last.hits.iter().all(|hit| hit.is_bare_number) {
-            self.bare_numbers.push(last);
+            match self.bare_numbers.len() < LISTED_MAX {
+                true => self.bare_numbers.push(last),
+                false => self.count(MatchedLine { hits: Vec::new(), ..last }),
+            }
         } else {
             self.count(last);
         }
     }
 
     /// Counts a line under each entry that it matches, or as unknown.
-    fn count(&mut self, MatchedLine { text, head, hits }: MatchedLine) {
+    fn count(&mut self, MatchedLine { text, head, hits, following }: MatchedLine) {
         let text = shortened(&text);
-        if hits.is_empty() {
+        for unknown in hits.is_empty().then_some(&text).into_iter().chain(&following) {
             self.unknown.lines += 1;
-            self.unknown.first.get_or_insert_with(|| text.clone());
+            self.unknown.first.get_or_insert_with(|| shortened(unknown));
         }
         let is_logged = head.is_some();
-        let head = head.unwrap_or_default();
+        let mut head = head.unwrap_or_default();
+        let is_full = self.kinds.len() >= KINDS_MAX;
+        head.host.take_if(|_| is_full);
         for mut hit in hits {
             match (hit.entry.role, &self.heading) {
                 (Role::Heading, _) => self.heading = Some(hit.clone()),
@@ -236,10 +263,16 @@ impl Explainer {
                 }
                 _ => {}
             }
-            let run = self.timings.note(head.host.as_deref(), &hit);
+            let starts_again = hit.entry.id == "daemon-started" && self.timings.is_joined(&head);
+            self.timings.forget(self.kinds.values().map(|group| group.run));
+            let run = self.timings.note(&head, &hit);
+            if starts_again {
+                hit.entry = &STARTED_AGAIN;
+            }
+            self.follow_unlock(&mut hit);
             let kind = Kind {
                 id: hit.entry.id,
-                number: hit.code.or(hit.signal()),
+                number: hit.code.or(hit.signal()).filter(|_| !is_full),
                 is_of_lvm: hit.has_lvm_code(),
                 has_unknown_ending: hit.ending.is_some(),
                 host: head.host.clone(),
@@ -247,9 +280,23 @@ impl Explainer {
             let of_new_kind = (0, self.kinds.len(), BTreeSet::new());
             let (count, first, mut subjects) =
                 self.kinds.remove(&kind).map_or(of_new_kind, |group| (group.count, group.first, group.subjects));
-            subjects.insert(subject::subjects(&hit));
+            if subjects.len() < LISTED_MAX {
+                subjects.insert(subject::subjects(&hit));
+            }
             let (text, head) = (text.clone(), head.clone());
             self.kinds.insert(kind, MessageGroup { count: count + 1, first, text, head, hit, run, subjects });
+        }
+    }
+
+    /// Tells lvmlockd's answer to a needless unlock from a refused lock. Only the request shows the difference.
+    fn follow_unlock(&mut self, hit: &mut Hit) {
+        let client = hit.number("client");
+        match (hit.entry.id, hit.code) {
+            ("lvm-request", _) => self.unlocking = client.filter(|_| hit.value("mode") == Some("un")),
+            ("lvm-answer-code", Some(-2 | -210 | -211)) if client.is_some() && client == self.unlocking => {
+                (hit.entry, hit.code) = (&NOTHING_TO_UNLOCK, None);
+            }
+            _ => {}
         }
     }
 
@@ -276,16 +323,20 @@ impl Explainer {
     fn entry_of(&self, MessageGroup { hit, run, .. }: &MessageGroup) -> &'static Entry {
         let holds = |condition: Condition| match condition {
             Condition::NoTimeout => self.timings.has_no_timeout(*run, hit),
+            Condition::DaemonReplaced => self.timings.is_over(*run),
             Condition::Seen(ids) => self.kinds.keys().any(|kind| ids.contains(&kind.id)),
         };
-        hit.entry.instead.filter(|(condition, _)| holds(*condition)).map_or(hit.entry, |(_, entry)| entry)
+        let entry = hit.entry.instead.filter(|(condition, _)| holds(*condition)).map_or(hit.entry, |(_, entry)| entry);
+        let spaces = self.timings.lockspaces(*run, hit);
+        let is_of_lvm = !spaces.is_empty() && spaces.iter().all(|name| name.starts_with("lvm_"));
+        IN_WORDS_OF_LVM.iter().find(|other| is_of_lvm && other.id == entry.id).unwrap_or(entry)
     }
 
     /// Builds the explanation of one kind of message: fills the texts of its entry with the values of its last line.
     fn explain(&self, kind: &MessageGroup) -> Explanation {
         let MessageGroup { count, text, head, hit, run, subjects, .. } = kind;
         let entry = self.entry_of(kind);
-        let reason = Reason::of(hit);
+        let reason = Reason::of(hit, text);
         let Texts { means, mut next, advice, procedures, see } = Texts::choose(entry, hit, reason.as_ref());
         let simulation = entry.simulation.or(reason.as_ref().and_then(|reason| reason.entry?.simulation));
         if entry.severity != Severity::Loss && depends_on(next, &["8N"]) && self.timings.has_no_timeout(*run, hit) {
@@ -293,7 +344,7 @@ impl Explainer {
         }
 
         // The first value of a name counts.
-        let mut named: NamedValues = subject::described(hit);
+        let mut named: NamedValues = subject::described(hit, &self.timings.lockspaces(*run, hit));
         named.push(("space", self.describe_lockspace(*run, hit.space.as_deref())));
         named.extend(reason.iter().flat_map(|reason| ["code", "lvm"].map(|name| (name, reason.words.clone()))));
         named.extend(hit.values.iter().cloned());
@@ -315,13 +366,15 @@ impl Explainer {
         let also = if earlier.is_empty() {
             String::new()
         } else {
-            format!(" Earlier lines say this of {}.", earlier.join("; "))
+            let more = if subjects.len() < LISTED_MAX { "" } else { "; further ones are not listed" };
+            format!(" Earlier lines say this of {}{more}.", earlier.join("; "))
         };
         let is_for_one = !earlier.is_empty() && depends_on(advice, &["group", "volume"]);
         let likewise = if is_for_one { " Do the same for those of the earlier lines." } else { "" };
         let group = values.named.iter().find(|(name, _)| *name == "group").filter(|_| depends_on(advice, &["group"]));
         let names = group.and_then(|(_, group)| Names::default().group(group)).unwrap_or_default();
-        let has_failed = hit.code.is_some_and(|code| code < 0) && entry.severity == Severity::Routine;
+        let has_failed =
+            hit.code.is_some_and(|code| code < 0) && !hit.code_is_fixed && entry.severity == Severity::Routine;
         Explanation {
             id: entry.id,
             source: hit.source,
@@ -367,7 +420,7 @@ struct Reason {
 
 impl Reason {
     /// Looks up the code of a message. `None`: it has none, or the hit is itself a code.
-    fn of(hit: &Hit) -> Option<Reason> {
+    fn of(hit: &Hit, message: &str) -> Option<Reason> {
         let number = hit.code.filter(|_| hit.entry.key.name().is_none())?;
         let of_lvm = find_lvm_code(number).filter(|_| hit.has_lvm_code());
         // Only for a step that went well does sanlock's 1 mean success.
@@ -376,6 +429,9 @@ impl Reason {
             _ if hit.has_lvm_code() && number == -1 => (None, Some("`lvmlockctl --dump` has the reason")),
             // An errno does not mean to lvmlockd what it means to sanlock.
             Some(Key::Code { text, .. }) if hit.has_lvm_code() && number > -200 => (None, Some(text)),
+            Some(Key::Code { text, .. }) if (-199..0).contains(&number) && !has_meaning_in(number, message) => {
+                (None, Some(if number == -1 { "the code names no reason" } else { text }))
+            }
             _ if number == 0 => (None, Some("no error")),
             key => (entry, key.and_then(|key| key.brief())),
         };
@@ -408,7 +464,14 @@ impl Texts {
         let adviser = advisers.into_iter().flatten().find(|entry| !entry.advice.is_empty()).unwrap_or(entry);
         let mut texts = Texts {
             means: entry.meaning(),
-            next: code.filter(|_| entry.next.is_empty()).unwrap_or(entry).next,
+            // What follows from a failed renewal does not follow from another failure with the same code.
+            next: code
+                .filter(|code| {
+                    entry.next.is_empty()
+                        && !matches!(code.key, Key::Code { number: -5 | -30 | -52 | -110 | -121 | -202, .. })
+                })
+                .unwrap_or(entry)
+                .next,
             advice: adviser.advice,
             procedures: adviser.procedures,
             see: code.filter(|_| entry.see.is_empty()).unwrap_or(entry).see,

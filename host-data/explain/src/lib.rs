@@ -13,6 +13,7 @@
 //! assert!(answer.starts_with("In 14 s this host loses its leases; its watchdog may fire in 64 to 74 s."));
 //! ```
 
+mod beginning;
 mod ending;
 mod explainer;
 mod line;
@@ -34,5 +35,6 @@ pub mod weak_points;
 
 pub use explainer::{Answer, Explainer, Explanation, Unknown};
 pub use line::Head;
+pub use question::search;
 pub use table::meaning;
 pub use timing::{IoTimeout, Watchdog, default_grace, test_interval};

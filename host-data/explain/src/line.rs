@@ -77,6 +77,11 @@ impl Line {
         }
     }
 
+    /// Returns the spaces and the punctuation before a word that is not the first.
+    pub(crate) fn gap_before(&self, word: usize) -> &str {
+        &self.shown[self.words[word - 1].end..self.words[word].start]
+    }
+
     /// Returns the tag that stands for a lockspace in sanlock's log (`s3`, also from `s3:r2`). It is the word before
     /// the message, whose first word has the index `message`. `None`: that word is missing, or is no tag.
     pub(crate) fn tag(&self, message: usize) -> Option<&str> {

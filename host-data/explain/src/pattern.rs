@@ -7,12 +7,13 @@
 //! | `warning` | this word, in capital or small letters |
 //! | `{path}` | one word |
 //! | `{age#}` | one number |
+//! | `{n#}` | one number that no text uses. It is not negative, for that may be a failure |
 //! | `{uuid%}` | one UUID of a logical volume |
 //! | `{text*}` | one or more words, as few as possible |
 //! | `ioto={age#}` | a word with a variable part |
 //! | `\|` | the message may end here |
 //!
-//! Text before the message does not matter, and neither does punctuation around words. `ending.rs` reads the text
+//! Punctuation around words does not matter. `beginning.rs` judges the text before the message, and `ending.rs` that
 //! after it.
 //!
 //! Each pattern belongs to an *entry* of the table of explanations (`table/`). A *name* or *placeholder* is a part in
@@ -87,6 +88,8 @@ enum ValueKind {
     Text,
     /// A number, perhaps with a sign or decimals: `{age#}`.
     Number,
+    /// Digits alone: `{n#}`.
+    Count,
     /// The UUID of a logical volume: `{uuid%}`.
     VolumeUuid,
 }
@@ -96,6 +99,7 @@ impl ValueKind {
     fn accepts(self, value: &str) -> bool {
         match self {
             ValueKind::Text => !value.is_empty(),
+            ValueKind::Count => is_number(value),
             ValueKind::Number => {
                 let value = value.strip_prefix('-').unwrap_or(value);
                 value.split('.').all(is_number) && value.split('.').count() <= 2
@@ -234,6 +238,7 @@ fn parse_word(text: &'static str) -> Part {
         rest.split_once('{').and_then(|(before, after)| Some((before, after.split_once('}')?)))
     {
         let kind = match name.chars().next_back() {
+            _ if name == "n#" => ValueKind::Count,
             Some('#') => ValueKind::Number,
             Some('%') => ValueKind::VolumeUuid,
             _ => ValueKind::Text,
@@ -300,7 +305,7 @@ fn match_word(
         values.push((placeholder.name, value.to_owned()));
         rest = after;
     }
-    (starts(rest, end) || rest.is_empty()).then_some(())
+    rest.eq_ignore_ascii_case(end).then_some(())
 }
 
 #[cfg(test)]

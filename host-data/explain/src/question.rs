@@ -16,8 +16,8 @@ const FILLERS: &str = " a about after all am an and any are aren as at be been b
 /// Words that fit each topic.
 const NEUTRAL: &str =
     "sanlock|lvm|lvmlockd|ovirt|cluster|host|node|server|shared|other|another|really|currently|find|out|check|see";
-/// Words that turn a question into another one. A topic must have them in a phrase.
-const OPPOSITES: &str = "not|without|prevent|avoid|disable|force|make|test|simulate";
+/// Words with which people ask what a term means.
+const AROUND_A_TERM: &str = "what|is|a|an|the|does|mean|sanlock";
 /// The endings that a word of a phrase may have in a question.
 const ENDINGS: [&str; 10] = ["", "s", "es", "e", "ed", "d", "ing", "ped", "ping", "ure"];
 
@@ -67,8 +67,9 @@ pub(crate) fn topic(line: &Line, words: &[usize]) -> Option<&'static Entry> {
         let (used, mut others): (Vec<&str>, Vec<&str>) =
             words.iter().partition(|word| stems.iter().any(|stems| is_one_of(word, stems)));
         others.retain(|word| !is_filler(word) && !is_number(word) && !is_one_of(word, NEUTRAL));
-        // One foreign word is allowed for every three that fit.
-        if !used.is_empty() && others.len() <= used.len() / 3 && !others.iter().any(|word| is_one_of(word, OPPOSITES)) {
+        // One word finds its topic only if the question is about nothing else.
+        let is_lookup = || words.iter().all(|word| used.contains(word) || is_one_of(word, AROUND_A_TERM));
+        if others.is_empty() && (used.len() > 1 || used.len() == 1 && is_lookup()) {
             fitting.push((used.len(), entry));
         }
     }
@@ -90,4 +91,19 @@ pub(crate) fn nearest_titles(line: &Line) -> impl Iterator<Item = &'static str> 
     }
     near.sort_by_key(|(known, _)| std::cmp::Reverse(*known));
     near.into_iter().filter(move |(known, _)| *known >= least).map(|(_, title)| title)
+}
+
+/// Searches `texts`, each a name with its description, for the words of a question. Returns the names that have more
+/// than half of the words, the best first.
+pub fn search<'a>(question: &str, texts: impl Iterator<Item = (&'a str, &'a str)>) -> Vec<&'a str> {
+    let line = Line::new(question);
+    let words = line.all_small().filter(|word| !is_filler(word) && !is_one_of(word, "happen")).collect::<BTreeSet<_>>();
+    let count = |text: &str| {
+        let text = Line::new(&text.replace('-', " "));
+        words.iter().filter(|word| text.all_small().any(|it| is_one_of(it, word) || is_one_of(word, it))).count()
+    };
+    let mut found = texts.map(|(name, text)| (count(&format!("{name} {text}")), count(name), name)).collect::<Vec<_>>();
+    found.retain(|(in_all, ..)| 2 * in_all > words.len());
+    found.sort_by_key(|(in_all, in_name, _)| std::cmp::Reverse((*in_all, *in_name)));
+    found.into_iter().map(|(.., name)| name).collect()
 }

@@ -22,16 +22,21 @@ impl Explainer {
         let mut lines = source.lines()?;
         let mut calendar = Calendar::default();
         while let Some(line) = lines.next().map_err(failed)? {
-            let line = bare(line);
-            let line = plain_spaces(&line);
-            let headed = Line::read(&line, &mut calendar)
-                .or_else(|| after_file_names(&line).find_map(|rest| Line::read(rest, &mut calendar)));
-            match headed {
-                Some(headed) => self.line(Some(head_of(&headed)), headed.text),
-                None => self.line(None, &line),
-            }
+            self.read_line(line, &mut calendar);
         }
         Ok(())
+    }
+
+    /// Reads one line as [`Explainer::read`] does. Returns whether it is a line of a log.
+    pub fn read_line(&mut self, line: &str, calendar: &mut Calendar) -> bool {
+        let line = bare(line);
+        let line = plain_spaces(&line);
+        let headed = Line::read(&line, calendar);
+        match headed.or_else(|| after_file_names(&line).find_map(|rest| Line::read(rest, calendar))) {
+            Some(headed) => self.line(Some(head_of(&headed)), headed.text),
+            None => self.line(None, &line),
+        }
+        headed.is_some()
     }
 }
 

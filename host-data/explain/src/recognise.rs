@@ -6,8 +6,8 @@
 
 use crate::line::{Head, Line, is_number};
 use crate::pattern::{Match, NamedValues, Patterns};
-use crate::table::{Entry, Key, Role, Source, entries};
-use crate::{ending, question};
+use crate::table::{Entry, Key, Role, STATUS, Severity, Source, entries};
+use crate::{beginning, ending, question};
 use std::ops::Range;
 use std::sync::OnceLock;
 
@@ -170,12 +170,13 @@ fn code_of_text(message: &str) -> Option<(usize, &'static Entry)> {
 #[derive(Debug)]
 pub(crate) struct Recogniser {
     patterns: &'static Patterns,
+    table: Vec<&'static Entry>,
 }
 
 impl Recogniser {
     pub(crate) fn new() -> Recogniser {
         static PATTERNS: OnceLock<Patterns> = OnceLock::new();
-        Recogniser { patterns: PATTERNS.get_or_init(Recogniser::index) }
+        Recogniser { patterns: PATTERNS.get_or_init(Recogniser::index), table: entries().collect() }
     }
 
     /// Indexes the patterns of all messages in the table.
@@ -196,10 +197,10 @@ impl Recogniser {
     /// several.
     pub(crate) fn hits(&self, line: &Line, head: Option<&Head>) -> Vec<Hit> {
         let program = head.and_then(|head| head.program.as_deref());
-        let table = entries().collect::<Vec<_>>();
-        let covers_line = |found: &Match| {
-            found.words.start == usize::from(line.tag(found.words.start).is_some()) && found.words.end == line.len()
-        };
+        let table = &self.table;
+        let is_of_daemon = matches!(program, Some("sanlock" | "wdmd" | "lvmlockd"));
+        let covers_line =
+            |found: &Match| beginning::begins_line(line, found.words.start) && found.words.end == line.len();
         let is_term = |found: &Match| table[found.entry].role == Role::Term;
         let all = self.patterns.find(line);
         // A term explains nothing of a line that says more.
@@ -209,9 +210,19 @@ impl Recogniser {
                 || question::is_filler(line.small(word))
         });
         // The program must be one that logs such a message. If it is unknown, a common phrase must be the whole line.
+        let ends = all.iter().map(|found| found.words.end).collect::<Vec<_>>();
         let fits = |found: &Match| {
-            let source = table[found.entry].source;
-            program.is_none_or(|program| source.logs_as(program))
+            let (entry, start) = (table[found.entry], found.words.start);
+            let begins_well = if is_of_daemon {
+                beginning::begins_line(line, start) && !STATUS.as_ptr_range().contains(&std::ptr::from_ref(entry))
+            } else {
+                !entry.source.has_fixed_forms()
+                    || is_term(found)
+                    || beginning::begins_quotation(line, start)
+                    || ends.contains(&start)
+            };
+            begins_well
+                && program.is_none_or(|program| entry.source.logs_as(program))
                 && if is_term(found) {
                     has_only_terms
                 } else {
@@ -227,8 +238,14 @@ impl Recogniser {
         for candidate in &found {
             let is_apart =
                 hits.iter().all(|hit| hit.words.end <= candidate.words.start || candidate.words.end <= hit.words.start);
-            if hits.is_empty() || is_apart && (head.is_none() || table[candidate.entry].source == Source::Lvm) {
-                let hit = hit_of_match(line, candidate, &found, &table);
+            // The exception that vdsm quotes is a part of its message.
+            let is_part = hits
+                .iter()
+                .any(|hit| hit.is_open && hit.source == Source::Vdsm && hit.entry.severity == Severity::Loss);
+            if hits.is_empty()
+                || is_apart && !is_part && (head.is_none() || table[candidate.entry].source == Source::Lvm)
+            {
+                let hit = hit_of_match(line, candidate, &found, table);
                 // A code that a message already has as its reason needs no explanation of its own.
                 let repeats_code = hit.entry.key.name().is_some() && hits.iter().any(|other| other.code == hit.code);
                 hits.extend(Some(hit).filter(|_| !repeats_code));
@@ -240,12 +257,11 @@ impl Recogniser {
             ending::read(line, hit, next.unwrap_or(line.len()));
         }
         // Then look for result codes and signals outside the messages, and last for questions.
-        let speaks_of_leases = program.is_none_or(|program| USERS_OF_LEASES.iter().any(|user| program.contains(user)));
-        if hits.is_empty() && speaks_of_leases || head.is_none() {
+        if head.is_none() && !beginning::is_tag(line.small(0)) {
             let matched_words = hits.iter().map(|hit| hit.words.clone()).collect::<Vec<_>>();
             let known_codes = hits.iter().filter_map(|hit| hit.code).collect::<Vec<_>>();
-            let is_unknown = head.is_some() || hits.iter().any(|hit| hit.ending.is_some());
-            let codes = code_hits(line, &matched_words, head.is_some(), owner_of_codes(line, program)).into_iter();
+            let is_unknown = hits.iter().any(|hit| hit.ending.is_some());
+            let codes = code_hits(line, &matched_words, owner_of_codes(line)).into_iter();
             let codes = codes.map(|hit| Hit { doubt: hit.doubt.or(is_unknown.then_some(Doubt::Message)), ..hit });
             hits.extend(codes.filter(|hit| hit.code.is_none_or(|code| !known_codes.contains(&code))));
         }
@@ -275,7 +291,8 @@ fn hit_of_match(line: &Line, chosen: &Match, others: &[Match], table: &[&'static
         number.or_else(|| Hit::new(described()?, 0..0).code).or(Hit::new(table[found.entry], 0..0).code)
     };
     let entry = table[chosen.entry];
-    let may_borrow_code = matches!(entry.source, Source::Vdsm | Source::Libvirt);
+    let may_borrow_code = matches!(entry.source, Source::Vdsm | Source::Libvirt)
+        && !["vdsm-leases-lost", "exception-no-hosts"].contains(&entry.id);
     let code = code_of(chosen).or_else(|| others.iter().filter(|_| may_borrow_code).find_map(code_of));
     let is_value =
         |word: usize| chosen.values.iter().any(|(_, value)| value.split(' ').any(|it| it == line.small(word)));
@@ -292,12 +309,12 @@ fn hit_of_match(line: &Line, chosen: &Match, others: &[Match], table: &[&'static
     }
 }
 
-/// Returns whose result codes a line has, by the `program` that logged it and by its words. `None`: it may be sanlock
+/// Returns whose result codes a line has, by its words. `None`: it may be sanlock
 /// or lvmlockd.
-fn owner_of_codes(line: &Line, program: Option<&str>) -> Option<Source> {
-    let words = || line.all_small().chain(program);
+fn owner_of_codes(line: &Line) -> Option<Source> {
+    let words = || line.all_small();
     // lvmlockd's functions that end in `_san` log what sanlock has answered.
-    if program == Some("sanlock") || words().any(|word| word.ends_with("_san")) {
+    if words().any(|word| word.ends_with("_san")) {
         return Some(Source::Sanlock);
     }
     let names_sanlock = words().any(|word| ["sanlock", "vdsm", "virt"].iter().any(|name| word.contains(name)));
@@ -309,20 +326,18 @@ fn owner_of_codes(line: &Line, program: Option<&str>) -> Option<Source> {
 }
 
 /// Finds result codes and signals by their numbers, names and descriptions, except in the word ranges `taken`.
-/// `logged`: whether the line has a logger's prefix. `owner`: whose codes it has, if that is known.
-fn code_hits(line: &Line, taken: &[Range<usize>], logged: bool, owner: Option<Source>) -> Vec<Hit> {
+/// `owner`: whose codes it has, if that is known.
+fn code_hits(line: &Line, taken: &[Range<usize>], owner: Option<Source>) -> Vec<Hit> {
     let only_numbers = line.all_small().all(|word| is_number(word.trim_start_matches('-')));
-    // In a log line, a number can mean anything. It is a code of sanlock only if it is below -200 and follows a word
-    // such as `error`.
-    let is_code = |number: i32, before: &str| {
-        let named = BEFORE_CODE.contains(&before);
-        if logged { named && number < -200 } else { named || only_numbers || number < -200 }
-    };
+    let is_code = |number: i32, before: &str| BEFORE_CODE.contains(&before) || only_numbers || number < -200;
     let only_asks = line.all_small().all(|word| {
         is_number(word.trim_start_matches('-'))
             || BEFORE_CODE.contains(&word)
             || USERS_OF_LEASES.contains(&word)
             || question::is_filler(word)
+            || BEFORE_SIGNAL.contains(&word)
+            || WORDS_OF_LVM.contains(&word)
+            || find_by_name(word).is_some()
     });
     let mut hits = Vec::new();
     // The whole line may be the description of a code, with a full stop at most.
@@ -366,5 +381,7 @@ fn code_hits(line: &Line, taken: &[Range<usize>], logged: bool, owner: Option<So
             ..Hit::new(entry, word..word + 1)
         }));
     }
+    // Each program has errnos and signals. Amid other words, only the own codes of sanlock and lvmlockd mean something.
+    hits.retain(|hit| only_asks || hit.words.len() == line.len() || hit.code.is_some_and(|code| code < -200));
     hits
 }

@@ -5,6 +5,7 @@
 
 use crate::pattern::NamedValues;
 use crate::recognise::Hit;
+use crate::table::Source;
 use std::collections::BTreeSet;
 
 /// The names in patterns whose values are subjects, each with its noun.
@@ -59,12 +60,17 @@ pub(crate) fn others(all: &BTreeSet<Subjects>, last: &Subjects) -> Vec<String> {
 }
 
 /// Returns the values that texts can contain apart from those of the line, or in place of them.
-pub(crate) fn described(hit: &Hit) -> NamedValues {
+/// `lockspaces`: those that the line may be about.
+pub(crate) fn described(hit: &Hit, lockspaces: &[&str]) -> NamedValues {
     // Commands get only names that LVM allows, so that a shell takes them as they are.
     let is_plain = |name: &&str| {
         !name.starts_with('-') && name.chars().all(|char| char.is_ascii_alphanumeric() || "+_.-/".contains(char))
     };
     let group = hit.value("vg").or_else(|| hit.value("lv")?.split('/').next());
+    let group = match lockspaces {
+        [name] if hit.source != Source::Lvm => name.strip_prefix("lvm_"),
+        _ => group,
+    };
     let mut named = vec![
         ("group", group.filter(is_plain).unwrap_or("VG").to_owned()),
         ("volume", hit.value("lv").filter(is_plain).unwrap_or("VG/LV").to_owned()),

@@ -3,14 +3,19 @@
 //! A *run* is one sanlock daemon on one host, from its start to the next one. A *tag* such as `s3` stands for a
 //! lockspace, and holds only within its run.
 
+use crate::line::Head;
 use crate::recognise::Hit;
 use serde::Serialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// sanlock's default io_timeout, in seconds.
 const IO_TIMEOUT: u32 = 10;
 /// The default timeout of the watchdog, in seconds.
 pub(crate) const WATCHDOG: u32 = 60;
+
+/// Limits the lockspaces of a run, and the runs that no explanation needs. The oldest are forgotten.
+const KEPT_MAX: usize = 256;
+const DAY: u64 = 86_400;
 
 /// The range of an io_timeout, as far as it is known.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
@@ -59,7 +64,9 @@ pub(crate) struct Timings {
     pub(crate) given_io_timeout: Option<u32>,
     /// The user's watchdog timeout for all lines.
     pub(crate) given_watchdog: Option<u32>,
-    runs: Vec<Run>,
+    /// The io_timeouts that the host's status states, by the names of the lockspaces.
+    pub(crate) of_status: BTreeMap<String, u32>,
+    runs: BTreeMap<usize, Run>,
     /// The index of each host's last run. `None` stands for the lines that name no host.
     last_runs: BTreeMap<Option<String>, usize>,
 }
@@ -71,6 +78,8 @@ struct Run {
     default_io_timeout: Option<u32>,
     watchdog: Option<u32>,
     grace: Option<u32>,
+    /// The time of day and the uptime of the last join. `None`: there was none, or the daemon has stopped in order.
+    joined: Option<(u32, u64)>,
     /// The lockspaces, by their tags. Lines without a tag count under the empty one.
     spaces: BTreeMap<String, Space>,
 }
@@ -91,14 +100,23 @@ fn agreed<T: PartialEq>(mut values: impl Iterator<Item = T>) -> Option<T> {
 
 impl Timings {
     /// Remembers what a line of this host states. Returns the index of the line's run.
-    pub(crate) fn note(&mut self, host: Option<&str>, hit: &Hit) -> usize {
-        let host = host.map(str::to_owned);
-        if hit.entry.id == "daemon-started" || !self.last_runs.contains_key(&host) {
-            self.last_runs.insert(host.clone(), self.runs.len());
-            self.runs.push(Run { host: host.clone(), ..Run::default() });
+    pub(crate) fn note(&mut self, head: &Head, hit: &Hit) -> usize {
+        let host = &head.host;
+        if hit.entry.id == "daemon-started" || !self.last_runs.contains_key(host) {
+            self.last_runs.insert(host.clone(), self.runs.last_key_value().map_or(0, |(last, _)| last + 1));
         }
-        let index = self.last_runs[&host];
-        let run = &mut self.runs[index];
+        let index = self.last_runs[host];
+        let run = self.runs.entry(index).or_insert_with(|| Run { host: host.clone(), ..Run::default() });
+        match hit.entry.id {
+            "joins" => run.joined = head.day.zip(head.clock),
+            "helper-ended" | "removed-lockspace-well" => run.joined = None,
+            _ => {}
+        }
+        if run.spaces.len() > KEPT_MAX
+            && let Some(oldest) = run.spaces.keys().min_by_key(|tag| tag.len()).cloned()
+        {
+            run.spaces.remove(&oldest);
+        }
         let seconds = |name: &str| hit.number(name).filter(|seconds| (1..256).contains(seconds));
         run.default_io_timeout = seconds("default_io_timeout").or(run.default_io_timeout);
         run.watchdog = hit.number("watchdog").filter(|seconds| (1..=3_600).contains(seconds)).or(run.watchdog);
@@ -116,23 +134,55 @@ impl Timings {
         index
     }
 
+    /// Forgets the runs that are over and not `needed`, if there are many.
+    pub(crate) fn forget(&mut self, needed: impl ExactSizeIterator<Item = usize>) {
+        if self.runs.len() > KEPT_MAX + needed.len() + self.last_runs.len() {
+            let needed = needed.chain(self.last_runs.values().copied()).collect::<BTreeSet<_>>();
+            self.runs.retain(|run, _| needed.contains(run));
+        }
+    }
+
+    /// Whether the host has joined a lockspace since its boot, and no line shows that it has left.
+    pub(crate) fn is_joined(&self, head: &Head) -> bool {
+        let joined = self.last_runs.get(&head.host).and_then(|run| self.runs[run].joined);
+        let Some(((day_then, then), (day, now))) = joined.zip(head.day.zip(head.clock)) else { return false };
+        // Within one boot, both clocks advance alike, apart from rounding.
+        now >= then && ((u64::from(day_then) + now - then) % DAY).abs_diff(u64::from(day)) <= 2
+    }
+
+    /// Whether another daemon has started on the host of this run.
+    pub(crate) fn is_over(&self, run: usize) -> bool {
+        self.last_runs[&self.runs[&run].host] != run
+    }
+
+    /// Returns the names of the lockspaces that a line may be about.
+    pub(crate) fn lockspaces<'a>(&'a self, run: usize, hit: &'a Hit) -> Vec<&'a str> {
+        let of_wdmd = || hit.value("client")?.strip_prefix("sanlock_")?.split(':').next();
+        let names: Vec<_> = match (&hit.space, of_wdmd()) {
+            (Some(tag), _) => self.name(run, tag).into_iter().collect(),
+            (None, Some(name)) => vec![name],
+            (None, None) => self.runs[&run].spaces.values().filter_map(|space| space.name.as_deref()).collect(),
+        };
+        if names.is_empty() { self.of_status.keys().map(String::as_str).collect() } else { names }
+    }
+
     /// Returns a value of a run, or else that on which the other runs agree that may be of the same host.
     fn stated<T: PartialEq>(&self, run: usize, value: impl Fn(&Run) -> Option<T>) -> Option<T> {
-        let own = &self.runs[run];
+        let own = &self.runs[&run];
         let related =
-            self.runs.iter().filter(|other| own.host.is_none() || other.host.is_none() || other.host == own.host);
+            self.runs.values().filter(|other| own.host.is_none() || other.host.is_none() || other.host == own.host);
         value(own).or_else(|| agreed(related.filter_map(&value)))
     }
 
     /// Returns the name of the lockspace with this tag. `None`: no line has stated it.
     pub(crate) fn name(&self, run: usize, tag: &str) -> Option<&str> {
-        self.runs[run].spaces.get(tag)?.name.as_deref()
+        self.runs[&run].spaces.get(tag)?.name.as_deref()
     }
 
     /// Whether the leases of the line's lockspace do not time out. For a line without a tag, that must hold for all
     /// lockspaces.
     pub(crate) fn has_no_timeout(&self, run: usize, hit: &Hit) -> bool {
-        let spaces = &self.runs[run].spaces;
+        let spaces = &self.runs[&run].spaces;
         let is_marked = |tag: &str| spaces.get(tag).is_some_and(|space| space.has_no_timeout);
         match &hit.space {
             Some(tag) => is_marked(tag),
@@ -157,7 +207,9 @@ impl Timings {
     /// lockspaces agree, or else the daemon's default, or else sanlock's. If the age of the lease in the message
     /// contradicts that value, returns the range that the age allows.
     pub(crate) fn io_timeout(&self, run: usize, hit: &Hit) -> IoTimeout {
-        let own = hit.space.as_ref().and_then(|tag| self.runs[run].spaces.get(tag)?.io_timeout);
+        let own = hit.space.as_ref().and_then(|tag| self.runs[&run].spaces.get(tag)?.io_timeout);
+        let of_status = agreed(self.lockspaces(run, hit).into_iter().map(|name| self.of_status.get(name).copied()));
+        let own = own.or(of_status.flatten().filter(|_| !self.is_over(run)));
         // The flag says whether lockspaces have the value. Programs may pass another one than the daemon's default.
         let of_host = self.stated(run, |run| {
             let common = agreed(run.spaces.values().filter_map(|space| space.io_timeout));

@@ -18,9 +18,9 @@ use std::io::{self, ErrorKind};
 use std::os::unix::fs::FileTypeExt as _;
 use std::path::{Path, PathBuf};
 
-/// The caller is notified each time that this many bytes have been read, because that shows that the disk answers.
-const NEWS: u64 = 64 << 20;
-/// The same for lines of a text. Without that, a long log would look like a disk that hangs.
+/// A longer text that begins as a log is searched for nothing else.
+const LONG_LOG: usize = 5 << 20;
+/// The caller is notified after each read, and after so many lines. Else a long text would look like a disk that hangs.
 const NEWS_LINES: u64 = 10_000;
 /// At most this many bytes of a text are read. The output for one lease takes 130 bytes.
 pub(crate) const TEXT_MAX: usize = 64 << 20;
@@ -109,7 +109,10 @@ fn read_folder(folder: &Path, others: &mut Others<'_>, news: &mut dyn FnMut(&str
     for path in &paths {
         news(&path.display().to_string());
         let mut reader = Reader::open(path).map_err(|error| unreadable(path, &error))?;
-        let found = has_leases(reader.length, &mut |offset, size| Ok(reader.read(offset, size)?.to_vec()));
+        let found = has_leases(reader.length, &mut |offset, size| {
+            news(&path.display().to_string());
+            Ok(reader.read(offset, size)?.to_vec())
+        });
         if found.map_err(|error| unreadable(path, &error))? {
             all.extend(read_disk(path, others, news)?);
         }
@@ -129,11 +132,20 @@ fn read_disk(path: &Path, others: &mut Others<'_>, news: &mut dyn FnMut(&str)) -
     let name = path.display().to_string();
     news(&name);
     let mut reader = Reader::open(path).map_err(|error| unreadable(path, &error))?;
+    if reader.read(0, 16 << 10).is_ok_and(crate::logs::is_log) {
+        // A file is read again, line by line. A pipe cannot be.
+        let limit = if path.is_file() { LONG_LOG } else { TEXT_MAX };
+        let text = read_if_text(&mut reader, limit, &mut || news(&name)).unwrap_or_default();
+        if text.len() >= LONG_LOG
+            && text.rchunks(4096).next().is_some_and(foreign::is_text)
+            && others(path, &text, news)?
+        {
+            return Ok(Disk::default());
+        }
+    }
     let length = reader.length;
     let disk = examine(length, &mut |offset, size| {
-        if offset % NEWS == 0 {
-            news(&name);
-        }
+        news(&name);
         Ok(reader.read(offset, size)?.to_vec())
     });
     // Of all inputs, only a log is of use without its end.
@@ -144,7 +156,8 @@ fn read_disk(path: &Path, others: &mut Others<'_>, news: &mut dyn FnMut(&str)) -
     let is_empty = reader.read(0, 4096).map_err(|error| unreadable(path, &error))?.is_empty();
     let has_only_other_data = disk.geometry.is_none() && !disk.unknown.is_empty();
     if is_empty || has_only_other_data {
-        let text = read_if_text(&mut reader, &mut || news(&name)).map_err(|error| unreadable(path, &error))?;
+        let text =
+            read_if_text(&mut reader, TEXT_MAX, &mut || news(&name)).map_err(|error| unreadable(path, &error))?;
         disk = match parse_lines(&text, &mut || news(&name)) {
             Some(disk) => disk,
             None if others(path, &text, news)? => return Ok(Disk::default()),
@@ -162,12 +175,12 @@ fn read_disk(path: &Path, others: &mut Others<'_>, news: &mut dyn FnMut(&str)) -
     Ok(disk)
 }
 
-/// Reads all bytes from the start if they are text, up to [`TEXT_MAX`]. Otherwise, reads only the first MiB.
-fn read_if_text(reader: &mut Reader, news: &mut dyn FnMut()) -> io::Result<Vec<u8>> {
+/// Reads all bytes from the start if they are text, up to `limit`. Otherwise, reads only the first MiB.
+fn read_if_text(reader: &mut Reader, limit: usize, news: &mut dyn FnMut()) -> io::Result<Vec<u8>> {
     const PART: usize = 1 << 20;
     let mut bytes = reader.read(0, PART)?.to_vec();
     // An incomplete part means that the file has ended.
-    while bytes.len() % PART == 0 && !bytes.is_empty() && bytes.len() < TEXT_MAX && foreign::is_text(&bytes) {
+    while bytes.len() % PART == 0 && !bytes.is_empty() && bytes.len() < limit && foreign::is_text(&bytes) {
         news();
         let more = reader.read(bytes.len() as u64, PART)?;
         if more.is_empty() {

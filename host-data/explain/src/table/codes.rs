@@ -308,7 +308,8 @@ pub(super) static CODES: &[Entry] = &[
         .with_links(&[See::Disk]),
     code(-286, "SANLK_CAW_ERROR", "", "a compare and write failed")
         .means("The storage gave an error or no answer. The write may have taken effect.")
-        .advice(STORAGE)
+        .advice("Look at the storage: dmesg, multipath -ll. After an acquire or a release, the lease may stay \
+         blocked: acquire and release it again on the same host.")
         .with_links(&[See::Disk]),
     code(-287, "SANLK_IOTYPE", "", "the type of I/O does not fit the lease").next(REFUSED).advice(NO_CAW),
     code(-288, "SANLK_CAW_ILLEGAL", "", "the storage rejects compare and write").next(REFUSED).advice(NO_CAW),

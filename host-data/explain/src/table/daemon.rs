@@ -130,7 +130,15 @@ pub(super) static DAEMON: &[Entry] = &[
     .with_links(&[See::Tune]),
     log(
         "renewal-steps",
-        &["delta_renew begin {what*}", "delta_renew reap {code#}", "delta_caw_renew begin {what*}"],
+        &[
+            "delta_renew begin reap",
+            "delta_renew begin read",
+            "delta_renew begin write for new ts {n#}",
+            "delta_renew reap {code#}",
+            "delta_caw_renew begin reap",
+            "delta_caw_renew begin read",
+            "delta_caw_renew begin write for new ts {n#}",
+        ],
         "The host renews its lease in {space}; this is one of the steps.",
     ),
     log(
@@ -259,15 +267,20 @@ pub(super) static DAEMON: &[Entry] = &[
             "set killing_pids check {check#} remove {remove#}",
             "client_using_space pid {pid#}",
             "set thread_stop",
-            "delta_release {what*}",
-            "delta_caw_release {what*}",
+            "delta_release begin {word}",
+            "delta_release done {n#} {n#} {n#}",
+            "delta_caw_release begin {word}",
+            "delta_caw_release done {n#} {n#} {n#}",
         ],
         "The host leaves {space}.",
     ),
     // --- Joining ---
     log(
         "joins",
-        &["lockspace {ls}:{id#}:{path}", "cmd_add_lockspace {client} {ls}:{id#}:{path} {what*}"],
+        &[
+            "lockspace {ls}:{id#}:{path}",
+            "cmd_add_lockspace {client} {ls}:{id#}:{path} flags {word} | timeout {io_timeout#}",
+        ],
         "The host joins lockspace {ls} with host id {id}.",
     )
     .next("That takes {2N..5N}, and up to {14N+W} if the host id was in use before a crash."),
@@ -284,7 +297,16 @@ pub(super) static DAEMON: &[Entry] = &[
     ),
     log(
         "join-steps",
-        &["delta_acquire {what*}", "delta_caw_acquire {what*}"],
+        &[
+            "delta_acquire begin {word}",
+            "delta_acquire fast reacquire",
+            "delta_acquire write {n#} {n#} {n#} {word}",
+            "delta_acquire delta_short_delay {n#}",
+            "delta_caw_acquire begin {word}",
+            "delta_caw_acquire fast reacquire",
+            "delta_caw_acquire write {n#} {n#} {n#} {word}",
+            "delta_caw_acquire delta_short_delay {n#}",
+        ],
         "The host is joining {space}; this is one of the steps.",
     ),
     log(
@@ -431,7 +453,8 @@ pub(super) static DAEMON: &[Entry] = &[
         "host-info",
         &["host_info {id#} use own io_timeout {io_timeout#}"],
         "Host id {id} states no io_timeout, so this host assumes its own.",
-    ),
+    )
+    .problem(),
     log(
         "host-event",
         &["host event from host_id {id#}", "request from host_id {id#}", "sent event to fd {fd#}"],
@@ -471,5 +494,6 @@ pub(super) static DAEMON: &[Entry] = &[
         "connection-lost",
         &["client connection {a#} {b#} {c#} recv msg header rv {result#} | errno {errno#}"],
         "A program has ended its connection to the daemon in the middle of a message.",
-    ),
+    )
+    .problem(),
 ];

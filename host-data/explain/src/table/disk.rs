@@ -41,7 +41,8 @@ pub(super) static DISK: &[Entry] = &[
             "leader5 wi {what*}",
         ],
         "sanlock shows a lease record that it has read; the line with the reason stands before it.",
-    ),
+    )
+    .problem(),
     log(
         "index-error",
         &[
@@ -58,23 +59,32 @@ pub(super) static DISK: &[Entry] = &[
     log(
         "index-steps",
         &[
-            "rindex_{step} {what*}",
-            "cmd_create_resource {what*}",
-            "cmd_delete_resource {what*}",
-            "cmd_lookup_rindex {what*}",
-            "cmd_update_rindex {what*}",
-            "cmd_rebuild_rindex {what*}",
+            "rindex_{step} {ls}:{path} {n#} {n#} max_res {n#}",
+            "rindex_create acquire offset {n#} sector_size {n#} align_size {n#}",
+            "rindex_create found offset {n#} for {word}",
+            "rindex_{step} updated rindex entry {n#} for {word} {n#}",
+            "cmd_create_resource {client} {ls} {path}:{offset}",
+            "cmd_create_resource {client} done 0",
+            "cmd_delete_resource {client} {ls} {path}:{offset}",
+            "cmd_delete_resource {client} done 0",
+            "cmd_lookup_rindex {client} {ls} {path}:{offset}",
+            "cmd_lookup_rindex {client} done 0",
+            "cmd_update_rindex {client} {ls} {path}:{offset}",
+            "cmd_update_rindex {client} done 0",
+            "cmd_rebuild_rindex {client} {ls} {path}:{offset}",
+            "cmd_rebuild_rindex {client} done 0",
         ],
         "sanlock works on the index of leases; this is one of the steps.",
     ),
     log(
         "formats",
         &[
-            "cmd_write_lockspace {what*}",
-            "cmd_write_resource {what*}",
+            "cmd_write_lockspace {client} {ls}:{path} 0x{flags}",
+            "cmd_write_resource {client} {ls}:{path} 0x{flags}",
             "cmd_write_lockspace {client} done 0",
             "cmd_write_resource {client} done 0",
-            "cmd_format_rindex {what*}",
+            "cmd_format_rindex {client} {ls} {path}:{offset}",
+            "cmd_format_rindex {client} done 0",
         ],
         "A program has sanlock write new leases onto a disk. What was there is gone.",
     )
@@ -108,7 +118,11 @@ pub(super) static DISK: &[Entry] = &[
     log(
         "io-error",
         &[
-            "aio collect {kind} {io} result -{errno#}:{more} {what*}",
+            "aio collect {kind} {io} result -{errno#}:{more} match res | r",
+            "aio collect {kind} {io} result -{errno#}:{more} {which} free | r",
+            "aio collect {io} result -{errno#}:{more} close free",
+            "{task} RD {n#} at {n#} error {errno#} {n#}",
+            "{task} WR {n#} at {n#} error {errno#} {n#}",
             "read_sectors {record} offset {offset#} rv {code#} {path}",
             "write_sectors {record} offset {offset#} rv {code#} {path}",
         ],
@@ -120,7 +134,7 @@ pub(super) static DISK: &[Entry] = &[
     .with_links(&[See::Tune]),
     log(
         "io-short",
-        &["aio collect {kind} {io} result {result} match len {wanted#}"],
+        &["aio collect {kind} {io} result {result} match len {wanted#} | r"],
         "The file or device ends too early: sanlock asked for {wanted} bytes and got fewer.",
     )
     .problem()
@@ -128,7 +142,11 @@ pub(super) static DISK: &[Entry] = &[
     .advice("Check the offset, and whether the file or volume was cut."),
     log(
         "io-late",
-        &["aio collect {kind} {io} result {result} {what*}", "aio collect {io} result {result} {what*}"],
+        &[
+            "aio collect {kind} {io} result {n#}:0 match reap",
+            "aio collect {kind} {io} result {n#}:0 {which} free | r",
+            "aio collect {io} result {n#}:0 close free",
+        ],
         "The storage has answered an I/O that had timed out: it works again, at least for a moment.",
     )
     .with_links(&[See::Tune]),

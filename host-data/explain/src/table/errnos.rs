@@ -128,3 +128,24 @@ pub(super) static ERRNOS: &[Entry] = &[
         .next(FAILING)
         .advice(STORAGE),
 ];
+
+/// The errnos that mean the same in each message.
+const OF_ALL: [i32; 10] = [-5, -12, -13, -30, -52, -90, -107, -110, -111, -121];
+/// The words with which messages name an operation, and the errnos to which sanlock gives a meaning there. The first
+/// row that fits counts.
+const OF_OPERATIONS: [(&[&str], &[i32]); 8] = [
+    (&["open error", "open_disk", "dblock", "write_", "read_", "_read", "disk error", "ballot error"], &[]),
+    (&["renew"], &[-2, -116]),
+    (&["add_lockspace", "lockspace add", "add lockspace", "host id"], &[-17, -19, -22, -115]),
+    (&["rem_lockspace", "inq_lockspace", "lockspace remove"], &[-16, -115]),
+    (&["release done", "cmd_release", "not released"], &[-1, -3]),
+    (&["convert"], &[-3, -11, -114]),
+    (&["set_lvb"], &[-7]),
+    (&["acquire", "obtain lock"], &[-3, -11, -16, -17, -25, -28, -34, -117]),
+];
+
+/// Whether the entry of an errno holds in this message. If not, only the C library's description does.
+pub(crate) fn has_meaning_in(errno: i32, message: &str) -> bool {
+    let operation = OF_OPERATIONS.iter().find(|(words, _)| words.iter().any(|word| message.contains(word)));
+    OF_ALL.contains(&errno) || operation.is_some_and(|(_, errnos)| errnos.contains(&errno))
+}

@@ -30,6 +30,7 @@ macro_rules! failures {
             concat!("Global lock failed: ", $why),
             concat!("Skipping global lock: ", $why),
             concat!("VG {vg} start failed: ", $why),
+            concat!("VG {vg} lockstart failed: ", $why),
             concat!("VG {vg} init failed: ", $why),
             concat!("VG {vg} stop failed: ", $why),
             $($more),*
@@ -53,12 +54,12 @@ macro_rules! answers {
 }
 
 const READS_ONLY: &str = "LVM reads without a lock; it changes and activates nothing.";
-const START: &str = "Start the locks of {group} on this host (start-locks). `lvmlockctl --info` shows which groups are \
-    started.";
+const START: &str = "Start the locks of {group} on this host (start-locks), but only if none of its volumes is active \
+         here: otherwise that can free their locks. `lvmlockctl --info` shows which groups are started.";
 const STARTING: &str = "That takes {2N..5N}, and up to {14N+W} if this host went down without stopping them.";
 const LOST_NEXT: &str = "If logical volumes of the group stay active here, the watchdog resets the host within \
     {W}[: you have {G} to prevent that].";
-const LOST_ADVICE: &str = "At once, end what uses the volumes of {group}, remove them, and only then drop the locks \
+pub(super) const LOST_ADVICE: &str = "At once, end what uses the volumes of {group}, remove them, and only then drop the locks \
     (remove-and-drop). `leaselab explain kill-command` shows how to have that done for you.";
 const MAY_PASS: &str = "Only this request is affected, and the error may pass. Volumes that are active go on.";
 const STORAGE: &str = "Look at the storage (dmesg, multipath -ll) and at /var/log/sanlock.log, then try again.";
@@ -111,7 +112,8 @@ pub(super) static LVM: &[Entry] = &[
         .advice("The user sanlock needs the group `disk`. /var/log/sanlock.log names the path and the error."),
     code(-221, "ELMERR", "sanlock refused the lock")
         .next("The command does nothing. Volumes that are active go on.")
-        .advice("Try again after a minute. `lvmlockctl --dump` has sanlock's own code; explain that one."),
+        .advice("`lvmlockctl --dump` has sanlock's own code; explain that one. Check that all disks of the group are \
+         there."),
     code(-222, "EORPHAN", "the lock is an orphan").advice(ADOPT).by(&ADOPTIONS).simulated(ORPHANED),
     code(-223, "EADOPT_NONE", "there is no orphan to adopt").advice("Repeat the command without `--lockopt adopt`."),
     code(-224, "EADOPT_RETRY", "the orphan has another mode")
@@ -121,7 +123,8 @@ pub(super) static LVM: &[Entry] = &[
     // --- Result codes ---
     log(
         "lvm-lock-code",
-        failures!("error {lvm#}", "VG {vg} start failed: {lvm#}",  "VG {vg} stop failed: {lvm#}"),
+        failures!("error {lvm#}", "VG {vg} start failed: {lvm#}",
+            "VG {vg} lockstart failed: {lvm#}",  "VG {vg} stop failed: {lvm#}"),
         "An LVM command has failed[ for volume group {vg}][ for volume {lv}]: {lvm}.",
     )
     .problem(),
@@ -140,7 +143,7 @@ pub(super) static LVM: &[Entry] = &[
         "lvmlockd has refused a request[ of {command} ({op})]: {lvm}.",
     )
     .problem(),
-    log("lvm-lock-done", answers!("0"), "lvmlockd has done what an LVM command asked for[: {op}]."),
+    log("lvm-lock-done", answers!("0 | vg_args {word} lv_args {word}"), "lvmlockd has done what an LVM command asked for[: {op}]."),
     log(
         "lvm-answer-held",
         answers!("-11 | owner {id#} {generation#} {time#} {what*}"),
@@ -151,7 +154,20 @@ pub(super) static LVM: &[Entry] = &[
     .with_links(&[See::Disk, See::Hosts]),
     log(
         "lvm-sanlock-code",
-        &["{step}_san {what*} error {code#} | {more*}", "{step}_san error {code#}", "{step}_san acquire rv {code#}", "{step}_san cannot read lockspace info {code#}"],
+        &["{step}_san acquire error {code#}",
+            "{step}_san release error {code#}",
+            "{step}_san convert error {code#}",
+            "{step}_san add_lockspace error {code#}",
+            "{step}_san register error {code#}",
+            "{step}_san set_config error {code#}",
+            "{step}_san get_lvb error {code#}",
+            "{step}_san set_lvb error {code#}",
+            "{step}_san get_hosts error {code#}",
+            "{step}_san read error {code#} offset {n#}",
+            "{step}_san write error {code#} offset {n#}",
+            "{step}_san write_lockspace error {code#} | {path}",
+            "{step}_san write_resource {lock} error {code#} | {path}",
+            "rem_lockspace_san error {code#}", "{step}_san acquire rv {code#}", "{step}_san cannot read lockspace info {code#}"],
         "sanlock refused something that lvmlockd wanted: {code}.",
     )
     .problem(),
@@ -188,8 +204,6 @@ pub(super) static LVM: &[Entry] = &[
     log(
         "lvm-not-started",
         &[
-            "Global lock failed: check that global lockspace is started",
-            "Global lock failed: check that VG holding global lock exists and is started",
             "Global lock failed: start existing sanlock VGs to access global lock",
             "Skipping global lock: lockspace not found or started",
             "LV {lv} lock failed: lockspace is inactive",
@@ -316,14 +330,16 @@ pub(super) static LVM: &[Entry] = &[
     .problem(),
     log(
         "lvm-start-failed",
-        &["VG {vg} start failed: invalid parameters for sanlock"],
+        &["VG {vg} start failed: invalid parameters for sanlock",
+            "VG {vg} lockstart failed: invalid parameters for sanlock"],
         "lvmlockd could not use the lock volume of volume group {vg}, so this host has not started its locks.",
     )
     .problem()
     .advice(REASON),
     log(
         "lvm-host-id",
-        &["VG {vg} start failed: invalid sanlock host_id, set in lvmlocal.conf", "Invalid host_id {id#} use {what*}"],
+        &["VG {vg} start failed: invalid sanlock host_id, set in lvmlocal.conf",
+            "VG {vg} lockstart failed: invalid sanlock host_id, set in lvmlocal.conf", "Invalid host_id {id#} use {what*}"],
         "This host has no valid host id, so it cannot start the locks[ of volume group {vg}].",
     )
     .problem()
@@ -362,10 +378,11 @@ pub(super) static LVM: &[Entry] = &[
         failures!(
             "lvmlockd is not running",
             "lvmlockd process is not running",
-            "Cannot connect to lvmlockd",
+            "Cannot connect to lvmlockd | for kill_vg",
             "lvmlockd connect failed",
             "Global lock failed: check that lvmlockd is running",
             "VG {vg} start failed: lvmlockd not available",
+            "VG {vg} lockstart failed: lvmlockd not available",
             "VG {vg} init failed: lvmlockd not available",
             "Start a lock manager, lvmlockd did not find one running"
         ),
@@ -381,7 +398,8 @@ pub(super) static LVM: &[Entry] = &[
     .simulated(RESTARTED),
     log(
         "lvmlockd-off",
-        &["VG {vg} start failed: lvmlockd is not enabled", "Cannot access VG {vg} with lock type sanlock that requires lvmlockd"],
+        &["VG {vg} start failed: lvmlockd is not enabled",
+            "VG {vg} lockstart failed: lvmlockd is not enabled", "Cannot access VG {vg} with lock type sanlock that requires lvmlockd"],
         "Volume group {vg} needs lvmlockd, and LVM is set not to use it.",
     )
     .problem()

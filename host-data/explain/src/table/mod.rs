@@ -10,9 +10,11 @@ mod codes;
 mod daemon;
 mod disk;
 mod errnos;
+mod grave;
 mod hosted;
 mod leases;
 mod lvm;
+mod lvmlockd;
 mod machines;
 mod manager;
 mod newer;
@@ -25,6 +27,11 @@ mod watchdog;
 
 use crate::procedures::Procedure;
 use serde::Serialize;
+
+pub(crate) use errnos::has_meaning_in;
+pub(crate) use grave::STARTED_AGAIN;
+pub(crate) use lvmlockd::{IN_WORDS_OF_LVM, NOTHING_TO_UNLOCK};
+pub(crate) use status::STATUS;
 
 /// Where a message comes from.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
@@ -49,6 +56,11 @@ pub enum Source {
 }
 
 impl Source {
+    /// Whether each message is a whole line. The other programs put their own words around a message.
+    pub(crate) fn has_fixed_forms(self) -> bool {
+        matches!(self, Source::Sanlock | Source::Wdmd | Source::Lvm)
+    }
+
     /// Whether a line that the system's log attributes to `program` may be a message of this source.
     pub(crate) fn logs_as(self, program: &str) -> bool {
         match self {
@@ -191,6 +203,8 @@ pub(crate) enum Role {
 pub(crate) enum Condition {
     /// The leases of its lockspace do not time out.
     NoTimeout,
+    /// Its daemon has ended, and another one has started.
+    DaemonReplaced,
     /// The input has a line of one of the entries with these ids.
     Seen(&'static [&'static str]),
 }
@@ -327,13 +341,7 @@ impl Entry {
     }
 }
 
-/// Explains a routine message whose end reports a failure.
-pub(crate) static STEP_FAILED: Entry =
-    Entry::message("step-failed", Source::Sanlock, &[], "A step has failed[: {code}].")
-        .problem()
-        .next("The lines after it say what follows from that.");
-
-/// Explains a routine message whose end is unknown.
+/// Stands for a line that only begins like a known message.
 pub(crate) static UNKNOWN_ENDING: Entry = Entry::message(
     "unknown-ending",
     Source::Sanlock,
@@ -347,7 +355,7 @@ pub(crate) const NO_EXPIRY: &str = "The leases of this lockspace do not time out
     renewals, and a silent host keeps its exclusive leases until it comes back or is declared dead.";
 
 /// The parts of the table, in the order in which they are searched and printed.
-pub static TABLE: [&[Entry]; 16] = [
+pub static TABLE: [&[Entry]; 18] = [
     codes::CODES,
     errnos::ERRNOS,
     terms::TERMS,
@@ -363,6 +371,8 @@ pub static TABLE: [&[Entry]; 16] = [
     manager::MANAGER,
     hosted::HOSTED,
     storage::STORAGE_MESSAGES,
+    grave::GRAVE,
+    lvmlockd::LVMLOCKD,
     questions::QUESTIONS,
 ];
 

@@ -10,7 +10,7 @@ const fn log(id: &'static str, patterns: &'static [&'static str], means: &'stati
     Entry::message(id, Sanlock, patterns, means)
 }
 
-pub(super) static STATUS: &[Entry] = &[
+pub(crate) static STATUS: &[Entry] = &[
     log("status-orphan", &["r {ls}:{res}:{path} p {pid#} ORPHAN"], "Process {pid} has ended and left {lease} behind.")
         .problem()
         .next("This host holds it until a program adopts or releases it, or the host leaves the lockspace.")

@@ -153,7 +153,7 @@ pub(super) static STORAGE_MESSAGES: &[Entry] = &[
             "end_request: I/O error dev {disk} sector {sector#}",
             "blk_update_request: {kind} error dev {disk} sector {sector#}",
             "I/O error dev {disk} sector {sector#} | op {what*}",
-            "Buffer I/O error on dev {disk}",
+            "Buffer I/O error on dev {disk} | logical block {n#} {what*}",
             "Buffer I/O error on device {disk}",
             "rejecting I/O to offline device",
             "rejecting I/O to dead device",
@@ -168,7 +168,7 @@ pub(super) static STORAGE_MESSAGES: &[Entry] = &[
     Entry::message(
         "reservation",
         System,
-        &["reservation conflict"],
+        &["reservation conflict", "sd {address} reservation conflict"],
         "The storage refused an I/O, because another host has reserved the disk: this host was fenced, or uses \
          a disk that is not its own.",
     )
@@ -255,6 +255,8 @@ pub(super) static STORAGE_MESSAGES: &[Entry] = &[
             "Started sanlock.service | Shared Storage Lease Manager",
             "Stopped sanlock.service | Shared Storage Lease Manager",
             "Stopping sanlock.service | Shared Storage Lease Manager",
+            "Starting sanlock.service | Shared Storage Lease Manager",
+            "Starting wdmd.service | Watchdog Multiplexing Daemon",
             "Started wdmd.service | Watchdog Multiplexing Daemon",
             "Stopped wdmd.service | Watchdog Multiplexing Daemon",
         ],

@@ -37,7 +37,7 @@ pub(super) static WATCHDOG: &[Entry] = &[
     Entry::message(
         "watchdog-unfed",
         Wdmd,
-        &["test failed {what*}"],
+        &["test failed pid {pid#} renewal {last#} expire {expire#}"],
         "A lease of this host is lost or about to be, so wdmd feeds the watchdog no more.",
     )
     .loss()
@@ -138,20 +138,19 @@ pub(super) static WATCHDOG: &[Entry] = &[
         "watchdog-routine",
         Wdmd,
         &[
-            "wdmd started {flags*}",
+            "wdmd started S{n#} H{n#} G{gid#} | using {device} | {name*}",
             "{device} armed with fire_timeout {watchdog#}",
             "{device} open with timeout {watchdog#}",
             "{device} disarmed",
             "keepalive {time#}",
             "test_time {time#}",
-            "test_interval {seconds#} {what*}",
-            "test_live ci {ci#} {what*}",
+            "test_interval {n#} sleep_seconds {n#} poll_timeout {n#}",
+            "test_live ci {n#} renewal {n#} expire {n#}",
             "register ci {ci#} fd {fd#} pid {pid#} {client}",
             "client_pid_dead ci {ci#}",
             "add_script {n#} {name}",
             "script {name} pid {pid#}",
             "script {name} last_result {what*}",
-            "close_watchdog already closed",
         ],
         "wdmd starts, stops, or says what it watches.",
     ),
