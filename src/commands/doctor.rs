@@ -200,6 +200,8 @@ struct Report<'a> {
     /// The clients of the daemons, with their leases.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     processes: Vec<Process>,
+    #[serde(flatten)]
+    scope: &'a doctor::Scope,
 }
 
 /// Does the work of the reading process: reads the disks and the other files, and prints leases and findings. Reads
@@ -233,6 +235,8 @@ fn examine(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
         }
         add_named_inputs(arguments, &mut hosts, sign_of_life)?;
         all_findings.extend(hosts.findings());
+        all_findings.extend(hosts.against(&disk));
+        let scope = hosts.scope(&disk);
         all_findings.extend(doctor::weak_points::findings(&disk, &hosts, arguments.weak_points));
         all_findings.sort();
         let status = words::status(&all_findings);
@@ -243,6 +247,7 @@ fn examine(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
             configuration: hosts.configurations.first(),
             configurations: &hosts.configurations,
             processes: hosts.processes(),
+            scope: &scope,
         };
         arguments.json.put(&report, screen)?;
         if !arguments.json.is_printed() {
@@ -253,7 +258,13 @@ fn examine(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
             let files_read = hosts.extents();
             // Notes are no part of the answer that `--quiet` asks for.
             let is_shown = |finding: &&Finding| !screen.is_quiet || finding.weight != Weight::Note;
-            let findings = words::list(&all_findings.iter().filter(is_shown).cloned().collect::<Vec<_>>());
+            let limits = if screen.is_quiet { String::new() } else { scope.lines() };
+            let listed = all_findings.iter().filter(is_shown).cloned().collect::<Vec<_>>();
+            let mut findings = words::list_or(&listed, &[scope.headline(), &limits].concat());
+            if status != 0 && hosts.has_outputs() {
+                findings += &limits;
+            }
+            let colour = if status == 0 && !scope.can_clear() { 3 } else { status };
             // Both the owners and the findings answer a question. A long list must not push the findings off the screen.
             let (above, below) = match leases.lines().count() {
                 _ if screen.is_quiet => (String::new(), String::new()),
@@ -261,7 +272,7 @@ fn examine(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
                 _ => (String::new(), format!("\n{leases}{files_read}")),
             };
             screen.lines(&above)?;
-            screen.control(&format!("{SIGN_OF_LIFE}{BEFORE_HEADLINE}{status}\n"))?;
+            screen.control(&format!("{SIGN_OF_LIFE}{BEFORE_HEADLINE}{colour}\n"))?;
             screen.lines(&(findings + &below))?;
         }
         if !arguments.watch {

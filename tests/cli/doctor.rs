@@ -121,12 +121,15 @@ fn a_configuration_is_judged_and_what_was_read_is_said() {
     let calm =
         [("multipath.conf", "overrides {\n no_path_retry 16\n}\n"), ("sanlock/sanlock.conf", "use_watchdog = 1\n")];
     let (status, told) = etc("calm", &calm);
-    let (verdict, note) = told.split_once("Worth knowing:\n").expect("it has a note");
     assert_eq!(
-        (status, verdict),
-        (Some(0), "Read 2 files: multipath.conf, sanlock.conf; not there: vdsm.conf, qemu.conf.\nNothing is wrong.\n")
+        (status, told.as_str()),
+        (
+            Some(0),
+            "Read 2 files: multipath.conf, sanlock.conf; not there: vdsm.conf, qemu.conf.\nNothing is wrong in what was compared.\n\
+             Compared: the settings.\nMissing, to tell whether two hosts can write: `sanlock client status -D` of each host, \
+             with `virsh list`, or with `lvmlockctl -i` and `dmsetup table`.\n"
+        )
     );
-    assert!(note.lines().count() == 2 && note.contains("and the kind of lease are unknown"), "{note}");
     let drop_in = ("etc/multipath/conf.d/array.conf", "overrides {\n no_path_retry queue\n}\n");
     let (status, told) = etc("drop-in", &[("etc/multipath.conf", "defaults {\n no_path_retry 4\n}\n"), drop_in]);
     assert_eq!(status, Some(1), "{told}");

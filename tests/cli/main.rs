@@ -6,6 +6,7 @@ mod book;
 mod check;
 mod conventions;
 mod doctor;
+mod doctor_claims;
 mod doctor_disks;
 mod documents;
 mod excuses;

@@ -11,7 +11,7 @@ const DATA: &str = "tests/data/operators";
 
 /// Checks the exit status, that the answer has all texts in `said`, and none of those that begin with `!`.
 #[track_caller]
-fn check(output: &Output, status: i32, said: &[&str]) {
+pub(crate) fn check(output: &Output, status: i32, said: &[&str]) {
     let answer = printed(output);
     assert_eq!(output.status.code(), Some(status), "{answer}");
     for part in said {
@@ -37,7 +37,7 @@ fn piped(text: &str) -> Output {
 }
 
 /// Runs `doctor` in a new folder with these files.
-fn with_files(name: &str, files: &[(&str, &str)], arguments: &str) -> Output {
+pub(crate) fn with_files(name: &str, files: &[(&str, &str)], arguments: &str) -> Output {
     let folder = folder(&format!("hosts-{name}"));
     for (file, text) in files {
         let file = folder.join(file);
@@ -178,7 +178,11 @@ fn all_that_real_daemons_print_is_known() {
 #[test]
 fn gets_says_which_host_is_dead() {
     for arguments in ["--hosts e1-gets.txt", "e1-gets.txt"] {
-        check(&sample(arguments), 0, &["host id 2 of volume group vg1", "it is dead", "is alive", "!-D"]);
+        check(
+            &sample(arguments),
+            0,
+            &["host id 2 of volume group vg1", "it is dead", "is alive", "!cannot be told", "!host_status -D"],
+        );
     }
     check(&piped("s LS:1:/dev/x:0 \nh 2 gen 1 timestamp 5 UNKNOWN\n"), 3, &["may be alive or dead"]);
     check(&piped("s LS:1:/dev/x:0 \nhosts not ready\n"), 3, &["could not list the hosts", "!not judged"]);
@@ -242,8 +246,8 @@ fn the_statuses_of_several_hosts_are_compared() {
     let holding = |status: &str, lease: &str| format!("{status}r {lease} p 700\n");
     let with = |first: &str, second: &str| with_files("statuses", &[("a", first), ("b", second)], "a --status b");
     let second = status("n2", 2, "3.9.5", 10, 60);
-    check(&with(&first, &second), 0, &["Nothing is wrong", "the daemon on n2"]);
-    check(&with(&first, &first), 0, &["Nothing is wrong"]);
+    check(&with(&first, &second), 0, &["No finding", "the daemon on n2"]);
+    check(&with(&first, &first), 0, &["No finding"]);
     check(&with(&first, &first.replace("700", "800")), 3, &["were taken to be of one host"]);
     for (second, said) in [
         (status("n2", 1, "3.9.5", 10, 60), "n1 and n2 have the same host id 1"),
@@ -259,11 +263,11 @@ fn the_statuses_of_several_hosts_are_compared() {
     let (exclusive, shared) = ("lvm_vg1:Cd-34:/dev/x:70254592:4", "lvm_vg1:Cd-34:/dev/x:70254592:SH");
     check(&with(&holding(&first, exclusive), &holding(&second, exclusive)), 1, &["n1 and n2 hold it"]);
     check(&with(&holding(&first, exclusive), &holding(&second, shared)), 3, &["of the same moment"]);
-    check(&with(&holding(&first, shared), &holding(&second, shared)), 0, &["Nothing is wrong"]);
+    check(&with(&holding(&first, shared), &holding(&second, shared)), 0, &["No finding"]);
     let global = |group: &str| format!("LS sanlock lvm_{group}\nLK GL un ver 0\n");
     check(&with(&global("vg1"), &global("vg2")), 1, &["vg1 (on a) and vg2 (on b)", "--gl-disable"]);
     check(&with(&holding(&first, "lvm_vg1:GLLK:/dev/x:68157440:SH"), &global("vg2")), 1, &["vg1 (on n1) and vg2"]);
-    check(&with(&global("vg1"), &global("vg1")), 0, &["Nothing is wrong"]);
+    check(&with(&global("vg1"), &global("vg1")), 0, &["No finding"]);
 }
 
 #[test]

@@ -424,6 +424,25 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         },
     },
     Advice {
+        words: "without a shutdown, which would write to the volume",
+        evidence: "a volume that is active without a lock, and on another host with one",
+        source: "the recorded run lvm-reset-of-the-services",
+        input: |folder, evidence| {
+            let active = "vg-db: 0 8 linear 8:0 0\nLS sanlock lvm_vg\n";
+            text(folder, "", "n1", active);
+            text(folder, "doctor n1 n2", "n2", &[active, if evidence { "LK LV ex a" } else { "" }].concat())
+        },
+    },
+    Advice {
+        words: "to free it, deactivate this host's shared volumes",
+        evidence: "an orphan of the global lock or of a group's lock",
+        source: "the recorded run lvm-reset-by-a-reboot",
+        input: |folder, evidence| {
+            let status = ["daemon n1\nr lvm_vg:GLLK:/d:0:SH p 7", if evidence { " ORPHAN" } else { "" }].concat();
+            text(folder, "doctor status", "status", &status)
+        },
+    },
+    Advice {
         words: "after a crash of sanlock, reset the host",
         evidence: "a daemon that states its version, since each tried one has the weak point; the advice demands a crash",
         source: "the scenario daemon-crash, confirmed with sanlock",

@@ -353,8 +353,8 @@ fn doctor_reads_the_status_of_a_daemon() {
               5. the daemon: a daemon that is killed and started again lets others take what its clients still use
                  after a crash of sanlock, reset the host before you start sanlock again.
                  What can come of it: leaselab simulate daemon-crash --profile sanlock_3_8_5
-              6. lockspace 6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01 and 2 more: this release and kind of lease have the weak points rejoin, peer_fire_timeout, owner_io_timeout, renewal_age, lost_host_id, outstanding_write, own_vote, regressed_leader, winner, retract, grant, client_gone, join_confirmation, held_by_another, late_answer, late_free, free_under_writes, shared_liveness, local_holders, convert_down, index_rebuild, request_of_shared, host_states, num_hosts, busy_orphan, safe_xleases, resumed_version
-                 --weak-points describes each, with its advice.
+            Compared: `sanlock client status` of node2; the renewals of the hosts.
+            Missing, to tell whether two hosts can write: `virsh list` of node2; the outputs of host id 1 (7aeb41c9-f186-43d5-bdcd-fd1edeab17b7.node1.exam) of lockspace b2a7f3c4-95de-4c1b-8a60-7e1f4d3c2b02; outputs of one moment, for these are more than a minute apart.
         "#]],
     );
 }
@@ -365,10 +365,9 @@ fn doctor_reads_a_lease_disk() {
         "doctor tests/data/golden/s512-05-res1-held-h2-g1-lver1.img.xz",
         expect![[r#"
             status 0
-            Nothing is wrong.
-            Worth knowing:
-              1. lockspace LS: the release of sanlock is unknown; 27 known weak points may apply
-                 --weak-points describes each, with its advice.
+            Nothing is wrong in what was compared.
+            Compared: the records on the disk.
+            Missing, to tell whether two hosts can write: `sanlock client status -D` of each host, with `virsh list`, or with `lvmlockctl -i` and `dmsetup table`.
 
             Lockspace LS (sectors of 512, areas of 1 MiB)
               host id 1    host1 is in it (generation 1, io_timeout 2 s)

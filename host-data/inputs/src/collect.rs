@@ -33,7 +33,7 @@ pub struct Collection {
 }
 
 /// Words in the names of files that stand for a program, not for a host.
-const PROGRAMS: [&str; 51] = [
+const PROGRAMS: [&str; 57] = [
     "sanlock",
     "vdsm",
     "journal",
@@ -85,6 +85,12 @@ const PROGRAMS: [&str; 51] = [
     "vgs",
     "info",
     "locks",
+    "dmsetup",
+    "dmtable",
+    "table",
+    "date",
+    "list",
+    "dump",
 ];
 /// Names of folders that are not names of hosts.
 const PLACES: [&str; 25] = [
@@ -242,7 +248,7 @@ fn group_key(path: &Path) -> String {
 }
 
 /// Returns the folder that may belong to a single host. For `node1/var/log/vdsm/vdsm.log`, this is `node1`.
-fn host_folder(path: &Path) -> &Path {
+pub fn host_folder(path: &Path) -> &Path {
     let names_host = |folder: &&Path| {
         let name = folder.file_name().map(|name| name.to_string_lossy().to_lowercase()).unwrap_or_default();
         !PLACES.contains(&name.as_str())
@@ -310,7 +316,7 @@ fn host_name(name: &str) -> Option<String> {
 
 /// Finds the name of a host in the name of a file: `node1` in `node1.status`, `node1-sanlock.log` and
 /// `sanlock.node1.log`. `None`: the name has only programs and numbers, as `sanlock.log.1` has.
-fn host_in_file_name(path: &Path) -> Option<String> {
+pub fn host_in_file_name(path: &Path) -> Option<String> {
     let name = path.file_name()?.to_string_lossy().into_owned();
     let may_name_host = |word: &&str| {
         let is_number = word.bytes().all(|byte| byte.is_ascii_digit());

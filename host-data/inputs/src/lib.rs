@@ -10,6 +10,7 @@
 
 pub mod boot;
 pub mod cause;
+pub mod claims;
 mod collect;
 pub mod excerpt;
 mod forms;
@@ -28,6 +29,6 @@ pub mod storage;
 pub mod text;
 pub mod writers;
 
-pub use collect::{Collection, Host, collect};
+pub use collect::{Collection, Host, collect, host_folder, host_in_file_name};
 pub use open::{Source, Unreadable, is_cut_off, sources};
 pub use read::{Extent, Records};

@@ -4,6 +4,7 @@
 //! A group is known by its lockspace, which is [`PREFIX`] and its name. The *kill path* is `lvmlockctl --kill`, which
 //! sanlock runs when it gives the lockspace up.
 
+use crate::status::devices::Device;
 use crate::status::lvm::Locks;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,6 +31,14 @@ pub struct Lvm {
     pub lock_args: BTreeMap<String, BTreeSet<String>>,
     /// The volumes that `lvs` lists, by their UUIDs.
     pub volumes: BTreeMap<String, Listed>,
+    /// The volumes whose attributes `lvs` lists.
+    pub listed: Vec<Device>,
+    /// The volumes in `dmsetup table`.
+    pub mapped: Vec<Device>,
+    /// Whether there is an output of `dmsetup table`, even without a volume.
+    pub has_table: bool,
+    /// Whether lvmlockctl could not connect to lvmlockd.
+    pub is_down: bool,
     /// The titles of the columns in the last heading of `lvs` or `vgs`.
     titles: Vec<String>,
 }
@@ -45,7 +54,7 @@ pub struct Listed {
 }
 
 /// Returns the lockspace of the group with this name. `None`: no shared group can have the name.
-fn lockspace_of(group: &str) -> Option<String> {
+pub(crate) fn lockspace_of(group: &str) -> Option<String> {
     Some(format!("{PREFIX}{group}")).filter(|name| is_name(group) && name.len() <= NAME_MAX)
 }
 
@@ -61,18 +70,26 @@ fn is_uuid(word: &str) -> bool {
 impl Lvm {
     /// Reads a line of the output of a command. Returns whether it is one.
     pub(crate) fn add(&mut self, line: &str) -> bool {
-        self.locks.add(line) || self.add_report(line)
+        let is_mapped = Device::add_mapped(line, &mut self.mapped);
+        self.has_table |= is_mapped;
+        // Another reason, such as a lack of permission, says nothing about lvmlockd.
+        let reason = line.strip_prefix("/run/lvm/lvmlockd.socket: connect failed: ");
+        let is_down = matches!(reason, Some("Connection refused" | "No such file or directory"));
+        self.is_down |= is_down;
+        let is_error = is_down || self.is_down && line == "Cannot connect to lvmlockd.";
+        is_mapped || is_error || self.locks.add(line) || self.add_report(line)
     }
 
     /// Reads a line of `lvs` or `vgs`, whose columns may have any separator. Returns whether it is one.
     fn add_report(&mut self, line: &str) -> bool {
-        if line.contains("LV UUID") || line.contains("VLockArgs") {
+        let words = || line.split([' ', '\t', ',', ';', ':', '|']).filter(|word| !word.is_empty());
+        let has_attributes = line.contains("Attr") && words().any(|word| word == "LV");
+        if has_attributes || line.contains("LV UUID") || line.contains("VLockArgs") {
             let line = line.replace("LV UUID", "UUID");
             self.titles =
                 line.split([' ', '\t', ',', ';', ':', '|']).filter(|it| !it.is_empty()).map(Into::into).collect();
             return true;
         }
-        let words = || line.split([' ', '\t', ',', ';', ':', '|']).filter(|word| !word.is_empty());
         // The lock_args of a group are a version, the lock volume, and the choices.
         if line.contains(".0:lvmlock") {
             let Some(lockspace) = words().next().and_then(lockspace_of).filter(|_| words().nth(1) != Some("lvmlock"))
@@ -83,10 +100,13 @@ impl Lvm {
             self.lock_args.insert(lockspace, choices.map(str::to_owned).collect());
             return true;
         }
-        let Some(uuid) = words().find(|word| is_uuid(word)) else { return false };
-        let words = words().collect::<Vec<_>>();
         // An empty cell shifts the columns behind it, but those of the names come first by default.
-        let column = |title: &str| words.get(self.titles.iter().position(|it| it == title)?).copied();
+        let column = |title: &str| self.titles.iter().position(|it| it == title).and_then(|at| words().nth(at));
+        let device = column("Attr").and_then(|attributes| Device::listed(column("VG")?, column("LV")?, attributes));
+        let is_listed = device.is_some();
+        self.listed.extend(device);
+        let Some(uuid) = words().find(|word| is_uuid(word)) else { return is_listed };
+        let words = words().collect::<Vec<_>>();
         let name = match words[..] {
             [one, two] => Some(if one == uuid { two } else { one }),
             _ => column("LV"),
@@ -132,6 +152,10 @@ impl Lvm {
         self.kill_commands.extend(other.kill_commands);
         self.lock_args.extend(other.lock_args);
         self.volumes.extend(other.volumes);
+        self.listed.extend(other.listed);
+        self.mapped.extend(other.mapped);
+        self.has_table |= other.has_table;
+        self.is_down |= other.is_down;
     }
 
     /// Returns the lockspaces that the host's lvmlockd uses. Some may repeat.
@@ -145,7 +169,12 @@ impl Lvm {
 
     /// Whether no file has said anything about LVM.
     pub fn is_empty(&self) -> bool {
-        self.lockspaces().next().is_none() && self.lock_args.is_empty() && self.volumes.is_empty()
+        let no_devices = self.listed.is_empty() && !self.has_table;
+        no_devices
+            && !self.is_down
+            && self.lockspaces().next().is_none()
+            && self.lock_args.is_empty()
+            && self.volumes.is_empty()
     }
 }
 

@@ -351,7 +351,7 @@ impl Reader {
             self.after_vdsm = false;
             return Reading::Telling;
         }
-        if is_command(text) { Reading::Known } else { Reading::Unknown }
+        if is_command(text) || crate::status::collected_at(text).is_some() { Reading::Known } else { Reading::Unknown }
     }
 
     /// Adds a line with a head to the records of its host, according to the program that wrote it. Returns whether the
@@ -488,12 +488,13 @@ fn has_head(text: &str) -> bool {
 
 /// Whether the line is a typed command, with or without a prompt before it.
 fn is_command(text: &str) -> bool {
-    const COMMANDS: [&str; 17] = [
+    const COMMANDS: [&str; 18] = [
         "sanlock",
         "virsh",
         "lvmlockctl",
         "lvs",
         "vgs",
+        "dmsetup",
         "cat",
         "zcat",
         "xzcat",

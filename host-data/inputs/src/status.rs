@@ -5,6 +5,7 @@
 //! of each daemon, process, lockspace, lease or host. A key, state or column that no release up to 5.1 prints does not
 //! make its line damaged. It is listed as [`Unfamiliar`].
 
+pub mod devices;
 mod fields;
 pub mod hosted;
 pub mod lvm;
@@ -374,6 +375,11 @@ impl Answers {
         }
         Ok(())
     }
+}
+
+/// Reads the output of `date +'collected at %s'`.
+pub(crate) fn collected_at(line: &str) -> Option<u64> {
+    line.strip_prefix("collected at ")?.parse().ok()
 }
 
 /// Splits a text at its colons. A colon inside a part is written as `\:`.

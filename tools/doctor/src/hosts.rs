@@ -1,11 +1,13 @@
 //! Collects all that the user has given apart from disks, recognises each file, and checks them together: outputs of
 //! commands, logs and configurations, of one host or of several.
 
+use crate::claims::{Origin, Scope, Table};
 use crate::findings::Finding;
 use crate::settings::{Configuration, NoSettings};
 pub use crate::status::Process;
 use crate::status::file::{Context, File, own_name};
 use crate::{logs, peers};
+use images::disk::Disk;
 use inputs::status::{Outputs, Status};
 use inputs::{Source, Unreadable};
 use lease_core::printable::shown;
@@ -25,8 +27,16 @@ pub struct Hosts {
     /// The configuration of each host.
     pub configurations: Vec<Configuration>,
     files: Vec<File>,
+    unread_logs: BTreeSet<String>,
+    read_logs: BTreeSet<String>,
     /// The findings about logs.
     logged: Vec<Finding>,
+}
+
+/// Returns what a file says by being empty. `None`: it has text, or its name does not tell the command.
+fn empty_output(source: &Source) -> Option<Outputs> {
+    let path = source.path().filter(|path| path.metadata().is_ok_and(|it| it.is_file() && it.len() < 64))?;
+    Outputs::of_empty_file(path).filter(|_| source.read_text().is_ok_and(|text| text.trim().is_empty()))
 }
 
 impl Hosts {
@@ -60,7 +70,7 @@ impl Hosts {
                 why: format!("expected the output of `{command}`, found {found}"),
             });
         }
-        self.add(&source.name, outputs, news)
+        self.add(&source, outputs, news)
     }
 
     /// Adds a file or folder in which no lease disk was found, if it has outputs, a log or a configuration. Returns
@@ -74,13 +84,16 @@ impl Hosts {
             return self.recognise_folder(path, news);
         }
         let file = Source::file(path, None);
+        if let Some(outputs) = empty_output(&file) {
+            return self.add(&file, outputs, news).map(|()| true);
+        }
         let in_memory = Source::text(&file.name, None, text);
         if in_memory.lines().is_err() {
             return Ok(false);
         }
         let outputs = Some(&in_memory).filter(|_| text.len() <= OUTPUTS_MAX).and_then(|text| Outputs::read(text).ok());
         if let Some(outputs) = outputs.filter(|outputs| !outputs.is_empty()) {
-            return self.add(&file.name, outputs, news).map(|()| true);
+            return self.add(&file, outputs, news).map(|()| true);
         }
         let Some(found) = logs::read(if path.is_file() { &file } else { &in_memory }, news)? else { return Ok(false) };
         if !path.is_file() && text.len() >= crate::disks::TEXT_MAX {
@@ -88,34 +101,57 @@ impl Hosts {
             self.logged.push(Finding::open("log-cut", shown(&file.name).to_string(), what).advise("give it as a file"));
         }
         self.logged.extend(found);
+        self.read_logs.insert(file.name);
         Ok(true)
     }
 
     /// Adds the configurations and the outputs in a folder. Returns whether there are any. Logs are left out, because
-    /// those of a support archive cover months.
+    /// those of a support archive cover months. Only a folder with nothing else, as of a host that is down, has its
+    /// sanlock.log read.
     fn recognise_folder(&mut self, folder: &Path, news: &mut dyn FnMut(&str)) -> Result<bool, Unreadable> {
         let mut is_known = self.add_configurations(folder).is_ok();
+        let mut logs = Vec::new();
         for source in inputs::sources(folder, None)? {
             news(&source.name);
             let start = Outputs::read(&Source::text("", None, source.beginning()));
             if start.is_ok_and(|start| !start.is_empty() && start.log.is_empty()) {
-                self.add(&source.name, Outputs::read(&source)?, news)?;
+                self.add(&source, Outputs::read(&source)?, news)?;
                 is_known = true;
+            } else if let Some(outputs) = empty_output(&source) {
+                self.add(&source, outputs, news)?;
+            } else if source.name.ends_with("sanlock.log") {
+                logs.extend(source.path().map(Path::to_owned));
+            }
+        }
+        self.unread_logs.extend(logs.iter().map(|log| log.display().to_string()));
+        if !is_known {
+            for log in &logs {
+                is_known |= self.recognise(log, &[], news)?;
             }
         }
         Ok(is_known)
     }
 
     /// Adds the outputs of a file, and the lines of logs between them.
-    fn add(&mut self, name: &str, outputs: Outputs, news: &mut dyn FnMut(&str)) -> Result<(), Unreadable> {
+    fn add(&mut self, source: &Source, outputs: Outputs, news: &mut dyn FnMut(&str)) -> Result<(), Unreadable> {
+        let name = source.name.as_str();
         if let Some(line) = &outputs.extent.damaged {
             return Err(Unreadable { name: name.to_owned(), why: format!("line {line}") });
         }
         if !outputs.log.is_empty() {
             self.logged.extend(logs::read(&Source::text(name, None, &outputs.log), news)?.into_iter().flatten());
         }
-        self.files.push(File { name: shown(name).to_string(), outputs });
+        // A file that is named beside its folder must not count as a second host.
+        let name = shown(name).to_string();
+        if self.files.iter().all(|file| file.name != name) {
+            self.files.push(File { name, origin: Origin::of(source), outputs });
+        }
         Ok(())
+    }
+
+    /// Whether any file has the output of a command.
+    pub fn has_outputs(&self) -> bool {
+        !self.files.is_empty()
     }
 
     /// Whether a daemon has said which hosts it sees.
@@ -147,12 +183,28 @@ impl Hosts {
         self.configurations.iter().map(line).collect()
     }
 
+    /// Returns where the daemons disagree with a disk.
+    pub fn against(&self, disk: &Disk) -> Vec<Finding> {
+        Table::new(&self.files).against(disk)
+    }
+
+    /// Returns what these inputs and the disk allow to compare, and what is missing.
+    pub fn scope(&self, disk: &Disk) -> Scope {
+        let mut scope = Table::new(&self.files).scope();
+        scope.compared.extend(self.shows_liveness().then(|| "the renewals of the hosts".to_owned()));
+        scope.compared.extend((!disk.volumes.is_empty()).then(|| "the records on the disk".to_owned()));
+        scope.compared.extend((!self.configurations.is_empty()).then(|| "the settings".to_owned()));
+        scope.unread_logs = self.unread_logs.difference(&self.read_logs).map(|log| shown(log).to_string()).collect();
+        scope.is_static = self.files.is_empty() && !scope.compared.is_empty();
+        scope
+    }
+
     /// Returns the findings about each input, and about the hosts together, sorted.
     pub fn findings(&self) -> Vec<Finding> {
         let statuses = self.statuses().collect::<Vec<_>>();
         let daemons = statuses.iter().filter_map(|status| own_name(status)).collect::<BTreeSet<_>>().len();
         let nameless = statuses.iter().filter(|status| own_name(status).is_none()).count();
-        let with_groups = self.files.iter().filter(|file| !file.outputs.groups.is_empty()).count();
+        let with_groups = self.files.iter().filter(|file| !file.outputs.lvm.locks.groups.is_empty()).count();
         let configured = self.configurations.iter().map(|configuration| configuration.peer.clone()).collect::<Vec<_>>();
         let watchdogs = configured.iter().filter_map(|peer| peer.watchdog).collect();
         let context = Context { statuses, watchdogs, has_several_hosts: daemons.max(nameless).max(with_groups) > 1 };
@@ -161,6 +213,7 @@ impl Hosts {
         // A daemon may not have read its configuration yet, so each kind of input is compared with its own.
         found.extend(peers::compare(&self.files.iter().flat_map(File::peers).collect::<Vec<_>>()));
         found.extend(peers::compare(&configured));
+        found.extend(Table::new(&self.files).findings());
         let unknown = self.files.iter().flat_map(File::unknown).collect::<Vec<_>>();
         if !unknown.is_empty() {
             for finding in found.iter_mut().filter(|finding| WRITING.contains(&finding.kind)) {

@@ -5,6 +5,7 @@
 //! This crate never writes to a disk, and it does not guess. A single read of a disk cannot show whether a host is
 //! alive.
 
+mod claims;
 pub mod disks;
 pub mod findings;
 mod foreign;
@@ -23,5 +24,6 @@ pub mod tls;
 pub mod weak_points;
 pub mod words;
 
+pub use claims::Scope;
 pub use findings::{Finding, Weight, findings};
 pub use images::disk::{Disk, examine};

@@ -41,15 +41,6 @@ pub(crate) struct GlobalLock {
     pub(crate) is_used: bool,
 }
 
-/// A lease that a host holds.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Held {
-    /// Its name for people.
-    pub(crate) lease: String,
-    /// Its version. `None`: the host shares it.
-    pub(crate) version: Option<u64>,
-}
-
 /// What one input says about a host. What it does not say is empty.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Peer {
@@ -69,7 +60,6 @@ pub(crate) struct Peer {
     /// Whether its settings make it format leases as sanlock 3 does.
     pub(crate) keeps_old_formats: bool,
     pub(crate) global_locks: Vec<GlobalLock>,
-    pub(crate) held: Vec<Held>,
 }
 
 /// The labels of hosts, by a value that they have.
@@ -103,7 +93,7 @@ fn differences<T>(values: &ByValue<'_, T>, word: impl Fn(&T) -> String) -> Optio
 
 /// Returns the findings about all hosts together.
 pub(crate) fn compare(peers: &[Peer]) -> Vec<Finding> {
-    let mut found = [check_identities(peers), check_timeouts(peers), check_owners(peers)].concat();
+    let mut found = [check_identities(peers), check_timeouts(peers)].concat();
     found.extend(check_releases(peers));
     found.extend(check_global_locks(peers));
     found
@@ -179,29 +169,6 @@ fn check_timeouts(peers: &[Peer]) -> Vec<Finding> {
         found.push(Finding::wrong("mixed-watchdog-timeouts", "the hosts", what).advise(advice));
     }
     found
-}
-
-/// Reports leases that two hosts hold, unless all of them share it.
-fn check_owners(peers: &[Peer]) -> Vec<Finding> {
-    let named = peers.iter().filter(|peer| !peer.is_anonymous).cloned().collect::<Vec<_>>();
-    let versions = by_value(&named, |peer| peer.held.iter().filter_map(|held| Some((&held.lease, held.version?))));
-    let holders = by_value(&named, |peer| peer.held.iter().map(|held| &held.lease));
-    let twice = holders.into_iter().filter(|(_, hosts)| hosts.len() > 1).filter_map(|(lease, hosts)| {
-        let exclusive = versions.range((lease, 0)..=(lease, u64::MAX)).collect::<Vec<_>>();
-        let what = format!("{} hold it, and not only shared", both(&hosts));
-        // A lease gets a new version with each owner. So only equal versions prove two owners.
-        match exclusive.iter().map(|(_, hosts)| hosts.len()).max()? {
-            1 => Some(
-                Finding::open("two-owners", lease, what)
-                    .advise("that is wrong if the outputs are of the same moment: ask both hosts again"),
-            ),
-            _ => Some(
-                Finding::wrong("two-owners", lease, what)
-                    .advise("both have the same version of it, and may write to what it protects"),
-            ),
-        }
-    });
-    twice.collect()
 }
 
 /// Reports a cluster that is half upgraded.

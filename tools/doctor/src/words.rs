@@ -264,9 +264,14 @@ const ALIKE: usize = 10;
 /// Writes the findings, which must be sorted, as a numbered list, with a heading for each weight. Of each kind, shows
 /// only the first ten, and counts the rest. The procedures follow the list, each once.
 pub fn list(findings: &[Finding]) -> String {
+    list_or(findings, "Nothing is wrong.\n")
+}
+
+/// Does the same as [`list`], but begins with `all_clear` if there are only notes.
+pub fn list_or(findings: &[Finding], all_clear: &str) -> String {
     let count = |weight| findings.iter().filter(|finding| finding.weight == weight).count();
     let mut text = match (count(Weight::Wrong), count(Weight::Open)) {
-        (0, 0) => "Nothing is wrong.\n".to_owned(),
+        (0, 0) => all_clear.to_owned(),
         (0, _) => String::new(),
         (1, _) => "1 thing is wrong:\n".to_owned(),
         (wrong, _) => format!("{wrong} things are wrong:\n"),

@@ -6,13 +6,12 @@
 //! Times are in seconds, by the *wall clock* (with the date) unless they are by the *host's own clock* (since its
 //! boot).
 
-use crate::incident::lvm::{GLOBAL, METADATA};
 use crate::incident::{Failure, FailureKind, Process};
 use inputs::boot::{Boot, Event, Failing, Rejection, USUAL_IO_TIMEOUT};
 use inputs::cause::Cause;
+use inputs::claims::{self, Claim, Terms};
 use inputs::machines::VmLease;
-use inputs::status::lvm::{Lock, Mode, Subject};
-use inputs::status::{Joined, Keys, Lease, Renewal, Seen, Status};
+use inputs::status::{Joined, Keys, Renewal, Seen, Status};
 use inputs::storage::Watchdog;
 use inputs::{Host, Records};
 use lease_core::format::Name;
@@ -155,17 +154,9 @@ impl<'a> Facts<'a> {
     }
 
     /// Returns the locks and requests that `lvmlockctl -i` lists, each with its lease.
-    pub(crate) fn lvm_locks(&self) -> impl Iterator<Item = (LeaseRef<'a>, &'a Lock)> + use<'a> {
-        let groups = self.records.lvm.locks.groups.iter();
-        let locks = groups.flat_map(|group| group.locks.iter().map(move |lock| (group, lock)));
-        locks.filter_map(|(group, lock)| {
-            let resource = match &lock.subject {
-                Subject::Volume(uuid) => Some(uuid.as_str()).filter(|uuid| uuid.len() <= Name::LENGTH)?,
-                Subject::Global => GLOBAL[0],
-                _ => METADATA,
-            };
-            Some(((group.lockspace.as_deref()?, resource), lock))
-        })
+    pub(crate) fn lvm_locks(&self) -> impl Iterator<Item = (LeaseRef<'a>, Terms)> + use<'a> {
+        let locks = claims::of_lvm(&self.records.lvm).into_iter().filter_map(Claim::lease);
+        locks.filter(|((_, name), _)| name.len() <= Name::LENGTH)
     }
 
     /// Whether the files contain only definitions of virtual machines.
@@ -378,10 +369,11 @@ impl<'a> Facts<'a> {
     /// If the host has `lost` its leases or has no status, adds all requests in the log.
     pub(crate) fn leases(&self, begins: f64, lost: bool) -> BTreeMap<LeaseRef<'a>, HeldLease> {
         let mut leases = BTreeMap::new();
-        for lease in self.statuses().iter().flat_map(|status| &status.leases) {
-            let Lease { pid, version, orphan, shared, asking, .. } = *lease;
+        for (lease, terms) in self.statuses().iter().flat_map(claims::of_status).filter_map(Claim::lease) {
+            let Terms { version, orphan, shared, waits: asking, .. } = terms;
+            let pid = terms.pid.unwrap_or(-1);
             let held = HeldLease { pid, version, orphan, shared, waits: asking };
-            let known = leases.entry((lease.lockspace.as_str(), lease.resource.as_str())).or_insert(held);
+            let known = leases.entry(lease).or_insert(held);
             // Several outputs may list the lease. The highest version counts. A process that was an orphan stays one,
             // and it waits only if it does in all of them.
             if version >= known.version {
@@ -390,8 +382,7 @@ impl<'a> Facts<'a> {
             }
         }
         // lvmlockd is one process, and its output does not name it.
-        for (lease, lock) in self.lvm_locks().filter(|(_, lock)| lock.mode != Mode::Unlocked) {
-            let (shared, waits) = (lock.mode == Mode::Shared, lock.is_waiting);
+        for (lease, Terms { shared, waits, .. }) in self.lvm_locks() {
             leases.entry(lease).or_insert(HeldLease { pid: -1, version: 0, orphan: false, shared, waits });
         }
         // Add the leases that the log names: all if no status can have them, and otherwise those of the incident.

@@ -72,7 +72,8 @@ impl Image {
 
 /// Returns a sentence for each feature of the leases on a disk that a scenario does not simulate.
 pub fn not_simulated(disk: &Disk) -> impl Iterator<Item = &'static str> + use<> {
-    let mut resources = disk.resources.iter().filter(|resource| !resource.is_free_slot());
+    // A dump does not show the flags of resources.
+    let mut resources = disk.resources.iter().filter(|it| !it.is_free_slot() && !disk.volumes[it.volume].is_dump());
     let is_mixed =
         resources.any(|it| (it.leader.flags & CAW != 0) != format_of(disk, &name_text(&it.leader.space_name)).is_caw());
     is_mixed

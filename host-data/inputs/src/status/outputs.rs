@@ -1,10 +1,11 @@
 //! Reads a file with the outputs of commands that show the state of a host, in any order: `sanlock client`, `lvmlockctl
-//! -i`, `hosted-engine --vm-status`, `virsh list` and `virsh dumpxml`.
+//! -i`, `dmsetup table`, `lvs`, `vgs`, `hosted-engine --vm-status`, `virsh list` and `virsh dumpxml`.
 
 use super::hosted::Agents;
-use super::lvm::{Group, Locks};
 use super::{Answers, Seen, Status, Unfamiliar};
+use crate::claims::Witness;
 use crate::head::{Line, bare, plain_spaces};
+use crate::lvm::Lvm;
 use crate::machines::Definitions;
 use crate::message::Message;
 use crate::moment::Calendar;
@@ -22,8 +23,14 @@ pub struct Outputs {
     pub seen: Vec<Seen>,
     /// Whether `gets -h 1` could not list the hosts of a lockspace.
     pub lacks_hosts: bool,
-    /// The volume groups in `lvmlockctl -i`.
-    pub groups: Vec<Group>,
+    /// The outputs of `lvmlockctl -i`, `dmsetup table`, `lvs` and `vgs`.
+    pub lvm: Lvm,
+    /// The witness that has printed nothing into this file.
+    pub silent: Option<Witness>,
+    /// When the outputs were collected, in seconds since 1970.
+    pub dates: Vec<u64>,
+    /// Whether there is an output of `virsh list`, even without a machine.
+    has_list: bool,
     /// The output of `hosted-engine --vm-status`.
     pub hosted: Agents,
     /// The machines that `virsh list` calls running.
@@ -45,7 +52,7 @@ impl Outputs {
     ///
     /// If the file cannot be read, or is no text.
     pub fn read(source: &Source) -> Result<Outputs, Unreadable> {
-        let (mut all, mut locks, mut definitions) = (Outputs::default(), Locks::default(), Definitions::default());
+        let (mut all, mut definitions) = (Outputs::default(), Definitions::default());
         // The lines for the reader of sanlock's answers. The others are left empty, so that the numbers stay.
         let mut rest = String::new();
         let (mut in_list, mut is_whole_machine) = (false, false);
@@ -71,15 +78,20 @@ impl Outputs {
                     all.lacks_hosts = true;
                     true
                 }
+                line if super::collected_at(line).is_some() => {
+                    all.dates.extend(super::collected_at(line));
+                    true
+                }
                 line if Line::read(line, &mut Calendar::default()).is_some() => all.add_to_log(raw),
-                line if all.hosted.add(line) || locks.add(line) || all.add_listed(line, &mut in_list) => true,
+                line if all.hosted.add(line) || all.lvm.locks.add(line) || all.add_listed(line, &mut in_list) => true,
                 line if Answers::default().add(line).is_none() && Message::read(line).is_some() => all.add_to_log(raw),
                 _ => false,
             };
             rest.extend([if is_taken { "" } else { raw }, "\n"]);
         }
         let Document { extent, hosts } = read(&Source::text(&source.name, None, rest), None, &mut |_| {})?;
-        for answers in hosts.into_values().map(|records| records.answers) {
+        for crate::Records { answers, lvm, .. } in hosts.into_values() {
+            all.lvm.absorb(lvm);
             // A sentence may begin with "daemon", too.
             let has_content =
                 |status: &Status| Status { host_name: String::new(), ..status.clone() } != Status::default();
@@ -87,15 +99,41 @@ impl Outputs {
             all.seen.extend(answers.seen);
             all.unfamiliar.extend(answers.unfamiliar);
         }
-        all.unfamiliar.extend(locks.unfamiliar.into_iter().chain(std::mem::take(&mut all.hosted.unfamiliar)));
-        Ok(Outputs { groups: locks.groups, extent, ..all })
+        all.unfamiliar
+            .extend(all.lvm.locks.unfamiliar.iter().cloned().chain(std::mem::take(&mut all.hosted.unfamiliar)));
+        Ok(Outputs { extent, ..all })
+    }
+
+    /// Returns what an empty file says. `None`: its name has no command whose output can be empty.
+    pub fn of_empty_file(path: &std::path::Path) -> Option<Outputs> {
+        let name = path.file_name()?.to_string_lossy().replace("host_status", "hosts").replace("host-status", "hosts");
+        let has = |words: &[&str]| name.split(['.', '-', '_']).any(|word| words.contains(&word));
+        let is_status =
+            has(&["status"]) && (has(&["sanlock"]) || name.starts_with("status") || name.contains(".status"));
+        let silent =
+            has(&["lvmlockctl", "locks"]).then_some(Witness::Lvmlockd).or(is_status.then_some(Witness::Sanlock));
+        (silent.is_some() || has(&["hosts", "gets", "lvs", "vgs", "dmtable", "dmsetup", "virsh"]))
+            .then(|| Outputs { silent, ..Outputs::default() })
+    }
+
+    /// Returns the witnesses that answer in this file without naming their host.
+    pub fn witnesses(&self) -> impl Iterator<Item = Witness> {
+        let answers = [
+            (Witness::Lvmlockd, self.lvm.lockspaces().next().is_some()),
+            (Witness::Kernel, self.lvm.has_table),
+            (Witness::Lvs, !self.lvm.listed.is_empty()),
+            (Witness::Libvirt, self.has_list),
+        ];
+        answers.into_iter().filter_map(|(witness, answers)| answers.then_some(witness))
     }
 
     /// Whether the file has none of these outputs.
     pub fn is_empty(&self) -> bool {
-        let no_answers = self.statuses.is_empty() && self.seen.is_empty() && self.groups.is_empty();
+        let no_answers = self.statuses.is_empty() && self.seen.is_empty() && self.lvm.locks.groups.is_empty();
         let no_agents = self.hosted.agents.is_empty() && !self.hosted.global_maintenance;
-        no_answers && no_agents && self.running.is_empty() && self.defined.is_empty()
+        // A line of a log may look like a row of `lvs` or `vgs`.
+        let no_lvm = self.lvm.is_empty() || !self.lvm.has_table && self.extent.read * 2 < self.extent.lines;
+        no_answers && no_agents && no_lvm && self.dates.is_empty() && !self.has_list && self.defined.is_empty()
     }
 
     /// Keeps a line of a log. Returns true.
@@ -118,6 +156,7 @@ impl Outputs {
             },
             None => line == "Id Name State" || *in_list && line.bytes().all(|byte| byte == b'-'),
         };
+        self.has_list |= *in_list;
         *in_list
     }
 }

@@ -1,8 +1,9 @@
 //! Describes and checks the outputs in one file, and says what in it is unknown.
 
 use super::{daemon, hosted, leases, liveness, lvm, names};
+use crate::claims::Origin;
 use crate::findings::Finding;
-use crate::peers::{GlobalLock, Held, Peer, Scope};
+use crate::peers::{GlobalLock, Peer, Scope};
 use inputs::status::lvm::{Mode, Subject};
 use inputs::status::{HostState, Outputs, Seen, Status, Unfamiliar};
 use lease_core::printable::shown;
@@ -26,6 +27,7 @@ pub(crate) struct Context<'a> {
 pub(crate) struct File {
     /// The name, safe to print.
     pub(crate) name: String,
+    pub(crate) origin: Origin,
     pub(crate) outputs: Outputs,
 }
 
@@ -42,13 +44,13 @@ impl File {
 
     /// Describes the outputs for people, below the name of the file.
     pub(crate) fn lines(&self) -> String {
-        let Outputs { statuses, seen, groups, hosted, running, defined, .. } = &self.outputs;
+        let Outputs { statuses, seen, hosted, running, defined, .. } = &self.outputs;
         let mut lines = statuses.iter().flat_map(leases::lines).collect::<Vec<_>>();
         let renewing = seen.iter().filter(|host| host.state == Some(HostState::Live));
         lines.extend(renewing.map(|host| format!("{} is alive", names::host(host))));
         let listed = seen.iter().filter(|host| lacks_times(host));
         lines.extend(listed.map(|host| format!("{} is in use", names::host(host))));
-        lines.extend(groups.iter().flat_map(lvm::lines).chain(hosted::lines(hosted)));
+        lines.extend(self.outputs.lvm.locks.groups.iter().flat_map(lvm::lines).chain(hosted::lines(hosted)));
         lines.extend(running.iter().map(|name| format!("VM {} runs", shown(name))));
         let with_lease = defined.iter().filter(|(_, has_lease)| **has_lease);
         lines.extend(with_lease.map(|(name, _)| format!("VM {} has a <lease>", shown(name))));
@@ -94,7 +96,7 @@ impl File {
         }
         found.extend(self.check_hosts(context));
         found.extend(self.check_machines(context));
-        found.extend(outputs.groups.iter().flat_map(|group| lvm::check(&on(&self.name), group)));
+        found.extend(outputs.lvm.locks.groups.iter().flat_map(|group| lvm::check(&on(&self.name), group)));
         if !outputs.hosted.agents.is_empty() || outputs.hosted.global_maintenance {
             found.extend(hosted::check(&outputs.hosted));
         }
@@ -194,7 +196,7 @@ impl File {
             io_timeouts: vec![(Scope::Lockspace(host.lockspace.clone()), host.io_timeout)],
             ..Peer::default()
         }));
-        let groups = self.outputs.groups.iter().filter(|group| !group.name.is_empty());
+        let groups = self.outputs.lvm.locks.groups.iter().filter(|group| !group.name.is_empty());
         let global_locks = groups.flat_map(|group| {
             let locks = group.locks.iter().filter(|lock| lock.subject == Subject::Global);
             locks.map(|lock| GlobalLock { group: group.name.clone(), is_used: lock.mode != Mode::Unlocked })
@@ -214,7 +216,6 @@ impl File {
             status.leases.iter().filter(|lease| lease.resource == "GLLK").filter_map(|lease| {
                 Some(GlobalLock { group: names::group(&lease.lockspace)?.to_owned(), is_used: true })
             });
-        let held = status.leases.iter().filter(|lease| !lease.asking);
         let is_set = |key| daemon::number(&status.daemon, key) == Some(1);
         Peer {
             label: self.host(status),
@@ -225,9 +226,6 @@ impl File {
             release: daemon::release(&status.daemon),
             keeps_old_formats: is_set("create_delta_34") && is_set("create_paxos_64"),
             global_locks: global_locks.collect(),
-            held: held
-                .map(|it| Held { lease: names::lease(it), version: (!it.shared).then_some(it.version) })
-                .collect(),
             ..Peer::default()
         }
     }

@@ -1,9 +1,10 @@
 //! Describes and checks the lockspaces, leases and processes in the output of `sanlock client status`.
 
-use super::daemon::{check_settings, number};
+use super::daemon::{check_settings, number, release};
 use super::names;
+use crate::claims::is_volume_lock;
 use crate::findings::Finding;
-use explain::procedures::{ADOPT_BY_COMMAND, ADOPT_BY_OPTION};
+use explain::procedures::{ADOPT_BY_COMMAND, ADOPT_BY_OPTION, REMOVE_AND_DROP};
 use inputs::status::{Joined, Lease, Status};
 use lease_core::printable::shown;
 use serde::Serialize;
@@ -81,7 +82,21 @@ pub(super) fn check(daemon: &str, on: &str, status: &Status) -> Vec<Finding> {
     }
     for lease in &status.leases {
         let place = format!("{}{on}", names::lease(lease));
-        if lease.orphan {
+        if lease.orphan
+            && names::group(&lease.lockspace).is_some()
+            && !is_volume_lock((&lease.lockspace, &lease.resource))
+        {
+            let blocked = if lease.resource == inputs::claims::GLOBAL_LOCK { "pvcreate" } else { "lvcreate" };
+            let what = format!(
+                "lvmlockd has ended during a command, and the host still holds the lock (an orphan). It blocks \
+                 commands such as `{blocked}` on other hosts"
+            );
+            let advice = "to free it, deactivate this host's shared volumes, and then reboot the host";
+            found.push(Finding::wrong("orphan", place, what).advise(advice));
+        } else if lease.orphan {
+            // The option hangs in most releases of LVM that are as new as sanlock 4.
+            let is_new = release(&status.daemon).is_some_and(|(major, _)| major >= 4);
+            let ways: &[_] = if is_new { &[&ADOPT_BY_COMMAND] } else { &[&ADOPT_BY_OPTION, &ADOPT_BY_COMMAND] };
             let what = format!("process {} has ended, and the host still holds it (an orphan)", lease.pid);
             let orphan = Finding::note("orphan", place, what);
             found.push(match names::group(&lease.lockspace) {
@@ -89,7 +104,7 @@ pub(super) fn check(daemon: &str, on: &str, status: &Status) -> Vec<Finding> {
                     .advise(
                         "its volume may still be active. Let lvmlockd adopt the lock, in the way that fits its release",
                     )
-                    .by(&[&ADOPT_BY_OPTION, &ADOPT_BY_COMMAND]),
+                    .by(ways),
                 None => orphan.advise("other hosts cannot get it until a program on this host adopts or releases it"),
             });
         } else if lease.asking {
@@ -139,7 +154,14 @@ fn check_lockspace(place: String, joined: &Joined, now: Option<u64>) -> Vec<Find
             left => format!("it loses its leases in {left} s"),
         };
         let what = format!("this host has not renewed its lease for {age} s: {next}");
-        found.push(Finding::wrong("renewal-late", place, what).advise("look at the storage, and at sanlock.log"));
+        let late = Finding::wrong("renewal-late", place, what);
+        let is_lost_group = age >= 8 * timeout && !has_no_timeout(joined) && names::group(&joined.name).is_some();
+        found.push(match is_lost_group {
+            true => late
+                .advise("to avoid the reset, make the volumes unwritable, and then give up the locks")
+                .by(&[&REMOVE_AND_DROP]),
+            false => late.advise("look at the storage, and at sanlock.log"),
+        });
     } else if joined.leaving {
         let what = "the host is leaving it, or has lost it because it could not renew its lease";
         found.push(Finding::open("lockspace-leaving", place, what).advise("sanlock.log says which"));

@@ -21,12 +21,17 @@ pub(crate) fn lockspace(name: &str) -> String {
 
 /// Names a lease.
 pub(crate) fn lease(lease: &Lease) -> String {
-    let resource = shown(&lease.resource);
-    match (group(&lease.lockspace).map(shown), lease.resource.as_str()) {
+    resource(&lease.lockspace, &lease.resource)
+}
+
+/// Names the lease `name` of a lockspace.
+pub(crate) fn resource(lockspace: &str, name: &str) -> String {
+    let resource = shown(name);
+    match (group(lockspace).map(shown), name) {
         (Some(group), "GLLK") => format!("the global lock (in {group})"),
         (Some(group), "VGLK") => format!("the lock of volume group {group}"),
         (Some(group), _) => format!("the lock of logical volume {resource} in {group}"),
-        (None, _) => format!("lease {}:{resource}", shown(&lease.lockspace)),
+        (None, _) => format!("lease {}:{resource}", shown(lockspace)),
     }
 }
 

@@ -5,7 +5,6 @@ use super::{Between, Failure, Host, truncate_bytes};
 use crate::facts::Facts;
 use crate::image::DiskLease;
 use inputs::status::Seen;
-use inputs::status::lvm::Mode;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of hosts in an incident.
@@ -38,7 +37,7 @@ pub(super) fn collect_hosts(
         let id_by_name = || seen.iter().find(has_label).map(|host| host.host_id);
         // `lvmlockctl -i` names no host id, but the disk names the owner of a lock that the host has alone.
         let id_by_lock = || {
-            let mut own = facts.lvm_locks().filter(|(_, lock)| lock.mode == Mode::Exclusive && !lock.is_waiting);
+            let mut own = facts.lvm_locks().filter(|(_, lock)| !lock.shared && !lock.waits);
             own.find_map(|(lease, _)| {
                 let on_disk = disk_leases.iter().find(|it| (&*it.lockspace, &*it.name) == lease && !it.shared)?;
                 Some(on_disk.holders.first()?.0.0).filter(|id| !taken.contains(id))

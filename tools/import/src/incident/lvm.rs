@@ -6,8 +6,10 @@ use crate::facts::Facts;
 use crate::image::{DiskLease, name_text};
 use images::disk::Disk;
 use inputs::Collection;
+use inputs::claims::{self, Thing, conflict};
 use inputs::lvm::{Lvm, PREFIX};
-use inputs::status::lvm::{Mode, Subject};
+use inputs::status::devices::Activity;
+use inputs::status::lvm::Subject;
 use std::collections::BTreeSet;
 
 /// The maximum number of groups in a scenario.
@@ -110,14 +112,19 @@ impl Incident {
                 self.crowded += 1;
             }
         }
+        let claims = collection.hosts.iter().map(|host| claims::of_lvm(&host.records.lvm)).collect::<Vec<_>>();
         for resource in self.resources.iter_mut().filter(|resource| !resource.is_metadata) {
             let lease = (&*self.lockspaces[resource.lockspace], &*resource.name);
             let held =
-                shown().filter(|(_, (of, lock))| *of == lease && !lock.is_waiting && lock.mode != Mode::Unlocked);
-            let held = held.map(|(host, (_, lock))| (host, lock.mode)).collect::<Vec<_>>();
+                shown().filter(|(_, (of, _))| *of == lease).map(|(host, (_, terms))| (host, terms)).collect::<Vec<_>>();
             resource.is_contested =
-                held.iter().any(|(host, mode)| *mode == Mode::Exclusive && held.iter().any(|(other, _)| other != host));
+                held.iter().any(|one| held.iter().any(|other| one.0 != other.0 && conflict(one.1, other.1)));
             let name = all_files(collection).find_map(|lvm| lvm.volumes.get(&resource.name));
+            let active = name.map(|volume| Thing::Volume(&volume.name, Activity::Active));
+            let users = claims
+                .iter()
+                .filter(|of_host| of_host.iter().any(|it| it.lockspace == lease.0 && Some(it.thing) == active));
+            resource.is_contested |= held.iter().any(|(_, terms)| !terms.shared && !terms.waits) && users.count() > 1;
             // Names are cut to the length of a lease's name, and must still differ.
             if let Some(name) = name.map(|volume| truncate_bytes(&volume.name, 48))
                 && name != METADATA

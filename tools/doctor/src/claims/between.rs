@@ -1,0 +1,112 @@
+//! Compares the leases and VMs of a host with those of other hosts, and with the disk.
+
+use super::{Host, Key, Table, is_volume_lock, labels};
+use crate::findings::Finding;
+use images::disk::Disk;
+use inputs::claims::{Terms, Thing, Witness, conflict};
+use lease_core::printable::shown;
+use std::collections::BTreeMap;
+
+/// By how many seconds the clocks of hosts, and the commands of one collection, are taken to differ at most.
+const SKEW: u64 = 10;
+
+struct Holder<'a> {
+    host: &'a Host<'a>,
+    witness: Witness,
+    terms: Terms,
+}
+
+/// Returns why two claims that conflict are wrong. `None`: the lease may have moved between the outputs.
+fn evidence(key: Key<'_>, one: &Holder<'_>, other: &Holder<'_>) -> Option<&'static str> {
+    let (version, others) = (one.terms.version, other.terms.version);
+    if version > 0 && version == others {
+        Some("both have the same version of it, and may write to what it protects")
+    } else if (1..others).contains(&version) && one.host.lead_over(other.host) > SKEW {
+        Some("the earlier owner still had it after the later one had acquired it. Unless it is fenced, both may write")
+    } else if one.witness == Witness::Lvmlockd
+        && (one.host.heard.contains(&Witness::Sanlock) || other.host.heard.contains(&Witness::Lvmlockd))
+        && is_volume_lock(key)
+        && !one.host.is_apart_from(other.host)
+    {
+        Some(
+            "both may write to the volume, unless it moved between the outputs. To be sure, collect `lvmlockctl -i`, \
+             `sanlock client status -D` and `dmsetup table` of both again",
+        )
+    } else {
+        None
+    }
+}
+
+/// Reports leases that two hosts hold, unless all of them share it.
+pub(super) fn owners(table: &Table<'_>) -> Vec<Finding> {
+    let mut holders = BTreeMap::<_, Vec<_>>::new();
+    for host in &table.hosts {
+        for (&(witness, key), &terms) in &host.held {
+            if witness == Witness::Sanlock || !host.held.contains_key(&(Witness::Sanlock, key)) {
+                holders.entry(key).or_default().push(Holder { host, witness, terms });
+            }
+        }
+    }
+    let contested = holders.into_iter().filter_map(|(key, all)| {
+        let pairs = all.iter().flat_map(|one| all.iter().map(move |other| (one, other)));
+        let pairs = pairs.filter(|(one, other)| one.host.label != other.host.label && conflict(one.terms, other.terms));
+        let evidence = pairs.map(|(one, other)| evidence(key, one, other)).max()?;
+        let what = format!("{} hold it, and not only shared", labels(all.iter().map(|holder| holder.host)));
+        Some(match evidence {
+            Some(evidence) => Finding::wrong("two-owners", table.lease_name(key), what).advise(evidence),
+            None => Finding::open("two-owners", table.lease_name(key), what).advise(
+                "that is wrong if the outputs are of the same moment: collect `sanlock client status -D` of both hosts \
+                 again. If both still list it unchanged, it has two owners",
+            ),
+        })
+    });
+    contested.collect()
+}
+
+/// Reports VMs that run on two hosts.
+pub(super) fn machines(table: &Table<'_>) -> Vec<Finding> {
+    let mut hosts = BTreeMap::<_, BTreeMap<_, _>>::new();
+    for host in &table.hosts {
+        for claim in &host.claims {
+            if let Thing::Machine(name) = claim.thing {
+                hosts.entry(name).or_default().insert(&host.label, host);
+            }
+        }
+    }
+    let twice = hosts.into_iter().filter(|(_, hosts)| hosts.len() > 1).map(|(name, hosts)| {
+        Finding::open(
+            "two-copies",
+            format!("VM {}", shown(name)),
+            format!("it runs on {}", labels(hosts.into_values())),
+        )
+        .advise("that is wrong if the outputs are of the same moment: collect `virsh list` of both hosts again")
+    });
+    twice.collect()
+}
+
+impl Table<'_> {
+    /// Reports exclusive leases that a daemon holds, but that the disk shows as released or acquired again.
+    pub(crate) fn against(&self, disk: &Disk) -> Vec<Finding> {
+        let mut found = Vec::new();
+        for leader in disk.resources.iter().filter(|it| it.is_readable()).map(|resource| &resource.leader) {
+            let (lockspace, name) = (leader.space_name.to_string(), leader.resource_name.to_string());
+            let key = (lockspace.as_str(), name.as_str());
+            for host in &self.hosts {
+                let Some(Terms { version: version @ 1.., .. }) = host.held.get(&(Witness::Sanlock, key)) else {
+                    continue;
+                };
+                if leader.lver.0 != *version || leader.timestamp.is_free() {
+                    let free = if leader.timestamp.is_free() { ", without an owner" } else { "" };
+                    let what = format!(
+                        "{} holds version {version}, but the disk has version {}{free}",
+                        host.label, leader.lver
+                    );
+                    let advice =
+                        "that is wrong if both are of the same moment: collect the status and read the disk again";
+                    found.push(Finding::open("disk-differs", self.lease_name(key), what).advise(advice));
+                }
+            }
+        }
+        found
+    }
+}
