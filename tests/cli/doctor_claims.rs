@@ -73,6 +73,13 @@ fn outputs_of_different_moments_are_no_split_brain() {
 }
 
 #[test]
+fn vgs_shows_that_a_group_without_any_lockspace_is_shared() {
+    let files = [("table", "vg-db: 0 8 linear 8:0 0"), ("locks", "LS sanlock lvm_other"), ("vgs", "vg 1.0.0:lvmlock")];
+    check(&with_files("stopped", &files, "table locks"), 0, &[]);
+    check(&with_files("stopped", &files, "."), 1, &["active without a lock"]);
+}
+
+#[test]
 fn a_log_alone_gets_no_all_clear() {
     let log = [("n1/sanlock.log", "2026-12-27 04:32:34 24 [232]: s1 lockspace lvm_vg0:1:/dev/mapper/vg0-lvmlock:0\n")];
     for arguments in ["n1/sanlock.log", "n1"] {
@@ -132,7 +139,7 @@ fn the_recorded_runs_are_judged_by_their_end() {
     assert!(names.len() > 70, "{list}");
     for name in sample(&names, 5) {
         let (here, mut hosts) = (folder("claims-records"), Hosts::default());
-        shell(&here, &format!("tar xf '{}/{name}.tar.xz' --exclude transcript.txt", records.display()));
+        shell(&here, &format!("tar xf '{}/{name}.tar.xz' --exclude '*.txt' --exclude '*.journal'", records.display()));
         assert!(hosts.recognise(&here, &[], &mut |_| {}).expect("it can be read"), "{name}");
         let (record, alarms) = (json(&records.join(format!("{name}.json"))), alarms(&hosts));
         let list = |value: &serde_json::Value| value.as_array().expect("a list").clone();
