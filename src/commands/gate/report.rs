@@ -66,7 +66,8 @@ fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
     match reports::harm::lines(&own_harm(checked), checked.iter().map(|check| &check.judged)).join("\n") {
         harm if harm.is_empty() => harm,
         harm => {
-            harm + "\nWaiting for storage counts as down. [expect] allows this harm; its keys never and max_downtime set the limits.\n"
+            harm + "\nThese are sums over all runs, and waiting for storage counts as down. [expect] allows this \
+                 harm; its keys never and max_downtime set the limits.\n"
         }
     }
 }

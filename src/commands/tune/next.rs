@@ -36,9 +36,10 @@ pub(super) fn commands(trial: &Trial, answer: &Answer, outages: &Outages, argume
         Some(path) if is_standard_output(path) => String::new(),
         Some(path) => {
             let (file, seconds, [today, _]) = (quoted(&path.to_string_lossy()), trial.seconds, trial.choices());
+            let old = if arguments.no_path_retry.is_some() { "today's" } else { "the assumed old" };
             match trial.today != trial.advised && can_run_today(trial) {
                 true => format!(
-                    "Test an outage of {seconds} s with today's settings, and with the new ones:\n\
+                    "Test an outage of {seconds} s with {old} settings, and with the new ones:\n\
                      leaselab gate {file} --set {today}\nleaselab gate {file}\n"
                 ),
                 false => format!("Test an outage of {seconds} s with these settings:\nleaselab gate {file}\n"),
