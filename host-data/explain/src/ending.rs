@@ -39,7 +39,7 @@ pub(crate) fn read(line: &Line, hit: &mut Hit, mut end: usize) {
         (hit.code, hit.code_is_fixed) = (code, false);
     }
     let has_failed = hit.code.is_some_and(|code| code < 0);
-    let is_quoted = !hit.is_open && line.gap_before(tail.start).contains(['"', '\'', '`', '.']);
+    let is_quoted = !hit.is_open && line.gap_before(tail.start).contains(['"', '\'', '`', '.', ',']);
     if is_routine && (has_failed || tail.clone().any(|word| FAILURES.contains(&line.small(word)))) {
         hit.ending = Some(cut(line.between(tail.start, end), SHOWN_MAX));
     }

@@ -111,7 +111,7 @@ pub struct Unknown {
 }
 
 /// Reads lines, and then explains them.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Explainer {
     recogniser: Recogniser,
     timings: Timings,

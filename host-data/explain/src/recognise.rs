@@ -167,7 +167,7 @@ fn code_of_text(message: &str) -> Option<(usize, &'static Entry)> {
 }
 
 /// Finds entries of the table in lines.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Recogniser {
     patterns: &'static Patterns,
     table: Vec<&'static Entry>,
@@ -260,9 +260,7 @@ impl Recogniser {
         if head.is_none() && !beginning::is_tag(line.small(0)) {
             let matched_words = hits.iter().map(|hit| hit.words.clone()).collect::<Vec<_>>();
             let known_codes = hits.iter().filter_map(|hit| hit.code).collect::<Vec<_>>();
-            let is_unknown = hits.iter().any(|hit| hit.ending.is_some());
             let codes = code_hits(line, &matched_words, owner_of_codes(line)).into_iter();
-            let codes = codes.map(|hit| Hit { doubt: hit.doubt.or(is_unknown.then_some(Doubt::Message)), ..hit });
             hits.extend(codes.filter(|hit| hit.code.is_none_or(|code| !known_codes.contains(&code))));
         }
         if head.is_none() && (hits.is_empty() || line.shown().ends_with('?')) {
@@ -383,5 +381,8 @@ fn code_hits(line: &Line, taken: &[Range<usize>], owner: Option<Source>) -> Vec<
     }
     // Each program has errnos and signals. Amid other words, only the own codes of sanlock and lvmlockd mean something.
     hits.retain(|hit| only_asks || hit.words.len() == line.len() || hit.code.is_some_and(|code| code < -200));
+    for hit in hits.iter_mut().filter(|hit| !only_asks && hit.words.len() < line.len()) {
+        hit.doubt.get_or_insert(Doubt::Message);
+    }
     hits
 }

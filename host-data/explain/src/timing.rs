@@ -13,8 +13,10 @@ const IO_TIMEOUT: u32 = 10;
 /// The default timeout of the watchdog, in seconds.
 pub(crate) const WATCHDOG: u32 = 60;
 
-/// Limits the lockspaces of a run, and the runs that no explanation needs. The oldest are forgotten.
-const KEPT_MAX: usize = 256;
+/// Limits the lockspaces of a run. The oldest are forgotten.
+const SPACES_MAX: usize = 256;
+/// Limits the runs that no explanation needs.
+const SPARE_RUNS_MAX: usize = 8;
 const DAY: u64 = 86_400;
 
 /// The range of an io_timeout, as far as it is known.
@@ -58,7 +60,7 @@ pub fn test_interval(watchdog: u32) -> u32 {
 }
 
 /// What the user and the lines have stated. Times are in seconds.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Timings {
     /// The user's io_timeout for all lines.
     pub(crate) given_io_timeout: Option<u32>,
@@ -71,7 +73,7 @@ pub(crate) struct Timings {
     last_runs: BTreeMap<Option<String>, usize>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Run {
     host: Option<String>,
     /// The io_timeout of lockspaces whose program passes none.
@@ -84,7 +86,7 @@ struct Run {
     spaces: BTreeMap<String, Space>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Space {
     name: Option<String>,
     io_timeout: Option<u32>,
@@ -112,7 +114,7 @@ impl Timings {
             "helper-ended" | "removed-lockspace-well" => run.joined = None,
             _ => {}
         }
-        if run.spaces.len() > KEPT_MAX
+        if run.spaces.len() > SPACES_MAX
             && let Some(oldest) = run.spaces.keys().min_by_key(|tag| tag.len()).cloned()
         {
             run.spaces.remove(&oldest);
@@ -136,7 +138,7 @@ impl Timings {
 
     /// Forgets the runs that are over and not `needed`, if there are many.
     pub(crate) fn forget(&mut self, needed: impl ExactSizeIterator<Item = usize>) {
-        if self.runs.len() > KEPT_MAX + needed.len() + self.last_runs.len() {
+        if self.runs.len() > SPARE_RUNS_MAX + needed.len() + self.last_runs.len() {
             let needed = needed.chain(self.last_runs.values().copied()).collect::<BTreeSet<_>>();
             self.runs.retain(|run, _| needed.contains(run));
         }

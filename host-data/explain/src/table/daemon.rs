@@ -279,6 +279,7 @@ pub(super) static DAEMON: &[Entry] = &[
         "joins",
         &[
             "lockspace {ls}:{id#}:{path}",
+            "cmd_add_lockspace {client} {ls}:{id#}:{path} ls_flags {word} cmd_flags {word} timeout {io_timeout#}",
             "cmd_add_lockspace {client} {ls}:{id#}:{path} flags {word} | timeout {io_timeout#}",
         ],
         "The host joins lockspace {ls} with host id {id}.",
@@ -300,6 +301,9 @@ pub(super) static DAEMON: &[Entry] = &[
         &[
             "delta_acquire begin {word}",
             "delta_acquire fast reacquire",
+            "delta_acquire new owner {word} old owner | {word}",
+            "delta_acquire {word} owner {word} free {word} our_product_uuid {word} delay other_io_timeout {n#} | flag_nodelay {n#}",
+            "delta_local_copy_read open error 2 {path}",
             "delta_acquire write {n#} {n#} {n#} {word}",
             "delta_acquire delta_short_delay {n#}",
             "delta_caw_acquire begin {word}",
