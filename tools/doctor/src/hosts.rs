@@ -29,8 +29,7 @@ pub struct Hosts {
     files: Vec<File>,
     unread_logs: BTreeSet<String>,
     read_logs: BTreeSet<String>,
-    /// The findings about logs.
-    logged: Vec<Finding>,
+    logs: Vec<logs::Log>,
 }
 
 /// Returns what a file says by being empty. `None`: it has text, or its name does not tell the command.
@@ -95,12 +94,14 @@ impl Hosts {
         if let Some(outputs) = outputs.filter(|outputs| !outputs.is_empty()) {
             return self.add(&file, outputs, news).map(|()| true);
         }
-        let Some(found) = logs::read(if path.is_file() { &file } else { &in_memory }, news)? else { return Ok(false) };
+        let Some(mut log) = logs::read(if path.is_file() { &file } else { &in_memory }, news)? else {
+            return Ok(false);
+        };
         if !path.is_file() && text.len() >= crate::disks::TEXT_MAX {
             let what = format!("only its first {} MiB were read", text.len() >> 20);
-            self.logged.push(Finding::open("log-cut", shown(&file.name).to_string(), what).advise("give it as a file"));
+            log.cut = Some(Finding::open("log-cut", shown(&file.name).to_string(), what).advise("give it as a file"));
         }
-        self.logged.extend(found);
+        self.logs.push(log);
         self.read_logs.insert(file.name);
         Ok(true)
     }
@@ -139,7 +140,7 @@ impl Hosts {
             return Err(Unreadable { name: name.to_owned(), why: format!("line {line}") });
         }
         if !outputs.log.is_empty() {
-            self.logged.extend(logs::read(&Source::text(name, None, &outputs.log), news)?.into_iter().flatten());
+            self.logs.extend(logs::read(&Source::text(name, None, &outputs.log), news)?);
         }
         // A file that is named beside its folder must not count as a second host.
         let name = shown(name).to_string();
@@ -220,7 +221,7 @@ impl Hosts {
                 finding.advice = Some("no remedy is given, because a part of the input is unknown".to_owned());
             }
         }
-        found.extend(unknown.into_iter().chain(self.logged.clone()));
+        found.extend(unknown.into_iter().chain(logs::findings(&self.logs, &self.files, &context)));
         found.extend(self.configurations.iter().flat_map(|configuration| configuration.findings.clone()));
         found.sort();
         found.dedup();

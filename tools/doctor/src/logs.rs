@@ -1,10 +1,13 @@
 //! Turns what `explain` says about the lines of a log into findings.
 
+use crate::claims::Origin;
 use crate::findings::Finding;
-use explain::table::{Severity, Source as Origin};
+use crate::status::file::{Context, File};
+use explain::table::{Severity, Source as Program};
 use explain::{Answer, Explainer, Explanation};
 use inputs::head::{Line, bare};
 use inputs::moment::Calendar;
+use inputs::status::Status;
 use inputs::{Source, Unreadable};
 use lease_core::printable::shown;
 use std::collections::{BTreeMap, BTreeSet};
@@ -79,8 +82,18 @@ pub(crate) fn is_log(start: &[u8]) -> bool {
     2 * text.lines().filter(has_head).count() > text.lines().count()
 }
 
-/// Returns the findings about a log. `None`: the text is no log. Calls `news` with its name from time to time.
-pub(crate) fn read(source: &Source, news: &mut dyn FnMut(&str)) -> Result<Option<Vec<Finding>>, Unreadable> {
+/// A log that was read. It is judged last, because other files may state its io_timeout, or report the same event.
+#[derive(Debug)]
+pub(crate) struct Log {
+    name: String,
+    origin: Origin,
+    explainer: Explainer,
+    /// The finding that its end is missing.
+    pub(crate) cut: Option<Finding>,
+}
+
+/// Reads a log. `None`: the text is no log. Calls `news` with its name from time to time.
+pub(crate) fn read(source: &Source, news: &mut dyn FnMut(&str)) -> Result<Option<Log>, Unreadable> {
     let failed = |error: std::io::Error| Unreadable { name: source.name.clone(), why: error.to_string() };
     let (mut explainer, mut lines) = (Explainer::new(None), source.lines()?);
     let (mut calendar, mut unreported, mut has_heads, mut is_over) = (Calendar::default(), 0, false, false);
@@ -103,16 +116,90 @@ pub(crate) fn read(source: &Source, news: &mut dyn FnMut(&str)) -> Result<Option
             news(&source.name);
         }
     }
+    let is_log =
+        has_heads || messages(explainer.clone()).explanations.iter().any(|it| is_trouble(it) || it.id == "lvm-steps");
+    Ok(is_log.then(|| Log { name: shown(&source.name).to_string(), origin: Origin::of(source), explainer, cut }))
+}
+
+impl Log {
+    /// Returns the only file with a detailed status of the log's host.
+    fn status<'a>(&self, files: &'a [File]) -> Option<(&'a File, &'a Status)> {
+        let own = files.iter().filter(|file| file.origin.is_like(&self.origin) || file.name == self.name);
+        let statuses = own.flat_map(|file| file.outputs.statuses.iter().map(move |status| (file, status)));
+        let mut detailed =
+            statuses.filter(|(_, it)| it.lockspaces.iter().any(|space| space.keys.contains_key("io_timeout")));
+        detailed.next().filter(|_| detailed.next().is_none() && hosts(&self.explainer.clone().answer()).len() <= 1)
+    }
+
+    /// Turns the finding about an outage into a note if the host's status reports that outage. The status is newer.
+    fn beside_status(&self, finding: Finding, files: &[File], context: &Context<'_>) -> Finding {
+        let is_late = |(file, _): (&File, _)| file.findings(context).iter().any(|it| it.kind == "renewal-late");
+        match OF_AN_OUTAGE.contains(&finding.kind) && self.status(files).is_some_and(is_late) {
+            true => Finding::note(finding.kind, finding.place, finding.what),
+            false => finding,
+        }
+    }
+
+    /// Explains the log with the io_timeouts of its host, if one status among the `files` is of that host.
+    fn answer(&self, files: &[File]) -> Answer {
+        let mut explainer = self.explainer.clone();
+        if let Some((_, status)) = self.status(files) {
+            for space in &status.lockspaces {
+                if let Some(seconds @ 1..) = space.keys.get("io_timeout").and_then(|it| it.parse::<u32>().ok()) {
+                    explainer.note_lockspace(&space.name, seconds);
+                }
+            }
+        }
+        messages(explainer)
+    }
+}
+
+/// Returns the hosts that the lines name. Those of sanlock.log name none.
+fn hosts(answer: &Answer) -> BTreeSet<&String> {
+    answer.explanations.iter().filter_map(|it| it.host.as_ref()).collect()
+}
+
+/// Returns the answer, in which all but whole messages count as unknown.
+fn messages(explainer: Explainer) -> Answer {
     let mut answer = explainer.answer();
     // A question, a bare code and the beginning of a message show nothing about a host.
     let is_no_message =
-        |it: &mut Explanation| it.source == Origin::Question || it.name.is_some() || it.id == "unknown-ending";
+        |it: &mut Explanation| it.source == Program::Question || it.name.is_some() || it.id == "unknown-ending";
     for explanation in answer.explanations.extract_if(.., is_no_message) {
         answer.unknown.lines += explanation.count;
         answer.unknown.first.get_or_insert(explanation.line);
     }
-    Ok((has_heads || answer.explanations.iter().any(|it| is_trouble(it) || it.id == "lvm-steps"))
-        .then(|| findings(&shown(&source.name).to_string(), &answer).into_iter().chain(cut).collect()))
+    answer
+}
+
+/// Returns the findings about all logs. An outage that both the sanlock.log and the journal of a host report is one.
+pub(crate) fn findings(logs: &[Log], files: &[File], context: &Context<'_>) -> Vec<Finding> {
+    let answers = logs.iter().map(|log| log.answer(files)).collect::<Vec<_>>();
+    let mut events = answers.iter().map(events).collect::<Vec<_>>();
+    let outage = |events: &[Vec<&Explanation>]| {
+        events.iter().position(|it| OF_AN_OUTAGE.contains(&it[0].id) && is_trouble(it[0]))
+    };
+    let mut found = Vec::new();
+    for own in (0..logs.len()).filter(|own| hosts(&answers[*own]).is_empty()) {
+        let is_journal =
+            |other: &usize| hosts(&answers[*other]).len() == 1 && logs[*other].origin.is_like(&logs[own].origin);
+        if let [journal] = (0..logs.len()).filter(is_journal).collect::<Vec<_>>()[..]
+            && let Some((here, there)) = outage(&events[own]).zip(outage(&events[journal]))
+        {
+            let event = [events[own].remove(here), events[journal].remove(there)].concat();
+            let both = finding(&format!("{} and {}", logs[own].name, logs[journal].name), event);
+            found.push(logs[own].beside_status(both, files, context));
+        }
+    }
+    for ((log, answer), events) in logs.iter().zip(&answers).zip(events) {
+        let has_several_hosts = hosts(answer).len() > 1;
+        found.extend(events.into_iter().map(|event| match event[0].host.as_ref().filter(|_| has_several_hosts) {
+            Some(host) => finding(&format!("{}, host {}", log.name, shown(host)), event),
+            None => log.beside_status(finding(&log.name, event), files, context),
+        }));
+        found.extend(unknown(&log.name, answer).into_iter().chain(log.cut.clone()));
+    }
+    found
 }
 
 /// Whether a message reports a loss or a problem.
@@ -120,8 +207,10 @@ fn is_trouble(explanation: &Explanation) -> bool {
     explanation.severity != Severity::Routine
 }
 
-/// Groups the messages by host and event. The most telling message of an event comes first.
-fn events<'a>(explanations: impl Iterator<Item = &'a Explanation>) -> Vec<Vec<&'a Explanation>> {
+/// Groups the losses and problems by host and event, or the other messages if there are none.
+fn events(answer: &Answer) -> Vec<Vec<&Explanation>> {
+    let has_trouble = answer.explanations.iter().any(is_trouble);
+    let explanations = answer.explanations.iter().filter(|explanation| is_trouble(explanation) == has_trouble);
     let mut events = BTreeMap::<_, Vec<_>>::new();
     for (index, explanation) in explanations.enumerate() {
         let kind = EVENTS.iter().position(|ids| ids.contains(&explanation.id));
@@ -130,14 +219,12 @@ fn events<'a>(explanations: impl Iterator<Item = &'a Explanation>) -> Vec<Vec<&'
             explanation.code.filter(|_| explanation.id.starts_with("acquire-") || explanation.id.starts_with("owner-"));
         events.entry((&explanation.host, kind.ok_or(index), code)).or_default().push(explanation);
     }
-    for event in events.values_mut() {
-        event.sort_by_key(|it| EVENTS.iter().find_map(|ids| ids.iter().position(|id| *id == it.id)));
-    }
     events.into_values().collect()
 }
 
 /// Returns the finding about the messages of one event.
-fn finding(name: &str, event: &[&Explanation]) -> Finding {
+fn finding(name: &str, mut event: Vec<&Explanation>) -> Finding {
+    event.sort_by_key(|it| EVENTS.iter().find_map(|ids| ids.iter().position(|id| *id == it.id)));
     let (first, others) = event.split_first().expect("an event has a message");
     let place = format!("{name} ({})", counted(event.iter().map(|it| it.count).sum::<u64>(), "line"));
     let mut what = first.means.clone();
@@ -164,21 +251,9 @@ fn finding(name: &str, event: &[&Explanation]) -> Finding {
     Finding { advice: advice.map(|advice| advice.trim_end_matches('.').to_owned()), ..finding }
 }
 
-/// Returns a finding for each loss and problem in a log, or for each other message if there is none. Adds one about the
-/// lines that were not recognised.
-fn findings(name: &str, answer: &Answer) -> Vec<Finding> {
-    let has_trouble = answer.explanations.iter().any(is_trouble);
-    let hosts = answer.explanations.iter().filter_map(|it| it.host.as_ref()).collect::<BTreeSet<_>>();
-    let of_event = |event: Vec<&Explanation>| match event[0].host.as_ref().filter(|_| hosts.len() > 1) {
-        Some(host) => finding(&format!("{name}, host {}", shown(host)), &event),
-        None => finding(name, &event),
-    };
-    let explanations = answer.explanations.iter().filter(|explanation| is_trouble(explanation) == has_trouble);
-    let mut found = events(explanations).into_iter().map(of_event).collect::<Vec<_>>();
-    if answer.unknown.lines > 0 || found.is_empty() {
-        let first = answer.unknown.first.as_ref().map_or(String::new(), |line| format!(", the first: {}", shown(line)));
-        let what = format!("unknown to this program, and not judged: {}{first}", counted(answer.unknown.lines, "line"));
-        found.push(Finding::open("unknown-lines", name, what));
-    }
-    found
+/// Returns the finding about the lines that were not recognised.
+fn unknown(name: &str, answer: &Answer) -> Option<Finding> {
+    let first = answer.unknown.first.as_ref().map_or(String::new(), |line| format!(", the first: {}", shown(line)));
+    let what = format!("unknown to this program, and not judged: {}{first}", counted(answer.unknown.lines, "line"));
+    (answer.unknown.lines > 0 || answer.explanations.is_empty()).then(|| Finding::open("unknown-lines", name, what))
 }

@@ -16,6 +16,11 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
+    /// Whether both paths say the same about the host.
+    pub(crate) fn is_like(&self, other: &Origin) -> bool {
+        self.folder == other.folder && self.tag == other.tag
+    }
+
     pub(crate) fn of(source: &Source) -> Origin {
         let Some(path) = source.path().filter(|_| source.host.is_none() && source.is_lasting()) else {
             return Origin { folder: source.host.clone().unwrap_or_default(), tag: None, is_explicit: false };
