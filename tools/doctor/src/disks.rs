@@ -86,6 +86,9 @@ fn unreadable(path: &Path, error: &io::Error) -> Unreadable {
 pub(crate) fn read_hosted_engine(path: &Path, news: &mut dyn FnMut(&str)) -> Option<HostedEngine> {
     news(&path.display().to_string());
     path.metadata().ok().filter(|metadata| metadata.is_file() || metadata.file_type().is_block_device())?;
+    if Reader::open(path).ok()?.is_log() {
+        return None;
+    }
     let read = |length| HostedEngine::read(Reader::open(path).ok()?.read(0, length).ok()?);
     // oVirt's host ids end at 250, so the first MiB shows what the volume is.
     read(1 << 20).and_then(|_| read(hosted::LENGTH))
@@ -132,7 +135,8 @@ fn read_disk(path: &Path, others: &mut Others<'_>, news: &mut dyn FnMut(&str)) -
     let name = path.display().to_string();
     news(&name);
     let mut reader = Reader::open(path).map_err(|error| unreadable(path, &error))?;
-    if reader.read(0, 16 << 10).is_ok_and(crate::logs::is_log) {
+    let is_log = reader.is_log();
+    if is_log {
         // A file is read again, line by line. A pipe cannot be.
         let limit = if path.is_file() { LONG_LOG } else { TEXT_MAX };
         let text = read_if_text(&mut reader, limit, &mut || news(&name)).unwrap_or_default();
@@ -144,10 +148,7 @@ fn read_disk(path: &Path, others: &mut Others<'_>, news: &mut dyn FnMut(&str)) -
         }
     }
     let length = reader.length;
-    let disk = examine(length, &mut |offset, size| {
-        news(&name);
-        Ok(reader.read(offset, size)?.to_vec())
-    });
+    let disk = examine(length, &mut |offset, size| reader.read_with_news(offset, size, is_log, &mut || news(&name)));
     // Of all inputs, only a log is of use without its end.
     if disk.as_ref().is_err_and(inputs::is_cut_off) && path.is_file() && others(path, &[], news).unwrap_or(false) {
         return Ok(Disk::default());
@@ -178,15 +179,15 @@ fn read_disk(path: &Path, others: &mut Others<'_>, news: &mut dyn FnMut(&str)) -
 /// Reads all bytes from the start if they are text, up to `limit`. Otherwise, reads only the first MiB.
 fn read_if_text(reader: &mut Reader, limit: usize, news: &mut dyn FnMut()) -> io::Result<Vec<u8>> {
     const PART: usize = 1 << 20;
-    let mut bytes = reader.read(0, PART)?.to_vec();
+    let is_log = reader.is_log();
+    let mut bytes = reader.read_with_news(0, PART, is_log, news)?;
     // An incomplete part means that the file has ended.
     while bytes.len() % PART == 0 && !bytes.is_empty() && bytes.len() < limit && foreign::is_text(&bytes) {
-        news();
-        let more = reader.read(bytes.len() as u64, PART)?;
+        let more = reader.read_with_news(bytes.len() as u64, PART, is_log, news)?;
         if more.is_empty() {
             break;
         }
-        bytes.extend_from_slice(more);
+        bytes.extend(more);
     }
     Ok(bytes)
 }

@@ -17,6 +17,7 @@ const DIRECT: i32 = if cfg!(any(target_arch = "aarch64", target_arch = "arm", ta
 };
 /// With O_DIRECT, the kernel accepts only addresses and lengths that are multiples of this.
 const ALIGNED: usize = 4096;
+const LOG_PART: usize = 16 << 10;
 
 /// A disk or an image, opened only for reading. Compressed images are decompressed while they are read.
 #[derive(Debug)]
@@ -72,6 +73,32 @@ impl Reader {
             return stream(&Source::file(path, None));
         }
         Ok(reader)
+    }
+
+    /// Whether it begins as a log.
+    pub(crate) fn is_log(&mut self) -> bool {
+        self.read(0, LOG_PART).is_ok_and(crate::logs::is_log)
+    }
+
+    /// Reads as [`Reader::read`] does, and calls `news` before each request. A log is read in small parts, so that a
+    /// slow mount or pipe shows progress. A lease disk needs few requests instead.
+    pub(crate) fn read_with_news(
+        &mut self,
+        offset: u64,
+        length: usize,
+        is_log: bool,
+        news: &mut dyn FnMut(),
+    ) -> io::Result<Vec<u8>> {
+        let mut bytes = Vec::new();
+        loop {
+            news();
+            let wanted = if is_log { LOG_PART.min(length - bytes.len()) } else { length };
+            let part = self.read(offset + bytes.len() as u64, wanted)?;
+            bytes.extend_from_slice(part);
+            if part.len() < wanted || bytes.len() == length {
+                return Ok(bytes);
+            }
+        }
     }
 
     /// Reads `length` bytes from `offset` on, or fewer at the end of the disk.
