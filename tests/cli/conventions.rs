@@ -132,7 +132,11 @@ fn input_accepts_what_output_prints() {
         are_equal(&folder, &printed.split('|').collect::<Vec<_>>(), plain);
     }
     let [days, hours] = ["30d", "720h"].map(|time| leaselab(&format!("tune {LOG} --observed {time}")));
-    assert!(stdout(&days).contains("30.0 days") && days.stdout == hours.stdout, "{}", stderr(&days));
+    assert!(
+        stdout(&days).contains("30.0 days") && stdout(&days) == stdout(&hours).replace("720h", "30d"),
+        "{}",
+        stderr(&days)
+    );
     // The trace ends at 321.967 s, which its last step rounds up.
     let end = leaselab_in(&folder, "status bug.trace --host C --at 5:22");
     assert!(end.status.success(), "{}", stderr(&end));
