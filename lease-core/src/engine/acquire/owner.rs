@@ -15,7 +15,7 @@ use crate::engine::io::{Cx, IoOutcome, Op};
 use crate::format::HostBlock;
 use crate::mutants::Mutant;
 use crate::numbers::Second;
-use crate::profile::{Profile, RegressedLeader};
+use crate::profile::{LateAnswer, Profile, RegressedLeader};
 use alloc::boxed::Box;
 
 impl Acquire {
@@ -33,6 +33,7 @@ impl Acquire {
         worker: u8,
         mut wait: Box<OwnerWait>,
         ended: IoOutcome,
+        silent_until: Second,
         cx: &mut Cx<'_>,
     ) -> Progress {
         let task = Task::Worker(worker);
@@ -56,7 +57,14 @@ impl Acquire {
         let first_sight = wait.stamp.is_none();
         match wait.stamp {
             // The first stamp shows neither life nor death. Only a later read can be compared with it.
-            None => wait.stamp = Some(record.timestamp),
+            None => {
+                wait.stamp = Some(record.timestamp);
+                // The owner may have written this stamp during the read.
+                let counts_from_answer = cx.config.profile.late_answer == LateAnswer::TimedOut;
+                if counts_from_answer && !cx.config.mutated(Mutant::OwnerWaitCountsEarlierInstance) {
+                    wait.since = cx.now.second();
+                }
+            }
             Some(stamp) => {
                 if record.timestamp != stamp || wait.seen_alive_at_last_check {
                     return self.fail_unless_released(task, Refusal::AcquireIdLive, cx);
@@ -66,7 +74,7 @@ impl Acquire {
                 } else {
                     wait.since
                 };
-                if cx.now.second().since(since) > wait.dead_age(&record, &self.token, cx) {
+                if silent_until.since(since) > wait.dead_age(&record, &self.token, cx) {
                     if !record.format().has_timeout() {
                         return self.fail_for_silent_owner(task, Refusal::AcquireNoTimeout, cx);
                     }
