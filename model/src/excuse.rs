@@ -14,6 +14,9 @@ pub enum Scope {
     Behaviours(&'static [&'static str]),
     /// A host that runs a real daemon of one of these releases.
     Real(&'static [Original]),
+    /// A host that runs or imitates a release of sanlock. This behaviour is the reason, but `hardened` without it has no
+    /// excuse.
+    Sanlock(&'static str),
 }
 
 const BOTH: &[Original] = &[Original::Sanlock3, Original::Sanlock5];
@@ -42,7 +45,7 @@ macro_rules! excuses {
             }
 
             pub const fn scope(self) -> Scope {
-                use Scope::{All, Behaviours, Real};
+                use Scope::{All, Behaviours, Real, Sanlock};
                 match self { $( Excuse::$variant => $scope, )* }
             }
 
@@ -56,7 +59,8 @@ macro_rules! excuses {
 
 excuses! {
     DamagedArea = "damaged-area",
-        ["I-AGREE", "I-RESIDUE", "I-CALM", "I-STATUS", "I-FMT", "I-LVB", "I-EVT", "I-INDEX", "I-ANS"], All,
+        ["I-AGREE", "I-RESIDUE", "I-CALM", "I-STATUS", "I-FMT", "I-LVB", "I-EVT", "I-INDEX", "I-ANS", "I-HOSTID",
+         "I-KILL", "I-PACE"], All,
         "A daemon may read anything in an area that was edited, formatted again, torn, rotten, hit or missed by a \
          misdirected write, read stale, rolled back or split. A damaged lockspace also excuses its leases and indices.";
     SharedHostId = "shared-host-id", ["I-AGREE", "I-RESIDUE", "I-CALM", "I-ANS"], All,
@@ -99,6 +103,34 @@ excuses! {
     AbortedJoin = "aborted-join", ["I-RESIDUE"], Behaviours(&["aborted_join"]),
         "A join that an order or a time-out ends after its write leaves the host id taken. If it is still taken at \
          the end of the run, that is reported.";
+
+    RejoinByName = "rejoin-by-name", ["I-HOSTID"], Sanlock("rejoin"),
+        "A daemon that was started again claims a record with its own name without a wait.";
+    ClaimAtOnce = "claim-at-once", ["I-HOSTID"], Sanlock("caw_join"),
+        "A join with compare-and-write does not wait for the owner of the host id.";
+    HostIdWithoutTimeout = "host-id-without-timeout", ["I-HOSTID"], Sanlock("held_by_another"),
+        "After the usual wait, a join claims the host id of a silent host whose leases have no timeout.";
+    LateAnswerBelieved = "late-answer-believed", ["I-HOSTID", "I-AGREE"], Sanlock("late_answer"),
+        "After a stall, a join or an acquire goes on with an I/O of any age. An acquire also counts all of a read as \
+         silence that takes longer than the watchdog's timeout.";
+    LateJoin = "late-join", ["I-HOSTID"], Sanlock("late_confirmation"),
+        "A join succeeds although its stamp has reached the failure age.";
+    ExpiredRenewal = "expired-renewal", ["I-HOSTID"], Sanlock("renewal_age"),
+        "A host writes or counts a renewal at its failure age or later.";
+    LateFree = "late-free", ["I-HOSTID"], Sanlock("late_free"),
+        "A host frees its host id at its failure age or later.";
+    FreeUnderWrites = "free-under-writes", ["I-HOSTID"], Sanlock("free_under_writes"),
+        "A host frees its host id while a write to a lease is in flight.";
+    OwnerNotInTable = "owner-not-in-table", ["I-AGREE"], Sanlock("owner_io_timeout"),
+        "An acquire waits too briefly for an owner that its table of hosts may lack. It uses another io_timeout, and \
+         counts from before its first read of the owner's record.";
+    SharerByTable = "sharer-by-table", ["I-AGREE"], Sanlock("shared_liveness"),
+        "An acquire takes a sharer for dead that is missing from its table of hosts, or silent there, without a new read.";
+    FlagOfAnyVersion = "flag-of-any-version", ["I-AGREE"], Sanlock("regressed_leader"),
+        "An acquire believes a RELEASED in the owner's block that is of an earlier version.";
+    FreeBeforeBlock = "free-before-block", ["I-AGREE"], Sanlock("release_retry"),
+        "After a failed I/O or a conversion, and in a resource index, a host frees the leader although its block may \
+         not say RELEASED.";
 
     ConversionsAtOnce = "conversions-at-once", ["I-AGREE", "I-LIFE"], Real(BOTH),
         "Two clients of one host convert a shared lease at the same time. Both ballots run, and overwrite each other in \

@@ -113,6 +113,10 @@ pub fn document() -> String {
             Scope::Behaviours(names) => Some(names.iter().map(|name| code(name)).collect::<Vec<_>>().join(" and ")),
             _ => None,
         }),
+        section("Steps that sanlock is known to take", "behaviour ", &|scope| match scope {
+            Scope::Sanlock(name) => Some(code(name)),
+            _ => None,
+        }),
         section("Real daemons", "releases ", &|scope| match scope {
             Scope::Real(releases) => Some(releases.iter().map(version).collect::<Vec<_>>().join(", ")),
             _ => None,

@@ -113,6 +113,18 @@ const NEEDING: [&str; 7] = [
     "storage-slower-than-io-timeout",
 ];
 
+/// Runs in which sanlock takes a step that the safety arguments forbid.
+const KNOWN_STEPS: [(&str, u64); 8] = [
+    ("access-revoked", 0),
+    ("another-minor-version", 0),
+    ("caw-host-id-taken", 0),
+    ("failed-acquire-leaves-a-vote", 2),
+    ("host-id-expires-without-timeout", 0),
+    ("look-at-the-owner-answered-late", 0),
+    ("mixed-io-timeouts", 3),
+    ("swarm", 41),
+];
+
 /// `tests/interop` does the same for the excuses of real daemons.
 #[test]
 fn each_excuse_of_the_engine_is_needed_and_no_other() {
@@ -129,6 +141,11 @@ fn each_excuse_of_the_engine_is_needed_and_no_other() {
             assert!(verdict.holds(), "{}: {verdict}", scenario.text);
         }
     }
+    for (name, seed) in KNOWN_STEPS {
+        let scenario = Scenario::named(name).expect("it is in the catalogue");
+        let case = Case { wanted: Some(Property::Life), ..Case::new(&scenario, scenario.sanlock_profile(), seed) };
+        run_case(&case, &mut excused);
+    }
     for excuse in Excuse::ALL {
         let is_of_engine = !matches!(excuse.scope(), Scope::Real(_));
         assert_eq!(excused.times(*excuse) > 0, is_of_engine, "{}", excuse.name());
@@ -139,6 +156,9 @@ fn each_excuse_of_the_engine_is_needed_and_no_other() {
 fn the_rows_of_the_excuses_name_what_exists() {
     for excuse in Excuse::ALL {
         assert!(excuse.properties().iter().all(|id| Property::from_id(id).is_some()), "{excuse:?}");
+        if let Scope::Sanlock(name) = excuse.scope() {
+            assert!(lease_core::profile::Profile::BEHAVIOURS.contains(&name), "{excuse:?}");
+        }
         if let Scope::Behaviours(names) = excuse.scope() {
             assert!(names.iter().all(|name| lease_core::profile::Profile::BEHAVIOURS.contains(name)), "{excuse:?}");
         }

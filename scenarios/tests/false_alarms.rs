@@ -96,3 +96,13 @@ fn a_killpath_runs_once_for_two_lockspaces() {
         assert!(verdict.holds(), "{seed}: {verdict}");
     }
 }
+
+/// After two stalls, a scan sees the last renewal of a dead host for the first time.
+#[test]
+fn an_owner_is_alive_if_the_last_scan_saw_a_change() {
+    let scenario = scenarios::generated(3_082_000_110_606);
+    let route = "0:9da97f3c-f4b5".parse().unwrap();
+    let case = Case { route, ..Case::new(&scenario, ProfileName::Hardened, 3_082_000_110_606) };
+    let verdict = run_case(&case, &mut ()).verdict;
+    assert!(verdict.holds(), "{verdict}");
+}

@@ -18,11 +18,11 @@ use super::facts::Facts;
 use super::kinds::{Kind, Kinds};
 use super::ledger::{Hold, Ledger};
 use super::symptom::Symptom;
+use super::times::Times;
 use super::violation::{Verdict, Violation};
 use crate::instant::Instant;
 use crate::setup::Host;
 use lease_core::numbers::{Second, Time};
-use lease_core::profile::DriftAllowance;
 
 /// Everything that changes who uses a lease, which stamp counts, or a clock.
 pub(super) const EVENTS: Kinds = Kinds::of(&[
@@ -72,15 +72,11 @@ fn deadline(hold: &Hold, ledger: &Ledger, facts: &Facts<'_>) -> Option<(Second, 
     }
     let config = &facts.setup.hosts[usize::from(hold.host.0)].config;
     let parameters = &config.parameters;
-    if !instance.format.has_timeout() && !parameters.is_watched() {
+    if !instance.format.has_timeout() && !(parameters.use_watchdog && parameters.join_watchdog) {
         return None;
     }
-    let age = parameters.failure_age(instance.io_timeout) + parameters.watchdog_fire_timeout;
-    let allowance = match config.profile.drift_allowance {
-        DriftAllowance::None => 0,
-        DriftAllowance::Waited => config.parameters.drift_allowance(age),
-    };
-    Some((instance.landed, instance.landed.after(age + allowance).start()))
+    let age = parameters.failure_age * instance.io_timeout + parameters.watchdog_fire_timeout;
+    Some((instance.landed, instance.landed.after(Times::of(config).with_drift(age)).start()))
 }
 
 /// Returns the violation for a hold that is used beyond its deadline.

@@ -9,7 +9,7 @@ use super::ledger::Ledger;
 use super::property::Property;
 use crate::excuse::{Excuse, Excused, Scope};
 use crate::setup::Host;
-use lease_core::profile::Profile;
+use lease_core::profile::{Original, Profile};
 
 /// Returns the profile that describes what a host's daemon is known to do.
 pub(super) fn known_profile<'a>(host: Host, ledger: &'a Ledger, facts: &Facts<'a>) -> &'a Profile {
@@ -23,6 +23,7 @@ pub(super) fn is_in_scope(excuse: Excuse, host: Host, ledger: &Ledger, facts: &F
     match excuse.scope() {
         Scope::All => true,
         Scope::Behaviours(names) => names.iter().all(|name| profile.without(name) == Some(*profile)),
+        Scope::Sanlock(_) => profile.original != Original::Hardened,
         Scope::Real(releases) => ledger.real.contains(host) && releases.contains(&profile.original),
     }
 }

@@ -116,7 +116,7 @@ fn check_failure_age(at: Instant, host: Host, id: LsId, ledger: &Ledger, facts: 
         return Ok(());
     };
     let parameters = &facts.setup.hosts[usize::from(host.0)].config.parameters;
-    let fails = instance.last_success.after(parameters.failure_age(instance.io_timeout));
+    let fails = instance.last_success.after(parameters.failure_age * instance.io_timeout);
     let now = facts.now(host, at).second();
     if !instance.format.has_timeout() {
         let (label, space) = (facts.label(host), facts.lockspace_name(instance.lockspace));
@@ -341,7 +341,7 @@ fn next_signal(hold: &Hold, instance: &HostInstance, host: &HostLedger, facts: &
         // The daemon must notice that the lockspace has failed.
         Phase::Joined => {
             let parameters = &facts.setup.hosts[usize::from(hold.host.0)].config.parameters;
-            let fails_at = instance.last_success.after(parameters.failure_age(instance.io_timeout)).start();
+            let fails_at = instance.last_success.after(parameters.failure_age * instance.io_timeout).start();
             Some((instance.lost.map_or(fails_at, |lost| lost.min(fails_at)), Due::FirstSignal))
         }
         _ => None,
@@ -353,7 +353,8 @@ fn next_signal(hold: &Hold, instance: &HostInstance, host: &HostLedger, facts: &
 /// administrator removes the lockspace, the result is `since`.
 fn kill_time(host: Host, instance: &HostInstance, since: Time, failed: bool, facts: &Facts<'_>) -> Time {
     let parameters = &facts.setup.hosts[usize::from(host.0)].config.parameters;
-    let over = instance.last_success.after(parameters.failure_age(instance.io_timeout) + parameters.kill_grace).start();
+    let over =
+        instance.last_success.after(parameters.failure_age * instance.io_timeout + parameters.kill_grace).start();
     if failed { over.max(since) } else { since }
 }
 

@@ -62,7 +62,9 @@ mod residue;
 mod retry;
 mod sectors;
 mod status;
+mod steps;
 mod symptom;
+mod times;
 mod unclaimed;
 mod value;
 mod violation;
@@ -117,6 +119,7 @@ pub struct History {
     progress: progress::Progress,
     outbid: outbid::Outbid,
     retries: retry::Retries,
+    steps: steps::Steps,
     declared: declared::Declared,
     copies: copies::Copies,
     beliefs: beliefs::Beliefs,
@@ -160,6 +163,7 @@ impl History {
             progress: progress::Progress::default(),
             outbid: outbid::Outbid::default(),
             retries: retry::Retries::default(),
+            steps: steps::Steps::default(),
             declared: declared::Declared::default(),
             copies: copies::Copies::default(),
             beliefs: beliefs::Beliefs::default(),
@@ -176,6 +180,11 @@ impl History {
             verifies_shortcuts: false,
             dues: Earliest::new(setup.hosts.len(), Some(Instant::NEVER)),
         }
+    }
+
+    /// Like [`History::new`], for a caller that reports every I/O of the daemons. Their steps are then judged, too.
+    pub(crate) fn with_steps(setup: &Setup) -> History {
+        History { steps: steps::Steps::new(setup), ..History::new(setup) }
     }
 
     /// Stops checking and counting. Used to test that a run without checks is noticed, and to measure what the checks
@@ -466,7 +475,7 @@ impl History {
             let decided = |resource, lver, host| agreement.is_decided_for_another(resource, lver, host, ledger, facts);
             let progress = self.progress.check_quiescent(at, ledger, facts);
             let residue = residue::check_quiescent(at, &decided, ledger, facts);
-            self.violations.note_all([progress, residue]);
+            self.violations.note_all([progress, residue, self.steps.check_quiescent()]);
         }
     }
 }
@@ -528,6 +537,10 @@ listeners! { |h, e|
     unclaimed::EVENTS => {
         h.unclaimed.on_event(e.event, &h.ledger, e.facts);
         Ok(())
+    },
+    steps::EVENTS => {
+        let (ledger, mishaps, watchdogs, excused) = (&h.ledger, &h.mishaps, &h.watchdogs, &mut h.excused);
+        h.steps.on_event(e, steps::Others { ledger, mishaps, watchdogs, excused })
     },
     ledger::EVENTS => {
         e.ended = h.ledger.on_event(e.at, e.event, e.facts);

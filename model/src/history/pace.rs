@@ -43,8 +43,11 @@ pub(super) fn check_renewal_time(at: Instant, event: &Event, ledger: &Ledger, fa
     let Some(renewed) = instance.renewed else { return Ok(()) };
     let parameters = &facts.setup.hosts[usize::from(host.0)].config.parameters;
     // The interval counts from the last stamp. But even after a slow renewal, the thread pauses first.
-    let due =
-        instance.last_success.after(parameters.renewal_interval(instance.io_timeout)).start().max(renewed.after(PAUSE));
+    let due = instance
+        .last_success
+        .after(parameters.renewal_interval * instance.io_timeout)
+        .start()
+        .max(renewed.after(PAUSE));
     let now = facts.now(*host, at);
     // A stall excuses a delay until shortly after its end.
     let (symptom, how) = if now < due {

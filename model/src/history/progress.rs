@@ -78,7 +78,7 @@ fn check_removal_answered(at: Instant, host: Host, name: &Name, ledger: &Ledger,
     // I/Os.
     let parameters = &facts.setup.hosts[usize::from(host.0)].config.parameters;
     let join_seconds =
-        parameters.failure_age(instance.io_timeout) + parameters.watchdog_fire_timeout + 6 * instance.io_timeout;
+        parameters.failure_age * instance.io_timeout + parameters.watchdog_fire_timeout + 6 * instance.io_timeout;
     let first_worker = Span::from_micros(LOOK.micros() + join_seconds * DRIFT.micros());
     let bound = if join_failed { SOON.plus(first_worker) } else { SOON };
     check_time_since_order(at, host, instance.ended, bound, "to say that it has left", facts)
@@ -113,7 +113,7 @@ fn check_thread_stopped(at: Instant, host: Host, id: LsId, ledger: &Ledger, fact
     let bound = match instance.phase {
         Phase::Joining => 6 * instance.io_timeout + GIVING_UP,
         _ => {
-            let write = parameters.failure_age(instance.io_timeout) + parameters.watchdog_fire_timeout;
+            let write = parameters.failure_age * instance.io_timeout + parameters.watchdog_fire_timeout;
             write + 3 * instance.io_timeout + DRAINING
         }
     };

@@ -170,7 +170,7 @@ fn must_keep_host_id(instance: &HostInstance, stamp: Stamp, config: &Config) -> 
     let (profile, has_left) = (&config.profile, instance.phase == Phase::Left);
     // A renewal that has landed does not count if the daemon learns of that too late.
     let renewed = if has_left { instance.last_success } else { Second(stamp.0) };
-    let is_too_old = instance.last_second.since(renewed) >= config.parameters.failure_age(instance.io_timeout);
+    let is_too_old = instance.last_second.since(renewed) >= config.parameters.failure_age * instance.io_timeout;
     // At the failure age, the record may become another host's. A renewal that is refused then is a failed one.
     let minds_age = profile.late_free == LateFree::Withheld || has_left && profile.renewal_age == RenewalAge::Checked;
     is_too_old && minds_age

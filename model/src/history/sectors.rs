@@ -11,6 +11,7 @@ use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};
 use super::ledger::{HostLedger, LandedRecord, Ledger};
 use super::symptom::Symptom;
+use super::times::Times;
 use super::violation::{Verdict, Violation};
 use super::written::DecodedWrite;
 use crate::instant::Instant;
@@ -78,7 +79,8 @@ pub(super) fn check_write(at: Instant, written: &DecodedWrite, ledger: &Ledger, 
             };
             // A host without a sign of life for this long is dead, even if its daemon does not know it.
             let dead_age = |record: &LandedRecord| {
-                facts.setup.hosts[usize::from(written.host.0)].config.dead_age(record.io_timeout) * 1_000_000
+                Times::of(&facts.setup.hosts[usize::from(written.host.0)].config).until_dead(record.io_timeout)
+                    * 1_000_000
             };
             let is_dead = ledger.last_record(lockspace, id).is_some_and(|record| {
                 record.marked <= at || record.has_timeout && at.micros_since(record.at) >= dead_age(record)

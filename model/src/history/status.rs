@@ -15,6 +15,7 @@ use super::kinds::{Kind, Kinds};
 use super::ledger::{Ledger, PendingIo};
 use super::property::Property;
 use super::symptom::Symptom;
+use super::times::Times;
 use super::violation::{Verdict, Violation};
 use crate::event::Event;
 use crate::excuse::{Excuse, Excused};
@@ -213,11 +214,11 @@ impl DaemonView {
         let until_last_look = config.profile.host_states == HostStates::LastLook;
         for HostStatus { host_id, generation, state, .. } in reported {
             let Some(record) = ledger.last_record(self.lockspace, *host_id) else { continue };
-            let failure_age = config.parameters.failure_age(record.io_timeout) * 1_000_000;
+            let failure_age = config.parameters.failure_age * record.io_timeout * 1_000_000;
             let dead_age = failure_age + config.parameters.watchdog_fire_timeout * 1_000_000;
             let (latest_failure, latest_death) = (
-                config.parameters.failure_age(record.longest_io_timeout) * 1_000_000,
-                config.dead_age(record.longest_io_timeout) * 1_000_000,
+                config.parameters.failure_age * record.longest_io_timeout * 1_000_000,
+                Times::of(config).until_dead(record.longest_io_timeout) * 1_000_000,
             );
             // How long the host has really been silent, and how long the reporting host has observed that: zero if no
             // scan has seen the last record yet.

@@ -122,4 +122,22 @@ symptoms! {
         TwoCommandsChangeGroup "A write reaches the metadata of a group that another host has begun to change since.";
     Reactivation:
         WrongTimeInactive "A logical volume is out of use for longer or shorter than its scenario states.";
+
+    // The missteps. New symptoms stand last, because a guided search hashes their numbers.
+    HostId:
+        HostIdClaimedTooEarly "A join writes over a record whose owner is not known to have stopped.",
+        JoinNotConfirmed "A join succeeds without the wait, the read or the time limits that exclude another join.",
+        UnfoundedRenewal "A host writes or counts a stamp that its reads and its clock do not justify.",
+        HostIdFreedWrongly "A host gives up a host id that it still uses, or frees one that may be another's.",
+        WrongDeadMark "A dead mark is for a generation that the record does not have.";
+    Agreement:
+        TakenFromOwner "A host begins a version without a sign that the last owner's time is over.",
+        BallotRuleBroken "A host votes or commits although its reads of the blocks do not allow that.",
+        GrantedWithoutWin "A daemon grants a version that it is not known to own.",
+        SharerOverlooked "A daemon grants a lease exclusively that a live host may share.",
+        ReleasedOutOfOrder "A host writes SHARED, RELEASED or a free leader at a wrong step.";
+    Killing:
+        WatchdogFedWrongly "A watchdog is fed for longer than the last stamp of its host allows.";
+    Pace:
+        IoGivenUpEarly "A renewal gives an I/O up before its time is over.";
 }

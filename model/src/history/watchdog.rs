@@ -102,6 +102,17 @@ impl Watchdogs {
         Ok(())
     }
 
+    /// Whether it is known which messages the wdmd of a host has read by `at`.
+    pub(super) fn is_certain(&self, host: Host, at: Instant) -> bool {
+        let wdmd = &self.0[usize::from(host.0)];
+        !wdmd.is_unknown && wdmd.resumed != Some(at)
+    }
+
+    pub(super) fn expiry(&self, host: Host, lockspace: LsId) -> Option<Second> {
+        let mut connections = self.0[usize::from(host.0)].connections.iter();
+        connections.find(|(id, expiry)| *id == lockspace && *expiry != Second::NEVER).map(|(_, expiry)| *expiry)
+    }
+
     fn of(&mut self, host: Host) -> &mut Wdmd {
         &mut self.0[usize::from(host.0)]
     }
@@ -157,7 +168,7 @@ impl Wdmd {
         }
         let flaw = self.connections.iter().find_map(|(id, expiry)| match ledger.instance_of(host, *id) {
             Some(instance) if instance.claims_host_id() => {
-                let due = instance.last_success.after(setup.config.parameters.failure_age(instance.io_timeout));
+                let due = instance.last_success.after(setup.config.parameters.failure_age * instance.io_timeout);
                 (*expiry != Second::NEVER && *expiry < due).then_some("wdmd has not been told of the last renewal")
             }
             Some(instance) if instance.phase == Phase::Joining => None,

@@ -90,6 +90,22 @@ pub(super) fn headline(violation: &Violation, names: Names<'_>) -> String {
         Symptom::TwoHostsWriteVolume => format!("Two hosts wrote to {guarded}"),
         Symptom::TwoCommandsChangeGroup => format!("Two hosts changed {guarded} at once"),
         Symptom::WrongTimeInactive => format!("{guarded:#} was not active again within its stated time"),
+        Symptom::HostIdClaimedTooEarly => format!("{host:#} claimed a host id that may have been in use"),
+        Symptom::JoinNotConfirmed => format!("{host:#} joined without making sure that it was alone with its host id"),
+        Symptom::UnfoundedRenewal => format!("{host:#} renewed its host id against the rules"),
+        Symptom::HostIdFreedWrongly => format!("{host:#} gave up its host id at a wrong time"),
+        Symptom::WrongDeadMark => format!("{host:#} marked the wrong generation of a host dead"),
+        Symptom::TakenFromOwner => format!("{host:#} began to take {it} from an owner that may have been alive"),
+        Symptom::BallotRuleBroken => format!("{host:#} broke a rule of the ballot for {it}"),
+        Symptom::GrantedWithoutWin => format!("{host:#} granted {it} without having won it"),
+        Symptom::SharerOverlooked => {
+            format!("{host:#} granted {it} exclusively although another host may have shared it")
+        }
+        Symptom::ReleasedOutOfOrder => format!("{host:#} released or shared {it} at a wrong step"),
+        Symptom::WatchdogFedWrongly => {
+            format!("{host:#} could have outlived its leases, because its watchdog was fed wrongly")
+        }
+        Symptom::IoGivenUpEarly => format!("{host:#} did not wait long enough for its storage"),
         // Any other symptom gets the general headline of the violated property.
         _ => super::rule(violation.property).can.to_owned(),
     }

@@ -295,7 +295,7 @@ impl<'a> Case<'a> {
             instance.phase == Phase::Joined
                 && instance.lost.is_none()
                 && instance.began < self.asked
-                && (age < self.parameters().failure_age(instance.io_timeout) || !instance.format.has_timeout())
+                && (age < self.parameters().failure_age * instance.io_timeout || !instance.format.has_timeout())
         };
         !self.instance(name).is_some_and(works) || self.may_be(name, &[Standing::Adding])
     }

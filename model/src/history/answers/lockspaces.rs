@@ -104,7 +104,7 @@ pub(super) fn may_refuse_join(case: &Case<'_>, name: &Name, host_id: HostId, pla
             let took = case.at.micros_since(case.asked) / 1_000_000 + 2;
             is_ordered_out()
                 || case.may_have_timed_out()
-                || failed().is_none_or(|instance| took >= case.parameters().failure_age(instance.io_timeout))
+                || failed().is_none_or(|instance| took >= case.parameters().failure_age * instance.io_timeout)
                     && case.asked < case.at
         }
         Refusal::NotHeld => is_ordered_out() && case.excuses(Excuse::JoinUndone),

@@ -5,6 +5,7 @@
 
 use super::case::Case;
 use super::disks::Instance;
+use crate::history::times::Times;
 use crate::setup::ResourceIx;
 use lease_core::Refusal;
 use lease_core::api::Mode;
@@ -89,11 +90,16 @@ fn may_have_lived((host_id, generation): Instance, resource: ResourceIx, case: &
     let (own_io_timeout, config) = (instance.io_timeout, &facts.setup.hosts[usize::from(host.0)].config);
     // A host scans the records after each renewal. If it has not done so for longer than this interval, which has 5
     // seconds of margin, it still reports what it saw last.
-    let interval = config.parameters.renewal_interval(own_io_timeout) + 5;
+    let interval = config.parameters.renewal_interval * own_io_timeout + 5;
     let [last, before] = instance.looked;
     // The host may have scanned the records again after it decided about the owner.
     let last_scan = if last >= asked { before } else { last };
     if at.micros_since(last_scan) > interval * 1_000_000 {
+        return true;
+    }
+    // An owner is alive if the last scan has seen its record change (paxos-lease §3). After a slow read, that scan can
+    // come long after the change.
+    if instance.news_since[usize::from(last >= asked)].is_some_and(|since| record.at >= since) {
         return true;
     }
     // Before this scan, a host only knows which records have changed since it began to join.
@@ -101,5 +107,6 @@ fn may_have_lived((host_id, generation): Instance, resource: ResourceIx, case: &
         return true;
     }
     // Otherwise the owner counts as alive until the dead age, by the longer io_timeout of the two hosts.
-    asked.micros_since(record.at) <= config.dead_age(record.longest_io_timeout.max(own_io_timeout)) * 1_000_000
+    asked.micros_since(record.at)
+        <= Times::of(config).until_dead(record.longest_io_timeout.max(own_io_timeout)) * 1_000_000
 }

@@ -16,6 +16,7 @@ use crate::event::Event;
 use crate::history::causes::means_lost_host_id;
 use crate::history::damage::is_damage;
 use crate::history::facts::{Area, Facts};
+use crate::history::times::Times;
 use crate::history::written::DecodedWrite;
 use crate::instant::Instant;
 use crate::setup::{DEFAULT_IO_TIMEOUT, Host, LockspaceIx, Process};
@@ -290,6 +291,8 @@ impl Ledger {
                 if let Some(instance) = host.instance_mut(id) {
                     instance.troubled |= !io_succeeded(completion) || took + NEARLY > instance.io_timeout * 1_000_000;
                     instance.io += took;
+                    let read = completed.filter(|io| io.area_read.is_some() && io_succeeded(completion));
+                    instance.area_reads[0] = read.map(|io| io.issued).or(instance.area_reads[0]);
                     // A thread that awaits its I/O could not end before now, so its time to leave begins again.
                     instance.leaves = instance.leaves.map(|since| awaited_until.unwrap_or(since));
                 }
@@ -447,12 +450,16 @@ impl Ledger {
         let found_io_timeout = if record.io_timeout == 0 { io_timeout } else { u64::from(record.io_timeout) };
         // A compare-and-write needs no confirmation, and may take a record with a dead mark.
         let is_caw = record.format().is_caw();
-        let confirmation = if is_caw { 0 } else { config.join_confirmation(found_io_timeout, io_timeout) };
+        let confirmation = if is_caw { 0 } else { Times::of(config).until_confirmed(found_io_timeout, io_timeout) };
         let is_vacant = record.timestamp.is_free() || is_caw && record.is_marked_dead();
         let by_another = !record.owner_name.same(&self.name_of(host, facts));
         // After a boot, nothing runs under a record with the host's own name, so it is as good as a free record.
         let need_not_wait = is_vacant || !by_another && self.host(host).first_daemon;
-        if need_not_wait { confirmation } else { config.held_age(found_io_timeout, by_another) + confirmation }
+        if need_not_wait {
+            confirmation
+        } else {
+            Times::of(config).until_claimable(found_io_timeout, by_another) + confirmation
+        }
     }
 
     /// Stores the record of a host id that has landed, and the time, if its generation or stamp differs from the stored
@@ -574,6 +581,11 @@ impl Ledger {
             }
             EngineEvent::Scanned { lockspace } => {
                 if let Some(instance) = ledger.instance_mut(lockspace) {
+                    let gap =
+                        Times::of(&facts.setup.hosts[usize::from(host.0)].config).until_failed(instance.io_timeout);
+                    let is_soon = at.micros_since(instance.looked[0]) < gap * 1_000_000;
+                    instance.news_since = [instance.area_reads[1].filter(|_| is_soon), instance.news_since[0]];
+                    instance.area_reads[1] = instance.area_reads[0];
                     instance.looked = [at, instance.looked[0]];
                     let [last, before] = instance.looked_after;
                     // Only the first scan after each success counts. From the third of them on, the host knows which
@@ -609,7 +621,7 @@ impl Ledger {
             // slowest host, with a margin of 2 seconds.
             EngineEvent::OwnerWait { .. } => {
                 let slowest = facts.setup.longest_io_timeout().max(DEFAULT_IO_TIMEOUT);
-                let dead_age = facts.setup.hosts[usize::from(host.0)].config.dead_age(slowest);
+                let dead_age = Times::of(&facts.setup.hosts[usize::from(host.0)].config).until_dead(slowest);
                 ledger.work.pauses += dead_age + 2;
                 ledger.work.owner_waits += dead_age;
             }
