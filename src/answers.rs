@@ -126,7 +126,7 @@ impl Answers<'_> {
         let is_misleading = profile == ProfileName::Hardened && judged.property.is_none() && !is_own(scenario);
         if let Some(worst) = worst.filter(|_| is_misleading && crate::settings::given().is_empty()) {
             lines += &format!(
-                "sanlock {} violates a property here ({}): leaselab simulate {} --profile {sanlock} --property {worst}\n",
+                "sanlock {} breaks a rule here ({}): leaselab simulate {} --profile {sanlock} --property {worst}\n",
                 sanlock.release().unwrap_or_default(),
                 reports::account::rule(worst).short,
                 word(scenario),
@@ -202,7 +202,7 @@ pub(crate) fn witness_command(scenario: &Scenario, judged: &CheckResult) -> Stri
     };
     let beyond = judged.seed.filter(|seed| !SEARCHED.contains(seed) && judged.property.is_some());
     let seeds = beyond.map_or(String::new(), |seed| format!(" --seeds {seed}..={seed}"));
-    format!("{purpose}: leaselab witnesses {}{seeds}\n", word(scenario))
+    format!("{purpose}: leaselab expect {}{seeds}\n", word(scenario))
 }
 
 /// The folder with the files of the catalogue, from the root of the repository.

@@ -11,7 +11,7 @@ use text::wrap::labelled;
 
 /// The commands in groups, the most used first.
 const COMMANDS: [(&str, &[&str]); 6] = [
-    ("Commands that find violations", &["scenario", "simulate", "check", "gate", "witnesses"]),
+    ("Commands that find violations", &["scenario", "simulate", "check", "gate", "expect"]),
     ("Commands for a recorded run", &["replay", "shrink", "report", "status"]),
     ("Commands for your cluster", &["tune", "what-if", "doctor", "image"]),
     ("Commands that run the real sanlock", &["confirm", "compare-daemon"]),

@@ -51,13 +51,22 @@ impl Kind {
         match self {
             Kind::Scenario => &["scenario", "scenarios"],
             Kind::World => &["world", "worlds"],
-            Kind::Property => &["property", "properties", "rules", "invariants"],
+            Kind::Property => &["rule", "rules", "property", "properties", "invariants"],
             Kind::Fault => &["fault", "faults"],
-            Kind::Behaviour => &["behaviour", "behaviours", "behavior", "behaviors"],
+            Kind::Behaviour => &["weak point", "weak-points", "behaviour", "behaviours", "behavior", "behaviors"],
             Kind::Mutant => &["mutant", "mutants"],
             Kind::CoverageMark => &["coverage mark", "coverage", "coverage marks", "marks"],
             Kind::Procedure => &["procedure", "procedures"],
             Kind::Term => &["term", "terms", "glossary"],
+        }
+    }
+
+    /// Returns the word with which the ids of this kind begin in the JSON of `explain`.
+    pub(crate) fn id(self) -> &'static str {
+        match self {
+            Kind::Property => "property",
+            Kind::Behaviour => "behaviour",
+            _ => self.words()[0],
         }
     }
 }
@@ -168,7 +177,7 @@ fn of_fault(fault: Fault) -> Name {
 
 fn of_behaviour(point: WeakPoint) -> Name {
     let meaning =
-        format!("{}. Who has it: {}. The fix in the hardened engine: {}.", point.sentence(), point.scope(), point.fix);
+        format!("{}. Who has it: {}. The fix in the hardened profile: {}.", point.sentence(), point.scope(), point.fix);
     let advice = (!point.advice.is_empty()).then(|| point.advice.to_owned());
     let name = Name { advice, ..Name::new(Kind::Behaviour, point.behaviour, meaning) };
     match Scenario::named(point.scenario) {

@@ -125,7 +125,7 @@ impl RunFiles {
             screen.explain_missing_file("No trace or page is written of a run that was interrupted.\n")
         } else if lacks_trace && judged.iter().all(|it| it.seed.is_none()) {
             screen.explain_missing_file(
-                "No trace is written, because no run violated a property. With --seed, any run gets its trace.\n",
+                "No trace is written, because no run broke a rule. With --seed, any run gets its trace.\n",
             )
         } else {
             Ok(())

@@ -32,7 +32,7 @@ fn a_story_is_short_and_in_order() {
             assert!(last.starts_with("=>"), "{whole}");
             match verdict {
                 Verdict::Violated(violation) => assert!(last.contains(violation.property.id()), "{whole}"),
-                Verdict::Holds => assert!(last.ends_with("Every property held."), "{whole}"),
+                Verdict::Holds => assert!(last.ends_with("Every rule held."), "{whole}"),
                 Verdict::Asserted { what, .. } => assert!(last.contains(what.lines().next().unwrap_or("")), "{whole}"),
             }
         }

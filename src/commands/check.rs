@@ -45,7 +45,7 @@ pub(crate) struct Arguments {
     /// are not marked as long
     #[arg(value_name = "SCENARIO")]
     scenarios: Vec<String>,
-    /// The engine: sanlock_3_8_5, sanlock_5_1 or hardened; without_leases for scenarios without leases. By default hardened,
+    /// The simulated sanlock: sanlock_3_8_5, sanlock_5_1 or hardened; without_leases for scenarios without leases. By default hardened,
     /// wherever a scenario has leases
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,

@@ -241,7 +241,7 @@ fn is_trace(word: &str) -> bool {
     word == "-" || word.ends_with(".trace") || Path::new(word).is_file() && !word.ends_with(".toml")
 }
 
-/// Searches for a run of the engine that violates `property`; without `property`, the first property that the scenario
+/// Searches for a simulated run that violates `property`; without `property`, the first property that the scenario
 /// expects to be violated. Fails if no seed does. There is no search with a `seed`, whose run is returned, nor if no
 /// property is named or expected: then the run of seed 0 is returned.
 fn violating_run(scenario: &Scenario, property: Option<Property>, seed: Option<u64>) -> Result<Trace, Misuse> {
@@ -262,7 +262,7 @@ fn violating_run(scenario: &Scenario, property: Option<Property>, seed: Option<u
     found.map(|case| record(&case).1).ok_or_else(|| {
         let (file, seeds) = (&scenario.file, SEARCHED.end);
         Misuse::new(format_args!(
-            "{file}: expected a run of the engine that violates {wanted}, found none in {seeds} seeds"
+            "{file}: expected a simulated run that violates {wanted}, found none in {seeds} seeds"
         ))
     })
 }

@@ -92,12 +92,14 @@ fn add_names(question: &str, answer: &mut Answer) {
     if !found.is_empty() {
         // With one line for all explanations, the text does not repeat the question above each.
         let line = answer.explanations.first().map_or_else(|| text::safe(question), |first| first.line.clone());
-        answer.explanations.extend(found.into_iter().map(|name| explanation(name, name.kind.words()[0], &line)));
+        answer
+            .explanations
+            .extend(found.into_iter().map(|name| explanation(name, [name.kind.words()[0], name.kind.id()], &line)));
         answer.unknown = Unknown::default();
     } else if answer.explanations.is_empty() {
         // Many keys are common words, so a key is the answer only if nothing else is.
         if let Some(key) = names::scenario_key(&subject_of(question)) {
-            answer.explanations.push(explanation(&key, "scenario format", &text::safe(question)));
+            answer.explanations.push(explanation(&key, ["scenario format"; 2], &text::safe(question)));
             answer.unknown = Unknown::default();
             return;
         }
@@ -136,12 +138,12 @@ fn subject_of(question: &str) -> String {
 }
 
 /// Explains a name in the form that messages have. `kind` says what it names, and `line` is the user's question.
-fn explanation(name: &Name, kind: &str, line: &str) -> Explanation {
+fn explanation(name: &Name, [kind, kind_id]: [&str; 2], line: &str) -> Explanation {
     // An `Explanation` takes some texts only as constants. These few stay in memory until the command ends.
     let lasting = |text: &str| &*text.to_owned().leak();
     let procedure = procedures::named(&name.name).filter(|_| name.kind == Kind::Procedure);
     Explanation {
-        id: lasting(&format!("{kind}-{}", name.name).replace(' ', "-")),
+        id: lasting(&format!("{kind_id}-{}", name.name).replace(' ', "-")),
         source: table::Source::Question,
         severity: Severity::Routine,
         count: 1,

@@ -31,7 +31,7 @@ pub(crate) enum Arguments {
     #[command(after_help = crate::help::DONE_OR_MISUSE)]
     Make(MakeArguments),
     /// Change or read a resource index, as `sanlock direct` does. No other program may use the image meanwhile
-    #[command(after_help = "Exit status: 0 done, 1 refused by the engine, 2 misuse.")]
+    #[command(after_help = "Exit status: 0 done, 1 refused, 2 misuse.")]
     Index(IndexArguments),
     /// Make a storage domain of oVirt in a new folder
     #[command(after_help = crate::help::DONE_OR_MISUSE)]
@@ -82,7 +82,7 @@ pub(crate) struct IndexArguments {
     /// format: how many resources the index can have; 0: 4096
     #[arg(short = 'm', value_name = "RESOURCES", default_value_t = 0)]
     max_resources: u32,
-    /// The engine that does the operation
+    /// The simulated sanlock that does the operation
     #[arg(long, value_name = "PROFILE", default_value = "hardened")]
     profile: ProfileName,
     #[command(flatten)]

@@ -36,7 +36,7 @@ pub(crate) struct Arguments {
     markdown: Option<Table>,
 }
 
-const KINDS_AND_WORDS: &str = "List only one kind: scenarios, worlds, properties, faults, behaviours, mutants, coverage, \
+const KINDS_AND_WORDS: &str = "List only one kind: scenarios, worlds, rules, faults, weak-points, mutants, coverage, \
     procedures or terms. List only the entries that contain each word, in any column of --verbose";
 
 /// Which entries of a kind are listed, and how.
@@ -446,7 +446,7 @@ impl Listing {
 const SCENARIOS: &[&str] = &["SCENARIO ", "FAULT_MODEL ", "hardened ", "sanlock_3_8_5 ", "WHAT HAPPENS "];
 const WORLDS: &[&str] =
     &["WORLD ", "FAULT_MODEL ", "SEARCH ", "STATES", "hardened ", "sanlock_3_8_5 ", "without_leases ", "WHAT HAPPENS "];
-const PROPERTIES: &[&str] = &["PROPERTY ", "VIOLATION ", "WHAT MUST HOLD "];
+const PROPERTIES: &[&str] = &["RULE ", "VIOLATION ", "WHAT MUST HOLD "];
 const FAULTS: &[&str] = &["FAULT ", "FAULT_MODEL ", "TRIGGER ", "WHAT HAPPENS "];
 const BEHAVIOURS: &[&str] = &["BEHAVIOUR ", "sanlock_3_8_5 ", "hardened ", "WEAK POINT "];
 const PROCEDURES: &[&str] = &["PROCEDURE ", "RELEASES ", "PURPOSE "];

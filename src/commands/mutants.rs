@@ -52,7 +52,7 @@ pub(crate) struct Arguments {
     /// Run only seeds, without model checking
     #[arg(long)]
     no_worlds: bool,
-    /// Ignore all properties. The command must then catch no mutant, and fail: this is a self-test
+    /// Ignore all rules. The command must then catch no mutant, and fail: this is a self-test
     #[arg(long = "no-checks", alias = "blind")]
     blind: bool,
     /// Write a shrunk trace of each caught mutant into this folder, from the shortest run that caught it

@@ -25,11 +25,11 @@ pub(crate) struct Arguments {
     /// The trace, or the page of a run
     #[arg(value_name = "TRACE")]
     trace: PathBuf,
-    /// Use the trace as a regression test. With holds, the exit status is 1 while the engine has the trace's violation,
+    /// Use the trace as a regression test. With holds, the exit status is 1 while the trace's violation happens,
     /// and 0 after its fix. By default, the result that the trace states is expected
     #[arg(long, value_name = "RESULT", conflicts_with_all = ["strict", "at", "from", "to"])]
     expect: Option<retest::Expect>,
-    /// Repeat the run with this engine instead of the recorded one: sanlock_3_8_5, sanlock_5_1, hardened or
+    /// Repeat the run under this profile instead of the recorded one: sanlock_3_8_5, sanlock_5_1, hardened or
     /// without_leases
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>, conflicts_with_all = ["strict", "at", "from", "to"])]
     profile: Option<ProfileName>,
@@ -64,7 +64,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let trace = traces::open(&source, real.as_ref())?;
     let (head, case) = (trace.head(), trace.head().case());
     if real.is_some() && head.scenario.external.is_none() {
-        return Err(Misuse::new("--strict --sanlock: expected a trace of the real sanlock, found one of the engine"));
+        return Err(Misuse::new("--strict --sanlock: expected a trace of the real sanlock, found one of a profile"));
     }
     if let Some(at) = arguments.at {
         screen.lines(&world_of(&trace, &case, at.in_run(&trace)?).map_err(Misuse::new)?)?;

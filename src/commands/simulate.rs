@@ -54,7 +54,7 @@ pub(crate) struct Arguments {
     /// Scenario files, folders or names of the catalogue; by default the whole catalogue
     #[arg(value_name = "SCENARIO")]
     scenarios: Vec<String>,
-    /// The engine, in place of the one that the scenario names under [run]: sanlock_3_8_5, sanlock_5_1, hardened or
+    /// The simulated sanlock, in place of the one that the scenario names under [run]: sanlock_3_8_5, sanlock_5_1, hardened or
     /// without_leases. If neither names one, your own files run under both hardened and their sanlock, and hardened
     /// decides the exit status. A single scenario of the catalogue with volume groups runs under its sanlock [default:
     /// hardened]
@@ -80,10 +80,10 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     seeds: Option<Range<u64>>,
     /// Search for rare violations: begin faults at the moments that matter, and branch from runs that reach new
-    /// situations. Each of --seeds (by default 0..10) then stands for an expedition of some hundred runs
+    /// situations. Each of --seeds (by default 0..10) then stands for some hundred runs
     #[arg(long, conflicts_with_all = ["seed", "count", "root_causes", "each_seed", "blind"])]
     guided: bool,
-    /// With --seed: follow this route, as --guided or --estimate has printed it
+    /// With --seed: repeat a run of --guided or --estimate, which print this option
     #[arg(long, value_name = "ROUTE", requires = "seed", value_parser = str::parse::<Route>)]
     route: Option<Route>,
     /// Estimate the probability of a violation per run, also if it is too rare for plain seeds: split the runs of
@@ -96,11 +96,11 @@ pub(crate) struct Arguments {
     /// Needs --json, and --seeds or --budget. Counts violations, as --count does
     #[arg(long, value_name = "I/N", requires_all = ["extent", "json"], conflicts_with = "sanlock")]
     shard: Option<Shard>,
-    /// Search only for violations of this property (I-EX), and ignore those of others. Without --seeds, begin with the
+    /// Search only for violations of this rule (I-EX), and ignore those of others. Without --seeds, begin with the
     /// seed that the scenario names for it
     #[arg(long, value_name = "PROPERTY", value_parser = property)]
     property: Option<Property>,
-    /// Count the seeds with a violation instead of stopping at the first one; a seed counts for the property that it
+    /// Count the seeds with a violation instead of stopping at the first one; a seed counts for the rule that it
     /// violates first
     #[arg(long, conflicts_with = "seed")]
     count: bool,
@@ -128,7 +128,7 @@ pub(crate) struct Arguments {
     /// With --json: add the result of each seed
     #[arg(long, requires = "json")]
     each_seed: bool,
-    /// Ignore all properties. The command must then fail: this is a self-test
+    /// Ignore all rules. The command must then fail: this is a self-test
     #[arg(long = "no-checks", alias = "blind", conflicts_with = "seed")]
     blind: bool,
     #[command(flatten)]

@@ -20,7 +20,7 @@ use std::path::PathBuf;
 
 #[derive(Args, Debug)]
 #[command(
-    after_help = "What an engine without processes and files does not have is printed with a fixed value: 0 for \
+    after_help = "The simulated sanlock has no processes or files, so some keys are printed with a fixed value: 0 for \
     fd, helper_*, uid, gid, res_id and token_id. A pid is the number of the process, a path the name of the disk.\n\n\
     Exit status: 0 done, 1 no daemon runs there then, 2 misuse."
 )]

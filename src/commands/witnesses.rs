@@ -75,7 +75,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     if has_written {
         screen.prose(
-            "Each property has the shortest seed that violates it first. Later violations of a run count as \
+            "Each rule has the shortest seed that violates it first. Later violations of a run count as \
              consequences, and are accepted with the first one.\n",
         )?;
     }

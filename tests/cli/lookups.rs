@@ -52,9 +52,9 @@ fn on_a_terminal_each_name_has_its_description_beside_it() {
 #[test]
 fn explain_knows_each_kind_of_name() {
     for (question, start) in [
-        ("I-EX", "I-EX (property): Two programs never use one lease"),
-        ("two owners", "I-EX (property): "),
-        ("mine (hardened), seed 3: I-STATUS is violated, as expected", "I-STATUS (property): "),
+        ("I-EX", "I-EX (rule): Two programs never use one lease"),
+        ("two owners", "I-EX (rule): "),
+        ("mine (hardened), seed 3: I-STATUS is violated, as expected", "I-STATUS (rule): "),
         ("own_vote", "own_vote (behaviour): sanlock 3.8.5 forgets its vote"),
         ("ballot", "ballot (term): The vote on disk"),
         ("What are witnesses?", "witness (term): "),

@@ -135,7 +135,7 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
                 let headline = text.lines().take_while(|line| !line.starts_with("Simulated: ")).last().expect("a line");
                 assert!(html.contains(headline.trim_end_matches('.')), "{context}");
                 assert!(html.contains(if has_run { &identity } else { engine }), "{context}");
-                assert!(violated.is_none_or(|it| html.contains(&format!("The property is {it}"))), "{context}");
+                assert!(violated.is_none_or(|it| html.contains(&format!("The rule is {it}"))), "{context}");
             }
 
             for command in suggested(&text) {

@@ -110,9 +110,7 @@ fn each_property_has_its_headline_and_its_steps_on_the_first_screen() {
         assert!(up_to_steps.contains("\n  3. ") && up_to_steps.lines().count() <= 24, "{terminal}");
         let (plain, technical) = page.split_once("See it yourself").expect("it says how");
         assert!(
-            technical.contains(&format!("The property is {id}:"))
-                && !plain.contains(id)
-                && !plain.contains("process 0"),
+            technical.contains(&format!("The rule is {id}:")) && !plain.contains(id) && !plain.contains("process 0"),
             "{page}"
         );
     }
@@ -125,7 +123,7 @@ fn each_property_of_lvm_has_its_headline_and_advice() {
         let (terminal, page) = all_agree(&folder, &format!("simulate {scenario} --seed 0 --property {id}"), id);
         assert!(terminal.replace('\n', " ").starts_with(headline) && page.contains(headline), "{terminal}");
         assert!(terminal.contains("\n  3. ") && !terminal.contains("\n  9. "), "{terminal}");
-        assert!(terminal.contains("Simulate it:") && page.contains(&format!("The property is {id}:")), "{page}");
+        assert!(terminal.contains("Simulate it:") && page.contains(&format!("The rule is {id}:")), "{page}");
     }
 }
 
@@ -136,7 +134,7 @@ fn each_property_of_a_mutant_has_its_headline() {
     for (id, mutant, headline) in OF_MUTANTS {
         let (_, page) = run(&folder, &format!("report ROOT/tests/traces/mutants/{mutant}.trace -o page.html"));
         assert_eq!(page.lines().nth(2), Some(headline), "{mutant}");
-        assert!(page.contains(&format!("The property is {id}:")) && page.contains("take the bug out"), "{page}");
+        assert!(page.contains(&format!("The rule is {id}:")) && page.contains("take the bug out"), "{page}");
     }
 }
 

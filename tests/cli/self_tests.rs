@@ -104,7 +104,7 @@ fn a_witness_that_shows_nothing_any_more_is_followed_by_a_search_and_found_anew(
     let run = ["simulate", &story, "--profile", "sanlock_3_8_5"];
     let searched = leaselab(&run);
     assert_eq!(searched.status.code(), Some(0), "{}", stdout(&searched));
-    assert!(stdout(&searched).contains(&format!("leaselab witnesses {story}")), "{}", stdout(&searched));
+    assert!(stdout(&searched).contains(&format!("leaselab expect {story}")), "{}", stdout(&searched));
 
     let found = leaselab(&["witnesses", &story, "--seeds", "0..60"]);
     assert_eq!(found.status.code(), Some(0), "{}", stdout(&found));

@@ -242,7 +242,7 @@ impl ChecksPage<'_> {
         });
         let has_known = self.judged.iter().any(|it| it.standing == Expectation::Expected && it.property.is_some());
         let note = html!(
-            "<p class=small>Some scenarios are known to violate a property: by a weak point of sanlock, or by more damage \
+            "<p class=small>Some scenarios are known to break a rule: by a weak point of sanlock, or by more damage \
              than any lease survives.</p>"
         );
         html!(
@@ -299,16 +299,14 @@ impl ChecksPage<'_> {
 /// Explains the words with which [`outcome::short`] names the result of a check.
 fn meaning(judged: &CheckResult) -> String {
     let broken = match judged.property.as_deref().and_then(Property::from_id) {
-        Some(property) => format!("{} (property {property}).", rule(property).can),
+        Some(property) => format!("{} (rule {property}).", rule(property).can),
         None => format!("{}.", outcome::headline_of_assertion(judged)),
     };
     match (judged.verdict, judged.standing) {
         (CampaignVerdict::Violated, Expectation::Expected) => format!("{broken} The scenario expects this."),
         (CampaignVerdict::Violated, _) => format!("{broken} The scenario does not expect this."),
         (CampaignVerdict::NotExercised, _) => "A fault or an event of the scenario never happened.".to_owned(),
-        (CampaignVerdict::Holds, Expectation::Expected) => {
-            "No run or state that was tried violated a property.".to_owned()
-        }
+        (CampaignVerdict::Holds, Expectation::Expected) => "No run or state that was tried broke a rule.".to_owned(),
         (CampaignVerdict::Undecided, Expectation::Expected) => {
             "The runs or the model checking ended too early to decide.".to_owned()
         }

@@ -86,7 +86,7 @@ impl VerdictText {
     fn new(verdict: &Verdict, clock: Clock) -> VerdictText {
         match verdict {
             Verdict::Holds => {
-                VerdictText { word: "holds", property: None, what: "Every property held.".to_owned(), at: None }
+                VerdictText { word: "holds", property: None, what: "Every rule held.".to_owned(), at: None }
             }
             Verdict::Violated(violation) => VerdictText {
                 word: "violated",

@@ -196,7 +196,7 @@ impl<'a> Trials<'a> {
         let try_hardened = || {
             let text = "It is the protocol of sanlock with all known weak points fixed.".to_owned();
             let hardened = series(&with_default_behaviours, ProfileName::Hardened);
-            try_change("In sanlock: the changes of the hardened engine", text, hardened)
+            try_change("In sanlock: the changes of the hardened profile", text, hardened)
         };
 
         // Which change to try depends on the engine of the run.
@@ -223,8 +223,7 @@ impl<'a> Trials<'a> {
             (None, ProfileName::Sanlock385 | ProfileName::Sanlock51) => {
                 // Prefer the fix of one weak point. It also gives the cause, and may have advice for operators.
                 let single = self.find_weak_point(property, run, without).and_then(|(point, fixed)| {
-                    let text =
-                        format!("{}. The hardened engine calls this behaviour \"{}\".", point.fix, point.behaviour);
+                    let text = format!("{}. leaselab calls this weak point \"{}\".", point.fix, point.behaviour);
                     let remedy = try_change("In the software", text, fixed)?;
                     cause = Some(crate::cause::of(point, &self.head.case(), hosts));
                     let advice = Remedy::new("In operation", point.advice, None);
@@ -243,10 +242,10 @@ impl<'a> Trials<'a> {
     fn no_known_remedy(&self, Count { found, runs, .. }: Count) -> Remedy {
         let (title, text) = match self.head.scenario.beyond {
             true => ("In operation: prevent this fault", "The scenario breaks an assumption on which leases rely."),
-            false => ("No change is known that helps", "The hardened engine does not prevent it, either."),
+            false => ("No change is known that helps", "The hardened profile does not prevent it, either."),
         };
         let often = if found > 0 && self.enough == RUNS {
-            format!(" The property was violated in {found} of {runs} runs.")
+            format!(" The rule was broken in {found} of {runs} runs.")
         } else {
             String::new()
         };

@@ -234,7 +234,7 @@ impl RunPage<'_> {
             reports::confirmed::of_run(self.head).map(|(text, check)| html!("<p>{}</p>{}", text, command(&check)));
         let content = html!(
             "{}{}<details class=noprint><summary>The scenario, to change and run again</summary><pre>{}</pre></details>\n\
-             <details><summary>For engineers: the property, the deadlines, and what the daemons did</summary>{}</details>\n{}",
+             <details><summary>For engineers: the rule, the deadlines, and what the daemons did</summary>{}</details>\n{}",
             html!("{}{}", command(self.again), crate::kept::hint(self.head)),
             confirmation.unwrap_or_default(),
             source,
@@ -250,7 +250,7 @@ impl RunPage<'_> {
         let Trace { profile, seed, actions, digest, .. } = self.head;
         let rule = match &self.account.verdict {
             Verdict::Violated(violation) => html!(
-                "<h3>The property</h3><p>The property is {}: {}</p><p>It was violated at {}: {}.</p>",
+                "<h3>The rule</h3><p>The rule is {}: {}</p><p>It was violated at {}: {}.</p>",
                 violation.property,
                 violation.property.title(),
                 self.account.clock.exact_time(violation.at),
@@ -258,14 +258,13 @@ impl RunPage<'_> {
             ),
             Verdict::Asserted { what, .. } => html!("<h3>The failed assertion</h3><p>{}</p>", what),
             Verdict::Holds if self.head.way_of_replay() == scenarios::Replay::Impossible => {
-                html!("<h3>The properties</h3><p>{}</p>", crate::recording::NOT_JUDGED)
+                html!("<h3>The rules</h3><p>{}</p>", crate::recording::NOT_JUDGED)
             }
             Verdict::Holds => match self.head.wanted {
-                Some(only) => html!(
-                    "<h3>The properties</h3><p>The property {} was not violated. Other properties were ignored.</p>",
-                    only
-                ),
-                None => html!("<h3>The properties</h3><p>No property was violated.</p>"),
+                Some(only) => {
+                    html!("<h3>The rules</h3><p>The rule {} was not violated. Other rules were ignored.</p>", only)
+                }
+                None => html!("<h3>The rules</h3><p>No rule was violated.</p>"),
             },
         };
         let summary = self.explorer.recordings.first().map(|recording| {

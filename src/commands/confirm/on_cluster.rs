@@ -15,7 +15,7 @@ use scenarios::Scenario;
 use std::path::{Path, PathBuf};
 
 /// What no comparison covers.
-const NOT_COMPARED: &str = "This is one run with one timing. Only these rows were compared, not the properties that \
+const NOT_COMPARED: &str = "This is one run with one timing. Only these rows were compared, not the rules that \
     `simulate` checks.";
 
 #[derive(Args, Debug)]

@@ -99,7 +99,7 @@ fn accepted_violations(checked: &[GateCheck<'_>]) -> Option<String> {
     let known = checked.iter().filter(is_known).map(|check| &check.judged);
     let worst = known.clone().min_by_key(|judged| outcome::worst_first(judged))?;
     Some(format!(
-        "In {}, a property is violated as [expect] says. The worst is in {} ({}): {}.\n",
+        "In {}, a rule is broken as [expect] says. The worst is in {} ({}): {}.\n",
         counted(known.count() as u64, "verdict"),
         shown(&worst.scenario),
         worst.engine(),

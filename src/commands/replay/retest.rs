@@ -42,13 +42,13 @@ pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Sc
         Claim::Violated(property) if holds && trace.way_of_replay() == Replay::BySeed => {
             screen.with_headline(Severity::Good).prose(&format!(
                 "The violation of this trace does not happen: {property} holds.\n{engine}\
-                 Neither its seed nor a guided search in its scenario leads to it with this engine.\n\n"
+                 Neither its seed nor a guided search in its scenario leads to it here.\n\n"
             ))?;
         }
         // The run has ignored other properties, so its account must not say that no rule was broken.
         Claim::Violated(property) if holds => screen.with_headline(Severity::Good).prose(&format!(
             "The violation of this trace does not happen: {property} holds.\n{engine}\
-             Neither its requests and faults nor its seed lead to it with this engine.\n\n"
+             Neither its requests and faults nor its seed lead to it here.\n\n"
         ))?,
         _ => {
             refresh_story(&mut run);
