@@ -123,7 +123,9 @@ fn certificates(address: &str, arguments: &Arguments, screen: &mut Screen) -> Re
     if arguments.showcerts {
         screen.say(&doctor::tls::as_pem(&chain))?;
     }
-    screen.lines(&format!("\n{}", words::list(&chain.findings)))?;
+    let all_clear = "The certificate is valid now, is for this name, and leads to a trusted CA.\n\
+        Not checked: whether a certificate was revoked.\n";
+    screen.lines(&format!("\n{}", words::list_or(&chain.findings, all_clear)))?;
     Ok(words::status(&chain.findings))
 }
 

@@ -298,7 +298,11 @@ pub(crate) fn places(answer: &Answer) -> Vec<Place> {
 /// Says what to mind with the recommended settings, and how to change the io_timeout without harm.
 pub(crate) fn cautions(answer: &Answer) -> String {
     let row = answer.chosen_row();
-    let mut text = "Put the last two into a file in /etc/multipath/conf.d.".to_owned();
+    let mut text = format!(
+        "Put the last two into a file in /etc/multipath/conf.d. Above {} retries, queued I/O can delay a kill until the \
+         watchdog resets the host.",
+        row.most_retries
+    );
     if changes(answer) {
         text += " While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all hosts first, \
                  and change all values then.";
