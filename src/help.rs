@@ -3,30 +3,30 @@
 //! What a command or an option does stands at its definition. Where it appears stands here, so that an option is in the
 //! same group in each command.
 
+pub(crate) mod completions;
 pub(crate) mod reference;
 
 use clap::{Arg, Command};
 use std::fmt::Write as _;
 use text::wrap::labelled;
 
+/// What `leaselab` alone and `leaselab -h` print. With the prompts around it, it fits a terminal of 80 by 24.
+const FIRST_SCREEN: &str = include_str!("help/first-screen.txt");
+
 /// The commands in groups, the most used first.
 const COMMANDS: [(&str, &[&str]); 6] = [
-    ("Commands that find violations", &["scenario", "simulate", "check", "gate", "expect"]),
-    ("Commands for a recorded run", &["replay", "shrink", "report", "status"]),
+    ("Commands that test a failure", &["scenario", "simulate", "gate", "expect"]),
+    ("Commands for a recorded run", &["replay", "shrink", "report", "status", "confirm"]),
     ("Commands for your cluster", &["tune", "what-if", "doctor", "image"]),
-    ("Commands that run the real sanlock", &["confirm", "compare-daemon"]),
-    ("Commands for large campaigns", &["merge", "mutants"]),
     ("Commands that look things up", &["list", "explain", "completions", "man", "help"]),
+    ("Commands for long searches", &["check", "merge"]),
+    ("Commands for developers of sanlock and leaselab", &["compare-daemon", "mutants"]),
 ];
 
 /// The options in groups, by their long names, or else their letters. Options that are not listed come first, under
-/// "Options".
-const OPTIONS: [(&str, &str); 16] = [
-    ("Engine", "profile with without mutant sanlock wdmd as-vdsm"),
-    ("Search", "seed seeds property all count quick fail-fast shard search in campaigns at-least no-worlds no-checks"),
-    ("Real hosts", "cluster suite overlay outputs"),
-    ("Model checker", "bfs stateright no-reduction stuck-states serve"),
-    ("Root causes", "root-causes states"),
+/// "Options". The groups for operators come before those for specialists.
+const OPTIONS: [(&str, &str); 17] = [
+    ("Search", "seed seeds property all count quick fail-fast search in campaigns at-least no-worlds"),
     ("Part of the run", "at from to"),
     ("Inputs", "from-image outage status etc observed outages length"),
     ("Your cluster", "io-timeout watchdog no-path-retry hosts domains machines vms"),
@@ -37,14 +37,21 @@ const OPTIONS: [(&str, &str); 16] = [
     ("Output", "verbose markdown anonymise each-seed engine force"),
     (
         "Files to write (for a text, - is standard output)",
-        "output trace report json junit csv perfetto keep-image keep-scenario export",
+        "output trace report json junit csv perfetto keep-image export",
     ),
-    ("Rare bugs", "generated sanlock-5 guided route estimate"),
+    ("The real sanlock", "sanlock wdmd"),
+    ("Real hosts", "cluster suite overlay outputs"),
+    ("Rare bugs and long searches", "generated sanlock-5 keep-scenario guided route estimate shard"),
+    ("Model checker", "bfs stateright no-reduction stuck-states serve"),
+    ("Root causes", "root-causes states"),
+    ("For developers of lease code", "with without mutant no-checks"),
     ("Builds of sanlock", "baseline only cache strict accepted accept"),
 ];
 
 /// Options whose name has another meaning in one command, with their group there. `None` is "Options".
-const EXCEPTIONS: [(&str, &str, Option<&str>); 7] = [
+const EXCEPTIONS: [(&str, &str, Option<&str>); 9] = [
+    ("simulate", "output", Some("Root causes")),
+    ("check", "output", Some("Root causes")),
     ("make", "force", None),
     ("index", "force", None),
     ("doctor", "hosts", Some("Inputs")),
@@ -55,7 +62,17 @@ const EXCEPTIONS: [(&str, &str, Option<&str>); 7] = [
 ];
 
 /// The commands whose `-h` has only the options for everyday use, with these options.
-const BRIEF: [(&str, &str); 2] = [
+const BRIEF: &[(&str, &str)] = &[
+    ("check", "profile budget max-memory verbose trace report json"),
+    ("replay", "expect profile at from to verbose"),
+    ("shrink", "budget output"),
+    ("report", "anonymise output"),
+    ("status", "host at what lockspace"),
+    ("confirm", "sanlock property seed verbose json"),
+    ("tune", "length lvm observed io-timeout watchdog no-path-retry scenario verbose report"),
+    ("what-if", "set outage seeds report json"),
+    ("doctor", "twice weak-points hosts status etc json"),
+    ("list", "verbose json"),
     ("simulate", "set profile seed seeds property budget verbose trace report json"),
     ("gate", "set quick budget report junit json"),
 ];
@@ -76,17 +93,42 @@ pub(crate) fn arranged(program: Command) -> Command {
     arrange(program, "leaselab").help_template(template)
 }
 
-/// Shortens the help of an [`arranged`] command line, for `-h`.
+/// Returns the command line with the help for `-h`.
 pub(crate) fn brief(program: Command) -> Command {
-    BRIEF.iter().fold(program, |program, (name, kept)| {
-        program.mut_subcommand(name, |command| {
-            let notes = command.get_after_help().map(|notes| notes.ansi().to_string()).unwrap_or_default();
-            command.after_help(format!("{notes}\n\nAll options: leaselab {name} --help")).mut_args(|option| {
-                let is_kept = option.get_long().is_none_or(|long| kept.split(' ').any(|it| it == long));
-                option.hide(!is_kept)
-            })
-        })
+    let line = |line: &str| line.strip_suffix(':').map_or(line.to_owned(), |title| heading(&program, title)) + "\n";
+    let first_screen = FIRST_SCREEN.lines().map(line).collect::<String>();
+    program.override_help(first_screen).mut_subcommands(|command| {
+        let path = format!("leaselab {}", command.get_name());
+        match BRIEF.iter().find(|(name, _)| *name == command.get_name()) {
+            Some((_, kept)) => shorten(command, &path, kept),
+            None => arrange(command, &path),
+        }
     })
+}
+
+/// Hides all options but the `kept` ones, and the examples that need a hidden one.
+fn shorten(command: Command, path: &str, kept: &str) -> Command {
+    let is_kept = |long: &str| kept.split(' ').any(|it| it == long);
+    let is_comment = |line: &str| line.starts_with('#');
+    let all = examples(path).collect::<Vec<_>>();
+    let blocks = all.chunk_by(|line, next| is_comment(line) || !is_comment(next)).filter(|block| {
+        block.iter().flat_map(|line| line.split(' ')).filter_map(|word| word.strip_prefix("--")).all(is_kept)
+    });
+    let after = after_options(&command, blocks.flatten().copied());
+    command.after_help(format!("{after}\n\nAll options: {path} --help")).mut_args(|option| {
+        let is_shown = option.get_long().is_none_or(is_kept);
+        option.hide(!is_shown)
+    })
+}
+
+/// Returns the end of a help: the examples, and the command's own notes.
+fn after_options(command: &Command, examples: impl Iterator<Item = &'static str>) -> String {
+    let mut after = heading(command, "Examples") + "\n";
+    after.extend(examples.map(|line| format!("  {line}\n")));
+    if let Some(notes) = command.get_after_help() {
+        let _ = write!(after, "\n{notes}");
+    }
+    after.trim_end().to_owned()
 }
 
 /// Arranges the help of a command and of its subcommands. `path` has the words that call it.
@@ -99,12 +141,8 @@ fn arrange(mut command: Command, path: &str) -> Command {
             command = command.mut_arg(id, |option| option.help_heading(group));
         }
     }
-    let mut after = heading(&command, "Examples") + "\n";
-    after.extend(examples(path).map(|line| format!("  {line}\n")));
-    if let Some(notes) = command.get_after_help() {
-        let _ = write!(after, "\n{notes}");
-    }
-    command.after_help(after.trim_end().to_owned()).mut_subcommands(|inner| {
+    let after = after_options(&command, examples(path));
+    command.after_help(after).mut_subcommands(|inner| {
         let path = format!("{path} {}", inner.get_name());
         arrange(inner, &path)
     })

@@ -1,7 +1,7 @@
 //! Tests the help: its groups, and that its examples work. The tests of `src/help.rs` check that each command has one.
 
 use crate::book::desk;
-use crate::support::{leaselab, read, root, shell, stderr, stdout, unwrapped};
+use crate::support::{folder, leaselab, output, read, root, shell, stderr, stdout, unwrapped};
 
 /// Examples that are only parsed, because they need a real sanlock, a host, a feature or more than seconds.
 const NOT_RUN: [&str; 5] = ["gate --quick", "doctor /rhev/", "confirm ", "compare-daemon ", "mutants "];
@@ -30,7 +30,7 @@ fn commands_and_options_are_in_groups() {
     let (all, simulate) = (stdout(&leaselab("--help")), stdout(&leaselab("simulate --help")));
     assert_eq!(headings(&all), "Commands ".repeat(6) + "Options Examples");
     assert!(all.find("\n  check ") < all.find("\n  merge "), "{all}");
-    assert_eq!(headings(&simulate), "Arguments Options Engine Search Root Limits Output Files Rare Examples");
+    assert_eq!(headings(&simulate), "Arguments Options Search Limits Output Files The Rare Root For Examples");
     assert!(simulate.contains("B is excluded") && simulate.contains("\n  leaselab simulate "), "{simulate}");
 }
 
@@ -40,6 +40,54 @@ fn the_short_help_leaves_out_the_options_of_specialists() {
         let [short, long] = ["-h", "--help"].map(|flag| stdout(&leaselab(&[command, flag])));
         assert!(short.contains("--set ") && !short.contains(&format!("  {rare}")), "{short}");
         assert!(long.find("  --report ") < long.find(&format!("  {rare}")), "{long}");
+    }
+}
+
+#[test]
+fn the_first_screen_fits_a_terminal_and_its_commands_work() {
+    let (text, folder) = (stdout(&leaselab("")), folder("first-screen"));
+    assert!(text.lines().count() <= 22 && text.lines().all(|line| line.len() <= 80), "{text}");
+    assert_eq!(stdout(&leaselab("-h")), text);
+    let indented = text.lines().filter_map(|line| line.strip_prefix("  "));
+    let (uses, commands): (Vec<_>, Vec<_>) = indented.partition(|line| line.starts_with("leaselab "));
+    assert_eq!(uses.len(), 3, "{text}");
+    for call in uses {
+        let done = shell(&folder, call);
+        assert!(done.status.success(), "{call}:\n{}{}", stdout(&done), stderr(&done));
+    }
+    for command in commands.iter().filter_map(|line| line.split(' ').next()) {
+        let options =
+            |help: &str| help.lines().filter(|it| it.starts_with("  -") || it.starts_with("      --")).count();
+        let [short, long] = ["-h", "--help"].map(|flag| stdout(&leaselab(&[command, flag])));
+        assert!(options(&short) <= 13 && short.contains(&format!("\n  leaselab {command} ")), "{short}");
+        assert_eq!(short.contains("All options: "), options(&short) < options(&long), "{short}");
+    }
+}
+
+#[test]
+fn bash_completes_scenarios_files_and_profiles() {
+    let folder = folder("completions");
+    assert!(shell(&folder, "leaselab completions bash > script && touch 'daemon-crash 2.toml'").status.success());
+    let complete = r#"source ./script; COMP_WORDS=(leaselab "$@"); COMP_CWORD=$#
+        [[ $(complete -p leaselab) =~ -F\ ([a-z_]+) ]]
+        ${BASH_REMATCH[1]} leaselab "${COMP_WORDS[-1]}" "${COMP_WORDS[-2]}"; IFS=,; echo "${COMPREPLY[*]}""#;
+    for (line, expected) in [
+        ("simu", "simulate"),
+        ("simulate daemon-cr", "daemon-crash 2.toml,daemon-crash"),
+        ("--color never gate --quick power-l", "power-loss"),
+        ("simulate --report daemon-cr", "daemon-crash 2.toml"),
+        ("simulate --prof", "--profile"),
+        ("simulate power-loss --profile san", "sanlock_3_8_5,sanlock_5_1"),
+        ("simulate --property I-ON", "I-ONE"),
+        ("simulate check-role-r", ""),
+        ("check check-role-r", "check-role-real"),
+        ("what-if vm-array", "vm-array-failover"),
+        ("what-if --profile h", "hardened"),
+        ("what-if power-loss --profile h", "hardened"),
+        ("scenario show power-l", "power-loss"),
+    ] {
+        let words = ["-c", complete, "bash"].into_iter().chain(line.split(' ')).collect::<Vec<_>>();
+        assert_eq!(stdout(&output("bash", &folder, &words)).trim_end(), expected, "{line}");
     }
 }
 
