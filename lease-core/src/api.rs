@@ -14,9 +14,8 @@
 //! * A completion that arrives before the wake-up for its deadline counts as a success, however late it is.
 //! * Each request gets exactly one [`Output::Reply`].
 //!
-//! The *embedder* is the program that runs the engine. An *area* is the part of a disk that one lockspace, resource or
-//! index occupies. wdmd is the daemon that feeds the host's watchdog. Negative numbers in parentheses are sanlock's
-//! result codes: see [`Refusal`].
+//! The *embedder* is the program that runs the engine. wdmd is the daemon that feeds the host's watchdog. Negative
+//! numbers in parentheses are sanlock's result codes: see [`Refusal`].
 
 mod data;
 mod declared;

@@ -1,7 +1,4 @@
 //! Actions: everything that an explorer can choose. [`crate::World::may`] checks whether an action is possible.
-//!
-//! An *explorer* is a caller that drives the world, such as the simulator or a replay. The *manager* is oVirt's engine,
-//! which places virtual machines on hosts. A *ghost* is an I/O in flight whose host or daemon is gone.
 
 #[doc(hidden)]
 pub use crate::released::action::*;

@@ -4,8 +4,7 @@
 //! All arithmetic uses integers. [`HostClock::at`] rounds down and [`HostClock::first_showing`] rounds up, so that both
 //! agree to the microsecond.
 //!
-//! *True time* ([`Instant`]) is the time of the simulation, which no host can see. A [`Time`] is what a host's clock
-//! shows.
+//! True time is an [`Instant`]. A [`Time`] is what a host's clock shows.
 
 use crate::instant::Instant;
 use lease_core::numbers::{Span, Time};

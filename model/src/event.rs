@@ -1,8 +1,7 @@
 //! Events: the results of an action, in order. They explain a run, but a replay follows only the actions. The history,
 //! the digest and every trace are computed from events.
 //!
-//! The *explorer* is the caller that chooses the actions, and a [`Sink`] is what it passes to the world to receive the
-//! events. A *ghost* is an I/O in flight whose host or daemon is gone.
+//! The explorer passes a [`Sink`] to the world to receive the events.
 
 use crate::action::{Action, Part};
 use crate::excuse::Excused;

@@ -1,6 +1,6 @@
 //! The states of the agents that keep oVirt's manager running as a virtual machine: the *hosted engine*.
 //!
-//! Each host has one agent. The agents publish a *score* for their host, and the host with the best score starts the
+//! Each host has one agent. The agents publish a score for their host, and the host with the best score starts the
 //! machine. Only the states are here, because actions contain them. The agents' rules are in the crate `scenarios`.
 
 /// The state of the agent on one host.

@@ -1,5 +1,4 @@
-//! The reasons why the world refuses an action. An *explorer* is the caller that chooses the actions, and a *ghost* is
-//! an I/O in flight whose host or daemon is gone.
+//! The reasons why the world refuses an action.
 
 use crate::instant::Instant;
 use crate::limits::Budget;

@@ -1,8 +1,8 @@
 //! Limits: how many faults of each kind may happen in a run, and within which physical bounds. This is the fault model
 //! of all explorers. Every verdict prints it.
 //!
-//! An *explorer* is a caller that chooses the actions of a run. A [`Budget`] is a kind of fault that is counted. Faults
-//! *within the fault model* are those that a correct engine must survive.
+//! A [`Budget`] is a kind of fault that is counted. Faults *within the fault model* are those that a correct engine
+//! must survive.
 
 use std::fmt;
 

@@ -1,6 +1,5 @@
-//! Notices: what an explorer has to know after a step although no event says it, mostly when something is due. An
-//! *explorer* is the caller that chooses the actions and their times. Notices save it from searching the whole world
-//! after each step.
+//! Notices: what an explorer has to know after a step although no event says it, mostly when something is due. Notices
+//! save it from searching the whole world after each step.
 
 use crate::instant::Instant;
 use crate::setup::{Host, Process};

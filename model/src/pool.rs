@@ -4,7 +4,7 @@
 //!
 //! The *pool manager* is the one host that may change the pool's metadata and its `xleases` volume, which contains the
 //! leases of the virtual machines and their index. A *storage job* changes a data volume, on any host. Each job raises
-//! the volume's *generation*, so that a job that was ordered for an older generation is refused.
+//! the volume's generation, so that a job that was ordered for an older generation is refused.
 
 pub mod election;
 pub mod promises;

@@ -1,6 +1,6 @@
 //! Operations on oVirt's `xleases` volume, which contains the leases of virtual machines. The volume is divided into
-//! *slots*, each with space for one lease. An *index* near its beginning has one *record* for each slot, with the name
-//! of the lease. vdsm is oVirt's agent on a host.
+//! *lease slots*, each with space for one lease. An index near its beginning has one record for each slot, with the
+//! name of the lease.
 //!
 //! An operation only reads, and returns its writes as a [`Plan`]. So the same code serves to change a real file, to
 //! simulate a pool, and to search what a crash between two writes can leave.

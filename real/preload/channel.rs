@@ -1,6 +1,6 @@
 //! The connection from a real sanlock or wdmd, into which this library is preloaded, to the simulated kernel in the
-//! simulator's process. A *call* is a message to that kernel, in place of a system call. Calls without a reply are
-//! queued in a mailbox, and passed together with the next call that has a reply.
+//! simulator's process. Calls without a reply are queued in a mailbox, and passed together with the next call that has
+//! a reply.
 
 use crate::call::{Call, CallHead, KILLED};
 use crate::files::close;

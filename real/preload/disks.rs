@@ -1,6 +1,6 @@
 //! Replaces the functions with which the real sanlock reads and writes its disks: those of libaio, and the synchronous
-//! ones. A disk is an empty file in the sandbox, and its I/O goes to the simulated kernel: `post` sends that kernel a call, and `ask` also waits for the
-//! reply. A *context* is libaio's queue of I/Os.
+//! ones. A disk is an empty file in the sandbox, and its I/O goes to the simulated kernel: `post` sends that kernel a
+//! call, and `ask` also waits for the reply.
 
 use crate::call::{Call, DeviceKind, FIRST_DESCRIPTOR, FOR_EVER, Mishap, VOLUME_START};
 use crate::channel::{ask, monotonic_clock, post, process_id, reply};

@@ -1,4 +1,4 @@
-//! Carries out the *orders* that the simulated kernel gives a process in place of the result of a call: to handle a
+//! Carries out the orders that the simulated kernel gives a process in place of the result of a call: to handle a
 //! signal, to let a later call fail, or to measure what it uses. Replaces the C functions that prepare for signals.
 
 use crate::call::{Call, Order};

@@ -1,6 +1,5 @@
 //! Replaces the C functions for the start, the children, the output and the end of a real sanlock or wdmd process. They
-//! report to the simulated kernel: `post` sends it a call, and `ask` also waits for the reply. A *turn* is the time
-//! from a reply to the next wait, in which the process may run.
+//! report to the simulated kernel: `post` sends it a call, and `ask` also waits for the reply.
 
 use crate::call::{Call, Mishap};
 use crate::channel::{SOCKET, ask, connect, flush, post, process_id};

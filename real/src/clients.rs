@@ -1,12 +1,10 @@
 //! The simulated clients of a real daemon. They are connections, not processes. This file turns their requests from the
 //! API of the engine (the simulated daemon) into messages, and the daemon's answers, signals and commands into outputs
-//! of that API. A *task* is a thread of the daemon, and an *effect* is a report to the simulated world.
+//! of that API.
 //!
 //! Each client has a registered connection, which stands for its life. A request comes on that connection, as
 //! with lvmlockd, or on a second one and names the client's process id, as with `sanlock client -p`. Only in the second
 //! case does the daemon notice the end of a client during the request.
-//!
-//! A client's *killpath* is a program that the daemon runs instead of sending SIGTERM.
 
 use crate::events::Events;
 use crate::journal::JournalledKernel;

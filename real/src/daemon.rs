@@ -1,10 +1,7 @@
 //! Gives a real sanlock daemon the inputs and outputs of the engine (the simulated daemon), so that the simulated world
 //! can use either.
 //!
-//! The world knows the daemon's threads as *tasks*: the main loop, the workers, the resource thread, and one for each
-//! lockspace. A *note* is the simulated kernel's report of what a thread has done, and an *effect* is a report to the
-//! world. In a *tick*, the main loop checks its lockspaces. The *helper* is a process that the daemon forks to run
-//! programs.
+//! The world knows the daemon's threads as tasks. The *helper* is a process that the daemon forks to run programs.
 
 use crate::clients::{Clients, Question};
 use crate::events::Events;

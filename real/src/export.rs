@@ -1,5 +1,5 @@
 //! Writes a run with real programs as a reproducer: a script, and the source of a program that plays it to any sanlock
-//! without leaselab. The hosts write their steps into a *journal*, whose text becomes the script. `reproducer/main.rs`
+//! without leaselab. The hosts write their steps into a journal, whose text becomes the script. `reproducer/main.rs`
 //! describes its lines.
 
 use crate::build::Sanlock;

@@ -1,8 +1,6 @@
 //! A simulated host on which a real sanlock and a real wdmd run, on a simulated kernel. The world sends the host a
-//! *stimulus*, such as a request or the end of a timer. The threads then run until all of them wait. The kernel reports
-//! what they have done as *notes*, which become *effects* for the world.
-//!
-//! In a *test*, wdmd checks its clients, and pings the watchdog device if all of them pass.
+//! stimulus, such as a request or the end of a timer. The threads then run until all of them wait. The kernel reports
+//! what they have done as notes, which become effects for the world.
 
 use crate::daemon::Daemon;
 use crate::journal::JournalledKernel;

@@ -1,8 +1,8 @@
-//! Follows what a real wdmd receives and tests, and reports it to the simulated world as *effects*. The simulated
+//! Follows what a real wdmd receives and tests, and reports it to the simulated world as effects. The simulated
 //! watchdog device alone decides about a reset.
 //!
-//! sanlock has one connection to wdmd for each lockspace. With TEST_LIVE, it states an *expiry*: the second by which it
-//! will renew again. In a *test*, wdmd checks these clients, and a client fails if its expiry is near or has passed.
+//! sanlock has one connection to wdmd for each lockspace. With TEST_LIVE, it states the second by which it will renew
+//! again, as its expiry. In a test, wdmd checks these clients, and a client fails if its expiry is near or has passed.
 //! Its calls on the device show the tests: it pings after one that passes, and closes the device without the magic
 //! character after the first one that fails. It then tests each second, until it opens the device again.
 

@@ -1,8 +1,5 @@
 //! The errors for actions that the simulated disk cannot carry out. They are mistakes of the caller, not faults that a
 //! host sees.
-//!
-//! The data of an I/O *move* when a write *lands* on the disk, or when a read is *sampled* from it. A *path* connects a
-//! host to the disk. A *ghost* is a write whose host is gone.
 
 use core::fmt;
 

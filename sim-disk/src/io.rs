@@ -1,9 +1,8 @@
 //! The I/Os of the simulated disk, and what can happen to them.
 //!
-//! An I/O is *in flight* from when a host issues it over its *path*, its connection to the disk, until it ends. In
-//! between, its data *move*, perhaps in parts: a write *lands* on the *platter*, the durable contents of the disk, and
-//! a read is *sampled* from there. A *run* is a number of equal sectors. A *ghost* is a write that may still land,
-//! although no host waits for it.
+//! An I/O is *in flight* from when a host issues it until it ends. In between, its data move, perhaps in parts: a write
+//! *lands* on the platter, and a read is *sampled* from there. A *ghost* is an I/O whose host or daemon is gone. Such a
+//! write may still land, although no host waits for it.
 
 use crate::disk::{PathId, SnapshotId};
 use crate::platter::{Bytes, Run};

@@ -1,5 +1,4 @@
-//! Formats tables for a terminal. Widths are counted in *positions* of the terminal, of which a wide character takes
-//! two.
+//! Formats tables for a terminal. Widths are counted in columns of the terminal, of which a wide character takes two.
 
 use crate::wrap::{self, width};
 

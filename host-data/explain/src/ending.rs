@@ -1,7 +1,7 @@
 //! Reads what follows the fixed part of a known message, so that a failure or an unknown ending is not lost.
 //!
 //! The *ending* is the text after a message that its pattern does not have. The *tail* is the ending, or the free text
-//! with which an *open* pattern such as `oom-kill: {what*}` ends.
+//! at the end of a pattern such as `oom-kill: {what*}`.
 
 use crate::line::Line;
 use crate::question::is_filler;

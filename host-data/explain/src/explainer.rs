@@ -1,9 +1,6 @@
 //! Groups pasted lines by their kind of message, and explains each kind once.
 //!
-//! The *table* (`table/`) has an *entry* for each known message, result code, signal and question, with patterns that
-//! recognise it and texts that explain it. A *hit* is a match of an entry in a line, with the values that the pattern's
-//! names took. A *kind* is an entry together with one result code or signal, on one host.
-//! A *tag* such as `s3` stands for a lockspace in sanlock's log.
+//! A *hit* is a match of an entry in a line, with the values that the pattern's names took.
 
 use crate::beginning::has_epoch;
 use crate::line::{Head, Line};
@@ -129,6 +126,7 @@ pub struct Explainer {
 }
 
 /// What the lines of one explanation have in common.
+/// That is an entry with one result code or signal, on one host.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct Kind {
     id: &'static str,

@@ -1,7 +1,4 @@
 //! Finds the entries of the table that are most similar to an unknown text, and shows their patterns to people.
-//!
-//! The *table* (`table/`) has an *entry* for each known message, result code, signal and question. A *pattern* is a
-//! message with names in braces for its variable parts, such as `warning {age#}`. Its other words are *fixed*.
 
 use crate::line::Line;
 use crate::pattern::required;

@@ -16,8 +16,7 @@
 //! Punctuation around words does not matter. `beginning.rs` judges the text before the message, and `ending.rs` that
 //! after it.
 //!
-//! Each pattern belongs to an *entry* of the table of explanations (`table/`). A *name* or *placeholder* is a part in
-//! braces, and all other text is *fixed*.
+//! A part in braces is a *placeholder*, and all other text is *fixed*.
 
 use crate::line::{Line, bare, is_number, separates};
 use std::collections::BTreeMap;

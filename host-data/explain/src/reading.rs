@@ -1,7 +1,7 @@
 //! Reads lines as people have them: with the prefixes of loggers, pasted, compressed, and in any encoding.
 //!
 //! This connects the `Explainer` to the crate `inputs`. It is a file of its own, behind the feature `reading`, so that
-//! users of the table alone do not need that crate. A *head* is a logger's prefix before a message.
+//! users of the table alone do not need that crate.
 
 use crate::{Explainer, Head};
 use inputs::head::{Line, after_file_names, bare, plain_spaces};

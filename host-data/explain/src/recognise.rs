@@ -1,8 +1,7 @@
 //! Finds the entries of the table that match a line.
 //!
-//! The *table* (`table/`) has an *entry* for each known message, result code, signal and question. Messages are
-//! recognised by *patterns*, in which names in braces stand for the variable parts (`pattern.rs`). A `Match` is the
-//! part of a line that fits a pattern. A `Hit` is an entry that was found in a line, by a pattern or otherwise.
+//! `pattern.rs` matches the messages. A `Match` is the part of a line that fits a pattern. A `Hit` is an entry that was
+//! found in a line, by a pattern or otherwise.
 
 use crate::line::{Head, Line, is_number};
 use crate::pattern::{Match, NamedValues, Patterns};

@@ -1,7 +1,6 @@
 //! Arranges the table in sections for people to read, with names in place of the values of a line.
 //!
-//! The *table* (`table/`) has an *entry* for each known message, result code, signal and question. `docs/reference/messages.md`
-//! is written from these sections.
+//! `docs/reference/messages.md` is written from these sections.
 
 use crate::nearest::readable_pattern;
 use crate::table::{Entry, Key, Source, entries};

@@ -1,7 +1,6 @@
 //! Puts into words what a line is about: its hosts, volumes, processes, leases and locks.
 //!
-//! A *subject* is a value of a line that its explanation names, such as a host id. Repeated lines share one
-//! explanation, which must keep the subjects of all of them.
+//! Repeated lines share one explanation, which must keep the subjects of all of them.
 
 use crate::pattern::NamedValues;
 use crate::recognise::Hit;

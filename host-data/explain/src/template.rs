@@ -11,8 +11,7 @@
 //! | `{~8N-age}` | the same time by the wall clock: `15:25:03` |
 //! | `[, in {+8N-age}]` | omitted if a value in it is unknown, or a duration has passed |
 //!
-//! The *table* (`table/`) explains log lines. In this file, *brackets* are `[...]`, and a *sum* is a formula such as
-//! `8N-age`.
+//! In this file, *brackets* are `[...]`, and a *sum* is a formula such as `8N-age`.
 
 use crate::timing::test_interval;
 use std::ops::RangeInclusive;

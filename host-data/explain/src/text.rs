@@ -1,7 +1,4 @@
 //! Writes the answer for people, in 80 columns. The meaning comes first.
-//!
-//! The *answer* (`explainer.rs`) has an explanation for each kind of pasted line, from an *entry* of the table of known
-//! messages. Its *commands* are those that the user can run to learn more. A *routine* message shows no problem.
 
 use crate::explainer::{Answer, Explanation};
 use crate::line::Line;

@@ -1,7 +1,6 @@
 //! Collects the timeouts that lines state, so that each time in an answer is that of the line's own host.
 //!
-//! A *run* is one sanlock daemon on one host, from its start to the next one. A *tag* such as `s3` stands for a
-//! lockspace, and holds only within its run.
+//! A lockspace's tag, such as `s3`, holds only until the daemon starts again.
 
 use crate::line::Head;
 use crate::recognise::Hit;
@@ -73,6 +72,7 @@ pub(crate) struct Timings {
     last_runs: BTreeMap<Option<String>, usize>,
 }
 
+/// One sanlock daemon on one host, from its start to the next one.
 #[derive(Clone, Debug, Default)]
 struct Run {
     host: Option<String>,

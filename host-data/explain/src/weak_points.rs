@@ -1,4 +1,4 @@
-//! The weak points of sanlock, one for each *behaviour*: each difference between a release and the profile `hardened`.
+//! The weak points of sanlock, one for each behaviour in which a release differs from the profile `hardened`.
 //!
 //! `weak_points.tsv` has their texts. [`WeakPoint::leases`] and [`WeakPoint::is_in`] alone decide which kinds of lease
 //! and which releases have them, for `doctor`, `explain`, `what-if`, `tune` and the manual.

@@ -1,9 +1,4 @@
 //! Reads a lease disk into its areas and the records that are in use or damaged, and answers who holds a lease.
-//!
-//! An *area* is the part of a disk for one lockspace, resource or index of leases. The *geometry* is the size of a
-//! sector and of an area. A lockspace has a *delta lease* for each host id. A resource has a *leader* record that names
-//! its owner, and a *block* for each host's ballots. An *instance* of a host is its host id with one generation: it
-//! ends when the host leaves or joins again. A *volume* is one file or device that was read.
 
 mod area;
 mod sizes;

@@ -3,9 +3,9 @@
 //! This output names the holders of leases. But it contains neither the checksums of leaders nor which hosts have
 //! released a lease.
 //!
-//! A dump has a line for each host's *delta lease* in a lockspace, and for each resource's *leader* record, which names
-//! its owner. Lines for sharing hosts, ballot blocks (`dblock`) and indices of resources may follow. This file builds
-//! the same `Disk` from them that `disk.rs` builds from an image, with the dump as its only file (`volume` 0).
+//! A dump has a line for each delta lease of a lockspace, and for the leader of each resource. Lines for sharing hosts,
+//! ballot blocks (`dblock`) and indices of resources may follow. This file builds the same `Disk` from them that
+//! `disk.rs` builds from an image, with the dump as its only file (`volume` 0).
 //!
 //! sanlock 5 ends the line of a host with its flags. Any other column, and any line of a record that cannot be read, is
 //! kept as unknown.

@@ -1,6 +1,5 @@
-//! Carries out operations on the resource index of a disk image. An *index* maps names of resources to the offsets of
-//! their leases. The *engine*, leaselab's implementation of the daemon (`lease-core`), does the work. It does no I/O
-//! itself, but asks for reads and writes, which this file serves from the image.
+//! Carries out operations on the resource index of a disk image. The engine (`lease-core`) does the work. It does no
+//! I/O itself, but asks for reads and writes, which this file serves from the image.
 //!
 //! The engine assumes that no other host uses the disk ("direct"), and does not check any leases. So the disk must not
 //! be in use, as with `sanlock direct`. Each I/O of the engine is carried out on the file at once, so the engine's

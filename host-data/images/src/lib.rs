@@ -9,10 +9,7 @@
 //! The crate never guesses a geometry: the image or the caller must state it. It never holds more than one area in
 //! memory.
 //!
-//! An *area* is the part of a disk for one lockspace, resource or *index* (rindex), which maps names of resources to
-//! offsets. The *geometry* is the size of a sector and of an area (*align*). A lockspace has a *delta lease* for each
-//! host id. A resource has a *leader* record that names its owner, a request record, and a block (*dblock*) for each
-//! host's ballots. Each record begins with a *magic* number.
+//! [`lease_core::format`] describes the areas and their records. Each record begins with a *magic* number.
 
 pub mod disk;
 pub mod dump;

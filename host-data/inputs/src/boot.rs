@@ -1,8 +1,7 @@
 //! Collects what sanlock's log says about each boot of a host: starts, requests, failed renewals and signals.
 //!
-//! In the log, a *tag* such as `s1` stands for a lockspace; the line with which the host joins gives its name. A line's
-//! *head* is the logger's prefix, with the date and the uptime (seconds since boot). The *wall clock* is the date and
-//! time of day, in seconds as `moment.rs` counts them.
+//! In the log, a *tag* such as `s1` stands for a lockspace; the line with which the host joins gives its name. The
+//! *wall clock* is the date and time of day, in seconds as `moment.rs` counts them.
 
 mod outages;
 mod rejections;

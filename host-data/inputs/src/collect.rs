@@ -1,7 +1,7 @@
 //! Reads all files, decides which host each belongs to, and combines the records of each host.
 //!
 //! A `Source` is a file or another input, and a `Document` is the result of reading it. `Records` are all that logs and
-//! outputs of `sanlock client` say about one host. A *label* is the host's name in leaselab's output.
+//! outputs of `sanlock client` say about one host. A host's `label` is its name in leaselab's output.
 
 use crate::boot::USUAL_IO_TIMEOUT;
 use crate::head::Line;

@@ -1,7 +1,6 @@
 //! Parses the messages in the log of the sanlock daemon.
 //!
-//! A message is a line without its *head*, the logger's prefix with date and thread. Most messages begin with a *tag*
-//! such as `s1`, which stands for a lockspace.
+//! The logger's head has already been removed. Most messages begin with the tag of a lockspace, such as `s1`.
 
 use crate::cause::Cause;
 use crate::forms::same_without_caw;

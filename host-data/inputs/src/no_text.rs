@@ -1,7 +1,7 @@
 //! Recognises input that is no text, such as a disk or `/dev/zero`, after a bounded number of bytes.
 //!
 //! A log may be of any size, and a crash may have left NUL bytes or other damage in it. So the limits apply to each
-//! *gap*, a stretch without lines of text, and not to the whole input.
+//! stretch without lines of text, and not to the whole input.
 
 use std::io::{self, Read};
 

@@ -1,7 +1,6 @@
 //! Reads one file into records: recognises each line, and counts those that are not understood.
 //!
-//! `Records` are all that the files say about one host. A *head* is a logger's prefix before a message, with date, host
-//! and program. An *answer* is the output of a `sanlock client` command. vdsm is oVirt's agent on a host.
+//! `Records` are all that the files say about one host.
 
 use crate::cause::Cause;
 use crate::forms::unknown_part;

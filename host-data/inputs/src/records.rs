@@ -1,7 +1,6 @@
 //! Holds and merges all that the files of one host say.
 //!
-//! *Answers* are outputs of `sanlock client` commands. vdsm is oVirt's agent on a host. Times are *dates*, in seconds
-//! of local time, except where a log has only *uptimes*, in seconds since boot.
+//! Times are *dates*, in seconds of local time, except where a log has only *uptimes*, in seconds since boot.
 
 use crate::boot::{Boot, Boots, Event};
 use crate::lvm::Lvm;

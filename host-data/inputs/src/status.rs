@@ -1,9 +1,9 @@
 //! Reads the answers of a running daemon: `sanlock client status`, `gets`, `host_status` and `renewal`, each with and
 //! without `-D`.
 //!
-//! An *answer* is the output of one such command. With `-D`, lines of the form `key=value` (the *keys*) follow the line
-//! of each daemon, process, lockspace, lease or host. A key, state or column that no release up to 5.1 prints does not
-//! make its line damaged. It is listed as [`Unfamiliar`].
+//! With `-D`, lines of the form `key=value` (the *keys*) follow the line of each daemon, process, lockspace, lease or
+//! host. A key, state or column that no release up to 5.1 prints does not make its line damaged. It is listed as
+//! [`Unfamiliar`].
 
 pub mod devices;
 mod fields;

@@ -1,8 +1,8 @@
 //! Reads what vdsm.log and the system's log or journal say about a host's storage and its watchdog.
 //!
-//! vdsm is oVirt's agent on a host. It checks each storage domain (a *domain*) by reading a file or device there (a
-//! *path*). multipathd manages the redundant paths to a storage device (a *map*). wdmd is sanlock's daemon that pings
-//! the watchdog. Logs are rotated, so a failure and its end may be in different files.
+//! vdsm, oVirt's agent on a host, checks each storage domain by reading a file or device there, which its log calls the
+//! path. multipathd manages the redundant paths to a storage device (a *map*). wdmd is sanlock's daemon that pings the
+//! watchdog. Logs are rotated, so a failure and its end may be in different files.
 
 use crate::message::number_after;
 use crate::places::{Storage, last_uuid};

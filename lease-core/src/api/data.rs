@@ -1,7 +1,7 @@
 //! Methods of `ReadData`, the data that a read returns to the engine: their length, and the changes that the model
 //! checker makes to their sectors so that equivalent states become equal.
 //!
-//! The data are *runs*: a count of equal pieces of `unit` bytes, and the bytes of one piece without trailing zeros.
+//! The data are runs: a count of equal pieces of `unit` bytes, and the bytes of one piece without trailing zeros.
 
 use super::ReadData;
 use crate::format::{Sector, SectorKind};

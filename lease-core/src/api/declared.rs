@@ -1,8 +1,7 @@
 //! The settings that clients and administrators declare in requests: how the daemon may end the use of a client's
 //! resources, and what else uses a lockspace.
 //!
-//! The daemon ends that use when the lockspace fails or is removed, or when another host requests the resource. An
-//! *orphan* is a lease that the daemon keeps after its client has exited.
+//! The daemon ends that use when the lockspace fails or is removed, or when another host requests the resource.
 
 use super::Signal;
 use alloc::sync::Arc;

@@ -1,8 +1,7 @@
 //! The events that an engine reports among its outputs, and its coverage marks.
 //!
-//! A *coverage mark* is an event that says that the engine has reached a rare branch. A *campaign*, which runs a
-//! scenario with many seeds, counts the marks. An *instance* is one host id under one generation. A *stamp* is the
-//! second of the writer's clock that a record on disk contains.
+//! A *coverage mark* is an event that says that the engine has reached a rare branch. Campaigns count the marks, to
+//! show what they have tested.
 
 use super::{LsId, Place};
 use crate::numbers::{Generation, HostId, Lver, Span, Stamp};

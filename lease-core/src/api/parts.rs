@@ -1,8 +1,6 @@
 //! The types of the fields in the engine's requests and answers.
 //!
-//! A *hold* is a resource that a host has acquired for its clients. An *orphan* is a hold whose client has exited. The
-//! *failure age* is the time without a renewal after which a host gives up its host id. Negative numbers in parentheses
-//! are sanlock's result codes.
+//! Negative numbers in parentheses are sanlock's result codes.
 
 use super::LsId;
 use crate::format::{Geometry, HostEvent, Name};

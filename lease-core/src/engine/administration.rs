@@ -1,9 +1,8 @@
 //! Requests that administer the daemon: settings of clients and lockspaces, the state of a lockspace, and the shutdown
 //! (daemon §2, §5).
 //!
-//! A *command* is a request that a worker thread carries out. A *tick* is one run of the main loop. Each lockspace is
-//! on one of three lists: `Add` while it is being joined, `Spaces` while it is in use, and `Rem` while it is being
-//! left. An *orphan* is a lease that the daemon keeps after its client has exited.
+//! Each lockspace is on one of three lists: `Add` while it is being joined, `Spaces` while it is in use, and `Rem`
+//! while it is being left.
 
 use super::io::Cx;
 use super::lockspace::{List, Lockspace};

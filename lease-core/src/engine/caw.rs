@@ -2,7 +2,7 @@
 //!
 //! An acquire reads the area and waits for the owner as for a classic lease. Then it replaces the leader, on condition
 //! that the sector is still as it was read. [`super::shared`] takes over from there, and [`super::release`] frees the
-//! leader in the same way. A host's block has no vote, only the *mark* that says that the host shares the lease.
+//! leader in the same way. A host's block has no vote, only the flag SHARED, which marks the host as a sharer.
 //!
 //! **Why a leader has one owner.** Each acquire increments the version, and each write compares the whole sector. So
 //! the leader never returns to earlier contents, and of all writes that expect the same contents at most one lands,

@@ -1,11 +1,5 @@
 //! Answers the requests of clients at once, or begins them as commands of workers. Keeps the queue of the commands that
 //! wait for a worker, and frees a worker when its command ends.
-//!
-//! A *worker* is a thread that carries out one *command*, a request that needs disk I/O or waits. A *hold* is a
-//! resource that this host has acquired, and each client that uses it has a *share* in it. An *orphan* is a hold whose
-//! client has exited. A *token* is the claim of one *instance* (a host id under one generation) to one resource.
-//! "3.8.5" is the profile that behaves like sanlock 3.8.5, bugs included. The *hardened* profile fixes these bugs. A
-//! *mutant* is a deliberate mistake, switched on to test the checks.
 
 use super::acquire::Acquire;
 use super::io::Cx;

@@ -1,8 +1,6 @@
 //! The coverage marks ([`Coverage`]) that have a condition of their own.
 //!
-//! A *mark* is an event that says that the engine has taken a rare branch, and to *mark* is to report it. A *campaign*,
-//! which runs a scenario with many seeds, counts the marks to show what it has tested. The conditions are here so that
-//! they do not clutter the rules. No decision of the engine depends on this file.
+//! The conditions are here so that they do not clutter the rules. No decision of the engine depends on this file.
 
 use super::io::Cx;
 use super::notifications::Notification;

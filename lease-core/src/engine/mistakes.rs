@@ -1,13 +1,8 @@
-//! The mutants ([`Mutant`]) that need more code than one condition. A mutant is a deliberate mistake, switched on to
-//! test the checks.
+//! The mutants ([`Mutant`]) that need more code than one condition.
 //!
 //! Each function takes what the correct engine has found, and returns what the mutant makes of it. Without the feature
 //! `mutants`, the functions change nothing and cost nothing. The mutants of the ballot are in
 //! [`super::ballot::mistakes`].
-//!
-//! A *block* is a host's sector in the area of a resource. It has the host's vote in the ballot, and the flags RELEASED
-//! and SHARED. The *leader* is the record of the resource's owner and version. A *hold* is a resource that a host has
-//! acquired.
 
 use super::lockspace::List;
 use crate::api::{Holding, Mode, Signal};

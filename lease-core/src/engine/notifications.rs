@@ -5,11 +5,8 @@
 //! record, if there is one, to its clients. It also examines the requests for the resources that it holds. There is
 //! never an answer: the sender sets the bit for a while and then stops.
 //!
-//! A *record* is a host's delta lease. An *event* is a pair of numbers that a client sends to the clients of another
-//! host. A *request* is a record in a resource's area that asks the owner to release the resource. To notify a host of
-//! a request is to *call* it. The main loop *scans* the records that a renewal has read, and keeps what it sees in the
-//! *table* of hosts. "3.8.5" is the profile that behaves like sanlock 3.8.5, bugs included. The *hardened* profile
-//! fixes these bugs. A *mutant* is a deliberate mistake, switched on to test the checks.
+//! An *event* is a pair of numbers that a client sends to the clients of another host. To *call* a host is to notify it
+//! of a request.
 
 use super::io::Cx;
 use super::lockspace::{List, Lockspace};

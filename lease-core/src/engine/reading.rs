@@ -2,10 +2,6 @@
 //! delta-lease §6).
 //!
 //! These commands do not check whether an owner is alive. Clients can compare the owners with the hosts that they see.
-//!
-//! An *area* is the part of a disk that one resource or lockspace occupies, and its *geometry* is the size of its
-//! sectors and its length. A resource's area has the *leader*, the record of its owner, and one *block* for each host,
-//! which says SHARED if that host shares the resource. A *command* is a request that a worker thread carries out.
 
 use super::acquire::Stimulus;
 use super::io::{Cx, IoOutcome, Op, Running};

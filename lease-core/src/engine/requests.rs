@@ -4,10 +4,7 @@
 //! that reads it while holding a lower version reacts. A bit in the sender's delta lease notifies the owner's host
 //! ([`super::notifications`]).
 //!
-//! A *call* is the command that writes a request. An *examination* is the holder's side: its resource thread reads the
-//! request record and reacts. The *leader*, in the resource's first sector, names the owner and the version. A client's
-//! *killpath* is a program that runs in place of SIGTERM. A *token* is the claim of one *instance* (a host id under one
-//! generation) to one resource. "3.8.5" is the profile that behaves like sanlock 3.8.5, bugs included.
+//! A [`Call`] writes the request. The holder's resource thread examines the record, and reacts.
 
 use super::acquire::{Stimulus, Won};
 use super::io::{Cx, IoOutcome, Op, Running};

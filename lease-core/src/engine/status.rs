@@ -2,9 +2,6 @@
 //!
 //! The values are copied from the engine's state, which has only what its decisions need. Programs that also show the
 //! time and result of the last attempts, or the history of renewals, can collect these from the events.
-//!
-//! A *scan* compares the delta leases of the other hosts with those seen before. A *hold* is a resource that the daemon
-//! has acquired, and each client that uses it has a *share* in it. An *orphan* is a hold whose client has exited.
 
 use super::lockspace::{List, Lockspace};
 use super::{Command, Engine};

@@ -1,8 +1,8 @@
-//! Visits the numbers of an engine that grow for ever: times, stamps, generations, versions and ballot numbers. The
-//! model checker renames them, so that equivalent states become equal and a search ends.
+//! Visits the numbers of an engine that grow for ever: times, stamps, generations, versions and ballot numbers. To
+//! *visit* a number is to pass it to the model checker. The checker renames the numbers, so that equivalent states
+//! become equal and a search ends.
 //!
-//! Also defines the values that replace numbers which no longer influence a decision. A *scan* is the main loop's
-//! comparison of the other hosts' delta leases with those seen before.
+//! Also defines the values that replace numbers which no longer influence a decision.
 
 use super::{Command, Engine};
 use crate::numbers::{Numbers, Second, Stamp, Visit};

@@ -1,11 +1,8 @@
 //! Runs the commands of workers, and answers them when they end.
 //!
-//! A *worker* is a thread of the daemon that carries out one *command*, a client's request that needs disk I/O or
-//! waits. A `Stimulus` says why it continues: its I/O has completed, or it was woken. A *token* is the claim of one
-//! *instance* (a host id under one generation) to one resource. The instance is *current* while it is in the lockspace
-//! and that is not failing. To *grant* a lease is to give it to the client after it was won on disk. The *failure age*
-//! is the time without a renewal after which a lockspace fails. "3.8.5" is the profile that behaves like sanlock 3.8.5,
-//! bugs included. A *mutant* is a deliberate mistake, switched on to test the checks.
+//! A `Stimulus` says why a worker continues: its I/O has completed, or it was woken. A token's instance is *current*
+//! while it is in the lockspace and that is not failing. To *grant* a lease is to give it to the client after it was
+//! won on disk.
 
 use super::acquire::{Acquire, AcquireOutcome, Stimulus};
 use super::io::Cx;

@@ -2,8 +2,7 @@
 //! resource.
 //!
 //! Each host has one sector in the area of a resource. The sector contains the *dblock*, with the host's ballot numbers
-//! and its vote, and the *mode block*, with the flag SHARED. To *visit* a record is to pass its growing numbers to the
-//! model checker, which may rename them.
+//! and its vote, and the *mode block*, with the flag SHARED.
 
 use super::bytes::{Fields, checksum, put, trimmed, zero_between, zero_from};
 use crate::Refusal;

@@ -2,8 +2,7 @@
 //! the same sector.
 //!
 //! With the bitmap, the owner *notifies* other hosts, of an event in the record or of a request for a resource. The
-//! record has the layout of a resource's `Leader`, so it is encoded and parsed through that type. To *visit* a record
-//! is to pass its growing numbers to the model checker, which may rename them.
+//! record has the layout of a resource's `Leader`, so it is encoded and parsed through that type.
 
 use super::bytes::{padded, put, trimmed};
 use super::record;

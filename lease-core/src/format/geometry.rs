@@ -1,9 +1,8 @@
 //! The five valid pairs of sector size and align size, and the positions of records in an area.
 //!
-//! An *area* is the part of a disk that one lockspace, resource or index occupies. Its length is the *align size*,
-//! which records state with an *align bit* in their flags. A lockspace's area has one delta lease in each sector. A
-//! resource's area has the leader, the request record, one block for each host, and the lock value block (LVB), whose
-//! bytes one holder passes on to the next.
+//! The length of an area is the *align size*, which records state with an *align bit* in their flags. A lockspace's
+//! area has one delta lease in each sector. A resource's area has the leader, the request record, one block for each
+//! host, and the lock value block (LVB).
 
 use crate::Refusal;
 use crate::numbers::HostId;

@@ -1,8 +1,7 @@
 //! Fresh areas: the sectors that the initialisation of a lockspace, a resource or an index writes, as runs of equal
 //! sectors.
 //!
-//! An *area* is the part of a disk that one of them occupies. These functions only return the bytes: the caller writes
-//! them.
+//! These functions only return the bytes: the caller writes them.
 
 use super::bytes::trimmed;
 use super::{DeltaLease, Geometry, Leader, LeaseFormat, Name, RINDEX_LEASE, RequestRecord, RindexHeader, magic};

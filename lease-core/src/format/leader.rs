@@ -1,8 +1,7 @@
 //! Leader records as they are on disk: the first sector of a resource's area, with the owner and the version of its
 //! lease.
 //!
-//! To *visit* a record is to pass its growing numbers to the model checker, which may rename them. Negative numbers are
-//! sanlock's result codes.
+//! Negative numbers are sanlock's result codes.
 
 use super::bytes::trimmed;
 use super::record;

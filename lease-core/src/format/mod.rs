@@ -11,8 +11,18 @@
 //!
 //! Many functions accept and return bytes without trailing zeros. Missing bytes are zero.
 //!
-//! An *area* is the part of a disk that one lockspace, resource or index occupies. Citations such as "ondisk §4" refer
-//! to the files in `docs/spec/`.
+//! # Terms
+//!
+//! An *area* is the part of a disk that one lockspace, resource or index occupies. Its [`Geometry`] is its length and
+//! the size of its sectors. A *record* is the content of one sector. Its *stamp* is the second of the writer's clock in
+//! which it was written, or zero if the lease is free.
+//!
+//! A lockspace has one *delta lease* for each host id. A resource has a *leader*, which names its owner and the version
+//! of its lease, and a *request record*, with which another host asks for the lease. Each host has a *block* there,
+//! with its vote and the flags RELEASED and SHARED. The *lock value block* (LVB) is a sector whose bytes one holder
+//! passes on to the next. An *index* maps the names of resources to their offsets.
+//!
+//! Citations such as "ondisk §4" refer to the files in `docs/spec/`.
 
 mod block;
 mod bytes;

@@ -1,6 +1,6 @@
 //! Splits the data of a read into sectors of any size.
 //!
-//! `ReadData` consists of *runs* of equal *pieces*. A piece is one sector of the disk, has `unit` bytes, and is stored
+//! `ReadData` consists of runs of equal *pieces*. A piece is one sector of the disk, has `unit` bytes, and is stored
 //! without its trailing zeros. The format of an area may have another sector size than its disk, so a record can span
 //! several pieces, or be a part of one.
 

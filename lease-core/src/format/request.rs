@@ -1,7 +1,6 @@
 //! Request records as they are on disk. With such a record, another host asks the owner of a resource to release it.
 //!
-//! To *visit* a record is to pass its growing numbers to the model checker, which may rename them. Negative numbers are
-//! sanlock's result codes.
+//! Negative numbers are sanlock's result codes.
 
 use super::bytes::{Fields, put, trimmed, zero_from};
 use super::{magic, record};

@@ -1,7 +1,5 @@
 //! The decoded contents of any sector of a lease area, even a damaged one. The simulated world, disk images and reports
 //! store disks in this form.
-//!
-//! To *visit* a record is to pass its growing numbers to the model checker, which may rename them.
 
 use super::bytes::{trim, trimmed, zero_between, zero_from};
 use super::delta::BITMAP;

@@ -3,8 +3,7 @@
 //! everything that the path does not choose succeeds at once.
 //!
 //! Something is *due* when the world cannot pass a moment without it: the wake-up of a task, a test of wdmd, or the
-//! firing of a watchdog. An I/O first *takes effect* (a write lands, a read samples the disk), and then *completes*.
-//! The host or daemon of a *ghost* I/O is gone.
+//! firing of a watchdog. An I/O first *takes effect* (a write lands, a read samples the disk), and then completes.
 
 use crate::action::{Action, Part};
 use crate::event::Sink;

@@ -2,8 +2,7 @@
 //! and each result under the hash of its key ([`Memo`]). A [`LocalCache`] keeps the recent results of one thread.
 //!
 //! The id of a value depends on which thread sees the value first. So ids never determine an order and never appear in
-//! any output. The content hash of a value, also called its *fingerprint*, has 64 bits, is never zero, and is the same
-//! in every run.
+//! any output. The content hash of a value has 64 bits, is never zero, and is the same in every run.
 
 #[doc(hidden)]
 pub use crate::checker::released::intern::*;

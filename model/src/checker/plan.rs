@@ -1,8 +1,7 @@
 //! The configuration of a state space, apart from its [`Setup`](crate::Setup): which faults can happen, what is
 //! limited, and which reductions are on.
 //!
-//! A *reduction* leaves out states without changing the verdict. The *manager* is the program that starts virtual
-//! machines on the hosts, like oVirt's engine. The *pool manager* is the one host that may change the pool's metadata.
+//! A *reduction* leaves out states without changing the verdict.
 
 use crate::manager::{PowerManagement, Unanswered};
 use crate::setup::Host;

@@ -1,7 +1,7 @@
 //! What the spaces without an engine share: `cluster`, `pool` and `lvm`. Each tries a fixed list of actions in every
 //! state, and repeats a path in the simulator's world action by action.
 //!
-//! A *situation* is something that the search must reach in order not to be vacuous, and its *mark* is its bit in a word.
+//! A *situation* is something that the search must reach in order not to be vacuous. Each has one bit in a word.
 
 use super::{FollowError, Space};
 use std::sync::atomic::{AtomicU32, Ordering};

@@ -3,10 +3,6 @@
 //!
 //! A leader is checked when its write is issued, because a wrong leader is often replaced before it does any harm. A
 //! compare-and-write commits nothing unless it lands, so its leader is checked then.
-//!
-//! A *leader* is the sector that names a resource's owner and version. To *commit* a version is to write its leader
-//! with an owner. A *grant* is a successful acquire of a process. An *instance* is one daemon's use of a host id, from
-//! its join until it leaves or dies.
 
 use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};

@@ -1,9 +1,9 @@
 //! I-BELIEF: the manager never believes that a machine runs on two hosts.
 //!
-//! The *manager* is oVirt's engine, which knows only what hosts report. If it believes a machine first on one host and
-//! then on a second, the machine has moved. But if the manager goes back to the first host, and has heard of no stop on
-//! either, it has taken both copies for running at the same time. If both really ran, that is left to I-ONE, the check
-//! of the writes to the machine's disk.
+//! The manager knows only what hosts report. If it believes a machine first on one host and then on a second, the
+//! machine has moved. But if the manager goes back to the first host, and has heard of no stop on either, it has taken
+//! both copies for running at the same time. If both really ran, that is left to I-ONE, the check of the writes to the
+//! machine's disk.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};

@@ -1,12 +1,9 @@
 //! I-CALM: without a reason in its own environment, no host is reset, loses its host id or kills its clients.
 //!
-//! A *reason* is a fault, such as a failed or slow I/O, a lost path or a stall. It *excuses* a host for a *window* of
-//! 8N + W + 2N seconds, because its consequences may take that long to show. N is the host's io_timeout, and W the
-//! seconds from the last ping of its watchdog to the reset. A reason excuses the beginning of a *recovery*, in which
-//! the daemon kills the users of a lockspace, not each signal: `needless` checks those.
-//!
-//! The *ledger* is the history's record of what each host holds and does. An *instance* is one daemon's use of a host
-//! id, from its join until it leaves or dies.
+//! A *reason* is a fault, such as a failed or slow I/O, a lost path or a stall. It excuses a host for a window of 8N +
+//! W + 2N seconds, because its consequences may take that long to show. N is the host's io_timeout, and W the seconds
+//! from the last ping of its watchdog to the reset. A reason excuses the beginning of a recovery, not each signal:
+//! `needless` checks those.
 
 use super::EventContext;
 use super::causes::means_lost_host_id;

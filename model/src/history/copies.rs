@@ -1,8 +1,8 @@
 //! I-ONE and I-IMAGE: what the lease of a virtual machine protects.
 //!
-//! A *copy* is one process with the memory of the machine. The starts of a machine's CPUs are numbered from 1, and a
-//! copy has the number of its first start. The copy whose CPUs were started last is the real machine. Writes of any
-//! other copy damage the disk. A copy that resumes after another copy has run works with an outdated memory.
+//! The starts of a machine's CPUs are numbered from 1, and a copy has the number of its first start. The copy whose
+//! CPUs were started last is the real machine. Writes of any other copy damage the disk. A copy that resumes after
+//! another copy has run works with an outdated memory.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};

@@ -1,6 +1,5 @@
 //! Counts what happened in a run. The counts show whether a campaign of many runs has tested anything. They are no
-//! invariant, but belong to the history because they need its events and its *ledger*, the record of what each host
-//! holds.
+//! invariant, but belong to the history because they need its events and its ledger.
 //!
 //! A *takeover* is the grant of a resource whose last holder, on another host, *died*: it could not release the
 //! resource.

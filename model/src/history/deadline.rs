@@ -3,16 +3,12 @@
 //!
 //! This invariant only compares times. So it also finds bugs that shorten a wait by less than the slack of a whole
 //! takeover, which break no other invariant. N is the host's io_timeout, and W the seconds from the last ping of its
-//! watchdog to the reset. A *stamp* is the second that a renewal writes into the host's delta lease. The deadline
-//! counts from the newest stamp that has reached the disk, however late, of the *instance* (one join of the host id)
-//! under which the lease was granted. It counts from the start of that second, because other hosts may have seen the
-//! stamp from then on. If the profile makes other hosts wait longer because clocks drift, a process may use its lease
-//! for as much longer.
+//! watchdog to the reset. The deadline counts from the newest stamp that has reached the disk, however late, of the
+//! instance under which the lease was granted. It counts from the start of that second, because other hosts may have
+//! seen the stamp from then on. If the profile makes other hosts wait longer because clocks drift, a process may use
+//! its lease for as much longer.
 //!
 //! Leases without a timeout have this deadline only if the host has joined with its watchdog.
-//!
-//! A *hold* is a resource that one process was granted and still uses. The *ledger* is the history's record of all
-//! holds and instances.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};

@@ -1,5 +1,5 @@
-//! A part of I-EVT: only a process that has registered for events receives them. The *events* of I-EVT are the messages
-//! that sanlock carries between hosts.
+//! A part of I-EVT: only a process that has registered for events receives them. These are sanlock's events between
+//! hosts, not those of the world.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};

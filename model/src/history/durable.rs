@@ -1,8 +1,8 @@
-//! I-DUR: when a client acquires a resource, the disk names its host as the owner. Either the *leader* of this version
-//! does, which is the sector with the resource's owner. Or the vote in the host's own ballot *block* does, which every
-//! later ballot finds. A host that shares the resource says so in its own block.
+//! I-DUR: when a client acquires a resource, the disk names its host as the owner. Either the leader of this version
+//! does. Or the vote in the host's own ballot block does, which every later ballot finds. A host that shares the
+//! resource says so in its own block.
 //!
-//! The disk must name the host's current *instance*: its host id with the generation of its present join.
+//! The disk must name the host's current instance.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};

@@ -13,11 +13,8 @@
 //! There are two checks for requests. A daemon may only act on a request that was really made. When a daemon has read a
 //! request, it must at once signal each process that holds a lower version.
 //!
-//! In this file, an *event* is a sanlock message from one host to another, and a *request* asks the owner of a resource
-//! to give it up. Only the type [`Event`] is an event of the world. A *record* is a host's delta lease. A daemon reads
-//! all records with each renewal, and *scans* them afterwards. A *listener* is a process that has registered for
-//! events. An *instance* is one daemon's use of a host id, from its join until it leaves or dies. The *ledger* is the
-//! history's record of what each host holds and does.
+//! Events and requests in this file are those that sanlock carries between hosts. Only the type [`Event`] is an event
+//! of the world. A daemon reads all delta leases with each renewal, and scans them afterwards.
 
 use super::EventContext;
 use super::facts::{Area, Facts};

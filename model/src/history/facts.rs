@@ -1,8 +1,6 @@
 //! What the history can see apart from the events: the true state of the world. A host only sees a part of it.
 //!
-//! The invariants use these queries to read clocks and disks, and to name things in their messages. An *area* is the
-//! part of a disk that belongs to one lockspace or resource. A resource's *leader* is the sector that names its owner,
-//! and a *block* is one host's sector for ballots.
+//! The invariants use these queries to read clocks and disks, and to name things in their messages.
 
 use crate::clock::HostClock;
 use crate::instant::Instant;

@@ -1,9 +1,8 @@
 //! I-FMT: every written sector can be decoded in the format of its place. The checksum, the names and the sizes in it
 //! are right.
 //!
-//! The place of a sector in the area of a lockspace or resource decides its *record*: a host id's delta lease, the
-//! *leader* that names a resource's owner, a request, or a host's *block* for ballots. In a block, `mbal` is the
-//! highest ballot that the host has begun, `bal` the ballot of its vote, and `inp` the owner for which it votes.
+//! The place of a sector in its area decides which record it must be. In a block, `mbal` is the highest ballot that the
+//! host has begun, `bal` the ballot of its vote, and `inp` the owner for which it votes.
 
 use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};

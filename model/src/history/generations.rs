@@ -1,6 +1,4 @@
 //! I-GEN: each join of a host id has a larger generation than all earlier joins of it.
-//!
-//! The *generation* is the number in a delta lease by which other hosts tell one join of a host id from the next.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};

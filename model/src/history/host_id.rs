@@ -7,9 +7,7 @@
 //! record of exactly this instance. If there was something else on disk when the read was issued, and it is still
 //! there, the daemon must not overwrite it.
 //!
-//! The *record* is the delta lease of a host id, and its *stamp* the time of the last renewal. An *instance* is one
-//! daemon's use of a host id, from its join until it leaves or dies. A record is *foreign* if it does not name the
-//! daemon's instance, or has a dead mark. The *ledger* is the history's record of what each host holds and does.
+//! A record is *foreign* if it does not name the daemon's instance, or has a dead mark.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};

@@ -8,8 +8,7 @@
 //! Entries and fresh areas have no version, so nothing can refuse a write that lands after its host has given the lockspace up or has
 //! gone down. That is a limit of the format, and the check accepts what such a write leaves.
 //!
-//! The *index* is sanlock's resource index: a table on disk whose *entries* give the name and the offset of each
-//! resource. The index's *private lease* and the areas of its resources follow it.
+//! On disk, the index is followed by its private lease and the areas of its resources.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};

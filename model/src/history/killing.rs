@@ -3,13 +3,10 @@
 //!
 //! The deadlines use the host's own clock. While the main loop is stalled, they are postponed.
 //!
-//! A lockspace *fails* at the *failure age*, 8 io_timeouts after its last renewal, or when its host id is lost or
-//! marked dead. Leases without a timeout have no failure age. The daemon then begins its *recovery*: during a *grace period* it sends each holder SIGTERM, or runs the *killpath*
-//! program that the process has named, and afterwards SIGKILL. It also signals a holder when another host asks for the
-//! lease in a *request record*.
-//!
-//! The *ledger* is the history's record of what each host holds and does. An *instance* is one daemon's use of a host
-//! id, from its join until it leaves or dies. A *hold* is a resource that one process was granted and still uses.
+//! A lockspace fails 8 io_timeouts after its last renewal (the failure age), or when its host id is lost or marked
+//! dead. Leases without a timeout have no failure age. The daemon then begins its recovery: during a *grace period* it
+//! sends each holder SIGTERM, or runs its killpath, and afterwards SIGKILL. It also signals a holder when another host
+//! asks for the lease in a request record.
 
 use super::answers::Answers;
 use super::facts::Facts;

@@ -3,12 +3,6 @@
 //!
 //! The ledger itself checks nothing. `listeners!` in the parent module defines which invariants see it before an event,
 //! and which after.
-//!
-//! An *instance* is one daemon's use of a host id, from its join until it leaves or dies. A *hold* is a resource that
-//! one process was granted and still uses. An *orphan* is a resource that the daemon keeps after its process has
-//! exited. A *record* is a host id's delta lease, its *stamp* the second of the last renewal, and a *scan* is the
-//! daemon's look at the records of the other hosts. In a *request record*, one host asks another to give up a lease.
-//! *Workers* are the daemon's threads for acquires and releases.
 
 mod following;
 

@@ -1,9 +1,6 @@
-//! I-LIFE, about the lifetimes of I/Os and threads: a daemon does not reuse a *slot*, the number of an I/O and its
-//! buffer, while that I/O is in flight. The daemon does not write to a sector while an older write there is in
-//! flight. No host has two renewal loops for a lockspace.
-//!
-//! The *ledger* is the history's record of what each host holds and does. An *instance* is one daemon's use of a host
-//! id, from its join until it leaves or dies, and has one renewal loop.
+//! I-LIFE, about the lifetimes of I/Os and threads: a daemon does not reuse the slot of an I/O, and so its buffer,
+//! while that I/O is in flight. The daemon does not write to a sector while an older write there is in flight. No host
+//! has two renewal loops for a lockspace.
 
 use super::excusing::is_in_scope;
 use super::facts::{Area, Facts};

@@ -1,5 +1,5 @@
 //! Remembers what has gone wrong for a host in a resource. sanlock overwrites its own vote, or writes a value that it
-//! no longer owns, only after such a *mishap*. So the excuses for that need one.
+//! no longer owns, only after such a [`Mishap`]. So the excuses for that need one.
 
 use super::EventContext;
 use super::facts::{Area, Facts};

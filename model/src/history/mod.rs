@@ -20,8 +20,8 @@
 //! At the end of the liveness phase, when nothing moves any more, call [`History::check_quiescent`].
 //!
 //! A *listener* is a check that is called for the kinds of events that it lists. The *ledger* is the state that all
-//! checks share: what each host holds and does. Two invariants have *deadlines*: I-WD (a process stops using its lease
-//! in time) and I-KILL (the daemon signals the process in time).
+//! checks share: what each host holds and does. Two invariants have deadlines: I-WD (a process stops using its lease in
+//! time) and I-KILL (the daemon signals the process in time).
 
 mod agreement;
 mod answers;

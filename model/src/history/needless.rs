@@ -1,9 +1,6 @@
 //! Parts of I-CALM and I-KILL that no fault excuses: a daemon signals only the holders of what it gives up, leaves a
 //! lockspace only after a failure or an order, and gives it up when, and only when, its users are gone (daemon §3, §5;
 //! paxos-lease §10).
-//!
-//! In a *request record*, one host asks another to give up a lease. An *instance* is one daemon's use of a host id. An
-//! *orphan* is a lease that the daemon keeps after its last client has exited.
 
 use super::answers::Answers;
 use super::facts::Facts;

@@ -1,6 +1,6 @@
 //! A host is bound by what it has written into its own block of a resource. This is a part of I-AGREE and I-RESIDUE.
 //!
-//! * **The block only grows.** The proof of *Disk Paxos*, where the block is called `dblock[p]`, requires this. Ballot
+//! * **The block only grows.** The proof of Disk Paxos, where the block is called `dblock[p]`, requires this. Ballot
 //!   numbers and versions grow. Only the vote of a higher ballot replaces a vote. A released value stays released as
 //!   long as the block votes for it. So each write is compared with the block that it replaces, when the write is
 //!   issued. A wrong write only does harm if another host is just between two reads, which random runs seldom produce.
@@ -13,11 +13,8 @@
 //! promise the last, so I-RESIDUE judges its claims only at the end of a run. In a damaged area, no host can keep the
 //! first and the last rule.
 //!
-//! A *block* is one host's sector for ballots in a resource, and the *leader* is the sector that names the owner. In a
-//! block, `mbal` is the highest ballot that the host has begun (its *promise*), `bal` the ballot of its *vote* or zero,
-//! and `inp`, `inp2`, `inp3` the owner, generation and timestamp for which it votes. A host's *profile* says which
-//! behaviours its daemon has, such as those of sanlock 3.8.5. An *instance* is one daemon's use of a host id, from its
-//! join until it leaves or dies. A *worker* is a thread of the daemon that runs ballots.
+//! In a block, `mbal` is the highest ballot that the host has begun (its promise), `bal` the ballot of its vote or
+//! zero, and `inp`, `inp2`, `inp3` the owner, generation and timestamp for which it votes.
 
 use super::excusing::known_profile;
 use super::facts::{Area, Facts};

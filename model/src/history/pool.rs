@@ -1,8 +1,8 @@
 //! The invariants of oVirt's storage pool: what the leases of the pool manager and of volumes protect.
 //!
-//! I-SPM: only the host that took the role of *pool manager* last changes the pool. I-XLEASE: the lease of a virtual
-//! machine is where the index of the `xleases` volume says. I-VOLUME: a *storage job* changes a volume only while the
-//! volume has the *generation* for which the job was ordered. Each finished job raises that generation.
+//! I-SPM: only the host that took the role of pool manager last changes the pool. I-XLEASE: the lease of a virtual
+//! machine is where the index of the `xleases` volume says. I-VOLUME: a storage job changes a volume only while the
+//! volume has the generation for which the job was ordered. Each finished job raises that generation.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};

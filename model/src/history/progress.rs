@@ -1,12 +1,8 @@
 //! I-PROG: once all faults are healed, every request is answered, and every resource is acquired within its time limit.
 //!
-//! The *liveness phase* is the last part of a run, without faults. At its end the system is *quiescent*: nothing moves
-//! any more. Throughout the run, this file also checks that a daemon obeys an *order* to leave a lockspace or to shut
-//! down in time.
+//! Throughout the run, this file also checks that a daemon obeys an order to leave a lockspace or to shut down in time.
 //!
-//! The *ledger* is the history's record of what each host holds and does. An *instance* is one daemon's use of a host
-//! id, from its join until it leaves or dies. N is the host's io_timeout, and W the seconds from the last ping of its
-//! watchdog to the reset.
+//! N is the host's io_timeout, and W the seconds from the last ping of its watchdog to the reset.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};

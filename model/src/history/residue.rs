@@ -1,10 +1,8 @@
 //! I-RESIDUE: in a quiescent system, nothing on disk names a live host as the owner of something that it does not hold.
 //!
-//! The system is *quiescent* at the end of a run, when all faults are healed and nothing moves. A *claim* is a record
-//! that names a host's *instance*, its host id with the generation of one join. That may be the *leader* (the sector
-//! with a resource's owner), a vote or a SHARED mark in a host's ballot *block*, or a delta lease. The flag RELEASED in
-//! the owner's block withdraws a claim. An *orphan* is a resource that the daemon keeps after its process has exited.
-//! The *ledger* is the history's record of what each host holds and does.
+//! The system is *quiescent* at the end of a run, when all faults are healed and nothing moves. The record that claims
+//! something for an instance may be the leader, a vote or the flag SHARED in a block, or a delta lease. The flag
+//! RELEASED in the owner's block withdraws a claim.
 
 use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};

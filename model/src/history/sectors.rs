@@ -2,10 +2,6 @@
 //!
 //! It may only reset another host's block to zeros, and only while no live host uses that host id in the lockspace. It
 //! may write another host's delta lease only to set a dead mark that was requested.
-//!
-//! In a resource, a *block* is one host's sector for ballots, the *leader* names the owner, the *request* asks the
-//! owner for the lease, and the *value* is the data that owners hand on. A *task* is a thread of the daemon. An
-//! *instance* is one daemon's use of a host id, from its join until it leaves or dies.
 
 use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};

@@ -1,11 +1,10 @@
 //! I-STATUS: the states of hosts that a daemon reports follow from the records that it has read, by the rules of
 //! delta-lease §5.
 //!
-//! A *record* is the delta lease of a host id, and each change of its *stamp* is a *sign of life*. Each renewal reads
-//! all records, and the daemon's main loop later *scans* that data to update its table of hosts. The history keeps a
-//! copy of each such table, in a *view*. It compares the copy with the reports only while the view is *certain*: while
-//! the history knows which data each scan has used. If the daemon may have given up a read, the lockspace is not
-//! checked until the host joins it again.
+//! Each change of the stamp in a delta lease is a *sign of life*. Each renewal reads all records, and the daemon's main
+//! loop later scans that data to update its table of hosts. The history keeps a copy of each such table, in a *view*.
+//! It compares the copy with the reports only while the view is *certain*: while the history knows which data each scan
+//! has used. If the daemon may have given up a read, the lockspace is not checked until the host joins it again.
 
 use super::EventContext;
 use super::by_host_id::ByHostId;

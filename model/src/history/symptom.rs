@@ -1,4 +1,4 @@
-//! *Symptoms*: the ways in which an invariant, or *property*, can be violated. Reports choose their headlines by them.
+//! *Symptoms*: the ways in which an invariant can be violated. Reports choose their headlines by them.
 
 use super::property::Property;
 

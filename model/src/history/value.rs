@@ -1,6 +1,5 @@
-//! I-LVB: a holder reads the value of the last holder that released an exclusive hold. The *value* (lock value block)
-//! is a sector of data that each owner of a lease *passes on* to the next. A *hold* is a resource that one process was
-//! granted and still uses.
+//! I-LVB: a holder reads the value of the last holder that released an exclusive hold. Each owner of a lease passes
+//! this value on to the next, in the lock value block.
 //!
 //! Any process of a host may read and set the value of a resource that the host holds. If the host only shares the
 //! resource, the new value is visible on this host. It is passed on only if the hold is converted to exclusive before

@@ -1,5 +1,4 @@
-//! Violations of invariants: what a check returns, and the list in which the history keeps them. A *property* is an
-//! invariant, and a *symptom* is the way in which it was violated.
+//! Violations of invariants: what a check returns, and the list in which the history keeps them.
 
 use super::property::Property;
 use super::symptom::Symptom;

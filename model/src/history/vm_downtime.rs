@@ -1,9 +1,8 @@
 //! I-UP: how long a highly available virtual machine is down.
 //!
-//! A *copy* is a process of the machine on one host, and has the machine's number. The machine goes down when its last
-//! copy stops or ends. If that copy had already lost its disk, or its host was paused, the machine has been down since
-//! then. The setup states the range in which the machine must be back (`back`): no later than promised, and no earlier
-//! than its lease allows.
+//! Each copy has the machine's number. The machine goes down when its last copy stops or ends. If that copy had already
+//! lost its disk, or its host was paused, the machine has been down since then. The setup states the range in which the
+//! machine must be back (`back`): no later than promised, and no earlier than its lease allows.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};

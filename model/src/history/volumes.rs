@@ -1,8 +1,8 @@
 //! I-LV and I-VG: no write reaches a volume, or the metadata of a group, after another host has opened it.
 //!
 //! These invariants judge by what lands. A host that is fenced, or has lost its path, may go on believing that it has a
-//! volume. That does no harm until one of its writes arrives. A *use* is what a host has open, or a write in flight. It
-//! is *superseded* when another host opens the same thing, unless both share it.
+//! volume. That does no harm until one of its writes arrives. A *use* is what a host has open, or a write in flight.
+//! When another host opens the same thing, that supersedes the use, unless both share it.
 //!
 //! A conversion to shared counts from before its request. If it fails, the host goes back to exclusive within the same
 //! command. That is no new claim, so it supersedes no other use. Neither does a host that was fenced between its lock

@@ -1,8 +1,7 @@
 //! The part of I-CALM that no fault excuses on wdmd's side: the watchdog only counts down while a lockspace is about to
 //! expire (daemon §4). I-WD checks the other direction, that it does count down then.
 //!
-//! Each lockspace has a *connection* to wdmd, over which each renewal sends a new *expiry*. wdmd *tests* the
-//! connections, and *pings* the watchdog device if none fails.
+//! Each lockspace has a *connection* to wdmd, over which each renewal sends a new expiry.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};

@@ -1,7 +1,6 @@
 //! A write when it is issued, decoded once for all invariants.
 //!
-//! An *area* is the part of a disk that belongs to one lockspace or resource. The place of a sector in its area decides
-//! the format of its content.
+//! The place of a sector in its area decides the format of its content.
 
 use super::facts::{Area, Facts, SectorRole};
 use crate::event::Event;

@@ -1,10 +1,8 @@
 //! I-ZOMBIE: a daemon that considers its lockspace lost takes and extends no more leases in it. A daemon that has left
 //! a lockspace writes nothing to it.
 //!
-//! A lockspace is *lost* when its renewals have failed, so that the daemon kills its users. A daemon takes a lease by a
-//! *vote* in its ballot block, and by a *leader*, the sector that names the owner. An *instance* is one daemon's use of
-//! a host id, from its join until it leaves or dies. The *ledger* is the history's record of what each host holds and
-//! does.
+//! A daemon considers its lockspace lost when its renewals have failed, and then kills the users. It takes a lease by
+//! writing a vote, and the leader.
 
 use super::facts::{Area, Facts};
 use super::kinds::{Kind, Kinds};

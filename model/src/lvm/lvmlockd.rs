@@ -4,7 +4,7 @@
 //! what the command does next, and [`Lvmlockd::on_reply`] takes the result. So the simulator and the checker run the
 //! same code. A host runs one command at a time.
 //!
-//! A command is a *plan*: a list of operations, which replies may extend or cut short. `plans.rs` makes the plans,
+//! A command is planned as a list of operations, which replies may extend or cut short. `plans.rs` makes the plans,
 //! `calls.rs` turns an operation into a call, and `replies.rs` follows the results.
 
 mod calls;

@@ -1,5 +1,5 @@
-//! Which host oVirt's manager takes for the *pool manager*, the one host that may change the storage pool. The manager
-//! elects a host only when it knows that no host has this role. The simulator and the checker share these rules.
+//! Which host oVirt's manager takes for the pool manager. The manager elects a host only when it knows that no host has
+//! this role. The simulator and the checker share these rules.
 
 use crate::setup::Host;
 

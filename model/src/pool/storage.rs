@@ -1,7 +1,5 @@
 //! Connects the tasks of the storage pool to a simulated disk: reads and writes the `xleases` volume, which contains
 //! the leases of virtual machines, and the metadata after it. Offsets count from the beginning of that volume.
-//!
-//! A *platter* is what is durably on a disk. It stores *runs*: a number of equal sectors, and their bytes.
 
 use crate::setup::{Host, PoolSetup};
 use crate::xleases::volume::{Sectors, Shape, Volume, Write};

@@ -1,5 +1,5 @@
-//! Finds the areas of a setup by their places and by their names. An *area* is the part of a disk that belongs to one
-//! lockspace or resource. A binary search in cached lists keeps this fast even if there are many areas.
+//! Finds the areas of a setup by their places and by their names. A binary search in cached lists keeps this fast even
+//! if there are many areas.
 
 use super::{Area, LockspaceIx, ResourceIx, Setup};
 use lease_core::api::{DiskId, Place};

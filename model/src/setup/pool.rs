@@ -1,8 +1,6 @@
 //! The setup of oVirt's storage pool, and the queries about it.
 //!
-//! The *pool manager* is the one host that may change the pool. A *storage job* changes one data volume, on any host.
-//! Both run as processes with fixed numbers. The `xleases` volume contains the leases of the virtual machines, each in
-//! a *slot*.
+//! The pool manager and the storage jobs run as processes with fixed numbers.
 
 use super::{Process, ResourceIx, Setup};
 use crate::xleases::Behaviour;

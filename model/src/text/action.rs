@@ -1,5 +1,5 @@
-//! Writes actions as lines of a trace, and reads them again. A line has a subject (a host's *label*, a process or a
-//! disk), a *verb*, and the action's fields as parameters. `agent` stands for the administrator's agent on a host.
+//! Writes actions as lines of a trace, and reads them again. A line has a subject (a host's label, a process or a
+//! disk), a verb, and the action's fields as parameters. `agent` stands for the administrator's agent on a host.
 //!
 //! ```text
 //! A power-on                       d0 io 7 sample            A.1 spawn

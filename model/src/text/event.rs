@@ -1,8 +1,6 @@
 //! Writes each event as a line of text, in the terms of sanlock, with the places and records that the event mentions.
 //!
-//! These lines explain a trace to its reader, and are never parsed. A *record* is the content of one sector: a delta
-//! lease, the *leader* that names a resource's owner, a request, or a host's *block* for ballots. `lver` is the version
-//! of a lease.
+//! These lines explain a trace to its reader, and are never parsed. `lver` is the version of a lease.
 
 use super::words::{EndingWords, EscapedName, Hex, PartWords, PathWords, RequestWords, TaskWords};
 use crate::action::Part;

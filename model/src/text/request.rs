@@ -1,8 +1,7 @@
 //! The only parser of requests, such as `acquire LS R1 shared`. Traces, scripts and recorded conversations use it. A
 //! line omits the values that [`Places`] knows, so this file also decides which values a writer must add.
 //!
-//! A *request* is what a client asks of the lease daemon. Its *terms* are its options, and a *place* is the disk and
-//! the byte offset at which a lockspace, a resource or a resource index begins.
+//! The options of a request are its *terms*.
 
 use super::reader::{Words, expected, parse_disk};
 use super::words::SETTINGS;

@@ -3,9 +3,7 @@
 //! A process uses a resource from the grant until it asks for the release, ends, or its host goes down. A broken
 //! connection or a signal does not change that: the process ends only when the explorer chooses so.
 //!
-//! The *agent* sends the administrator's requests, such as joins. Where a process is an `Option`, `None` is the agent.
-//! The *explorer* is the caller that chooses the actions, and the *sink* receives the events, and the notices for the
-//! explorer. A host's *deadline* is the latest time for its next wake-up, test of wdmd or reset.
+//! The agent sends the administrator's requests, such as joins. Where a process is an `Option`, `None` is the agent.
 
 use super::World;
 use super::host::{HostState, OpenRequest, ProcessState, Use};

@@ -1,9 +1,7 @@
 //! The daemon of a host: starts and ends it, passes inputs to its engine, and executes the engine's outputs.
 //!
-//! The *engine* is the daemon's state machine, and a *task* is one of its threads. A host may run an *external* daemon
-//! instead: a real sanlock. *Feedback* is the inputs that the engine's outputs cause at once: wdmd's answers, and the
-//! results of I/Os that the kernel refuses. A *ghost* is an I/O in flight whose daemon or host is gone. A host's
-//! *deadline* is the latest time for its next wake-up, test of wdmd or reset.
+//! A host may run a real sanlock in place of the engine. *Feedback* is the inputs that the engine's outputs cause at
+//! once: wdmd's answers, and the results of I/Os that the kernel refuses.
 
 use super::World;
 use super::host::{CATCH_UP, OpenRequest};

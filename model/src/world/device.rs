@@ -1,7 +1,6 @@
 //! A watchdog device. It resets its host a fixed time after the last ping, whatever happens to the host's software.
 //!
-//! *True time* ([`Instant`]) is the time of the simulation. The device's oscillator may run faster or slower, by `ppm`
-//! parts per million.
+//! The device's oscillator may run faster or slower, by `ppm` parts per million.
 
 use crate::clock::HostClock;
 use crate::instant::Instant;

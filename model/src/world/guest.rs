@@ -4,9 +4,8 @@
 //! sector that belongs to its machine. So a split brain is visible in the contents of the disk. The I/O of a guest uses
 //! the path of its host. A process does not end while its I/O is in flight.
 //!
-//! The *guest* is the system inside a machine. A write *lands* when it is durably on disk, and is a *ghost* if its host
-//! has gone down while it was in flight. The starts of a machine's CPUs are numbered from 1, and a copy has the number
-//! of its first start.
+//! The *guest* is the system inside a machine. The starts of a machine's CPUs are numbered from 1, and a copy has the
+//! number of its first start.
 //!
 //! Writes to the volumes of LVM go the same way, with the number of their host as the data.
 

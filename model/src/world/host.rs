@@ -1,8 +1,7 @@
 //! The state of one host: power, daemon, wdmd, watchdog device, processes, and what each of them waits for.
 //!
-//! The *engine* is the daemon's state machine, and a *task* is one of its threads. A *wake-up* is a range of time in
-//! which a task wants to run again. *External programs* are a real sanlock and wdmd. A [`Time`] is on the host's clock,
-//! and an [`Instant`] is true time, the time of the simulation.
+//! A *wake-up* is a range of time in which a task wants to run again. A [`Time`] is on the host's clock, and an
+//! [`Instant`] is true time, the time of the simulation.
 
 use super::device::Watchdog;
 use super::wdmd::Wdmd;

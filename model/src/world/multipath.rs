@@ -1,6 +1,6 @@
 //! A compare-and-write that is issued while multipath queues, which is what a hung path stands for (sanlock-5 §6, D6).
 //!
-//! Linux *holds* such a command without a limit. Its time-out begins when the path no longer hangs. The task that has
+//! Linux holds such a command without a limit. Its time-out begins when the path no longer hangs. The task that has
 //! issued it waits in the kernel meanwhile, so the world puts off the wake-up in which that task would abort it.
 
 use super::World;

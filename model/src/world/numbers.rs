@@ -1,5 +1,5 @@
-//! Visitors for all numbers of a world that grow for ever: times, stamps, generations, versions and ballot numbers. To
-//! *visit* a number is to pass it to the caller, which may replace it, for example to shift all times.
+//! Visitors for all numbers of a world that grow for ever: times, stamps, generations, versions and ballot numbers. The
+//! caller may replace each number, for example to shift all times.
 //!
 //! Each host time belongs to one host, but the records on disk belong to none. So there is one visitor for a host, one
 //! for a disk, and one for the whole world. True times, which are those of the simulation, belong to the world itself

@@ -1,6 +1,5 @@
-//! The actions of pool managers and storage jobs. The *pool manager* is the one host that may change oVirt's storage
-//! pool, and a *storage job* changes one volume. Both do *tasks*, whose writes are planned at the beginning and land
-//! one by one.
+//! The actions of pool managers and storage jobs. The writes of their tasks are planned at the beginning, and land one
+//! by one.
 //!
 //! Their I/O needs an open path to the disk, and takes effect at once. A process must have been granted its lease. Like
 //! real storage, the world does not ask whether that lease is still valid.

@@ -1,9 +1,6 @@
 //! The actions on the power, the stalls and the clocks of a host: their rules and their effects.
 //!
-//! A *stall* stops one part of a host, such as a thread of the daemon (a *task*) or wdmd. A *pause* stalls the whole
-//! host. A *ghost* is an I/O in flight whose host is gone. *External programs* are a real sanlock and wdmd in the place
-//! of the simulated ones. The *explorer* is the caller that chooses the actions. A host's *deadline* is the latest time
-//! for its next wake-up, test of wdmd or reset.
+//! A *stall* stops one part of a host, such as a task of the daemon or wdmd. A pause stalls the whole host.
 
 use super::World;
 use super::host::{CATCH_UP, HostState, PendingWake};

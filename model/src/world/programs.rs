@@ -1,6 +1,6 @@
 //! Hosts with *external programs*: a real sanlock and wdmd that run in the place of the simulated engine and wdmd. The
-//! world passes them a *stimulus*, such as an input or a kill, and carries out the *effects* that they return, such as
-//! an I/O or a ping of the watchdog.
+//! world passes them a stimulus, such as an input or a kill, and carries out the effects that they return, such as an
+//! I/O or a ping of the watchdog.
 
 use super::World;
 use super::device::Watchdog;

@@ -1,9 +1,6 @@
 //! The I/Os between engines and disks, ghosts, and changes to the disks themselves.
 //!
-//! A write *lands* when its data are on the *platter*, the durable content of a disk. A read *samples* the platter.
-//! Later the I/O *completes*: its host receives the result. A *ghost* is a write in flight whose host or daemon is
-//! gone. It may still land, or *vanish*. A *path* is one host's connection to a disk, and a *run* is a number of equal
-//! sectors with their bytes. Faults *within the fault model* are those that a correct engine must survive.
+//! [`sim_disk`] describes the steps of an I/O. A ghost may still land, or *vanish*.
 
 use super::World;
 use super::legal::{Cost, FREE, costs};

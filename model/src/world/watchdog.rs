@@ -1,9 +1,8 @@
 //! wdmd and the watchdog device of a host, and the messages between wdmd and the daemon.
 //!
-//! wdmd *tests* whether the lockspaces of the daemon, its *clients*, have expired, and *pings* the device while none
-//! has. The device *fires*, which resets the host, a fixed time after its last ping. To *announce* a time is to send a
-//! notice to the *explorer*, the caller that chooses the actions. A *mutant* is a deliberate bug, and an *external*
-//! wdmd is the real program.
+//! wdmd tests whether the lockspaces of the daemon have expired, and pings the device while none has. The device
+//! *fires*, which resets the host, a fixed time after its last ping. To *announce* a time is to send a notice to the
+//! explorer.
 
 use super::World;
 use super::legal::{Cost, FREE, costs, not_before};

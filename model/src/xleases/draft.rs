@@ -1,9 +1,8 @@
 //! The reads and writes of which the operations on the `xleases` volume consist. A [`Draft`] collects the writes, and
 //! leaves the volume unchanged.
 //!
-//! The volume is divided into *slots*, each with space for one lease. Its *index* has a header and one *record* for
-//! each slot, which is free or names the lease. Slot n belongs to record n. A header or record is *unfinished*
-//! (`updating`) while an operation changes it. A lease's *leader* is its first sector, with its names and its owner.
+//! The index has a header, and its records are free or name a lease. Slot n belongs to record n. A header or record is
+//! *unfinished* (`updating`) while an operation changes it.
 
 use super::Refused;
 use crate::xleases::volume::{Shape, Volume, Write, bytes_of};

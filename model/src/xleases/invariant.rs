@@ -1,7 +1,6 @@
 //! I-XLEASE: a machine's lease is where the index says, and no other lease is there.
 //!
-//! The `xleases` volume has one *slot* for each lease, and an *index* whose records name the lease in each slot. This
-//! check reads the volume by itself, and shares no code with the operations that it checks.
+//! This check reads the volume by itself, and shares no code with the operations that it checks.
 
 use super::volume::{Volume, bytes_of};
 use lease_core::format::{Leader, Name, XleasesIndex, XleasesRecord};

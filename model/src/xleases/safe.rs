@@ -1,8 +1,7 @@
 //! The safe operations on the `xleases` volume: unlike vdsm's, they lose no lease and change no held lease.
 //!
-//! Each *slot* of the volume has space for one lease, and a *record* in the index that names the lease. A record is
-//! marked as *unfinished* (`true` in `write_record`) while its lease is added or removed. So these operations never
-//! leave a lease without a record, and a rebuild can put such a lease back into the index.
+//! A record is marked as unfinished (`true` in `write_record`) while its lease is added or removed. So these operations
+//! never leave a lease without a record, and a rebuild can put such a lease back into the index.
 //!
 //! No function here changes the volume. They plan writes in a [`Draft`], the operation's copy of the index.
 

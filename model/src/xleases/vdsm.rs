@@ -1,10 +1,9 @@
 //! The operations on the `xleases` volume as vdsm, oVirt's agent on a host, does them. vdsm trusts the index, and never
 //! asks whether a lease is held.
 //!
-//! Each *slot* of the volume has space for one lease, and a *record* in the index that names the lease. The flag
-//! `updating` marks a record or the whole index as *unfinished*. It is the `bool` that `Draft::find` returns and that
-//! `write_record` takes. No function here changes the volume. They plan writes in a [`Draft`], the operation's copy of
-//! the index.
+//! The flag `updating` marks a record or the whole index as unfinished. It is the `bool` that `Draft::find` returns and
+//! that `write_record` takes. No function here changes the volume. They plan writes in a [`Draft`], the operation's
+//! copy of the index.
 
 use super::Refused;
 use super::draft::Draft;

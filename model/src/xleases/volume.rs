@@ -1,5 +1,5 @@
 //! The storage under the operations on oVirt's `xleases` volume: a trait to read a volume, the writes that an operation
-//! plans, and a volume in memory. A write *lands* when its sectors are durably stored.
+//! plans, and a volume in memory.
 
 use lease_core::format::Geometry;
 use std::collections::{BTreeMap, BTreeSet};

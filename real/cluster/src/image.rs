@@ -1,4 +1,4 @@
-//! The *image*: all that a guest starts from, kept in a cache.
+//! The [`Image`]: all that a guest starts from, kept in a cache.
 //!
 //! A boot under emulation costs ten processor seconds. So each role boots once, and is saved before it has an identity.
 //! Each later start, also after a reset, continues from that *snapshot*.

@@ -1,6 +1,6 @@
 //! Runs a scenario on real hosts, and compares the result with the simulator's.
 //!
-//! The *cluster* consists of *guests* of QEMU: the hosts, and an iSCSI array. They run unmodified Debian packages, and
+//! The *cluster* consists of guests of QEMU: the hosts, and an iSCSI array. They run unmodified Debian packages, and
 //! the scripts in `guest/`. A scenario leaves much to chance, so both sides run a [`Trial`]: the scenario with fixed
 //! times. Each run gives an [`Observation`], and a [`Record`] keeps that of the cluster.
 //!

@@ -1,5 +1,5 @@
 //! What a run shows to an operator. The same follower computes it from the reports of real hosts and from the events of
-//! the simulator. A *subject* is a volume, or a plain lease with its data.
+//! the simulator.
 
 use crate::SECOND;
 use lease_core::api::Mode;
@@ -23,6 +23,7 @@ pub struct Observation {
     pub(crate) commands: Vec<Ended>,
 }
 
+/// A volume, or a plain lease with its data.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct Subject {
     pub(crate) name: String,

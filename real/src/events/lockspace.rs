@@ -1,7 +1,7 @@
 //! Follows the thread of one lockspace in a real sanlock: its join, its renewals, and its end.
 //!
-//! The *record* is this host's delta lease. A join writes it and reads it back, unless it writes by compare-and-write.
-//! A renewal reads all records, and writes this one with a new stamp. The last write sets it free.
+//! The thread works on this host's delta lease. A join writes it and reads it back, unless it writes by
+//! compare-and-write. A renewal reads all records, and writes this one with a new stamp. The last write sets it free.
 
 use super::Step;
 use super::transfers::Transfer;

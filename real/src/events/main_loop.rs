@@ -1,5 +1,5 @@
-//! Follows the main loop of a real sanlock. In a *tick*, it checks its lockspaces: it begins to kill the users of one
-//! that has failed or is removed, finds that they are gone, or *scans* the records that the last renewal has read.
+//! Follows the main loop of a real sanlock. In a tick, it checks its lockspaces: it begins to kill the users of one
+//! that has failed or is removed, finds that they are gone, or scans the records that the last renewal has read.
 //!
 //! To begin killing is a change in the daemon's memory only. So after a tick in which that may have happened, the daemon
 //! is asked for its status. No time passes until it answers, and the events then take the place of the tick.

@@ -1,9 +1,6 @@
 //! Turns what a real sanlock does into the events that the engine (the simulated daemon) would report. Properties and
 //! the scripts of scenarios need these events. They come from the daemon's I/O, sleeps, messages and answers, and never
 //! from its log, whose words any commit may change.
-//!
-//! A *task* is a thread of the daemon: the main loop, a worker (which carries out a client's command), the resource
-//! thread, or the thread of a lockspace. A *step* is something that a task does, as far as it shows an event.
 
 mod lockspace;
 mod main_loop;

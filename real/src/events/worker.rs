@@ -2,7 +2,7 @@
 //!
 //! An *attempt* begins with a read of the resource's whole area. If the leader names an owner, the worker reads the
 //! owner's delta lease, and may wait. It then runs ballots: it writes its block with a new ballot number, reads all
-//! blocks, writes its *vote*, and reads them again. At last it writes the leader. With compare-and-write, there are no
+//! blocks, writes its vote, and reads them again. At last it writes the leader. With compare-and-write, there are no
 //! ballots: one such command replaces the leader (sanlock-5 §3).
 
 use super::Step;

@@ -1,5 +1,5 @@
 //! The messages between the library that is preloaded into the real sanlock and wdmd, and the simulated kernel. The
-//! library sends a *call* in place of a system call. Both compile this file.
+//! library sends a call in place of each system call. Both compile this file.
 //!
 //! A message is a head of numbers, followed by bytes. Times are microseconds. A negative result is an errno.
 

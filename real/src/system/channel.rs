@@ -1,5 +1,5 @@
 //! The simulated kernel's end of the connection to a real sanlock or wdmd process. The library that is preloaded there
-//! posts *calls* in place of system calls to a mailbox, and waits for the replies. The process ends when its channel is
+//! posts calls in place of system calls to a mailbox, and waits for the replies. The process ends when its channel is
 //! dropped.
 
 use super::call::{Call, CallHead, KILLED, ReplyHead};

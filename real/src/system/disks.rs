@@ -2,7 +2,7 @@
 //! data is not here: the simulator decides each result.
 //!
 //! sanlock uses libaio, where a *context* is a queue of I/Os and a *control block* describes one I/O. The simulator
-//! knows an I/O in flight by its *slot*, a small number that is used again.
+//! knows an I/O in flight by its slot, a small number that is used again.
 
 use super::notes::Io;
 

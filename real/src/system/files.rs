@@ -2,8 +2,7 @@
 //! no limit.
 //!
 //! The real sanlock and wdmd use these files through descriptors. The simulator, which plays sanlock's clients, has the
-//! other end of their connections. A *note* reports to the simulator what has happened. To *ping* the watchdog device
-//! restarts its countdown.
+//! other end of their connections.
 
 use super::notes::{DeviceCall, FileId, Note};
 use std::collections::{BTreeMap, VecDeque};

@@ -1,8 +1,8 @@
 //! The simulated kernel of one host: processes, threads and time. The processes are the real sanlock and wdmd. A
-//! preloaded library in them sends a *call* over a *channel* in place of each system call, and waits for the reply.
-//! What the threads do is reported to the simulator as *notes*.
+//! preloaded library in them sends a call over a *channel* in place of each system call, and waits for the reply. What
+//! the threads do is reported to the simulator as *notes*.
 //!
-//! One thread runs at a time, until it makes a call that cannot be answered yet. That is its *turn*. Then the first
+//! One thread runs at a time, until it makes a call that cannot be answered yet. That ends its turn. Then the first
 //! thread continues whose call can be answered. No time passes meanwhile, and a timer ends only when the simulator says
 //! so. So the same sequence of [`Kernel`]'s methods always gives the same run.
 

@@ -1,8 +1,8 @@
 //! The memory that a real sanlock or wdmd shares with the simulated kernel, for its calls and the replies. The library
 //! that is preloaded into the programs compiles this file, too.
 //!
-//! Only the side whose *turn* it is uses the mailbox. The other sleeps on a futex. That takes less than half the time
-//! of a socket, and what a process has posted outlasts its crash.
+//! Only the side whose turn it is uses the mailbox. The other sleeps on a futex. That takes less than half the time of
+//! a socket, and what a process has posted outlasts its crash.
 
 #![allow(unsafe_code)]
 #![allow(dead_code, reason = "each side uses its half")]

@@ -1,8 +1,7 @@
-//! The test bench of a conversation: three daemons that share a disk. A conversation is a list of commands with their
-//! expected answers, which compares the engine (the simulated daemon) with a real sanlock. The disk answers at once,
-//! unless a host's I/O has a fault (a [`Trouble`]).
+//! The test bench of a conversation: three daemons that share a disk. The disk answers at once, unless a host's I/O has
+//! a fault (a [`Trouble`]).
 //!
-//! A host is given by its index, 0 to 2. A *task* is a thread of a daemon, and an [`Issuer`] is a group of tasks.
+//! A host is given by its index, 0 to 2. An [`Issuer`] is a group of a daemon's tasks.
 
 use super::command::{HOST_IDS, IO_TIMEOUT, Issuer, Trouble, name};
 use super::disk::Disk;

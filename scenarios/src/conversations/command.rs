@@ -1,8 +1,8 @@
-//! The lines of a conversation, and how they are parsed. A conversation is a list of commands to the daemons of three
-//! hosts, with the expected answers: `a acquire R1 = 0`. It compares the engine with a real sanlock.
+//! The lines of a conversation, and how they are parsed. Each is a command to the daemon of one of three hosts, with
+//! the expected answer: `a acquire R1 = 0`.
 //!
-//! The hosts share one disk, which consists of *areas* of 1 MiB. The first area is the lockspace `LS`. Each other area
-//! is a resource, or a *resource index*, sanlock's table of the names and places of resources.
+//! The hosts share one disk, which consists of areas of 1 MiB. The first area is the lockspace `LS`. Each other area is
+//! a resource, or an index.
 
 use lease_core::api::*;
 use lease_core::format::Name;

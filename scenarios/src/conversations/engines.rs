@@ -1,6 +1,5 @@
-//! Carries out the lines of a conversation, and returns their answers as text. A conversation is a list of commands
-//! with the expected answers. Its three daemons are engines (simulated daemons) or real sanlocks, on a [`Bench`] with
-//! one disk. The *profile* says whether the engines behave as sanlock 3.8.5 or are hardened.
+//! Carries out the lines of a conversation, and returns their answers as text. The three daemons are engines (simulated
+//! daemons) or real sanlocks, on a [`Bench`] with one disk.
 
 use super::bench::Bench;
 use super::command::{Areas, Client, ELSEWHERE, HOST_IDS, Issuer, Line, Step, name};

@@ -1,4 +1,4 @@
-//! An *exchange* is a line of a conversation that was carried out, with the expected answer and the one that came.
+//! A line of a conversation that was carried out, with the expected answer and the one that came.
 
 use super::command::{Line, Step};
 use super::meaning;

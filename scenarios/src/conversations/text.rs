@@ -1,11 +1,9 @@
-//! Writes the answers of daemons and the sectors of the disk as text. A conversation (a list of commands with their
-//! recorded answers) compares these texts between the engine and real daemons. The comparison of two runs in
-//! `study/confirm.rs` uses them, too.
+//! Writes the answers of daemons and the sectors of the disk as text. A conversation compares these texts between the
+//! engine and real daemons. The comparison of two runs in `study/confirm.rs` uses them, too.
 //!
 //! Answers and sectors contain no times, because a real daemon may take any time.
 //!
-//! An *area* is 1 MiB of the disk, with a lockspace, a resource or a resource index. A resource has a *leader*, which
-//! names its owner, a request record, and a *block* with each host's vote. `8.1` is host id 8 in generation 1.
+//! Each area has 1 MiB. `8.1` is host id 8 in generation 1.
 
 use super::command::{Areas, MIB};
 use lease_core::Refusal;

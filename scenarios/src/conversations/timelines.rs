@@ -2,9 +2,9 @@
 //! `conversations/timelines.txt` and `pool.txt`. Like a conversation, a timeline is a text that states what the real
 //! software does, and a mismatch is a [`Different`].
 //!
-//! A *timeline* has a title, perhaps lines that describe a scenario, and *rules* such as `> 1 A power-loss @ 76..79`:
-//! how many events must end with these words, within these seconds after the *origin*. Invariants and downtimes miss a
-//! manager that fences too early or tries one host too many. The rules count single actions.
+//! A *timeline* has a title, perhaps lines that describe a scenario, and rules such as `> 1 A power-loss @ 76..79`: how
+//! many events must end with these words, within these seconds after the timeline's origin. Invariants and downtimes
+//! miss a manager that fences too early or tries one host too many. The rules count single actions.
 
 use super::Different;
 use crate::file::profile::ProfileName;

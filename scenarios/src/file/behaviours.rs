@@ -1,9 +1,8 @@
 //! The table `[behaviours]`: single behaviours that differ from the profile of a run. They are a part of the scenario's
 //! text, so a trace contains them.
 //!
-//! A *behaviour* is a point in which the lease engine, wdmd (the watchdog daemon), libvirt or vdsm has two variants:
-//! the real one, and a safe one. A *profile* chooses all of them: `sanlock_3_8_5` and `sanlock_5_1` the real ones, `hardened` and
-//! `without_leases` the safe ones.
+//! Not only the lease engine has behaviours with a real and a safe variant: so do wdmd, libvirt and vdsm.
+//! `sanlock_3_8_5` and `sanlock_5_1` choose the real ones, `hardened` and `without_leases` the safe ones.
 //!
 //! ```toml
 //! [behaviours]

@@ -2,8 +2,8 @@
 //! uses a capability through its faults, its script or its hosts, so the scenario file alone determines which
 //! capabilities it uses. The generated documents list the scenarios of each capability.
 //!
-//! The *script* is the list of a scenario's `[[event]]` tables. A scenario with a `[check]` table is not simulated: the
-//! model checker searches its *state space*, whose kind and faults are in a `Plan`.
+//! A scenario with a `[check]` table is not simulated: the model checker searches its state space, whose kind and
+//! faults are in a `Plan`.
 
 use crate::file::cluster::HostPlan;
 use crate::file::commands::AdminCommand;

@@ -1,5 +1,5 @@
 //! The catalogue: the scenario files of `scenarios/catalog/`, which the build script puts into the program. Most are
-//! simulated. The others are called *worlds*: the model checker searches their state spaces completely.
+//! simulated. The model checker searches the state spaces of the others completely.
 
 use crate::file::scenario::Scenario;
 

@@ -12,10 +12,6 @@
 //!
 //! [`model::checker`] searches the state space. This module also provides the limits under which the simulator follows
 //! a path that was found.
-//!
-//! A *tick* is the unit of time in a state space with time. A *reduction* makes a state space smaller, and changes no
-//! verdict. *Limits* say how many faults of each kind a run may have. A *profile* is the engine under test:
-//! `sanlock_3_8_5`, `hardened`, or `without_leases`, in which machines use no leases.
 
 mod lvm;
 mod read;

@@ -1,5 +1,4 @@
-//! The hosts and the lease areas of a scenario. A *plan* is what the file states about one of them. It may contain
-//! ranges, from which each seed draws a value.
+//! The hosts and the lease areas of a scenario. Their plans may contain ranges, from which each seed draws a value.
 
 use crate::file::profile::ProfileName;
 use crate::file::random::{Range, Signed};

@@ -6,8 +6,7 @@
 //! enabled fault never fired has not tested that fault.
 //!
 //! A `FaultWish` is what the scenario file states about a fault, with ranges. A `FaultPlan` is what one seed draws from
-//! all wishes. A *rate* is a distance between two occurrences, so a smaller rate means more faults. The *fault model*
-//! consists of the faults that the engine `hardened` must withstand.
+//! all wishes. A *rate* is a distance between two occurrences, so a smaller rate means more faults.
 
 use crate::file::profile::ProfileName;
 use crate::file::random::{RandomStream, Range};

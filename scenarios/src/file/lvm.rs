@@ -1,5 +1,4 @@
-//! Shared LVM in a scenario file: `[[volume_group]]` and `[[volume]]`, and the commands of a script about them. A *plan*
-//! is what the file states about one of these things.
+//! Shared LVM in a scenario file: `[[volume_group]]` and `[[volume]]`, and the commands of a script about them.
 //!
 //! Each group is the lockspace with its index. Its global lock and the lock of its metadata are two resources, and the
 //! locks of all volumes follow those of all groups.

@@ -1,4 +1,8 @@
 //! Scenario files: how to read them, and the plain values that they contain. This module runs nothing.
+//!
+//! A *plan* is what a file states about one thing, such as a host, an area or a machine. A `Reader` is one TOML table
+//! of the file. Reading a key uses it up, and a key that stays unread is an error. `beyond` means that the scenario may
+//! leave the fault model, the faults that `hardened` must withstand.
 
 pub(crate) mod behaviours;
 pub(crate) mod capability;

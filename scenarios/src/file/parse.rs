@@ -1,10 +1,5 @@
 //! Reads scenario files, and reports every mistake that can be found before the run.
 //!
-//! A `Reader` is one TOML table of the file. Reading a key uses it up, and a key that stays unread is an error. A
-//! *remark* is a warning about a valid line. `beyond` means that the scenario may leave the fault model, the faults
-//! that `hardened` must withstand. A file with `[check]` defines a *state space* for the model checker. A *profile* is
-//! the engine under test: `sanlock_3_8_5`, `hardened`, or `without_leases`, in which machines use no leases.
-//!
 //! A file may begin with a comment that describes the scenario. Tables follow, all of which are optional:
 //!
 //! ```toml

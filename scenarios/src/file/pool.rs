@@ -1,8 +1,7 @@
 //! What a scenario states about the storage pool and the hosted engine, as plain values.
 //!
-//! In an oVirt *pool*, one host is the *pool manager* (SPM). It keeps the leases of virtual machines in the `xleases`
-//! volume, which begins with an index of their names. With a *hosted engine*, the manager of the machines itself runs
-//! in a machine.
+//! The pool manager (SPM) keeps the leases of virtual machines in the `xleases` volume, which begins with an index of
+//! their names.
 //!
 //! ```toml
 //! [pool]

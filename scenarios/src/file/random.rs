@@ -1,5 +1,5 @@
-//! The random numbers of a run. A seed and the *name* of a purpose determine a stream of numbers. So a new use of
-//! random numbers does not change the numbers of any other purpose.
+//! The random numbers of a run. A seed and the name of a purpose determine a stream of numbers. So a new use of random
+//! numbers does not change the numbers of any other purpose.
 //!
 //! All numbers are integers, because floating-point results differ between machines. This module draws from ranges and
 //! weights itself, because the distributions of a library may change with its version.

@@ -1,9 +1,8 @@
 //! Translates scenario files and traces (recorded runs) of earlier versions of leaselab. Before a scenario file is
-//! read, all outdated words in it are replaced by the current ones, and a *remark*, a warning for the user, mentions
-//! each replacement. The reader of traces calls the functions at the end of this file for single lines.
+//! read, all outdated words in it are replaced by the current ones, and a remark mentions each replacement. The reader
+//! of traces calls the functions at the end of this file for single lines.
 //!
-//! A *behaviour* is a point in which the engine `hardened` differs from sanlock 3.8.5. The table `[behaviours]`
-//! switches single ones.
+//! The table `[behaviours]` switches single behaviours.
 
 use crate::file::behaviours::Behaviours;
 use crate::file::faults::current_name;

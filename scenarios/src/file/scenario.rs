@@ -3,9 +3,7 @@
 //!
 //! Almost every number may be a range, from which each seed draws. So one scenario covers many similar situations.
 //!
-//! The *script* is the list of `[[event]]` tables, and each event has a `Command`. A *property* is an invariant that
-//! runs are checked for, such as `I-EX`. A *profile* is the engine under test: `sanlock_3_8_5`, `hardened`, or
-//! `without_leases`, in which machines use no leases. A host's *agent* joins its lockspaces for the administrator.
+//! The *script* is the list of `[[event]]` tables, and each event has a `Command`.
 
 use crate::file::behaviours::Behaviours;
 use crate::file::check::CheckPlan;

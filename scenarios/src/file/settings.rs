@@ -1,8 +1,8 @@
 //! Gives a scenario other settings or behaviours. They are written into the text of its file, which is then read again,
 //! so they are checked like the values of any file.
 //!
-//! A *setting* is a key of the hosts, the lockspaces, the volume groups or the machines' manager, or multipath's `no_path_retry`. A *behaviour* is a
-//! point in which `hardened` differs from the real programs, such as sanlock 3.8.5.
+//! A *setting* is a key of the hosts, the lockspaces, the volume groups or the machines' manager, or multipath's
+//! `no_path_retry`.
 
 mod lvm;
 

@@ -1,9 +1,6 @@
 //! Virtual machines in a scenario file, and how they are read: their storage, the manager that starts them (oVirt's
 //! engine), and what people do to them.
 //!
-//! A *plan* is what the file states about one of these things. A `Reader` is one TOML table of the file. Reading a key
-//! uses it up, and a key that stays unread is an error.
-//!
 //! ```toml
 //! [[storage]]
 //! name = "SD1"

@@ -2,8 +2,8 @@
 //! lease must be granted.
 //!
 //! When every host is revived, a host that blocks a lease frees it itself. So in half of the seeds, one host that has a
-//! lease on disk stays away. The other hosts must get every lease without it. If leases have no timeout, the host
-//! is switched off and marked dead. `cx` is the run in progress.
+//! lease on disk stays away. The other hosts must get every lease without it. If leases have no timeout, the host is
+//! switched off and marked dead.
 
 use crate::file::random::RandomStream;
 use crate::run::actors::Simulation;

@@ -1,9 +1,7 @@
 //! All actors of a run, and which of them reacts to an event or a notice of the world.
 //!
-//! An *actor* is a part of the simulator that has its own state and chooses actions: the disks' I/Os, the clients, the
-//! machines and so on. Each action is one *step* of the world. The step leaves *news* in `cx.run_sink`: *events*, which
-//! say what has happened, and *notices*, which mostly say what is due next. An *entry* is an item of the run's queue,
-//! which is scheduled for a time. Each trait `Has..` gives the code of one actor access to its state.
+//! Each step of the world leaves its events and notices as news in `cx.run_sink`. Each trait `Has..` gives the code of
+//! one actor access to its state.
 
 use crate::file::random::Range;
 use crate::file::route::Branch;

@@ -1,9 +1,5 @@
-//! Builds a *case*: all that a run needs before it starts, from a scenario, a profile and a seed. Each range of the
+//! Builds a [`Case`]: all that a run needs before it starts, from a scenario, a profile and a seed. Each range of the
 //! hosts' plans becomes a value, and the `Setup` describes the resulting cluster.
-//!
-//! A *profile* is the engine under test: `sanlock_3_8_5`, `hardened`, or `without_leases`, in which machines use no
-//! leases. A *mutant* is a deliberate bug in the engine, which tests the checks. *Real programs* are a real sanlock and
-//! wdmd that run in place of the simulated ones.
 
 use crate::file::behaviours::SAFE_XLEASES;
 use crate::file::cluster::HostPlan;

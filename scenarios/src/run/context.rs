@@ -1,9 +1,7 @@
 //! What all actors of a run share: the world, the queue, the time and the random choices.
 //!
-//! An *actor* is a part of the simulator that chooses actions, such as the clients. An *entry* is an item of the queue,
-//! which is scheduled for a time. The world may refuse an action (`Illegal`). It has *deadlines*, such as the wake-up
-//! of a daemon's thread (a *task*), and refuses all later actions while one is *overdue*. A *moment* is an occurrence
-//! for which an event of the scenario's script can wait, such as a grant.
+//! The world may refuse an action (`Illegal`). It has deadlines, such as the wake-up of a task, and refuses all later
+//! actions while one is *overdue*.
 
 use crate::file::faults::{Fired, PerFault, PlannedFault};
 use crate::file::random::{RandomStream, Range};

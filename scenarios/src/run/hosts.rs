@@ -1,8 +1,5 @@
 //! Stops a host or a part of it, and schedules its return. Random faults and the scenario's script share these
 //! functions. A *stalled* part, such as a thread or the daemon, does not run until it resumes.
-//!
-//! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
-//! (`Illegal`). An *entry* is an item of the run's queue, which is scheduled for a time.
 
 use crate::run::context::{Actors, Context};
 use crate::run::steps::{QueuedStep, Undo};

@@ -1,11 +1,6 @@
 //! Injects faults into hosts, paths and disks, at random times or for the script, and ends those that last.
 //!
-//! A *timed* fault happens at intervals, and its `rate` is their mean. The *script* is the list of a scenario's
-//! `[[event]]` tables. A *path* connects a host with a disk. The *healing* ends all faults before the last phase of a
-//! run.
-//!
-//! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
-//! (`Illegal`). An *entry* is an item of the run's queue, which is scheduled for a time.
+//! The `rate` of a timed fault is the mean of its intervals.
 
 use crate::file::faults::{Fault, PlannedFault, Trigger};
 use crate::file::random::{Range, Signed};

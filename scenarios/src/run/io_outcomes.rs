@@ -3,12 +3,6 @@
 //! The outcome is decided when the I/O is issued, as a short list of steps with their times. The state of the host's
 //! path to the disk may change that list. Behind a hung path, a step waits until the path works again. A failing path
 //! replaces all remaining steps with its error.
-//!
-//! A *plan* holds the steps of one I/O. A write *lands* when it is durably on disk, and a read *samples* the disk when
-//! it takes the content. A *ghost* is an I/O whose host or daemon is gone: it lands or *vanishes*. A *rule* is an
-//! outcome that the scenario's script has chosen for a later I/O. `cx` is the run in progress. `cx.act` carries out an
-//! action in the world, or returns why the world refuses it (`Illegal`). An *entry* is an item of the run's queue,
-//! which is scheduled for a time.
 
 use crate::file::faults::{Fault, PlannedFault, Trigger};
 use crate::file::random::Range;

@@ -2,8 +2,7 @@
 //! stay away ([`crate::run::absence`]). Within a time limit, the *bound*, each lease must be granted. Then all clients
 //! release their leases, and none may remain owned on disk.
 //!
-//! `cx` is the run in progress, and setting `cx.verdict` ends it. A host's *agent* joins its lockspaces. An
-//! *autonomous* client acquires leases by itself, without the scenario's script.
+//! Setting `cx.verdict` ends the run.
 
 use crate::file::faults::PerFault;
 use crate::file::random::Range;

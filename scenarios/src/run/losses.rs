@@ -5,8 +5,8 @@
 //! an owner ends or its host goes down without a release, the loss begins at that time. It begins earlier if the path
 //! to the disk was not open, or the host was paused, from some earlier time until then.
 //!
-//! In scenarios with virtual machines, the machines are measured instead. A *copy* is a machine's process on one host.
-//! A loss begins when no copy of a machine can work any longer, and ends when the CPUs of the next copy run.
+//! In scenarios with virtual machines, the machines are measured instead. A loss begins when no copy of a machine can
+//! work any longer, and ends when the CPUs of the next copy run.
 //!
 //! In scenarios with volume groups, the volumes are measured instead. A loss lasts while no host serves the volume,
 //! unless a person has deactivated or removed it.

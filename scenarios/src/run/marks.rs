@@ -1,8 +1,8 @@
 //! Marks: points of a run that change nothing in the world, but decide which invariants apply. The marks `Late` and
 //! `Restless` are violations themselves, and this file creates their messages.
 //!
-//! The *healing* ends all faults of a run. The *recovery* follows: within a time limit, each lease must be granted, and
-//! all clients must come to rest.
+//! The *healing* ends all faults of a run. After it, each lease must be granted within a time limit, and all clients
+//! must come to rest.
 
 use model::Instant;
 use model::history::{Symptom, Violation};

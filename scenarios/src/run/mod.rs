@@ -1,8 +1,11 @@
 //! A run: one path through the world, chosen by a seed.
 //!
-//! The actors are the disks (`io_outcomes`), the `clients`, the `machines`, the agents of the `hosted` engine, `lvm`,
-//! and oVirt's `management` with the manager and the pool. Each has its own state. The manager only gets and sends
-//! `messages`. The others act through a `context`.
+//! An *actor* is a part of the simulator that chooses actions. The actors are the disks (`io_outcomes`), the `clients`,
+//! the `machines`, the agents of the `hosted` engine, `lvm`, and oVirt's `management` with the manager and the pool.
+//! Each has its own state. The manager only gets and sends `messages`. The others act through a `context`.
+//!
+//! In all of them, `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world
+//! refuses it (`Illegal`). To act later, an actor schedules an *entry* of the run's `queue` for that time.
 
 pub(crate) mod absence;
 pub(crate) mod actors;

@@ -1,5 +1,5 @@
-//! The results of a run, and which violation ends it. The *verdict* says whether all invariants (*properties*) held,
-//! and the *outcome* adds the statistics.
+//! The results of a run, and which violation ends it. The [`Verdict`] says whether all invariants held, and the
+//! [`Outcome`] adds the statistics.
 
 use crate::file::faults::{Fired, PerFault};
 use crate::file::profile::ProfileName;

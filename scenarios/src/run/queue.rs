@@ -1,7 +1,7 @@
 //! The event queue of a run, ordered by time.
 //!
-//! An *entry* holds something to do. It is created once, and can then be scheduled, cancelled and scheduled again. Its
-//! *slot* stores its content and its time. The *tie* is a number that orders entries of equal time.
+//! An [`Entry`] holds something to do. It is created once, and can then be scheduled, cancelled and scheduled again.
+//! Its `Slot` stores its content and its time. The *tie* is a number that orders entries of equal time.
 //!
 //! Most entries are of two kinds. Steps of I/Os are due at once, so they wait in a short sorted list. Timeouts are
 //! postponed or cancelled long before they are due, so the heap keeps their *elements* at the old place, and moves an

@@ -1,8 +1,5 @@
-//! Schedules the events of the *script*, the `[[event]]` tables of a scenario, and carries them out. An event happens
-//! at a fixed time, or after a *moment* such as the first grant.
-//!
-//! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
-//! (`Illegal`). An *entry* is an item of the run's queue, which is scheduled for a time.
+//! Schedules the events of a scenario's script, and carries them out. An event happens at a fixed time, or after a
+//! moment such as the first grant.
 
 use crate::file::commands::AdminCommand;
 use crate::file::faults::Fault;

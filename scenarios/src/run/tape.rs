@@ -1,9 +1,7 @@
-//! The *sink* of a run, which receives the output of each step of the world: *events*, which say what has happened, and
-//! *notices*, which mostly say what is due next.
+//! The sink of a run, which receives the events and notices of each step of the world.
 //!
-//! The *actors* (clients, machines and so on) cannot react during a step, so the sink keeps *news* for them. It also
-//! computes the *digest*, a hash of all events, and measures *losses*, the times for which a resource or machine was
-//! unusable.
+//! The actors cannot react during a step, so the sink keeps these as *news* for them. It also computes the digest, and
+//! measures the losses.
 
 use crate::file::scenario::Moment;
 use crate::run::digest::Digest;

@@ -1,6 +1,5 @@
-//! Computes the *window* of a virtual machine: the least and the most time for which it may be down after the *loss* of
-//! its host or storage. The window follows from a formula in the scenario and from the settings of a run. A *timer* is
-//! a named time in a formula, such as `takeover`.
+//! Computes the *window* of a virtual machine: the least and the most time for which it may be down after the loss of
+//! its host or storage. The window follows from a formula in the scenario and from the settings of a run.
 //!
 //! The times are those that sanlock and oVirt document. They are not taken from the simulated engine or manager, so a
 //! bug there shows as a downtime outside the window.

@@ -4,9 +4,6 @@
 //! each seed that they have begun. So when a campaign ends, it has run all seeds from the first one to some last one.
 //! Only a caller that cannot wait ([`run_campaign_while`]) stops seeds before their end. A campaign that counts
 //! violations then leaves out all later seeds, too.
-//!
-//! A *case* has the settings of one seed's run. A *digest* is a hash of all events of a run. A *profile* says whether
-//! the hosts behave as sanlock 3.8.5 or as the hardened engine.
 
 use crate::file::faults::{Fired, PerFault};
 use crate::file::profile::ProfileName;

@@ -1,10 +1,10 @@
 //! Estimates the probability of a violation that is too rare for plain seeds, by splitting runs that come near one.
 //!
-//! The method is RESTART (M. and J. Villén-Altamirano, 1991). A run has a *level*, which counts the conditions of a
-//! split brain that hold ([`crate::run::guided::situation`]). Whenever it rises to a level, it is copied, and each copy
-//! goes on with new random choices until it falls below that level again. A violation then counts only as one part in
-//! so many as there are runs at its level. So the estimate is unbiased for any property and any levels. Good levels
-//! only make it more exact.
+//! The method is RESTART (M. and J. Villén-Altamirano, 1991). The level of a run counts the conditions of a split brain
+//! that hold ([`crate::run::guided::situation`]). Whenever it rises to a level, it is copied, and each copy goes on
+//! with new random choices until it falls below that level again. A violation then counts only as one part in so many
+//! as there are runs at its level. So the estimate is unbiased for any property and any levels. Good levels only make
+//! it more exact.
 //!
 //! The runs of one seed form a *tree*. Its trunk is the plain run of that seed, and trees are independent of each
 //! other, so the interval follows from their differences. No fault is forced: all runs have the scenario's own rates.

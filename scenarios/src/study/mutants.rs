@@ -3,9 +3,8 @@
 //!
 //! A search consists of rounds. Each round runs one seed of every scenario in which the hardened engine is expected to
 //! hold, beginning with the scenarios that take few actions. The scenario `swarm` comes late and gets several seeds,
-//! because it varies most. A mutant can be searched for several times, in *campaigns* with different seeds. The result
-//! of a search depends only on the mutant and on the number of the campaign. Time only decides when the search gives
-//! up.
+//! because it varies most. A mutant can be searched for several times, in campaigns with different seeds. The result of
+//! a search depends only on the mutant and on the number of the campaign. Time only decides when the search gives up.
 
 use crate::file::profile::ProfileName;
 use crate::file::scenario::{Expected, Scenario};

@@ -1,9 +1,8 @@
-//! Root-cause analysis: finds all violations under sanlock 3.8.5, and the behaviours that fix them. A *behaviour* is a
-//! named switch that makes the engine act as the profile `hardened` in one respect.
+//! Root-cause analysis: finds all violations under sanlock 3.8.5, and the behaviours that fix them.
 //!
 //! The analysis takes the first violation, finds the behaviours that fix it, and searches again with these enabled. It
-//! repeats this until there is no violation, so that one violation does not hide the next. All that is one *round*.
-//! Simulated seeds and complete searches of the model checker are the two kinds of [`Evidence`].
+//! repeats this until there is no violation, so that one violation does not hide the next. Simulated seeds and complete
+//! searches of the model checker are the two kinds of [`Evidence`].
 
 /// Names of behaviours.
 pub(super) type Names<'a> = &'a [&'static str];

@@ -1,6 +1,4 @@
-//! The simulated seeds of a scenario as evidence for the [root-cause analysis](super::root_causes). A *behaviour* is a
-//! named switch that makes the engine act as `hardened` in one respect, and no longer as sanlock 3.8.5. A *campaign*
-//! runs many seeds, and to *shrink* a run is to find a shorter one with the same violation.
+//! The simulated seeds of a scenario as evidence for the [root-cause analysis](super::root_causes).
 //!
 //! The analysis finds a fix only by trying. It shrinks the run and replays it with each behaviour. If the violation
 //! remains, the behaviour fixes nothing. Of the other behaviours, it takes the one with which the fewest of the

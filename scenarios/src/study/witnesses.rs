@@ -4,8 +4,7 @@
 //! Only the first violation of a seed counts, because later ones may be its consequences. If several seeds violate the
 //! same invariant, the one with the fewest actions is the witness, because it is the fastest to run and to read.
 //!
-//! A *profile* says whether the hosts behave as sanlock 3.8.5 or as the hardened engine. The table `[expect]` of a
-//! scenario file states the result for each profile, with its witnesses.
+//! The table `[expect]` of a scenario file states the result for each profile, with its witnesses.
 
 use crate::file::profile::ProfileName;
 use crate::file::reader::BadScenario;

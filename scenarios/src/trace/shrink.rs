@@ -1,12 +1,12 @@
 //! Shrinking: finds a run with the same violation that has fewer steps, takes less time and has rounder numbers.
 //!
-//! [`plan`] describes a run as a *plan* with three parts: *commands* (decisions such as requests and faults), the steps
-//! of each I/O (*moves*, together its *fate*), and the times of *routines* (wake-ups of a daemon's threads, and tests
-//! of wdmd). An I/O that the plan leaves out succeeds at once by default, and such a routine runs as late as it may.
+//! [`plan`] describes a run in three parts: commands (decisions such as requests and faults), the steps of each I/O
+//! (*moves*, together its *fate*), and the times of *routines* (wake-ups of a daemon's threads, and tests of wdmd). An
+//! I/O that the plan leaves out succeeds at once by default, and such a routine runs as late as it may.
 //!
 //! The search removes parts of the plan, replaces them by defaults or moves them, as long as the violation remains the
-//! same. It *walks* each candidate: carries it out as a complete run of its own ([`walk`]). So the search makes no
-//! assumptions about a candidate. The result is an ordinary trace.
+//! same. It carries out each candidate as a complete run of its own ([`walk`]). So the search makes no assumptions
+//! about a candidate. The result is an ordinary trace.
 //!
 //! A run is smaller if it has fewer actions. Between equals, the one with fewer unusual choices is smaller, then the
 //! one that ends earlier, then the one with rounder numbers. The search only accepts smaller runs, so it ends.
@@ -15,10 +15,10 @@
 //! the original lacks, such as an I/O that hangs without the outage that made it hang ([`causes`]). Of LVM, it has only
 //! whole commands ([`lvm`]).
 //!
-//! Some violations are found only at a *mark*, a point at which the world is checked: at the *rest*, when all is quiet,
-//! or at a deadline after the *healing* of all faults. Then a run must not become smaller because the mark comes at the
-//! wrong time. A rest only counts if nothing is broken that worked in the original run, and if no client was busy for
-//! long enough. If a deadline was missed, all commands from the healing on must stay.
+//! Some violations are found only at a mark of the trace: at the *rest*, when all is quiet, or at a deadline after the
+//! healing of all faults. Then a run must not become smaller because the mark comes at the wrong time. A rest only
+//! counts if nothing is broken that worked in the original run, and if no client was busy for long enough. If a
+//! deadline was missed, all commands from the healing on must stay.
 //!
 //! If only the simulator finds the violation, as its audits do, no walk can tell whether a candidate has it. Then the
 //! scenario is shrunk instead ([`crate::generate::shrink`]), and the result is the trace of its run.

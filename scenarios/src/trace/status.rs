@@ -4,9 +4,6 @@
 //! The trace is replayed up to that time, and the engine is then read without changing it. Some facts are not in the
 //! engine: when something was last tried, its result, and the history of renewals. These are collected during the
 //! replay.
-//!
-//! The engine is the simulated daemon. Its *stamp* is the second that it writes into its delta lease when it joins or
-//! renews. A *label* is the name of a host in a trace, such as `A`.
 
 use crate::run::case::Case;
 use crate::trace::replay::{Player, Replayed};

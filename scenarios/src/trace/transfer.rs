@@ -6,9 +6,6 @@
 //! gets the steps of its *counterpart*, an I/O of the same kind that the original issued at about that time. The
 //! choices keep their order. If an I/O or an answer is late, all later choices wait for it. The result is an ordinary
 //! trace.
-//!
-//! In a *scan*, a daemon's main loop looks at the delta leases of the other hosts, which the last renewal has read. A
-//! *mark* is a point of a trace at which a phase begins or the world is checked.
 
 pub(crate) mod whole;
 

@@ -1,8 +1,5 @@
 //! Describes as text the world of a recorded run at some time: its hosts, their processes, and its disks. It replays
 //! the trace up to that time. `leaselab replay --at` prints this.
-//!
-//! The *platter* is what is durably on a disk. A *leader* is the sector that names the owner of a resource, and a
-//! *delta lease* is the sector of a host id. A read *samples* sectors, and a write *lands*.
 
 use crate::run::case::Case;
 use crate::trace::replay::Player;

@@ -1,9 +1,5 @@
 //! Functions of the first release of this crate that the simulator does not need. They stay for programs that use them.
 //! The module is below `disk` because it needs the private fields of `Disk`.
-//!
-//! A *platter* is the durable contents of a disk, and a *run* is a number of equal sectors. A mirror that is *split*
-//! has several *replicas*, each with its own platter. A *path* connects a host to a replica. A write *lands* when it
-//! reaches the platter. A *ghost* is a write that may still land, although no host waits for it.
 
 use super::{Disk, PathState, SnapshotId, take};
 use crate::{Bytes, Completion, Illegal, IoId, Platter};

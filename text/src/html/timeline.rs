@@ -1,5 +1,5 @@
-//! Draws timelines for HTML pages: bars on an axis of seconds. A *lane* is one row of bars, and a *tick* a labelled
-//! point on the axis. The style sheet places the elements: `--a` and `--b` are the beginning and the end of an element.
+//! Draws timelines for HTML pages: bars on an axis of seconds. The style sheet places the elements: `--a` and `--b` are
+//! the beginning and the end of an element.
 
 use super::Html;
 use crate::html;

@@ -2,8 +2,8 @@
 //! dump` and `read_leader`.
 //!
 //! The result is one `Disk` with the lockspaces and resources of all files, which the doctor then checks. `news` is a
-//! callback that gets the name of the file being read, so that the caller can tell which disk hangs. The *hosted
-//! engine* is oVirt's manager in a virtual machine; its metadata volume has no leases.
+//! callback that gets the name of the file being read, so that the caller can tell which disk hangs. The metadata
+//! volume of the hosted engine has no leases.
 
 use crate::foreign;
 use crate::reader::Reader;

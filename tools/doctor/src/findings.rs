@@ -4,9 +4,9 @@
 //! **No advice may destroy data.** The reader may have hanging storage and running virtual machines. So each repair
 //! that writes to a disk first says how to make sure that no host uses the data that it replaces.
 //!
-//! A *finding* is one item of the doctor's report. Its `kind` is a fixed identifier, its `place` the subject, and
-//! `what` the sentence for the user. A *host id lease*, or *delta lease*, is the record of one host id in a lockspace;
-//! its host renews the timestamp, and sets it to zero (free) when it leaves.
+//! A [`Finding`] is one item of the doctor's report. Its `kind` is a fixed identifier, its `place` the subject, and
+//! `what` the sentence for the user. The report calls a delta lease a *host id lease*. Each check appends its findings
+//! to `found`.
 
 mod formats;
 pub(crate) mod lvm;

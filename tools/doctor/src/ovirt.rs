@@ -1,9 +1,5 @@
 //! Reads, describes and checks what oVirt stores beside its leases: the metadata of domains, of volumes, and of the
 //! hosted engine.
-//!
-//! A *domain* is a storage domain, oVirt's unit of shared storage: a folder (*file domain*) or logical volumes of LVM
-//! (*block domain*). A *volume* holds data of a virtual disk. The *hosted engine* is oVirt's manager in a virtual
-//! machine, which an *agent* on each host keeps running. *Findings* are the items of the doctor's report.
 
 use crate::disks::{list_files, read_hosted_engine};
 use crate::findings::Finding;

@@ -4,8 +4,7 @@
 //! The timestamp in a host id lease is the uptime of its host. So only a daemon that observes the leases can say which
 //! host is late.
 //!
-//! The checks return *findings*, the items of the doctor's report. A `Seen` is one host as the daemon lists it, and
-//! `Keys` are the `key=value` lines that `-D` adds.
+//! A `Seen` is one host as the daemon lists it, and `Keys` are the `key=value` lines that `-D` adds.
 
 pub(crate) mod daemon;
 pub(crate) mod file;

@@ -1,6 +1,6 @@
 //! Reads an image that can be read only once, from start to end: a compressed one, or one from a pipe.
 //!
-//! The doctor reads a lease disk at any offset, and some parts twice. So the stream is cut into *pieces* of 4096 bytes,
+//! The doctor reads a lease disk at any offset, and some parts twice. So the stream is cut into pieces of 4096 bytes,
 //! and those that are not all zero stay in memory.
 
 use lease_core::format::is_zero;

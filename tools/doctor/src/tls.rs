@@ -4,7 +4,7 @@
 //! The handshake accepts all certificates, so that it also succeeds with a wrong chain. The chain is judged afterwards.
 //!
 //! This is part of the doctor because oVirt's hosts, manager and consoles talk TLS, so a wrong certificate is a problem
-//! of a host's configuration. A *finding* is one item of the doctor's report.
+//! of a host's configuration.
 
 use crate::{Finding, Weight};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};

@@ -1,10 +1,8 @@
 //! Presents the leases of a disk and the findings: as text for people, and as data and an exit status for other
 //! programs.
 //!
-//! A *finding* is one item of the doctor's report. Its *weight* says whether something is wrong, could not be read, or
-//! is only a note. A *host id lease* is the record of one host id in a lockspace. *VM leases* are those that oVirt
-//! lists in the *index* of its volume `xleases`. An *instance* of a host is its host id with one generation: it ends
-//! when the host leaves or joins again.
+//! The *weight* of a finding says whether something is wrong, could not be read, or is only a note. *VM leases* are
+//! those that oVirt lists in the index of its volume `xleases`.
 
 use crate::findings::{Finding, Weight};
 use crate::purpose::purpose;

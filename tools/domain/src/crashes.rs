@@ -5,10 +5,9 @@
 //! last are removed and added, and so is the lease of a job. The first machine starts and stops between operations. Each
 //! operation may crash with any subset of a write's sectors on disk. Then a rebuild follows, which may crash, too.
 //!
-//! `xleases` is the volume of an oVirt storage domain with the leases of virtual machines and storage jobs. Its *index*
-//! has a *record* for each lease. A *rebuild* makes index and leases agree again. A lease's *leader* is the sector that
-//! names its owner, and each host has a *block* in the lease for its ballots. The times that `Format` and `Rebuild`
-//! write are always 0 here, so that they make no new states.
+//! `xleases` is the volume of an oVirt storage domain with the leases of virtual machines and storage jobs. A *rebuild*
+//! makes index and leases agree again. The times that `Format` and `Rebuild` write are always 0 here, so that they make
+//! no new states.
 
 mod invariant;
 

@@ -1,9 +1,7 @@
 //! Reads and writes a volume of a storage domain in a file or on a device.
 //!
-//! A *storage domain* is oVirt's unit of shared storage. Its *volumes* are files (a *file domain*, with its special
-//! volumes in `dom_md`) or logical volumes of LVM. `ids` has the lockspace, and `xleases` the leases of machines. The
-//! *geometry* is the size of a sector and of the area of one lease. The model plans operations on `xleases` against its
-//! trait `Volume`, which this file implements for real files.
+//! A file domain has its special volumes in `dom_md`. `ids` has the lockspace, and `xleases` the leases of machines.
+//! The model plans operations on `xleases` against its trait `Volume`, which this file implements for real files.
 
 use images::ImageError;
 use lease_core::format::{Geometry, Leader, magic};

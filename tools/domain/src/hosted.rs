@@ -1,7 +1,6 @@
 //! Reads the metadata volume of the hosted engine: a block for each host id, and block 0 for the whole cluster.
 //!
-//! The *hosted engine* is oVirt's manager, running in a virtual machine of the cluster that it manages. An *agent* on
-//! each host keeps that machine running. The agents report to each other through this volume of a storage domain.
+//! The agents report to each other through this volume of a storage domain.
 
 use serde::Serialize;
 

@@ -1,9 +1,8 @@
 //! Creates the files of a storage domain, as vdsm lays them out.
 //!
-//! A *storage domain* is oVirt's unit of shared storage, and vdsm is oVirt's agent on a host. The domain's *volumes*
-//! are files (a *file domain*) or logical volumes of LVM (a *block domain*). Apart from those of disks, there are
-//! *special* volumes: `ids` has the lockspace, `leases` the lease of the pool manager and, in a block domain, those of
-//! disks, and `xleases` the leases of machines. A *slot* is a numbered place for a lease or for a volume's metadata.
+//! Apart from the volumes of disks, a domain has *special* volumes: `ids` has the lockspace, `leases` the lease of the
+//! pool manager and, in a block domain, those of disks, and `xleases` the leases of machines. Leases and the metadata
+//! of volumes are in numbered slots.
 
 use crate::file::{FileVolume, file_error};
 use crate::metadata::{Metadata, RESERVED_SLOTS, offset_of_slot};

@@ -1,7 +1,7 @@
-//! Lists the leases of a storage domain, which is oVirt's unit of shared storage.
+//! Lists the leases of a storage domain.
 //!
-//! Its *volumes* are files (a *file domain*) or logical volumes of LVM (a *block domain*). The special volume `leases`
-//! has the lease of the pool manager and, in a block domain, those of disks. `xleases` has those of machines and jobs.
+//! The special volume `leases` has the lease of the pool manager and, in a block domain, those of disks. `xleases` has
+//! those of machines and jobs.
 
 use crate::file::{FileVolume, file_error};
 use images::ImageError;

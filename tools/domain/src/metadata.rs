@@ -1,7 +1,6 @@
 //! The metadata of oVirt's storage domains and of the volumes of their disks: lines of `KEY=VALUE`, sorted by key.
 //!
-//! A *block domain* consists of logical volumes of LVM. It keeps the metadata of each volume in a numbered *slot* of
-//! its volume `metadata`. vdsm is oVirt's agent on a host.
+//! A block domain keeps the metadata of each volume in a numbered slot of its volume `metadata`.
 
 use serde::Serialize;
 use std::collections::BTreeMap;

@@ -1,10 +1,9 @@
 //! Answers questions about one host from all its files, of whatever kind they are.
 //!
-//! `incident.rs` builds an *incident*, the failures that a scenario repeats, from these answers. The files are
-//! sanlock.log, the log of vdsm (oVirt's agent), the system's log, definitions of virtual machines, and outputs of
-//! `sanlock client`: a *status* lists the host's own lockspaces and leases, and `host_status` the hosts that it *sees*.
-//! Times are in seconds, by the *wall clock* (with the date) unless they are by the *host's own clock* (since its
-//! boot).
+//! `incident.rs` builds the incident from these answers. The files are sanlock.log, the log of vdsm (oVirt's agent),
+//! the system's log, definitions of virtual machines, and outputs of `sanlock client`: `status` lists the host's own
+//! lockspaces and leases, and `host_status` the hosts that it *sees*. Times are in seconds, by the wall clock (with the
+//! date) unless they are by the host's own clock (since its boot).
 
 use crate::incident::{Failure, FailureKind, Process};
 use inputs::boot::{Boot, Event, Failing, Rejection, USUAL_IO_TIMEOUT};

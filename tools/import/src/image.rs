@@ -1,8 +1,7 @@
 //! Finds out from a dumped lease disk which hosts have which host ids, and which hosts hold which leases in which
 //! version.
 //!
-//! The import adds these facts to the scenario that it makes from an incident. An *instance* of a host is its host id
-//! with one generation: it ends when the host leaves or joins again.
+//! The import adds these facts to the scenario that it makes from an incident.
 
 use crate::NotImported;
 use images::disk::{Disk, Holders, holders};

@@ -3,8 +3,7 @@
 //!
 //! An `Incident` is the real cluster with its failures, as `write.rs` needs it for a scenario. `Facts` answers
 //! questions about the files of one host; the first hosts of the incident are in the order of their `Facts`. A `Seen`
-//! is a host as `sanlock client host_status` or an *image* of a lease disk lists it. A *pool* is oVirt's set of hosts
-//! and storage domains, and its *pool manager* is the host with the lease `SDM`.
+//! is a host as `sanlock client host_status` or an image of a lease disk lists it.
 
 mod failures;
 mod hosts;

@@ -1,8 +1,8 @@
 //! Recognises a pool of oVirt on the disks of its storage domains.
 //!
-//! A *pool* is oVirt's set of hosts and storage domains. Its *pool manager* is the host with the lease `SDM`. The
-//! leases of virtual machines are listed in the index of the volume `xleases`. The *hosted engine* is oVirt's manager
-//! in a virtual machine of its own cluster. The import turns such disks into a scenario with a simulated pool.
+//! A *pool* is oVirt's set of hosts and storage domains. The host with the lease `SDM` is its pool manager. The leases
+//! of virtual machines are listed in the index of the volume `xleases`. The import turns such disks into a scenario
+//! with a simulated pool.
 
 use crate::image::{DiskLease, name_text};
 use images::disk::Disk;

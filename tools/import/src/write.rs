@@ -1,9 +1,9 @@
 //! Writes an incident as a scenario file: a summary in plain words, the state at the beginning, and the events.
 //!
 //! An `Incident` (`incident.rs`) is a real cluster with its failures; its hosts, resources and machines are referred to
-//! by index. A *claim* is a process that holds or asks for a resource. A *run* is one simulation of the scenario. Its
-//! events count their times from a renewal of some host, the *anchor*, because the effect of an outage depends on the
-//! age of the last renewal. The *pool* is oVirt's pool manager and the machines whose leases were found on disk images.
+//! by index. The events count their times from a renewal of some host, the `Anchor`, because the effect of an outage
+//! depends on the age of the last renewal. Its pool consists of oVirt's pool manager and the machines whose leases were
+//! found on disk images.
 
 mod lvm;
 

@@ -1,10 +1,10 @@
 //! Compares io_timeouts. The answer has a row for each, with confidence intervals, and one recommendation or the reason
 //! why there is none.
 //!
-//! A longer io_timeout lets hosts survive longer *outages* of the storage, but delays the next owner after a crash. A
+//! A longer io_timeout lets hosts survive longer outages of the storage, but delays the next owner after a crash. A
 //! `Setting` is an io_timeout with the watchdog's timeout, and has the formulas for both effects. A host that loses its
-//! lease *kills* its clients. A *host-year* is one host observed for a year. The *evidence* is what the files of a host
-//! show; the length of each outage in it is known only as a range.
+//! lease *kills* its clients. A *host-year* is one host observed for a year. The length of each outage in the evidence
+//! is known only as a range.
 
 use crate::advice::{Advice, candidates, limit, survives, with_silent_ends};
 use crate::evidence::{Evidence, Outage, USUAL_IO_TIMEOUT};

@@ -5,8 +5,8 @@
 //! not show.
 //!
 //! An *outage* is a period in which the storage did not answer. The files are sanlock.log, the log of vdsm (oVirt's
-//! agent), the system's log, and outputs of `sanlock client`. wdmd is sanlock's daemon that pings the watchdog. Times
-//! are *dates* if the time of the boot is known. Otherwise that time counts as zero, so they are *uptimes*.
+//! agent), the system's log, and outputs of `sanlock client`. Times are dates if the time of the boot is known.
+//! Otherwise that time counts as zero, so they are uptimes.
 
 use crate::other_causes::{self, Elsewhere, Finding};
 pub use inputs::boot::USUAL_IO_TIMEOUT;

@@ -4,10 +4,9 @@
 //! the lease 8N after the last renewal, and counts as dead W later. An outage begins at any time between two renewals
 //! with equal probability. Nothing else is random. wdmd, which pings the watchdog, tests sanlock every I.
 //!
-//! An *outage* is a period in which the storage does not answer. The *engine* is leaselab's implementation of the
-//! daemon. The *fire timeout* is the time from the watchdog's last ping to the reset. When all paths to the storage are
-//! down, multipath *queues* I/O for `no_path_retry` checks of the paths; a client cannot be killed while its I/O is
-//! queued. All times are in seconds.
+//! The *fire timeout* is the time from the watchdog's last ping to the reset. When all paths to the storage are down,
+//! multipath queues I/O for `no_path_retry` checks of the paths; a client cannot be killed while its I/O is queued. All
+//! times are in seconds.
 
 use crate::length::Length;
 use serde::Serialize;

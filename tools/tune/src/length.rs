@@ -1,7 +1,7 @@
 //! Describes the assumed lengths of outages as a probability distribution.
 //!
-//! An *outage* is a period in which the storage does not answer. Users without logs state such a distribution
-//! (`--length`), and `tune` computes from it how often each io_timeout loses leases.
+//! Users without logs state such a distribution (`--length`), and `tune` computes from it how often each io_timeout
+//! loses leases.
 
 use std::fmt;
 use std::str::FromStr;

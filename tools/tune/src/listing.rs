@@ -1,7 +1,6 @@
 //! Lists the outages and the files that were read, as text and as JSON. Says why, if the files cannot show outages.
 //!
-//! An *outage* is a period in which the storage of one host did not answer. The *evidence* is what the files of one
-//! host show. An `Extent` says how many lines of a file were understood.
+//! An `Extent` says how many lines of a file were understood.
 
 use crate::answer::Outages;
 use crate::evidence::{Clock, Evidence, Outage, Reset};

@@ -2,8 +2,8 @@
 //! says whether fencing is worth it.
 //!
 //! Each choice runs two scenarios, in which host A has a volume active and B keeps trying to activate it. In one, A
-//! loses power for good. In the other, A loses its storage for a while. *Fencing* is the choice `persist`: B removes
-//! A's key from the disk. The runs have none of the faults that its weak points need, so [`fencing_needs`] names them.
+//! loses power for good. In the other, A loses its storage for a while. The choice `persist` fences: B removes A's key
+//! from the disk. The runs have none of the faults that its weak points need, so [`fencing_needs`] names them.
 
 use crate::formulas::Setting;
 use crate::kinds::{Observed, RUNS, median_seconds, share};

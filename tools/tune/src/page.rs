@@ -1,9 +1,8 @@
 //! Writes the HTML page about timeouts: the value to set, what it brings, what it costs, and how sure it is.
 //!
-//! The *answer* (`answer.rs`) has a *row* of figures for each io_timeout, and a recommendation. The *chosen* row is
-//! that of the recommended io_timeout, or else of the current one. In an *outage* of the storage, virtual machines are
-//! *killed* if their host loses its lease, and *paused* if only their I/O fails. `no_path_retry` sets how long
-//! multipath queues I/O before it fails.
+//! The page chooses the row of the recommended io_timeout, or else of the current one. In an outage of the storage,
+//! virtual machines are *killed* if their host loses its lease, and *paused* if only their I/O fails. `no_path_retry`
+//! sets how long multipath queues I/O before it fails.
 
 use crate::advice::limit;
 use crate::answer::{self, Answer, Outages, Row};

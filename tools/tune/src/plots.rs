@@ -1,8 +1,8 @@
 //! The two plots of the HTML page about timeouts (`page.rs`). Their titles state what they show for this storage. Also
 //! keeps the deprecated function `page` at the path that earlier releases have.
 //!
-//! The *answer* has a *row* of figures for each io_timeout. The *price* of an io_timeout is the time from the crash of
-//! a host to the next owner of its leases; `next_owner[0]` is the median.
+//! The *price* of an io_timeout is the time from the crash of a host to the next owner of its leases; `next_owner[0]`
+//! is the median.
 
 use crate::answer::{Answer, Outages};
 use crate::evidence::Outage;

@@ -1,10 +1,10 @@
 //! Finds the outages in a scenario, and prepares its runs with other timeouts.
 //!
-//! What an outage costs depends on its *moment*: the age of the last renewal when it begins. A scenario fixes that
-//! moment for its own io_timeout. With a longer one, renewals are further apart, and the same events would try only the
-//! lucky moments. So [`at_new_moment`] draws it again.
+//! What an outage costs depends on the *moment of the outage*: the age of the last renewal when it begins. A scenario
+//! fixes that moment for its own io_timeout. With a longer one, renewals are further apart, and the same events would
+//! try only the lucky moments. So [`at_new_moment`] draws it again.
 //!
-//! The *script* is the list of a scenario's events. Each counts its time from an *anchor*, such as a renewal.
+//! Each event of the script counts its time from an anchor, such as a renewal.
 
 use crate::evidence::Outage;
 use crate::formulas::Setting;

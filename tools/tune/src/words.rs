@@ -1,7 +1,6 @@
 //! Writes the answer as text: the recommendation, its reasons, and how certain it is.
 //!
-//! The *answer* (`answer.rs`) has a *row* of figures for each io_timeout, and recommends one for the known *outages* of
-//! the storage. The length of an outage is known only as a range. A *host-year* is one host observed for a year.
+//! The length of an outage is known only as a range.
 
 use crate::advice::{Advice, limit, survives};
 use crate::answer::{Answer, IO_TIMEOUTS, LATENCY_MARGIN, Outages, Settings, VDSM, YEAR, poisson};

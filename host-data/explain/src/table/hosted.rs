@@ -1,7 +1,6 @@
 //! Messages in agent.log and broker.log of oVirt's hosted engine, and the lines of `hosted-engine --vm-status`.
 //!
-//! The *manager* runs in a virtual machine. An *agent* on each host starts and stops that machine, by the *scores* that
-//! the *brokers* exchange on the storage.
+//! The agents start and stop the manager's machine, by the scores that the *brokers* exchange on the storage.
 
 use super::{Condition, Entry, Role, See, Source};
 

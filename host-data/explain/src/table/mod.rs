@@ -3,7 +3,7 @@
 //! `leaselab explain` and the page `docs/reference/messages.md` use it, and summaries of runs take the meaning of result codes
 //! from it. `template.rs` describes the syntax of the texts, and `pattern.rs` that of the patterns.
 //!
-//! Each *entry* has a `Key` that recognises it, and the texts that explain it. The files of this folder list the
+//! Each [`Entry`] has a `Key` that recognises it, and the texts that explain it. The files of this folder list the
 //! entries, and build them with the `const` methods of `Entry`.
 
 mod codes;
@@ -209,7 +209,7 @@ pub(crate) enum Condition {
     Seen(&'static [&'static str]),
 }
 
-/// An entry of the table.
+/// A known message, result code, signal or question, with the texts that explain it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Entry {
     /// An identifier for programs. It never changes.

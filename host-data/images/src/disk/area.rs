@@ -1,9 +1,6 @@
 //! One area of a disk: recognises its kind and reads its records.
 //!
-//! An *area* is the part of a disk for one lockspace, resource or index of leases; the *geometry* gives its size and
-//! that of its sectors. A lockspace has a *delta lease* for each host id. A resource has a *leader* record that names
-//! its owner, a request record, and a *block* for each host's ballots. Each file is read on its own, so its number
-//! (`volume`) is always 0 here.
+//! Each file is read on its own, so its number (`volume`) is always 0 here.
 
 use super::{Disk, Index, Lockspace, Place, Resource, Xleases};
 use crate::format::{self, Version};

@@ -1,8 +1,6 @@
 //! Finds the geometry of the areas on a disk.
 //!
-//! An *area* is the part of a disk for one lockspace, resource or index of leases. The *geometry* is the size of a
-//! sector and of an area. Two kinds of records state it: a host's *delta lease* in a lockspace, and the *leader* record
-//! of a resource.
+//! Two kinds of records state it: a host's delta lease, and the leader of a resource.
 
 use crate::format;
 use lease_core::format::{Geometry, Leader, XleasesIndex, is_zero, magic};

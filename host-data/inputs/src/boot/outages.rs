@@ -1,8 +1,8 @@
 //! Works out the outages of a boot from its failed renewals, after all files of the host have been read.
 //!
-//! Each `Failing` in `Boot::failing` holds the failed renewals of one lockspace since its last success. An *outage* is
-//! a period in which the storage did not answer; it may cover several lockspaces. `Boot::unanswered` has the periods in
-//! which other I/O got no answer. Times are in seconds since boot.
+//! Each `Failing` in `Boot::failing` holds the failed renewals of one lockspace since its last success. One outage may
+//! cover several lockspaces. `Boot::unanswered` has the periods in which other I/O got no answer. Times are in seconds
+//! since boot.
 
 use super::{Boot, Event, Failing};
 use std::sync::Arc;

@@ -1,5 +1,5 @@
-//! Reads the output of `hosted-engine --vm-status`. The *hosted engine* is oVirt's manager in a virtual machine. An
-//! *agent* on each host keeps it running, and publishes its state on the shared storage.
+//! Reads the output of `hosted-engine --vm-status`. It shows the state that the agent of each host has published on the
+//! shared storage.
 
 use super::Unfamiliar;
 use std::collections::BTreeSet;

@@ -1,12 +1,11 @@
 //! The methods of an acquire that serve the model checker and one mutant (a deliberate mistake).
 //!
-//! The checker must recognise equivalent states as equal. So it *visits* the numbers that grow (times, stamps,
-//! generations, versions and ballot numbers) in order to rename them, and *forgets* the parts that can no longer
-//! influence a decision. The other methods answer its queries. They are below `acquire` because they need its private
-//! fields.
+//! The checker must recognise equivalent states as equal. So it visits the numbers that grow, and forgets the parts
+//! that can no longer influence a decision. The other methods answer its queries. They are below `acquire` because they
+//! need its private fields.
 //!
-//! `found` is the leader, the record of the lease's owner, from the last *look*: the read of the resource's whole area.
-//! A *wait* is what the acquire knows about an owner that may be dead.
+//! `found` is the leader from the last *look*: the read of the resource's whole area. A *wait* is what the acquire
+//! knows about an owner that may be dead.
 
 use super::{Acquire, OwnerWait, Step};
 use crate::Refusal;

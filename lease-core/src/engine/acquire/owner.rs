@@ -1,12 +1,7 @@
 //! An acquire waits until the owner that the leader names is dead or has released the resource.
 //!
-//! The *leader* is the record of a resource's owner. The owner proves that it is alive by renewing its delta lease,
-//! each time with a new *stamp* (timestamp). So the acquire reads the owner's delta lease and the leader in turn, about
-//! once a second. `wait` holds what it knows about the owner so far. The owner's *block* is its sector in the
-//! resource's area.
-//!
-//! "3.8.5" is the profile that behaves like sanlock 3.8.5, bugs included. The *hardened* profile fixes these bugs. A
-//! *mutant* is a deliberate mistake, switched on to test the checks.
+//! The owner proves that it is alive by renewing its delta lease, each time with a new stamp. So the acquire reads the
+//! owner's delta lease and the leader in turn, about once a second. `wait` holds what it knows about the owner so far.
 
 use super::{Acquire, OWNER_PAUSE, OwnerWait, Progress, Step};
 use crate::Refusal;

@@ -3,9 +3,7 @@
 //! [`crate::engine::acquire`] calls these functions around the rules. Without the feature `mutants`, they change
 //! nothing and cost nothing.
 //!
-//! A *block* is the sector in which a host votes. It has the lease's version `lver`, the host's highest ballot number
-//! `mbal`, the ballot `bal` of its vote, and the proposed owner's host id, generation and timestamp (`inp`, `inp2`,
-//! `inp3`). The *leader* is the record to which the winning vote is committed.
+//! [`super`] explains the fields of a block.
 
 use super::{Ballot, Verdict};
 use crate::Refusal;

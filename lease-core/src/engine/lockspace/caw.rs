@@ -1,8 +1,8 @@
 //! The steps in which a lockspace with compare-and-write leases differs from a classic one (sanlock-5 §2).
 //!
-//! Each write of the host's *record*, its delta lease, lands only if the sector is still as the host has read or
-//! written it. So of two joins only one succeeds, and a join needs no wait before it is confirmed. A write that arrives
-//! late cannot replace a later record, because the generation in the record only grows.
+//! Each write of the host's delta lease lands only if the sector is still as the host has read or written it. So of two
+//! joins only one succeeds, and a join needs no wait before it is confirmed. A write that arrives late cannot replace a
+//! later record, because the generation in the record only grows.
 
 use super::{FollowUp, Lockspace, Thread};
 use crate::Refusal;

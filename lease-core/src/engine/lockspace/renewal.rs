@@ -1,13 +1,8 @@
 //! Renews the delta lease of a lockspace that is joined: sleep, read the area, check this host's record, write it with
 //! a new stamp, and feed the watchdog (delta-lease §3).
 //!
-//! The *area* has one *record*, a delta lease, for each host id. A *stamp* is the second in which the record was
-//! written. At the *failure age*, a fixed time after the last successful renewal, the host must give the lockspace up.
-//! The host id is *lost* (`corrupt`) if the record is damaged or no longer as this host wrote it. The main loop *scans*
-//! the area that a renewal has read, to observe the other hosts.
-//!
-//! The *hardened* profile fixes the bugs of sanlock 3.8.5. A *mutant* is a deliberate mistake, switched on to test the
-//! checks.
+//! At the failure age, the host must give the lockspace up. The host id is *lost* (`corrupt`) if the record is damaged
+//! or no longer as this host wrote it.
 
 use super::{FollowUp, Image, Lockspace, POLL, RENEWAL_PAUSE, SHORTEST_EXTEND, Thread};
 use crate::Refusal;

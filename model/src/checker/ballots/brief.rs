@@ -1,11 +1,9 @@
 //! Briefs: packed summaries from which a step can tell quickly whether a state is canonical. A brief has the hash and
-//! the numbers of one *part* of a state (a host, a sector or the monitor), or of a *row*, which is all parts. It fits
-//! into two cache lines, because every step reads the briefs of all parts.
+//! the numbers of one part of a state, or of a whole row. It fits into two cache lines, because every step reads the
+//! briefs of all parts.
 //!
 //! The numbers are the bit sets of [`Sets`], which explains each. Versions, leaders and generations form one group. The
-//! other has the ballot numbers and the *ranks*, which replace the ballot numbers of old votes and keep only their
-//! order. A *stride* is one round of ballot numbers, with one for each host. A *renaming* replaces the numbers by
-//! canonical ones.
+//! other has the ballot numbers and the ranks.
 
 use super::sets::Sets;
 use super::sizes::{Set, strides_of};

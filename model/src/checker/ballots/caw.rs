@@ -1,9 +1,9 @@
 //! What a space without time needs for compare-and-write leases: the command itself, reads in pieces, failing I/O,
 //! clients that share the resource, and the invariants about them.
 //!
-//! A *swap* is a compare-and-write of the leader. It reads the leader and writes it in one step, so that step *looks*
-//! at the leader like a read, and its result is remembered under the leader that it has found. A block has no vote,
-//! only the *mark* of a sharer.
+//! A *swap* is a compare-and-write of the leader. It reads the leader and writes it in one step, so that step looks at
+//! the leader like a read, and its result is remembered under the leader that it has found. A block has no vote, only
+//! the flag that marks a sharer.
 //!
 //! A read *in pieces* samples each record at a moment of its own, in any order. The moment only matters if the record
 //! changes. So with the reduction `partial_order`, a record is sampled just before another host overwrites it, or when

@@ -1,7 +1,6 @@
 //! Describes the states and moves of a space without time in words, for reports and for stateright's Explorer.
 //!
-//! A state is a *row* of ids of hosts and sectors, and a *move* is a step of one host. A *flight* is an I/O in flight.
-//! It is *late* if no task waits for it any more. The texts call a generation a "life".
+//! The texts call a generation a "life".
 
 use super::host::{Client, Flight, FlightOp, Position, Target};
 use super::{Ballots, HostPart, Kind, LEADER, Move, Row};

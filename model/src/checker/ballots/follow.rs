@@ -1,6 +1,5 @@
 //! Follows a path of a space without time in the simulator's world, where time passes. The path then becomes an
-//! ordinary run. Each state on it is a *row*, each action a *move*, and each of its I/Os in flight a *flight*. A *late*
-//! flight is a write that has timed out or lost its host. To *sample* a sector is to take its content for a read.
+//! ordinary run.
 //!
 //! When the path waits for something that takes long (a join, the death of an owner), this module stalls every task
 //! with I/O of the resource in flight. A completion that arrives before its task runs again is in time, however late it

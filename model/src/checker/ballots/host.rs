@@ -7,9 +7,7 @@
 //! [`ResourceContext`] has the constants of the space. Its methods translate between byte offsets and sectors, and run
 //! the engine of a host.
 //!
-//! The *area* is all sectors of the resource: its leader, and one block for each host. A read *samples* a sector when
-//! it takes its content, and a write *lands* when it reaches the disk. Either may complete later. A *stamp* is the
-//! timestamp in a record. The *monitor* checks the invariants.
+//! The resource's area consists of the leader, and one block for each host.
 
 use crate::few::SortFew as _;
 use crate::setup::{ResourceIx, Setup};

@@ -5,7 +5,7 @@
 //! engine that reads the blocks uses the higher version. So it is enough to know which of these leaders are equal.
 //! Leaders that no engine can read again need not be distinguished at all.
 //!
-//! For these comparisons, a leader is packed into one word, its *slot*.
+//! For these comparisons, [`slot`] packs a leader into one word.
 
 use super::host::{NOON, ResourceContext};
 use super::sizes::{HOSTS, bit};

@@ -21,7 +21,7 @@
 //! A state is a *row* of ids of *parts*: the hosts, the leader, the blocks, and the *monitor* (or referee), which
 //! remembers what the invariants need. A *place* is an index in the row. A *late* write has timed out or lost its host,
 //! and may still land. After each step, versions and ballot numbers are *renamed* to small, canonical ones. A gap of 2
-//! between two such numbers means "2 or more", so some steps are also taken with the gap *stretched* to 3.
+//! between two such numbers means "2 or more", so some steps are also taken with a gap of 3.
 
 mod brief;
 mod canon;

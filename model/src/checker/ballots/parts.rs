@@ -1,9 +1,8 @@
 //! The parts of a state (hosts, sectors and the monitor of the invariants), and data that are derived from each part
-//! only once. A state has only the ids of its parts, each in a fixed *place*.
+//! only once. A state has only the ids of its parts, each in a fixed place.
 //!
 //! This file also has the keys and results under which steps and renamings are remembered, and each thread's caches of
-//! them. A *renaming* replaces the versions, generations and ballot numbers of a state by canonical ones, or
-//! *stretches* (widens) a gap between them.
+//! them.
 
 use super::host::{BallotHost, Position};
 use super::monitor::Monitor;

@@ -2,10 +2,8 @@
 //! remove the data that no longer matters. `canon` decides what matters. One *half* of a renaming applies to versions,
 //! leaders and generations, and the other to ballot numbers.
 //!
-//! A *stride* is one round of ballot numbers, with one for each host. A vote is *settled* when all present and future
-//! ballots are above it. A settled vote keeps only its *rank*, its place in the order of such votes, and so does a
-//! generation. A version is *superseded* if a block on disk has a higher one. The widest gap between two numbers also
-//! stands for all wider ones, and is *stretched* to try those. In a set, bit n stands for the number n.
+//! A version is *superseded* if a block on disk has a higher one. The widest gap between two numbers also stands for
+//! all wider ones, so a renaming may also stretch it to try those. In a set, bit n stands for the number n.
 
 use super::canon::Shape;
 use super::host::{BallotHost, Position, ResourceContext};

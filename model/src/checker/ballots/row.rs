@@ -1,9 +1,6 @@
 //! States as rows of ids, and how a row becomes canonical.
 //!
-//! Each id names a *part*: a host, the leader, a block or the monitor (`REFEREE`). Its index in the row is its *place*.
-//! A *brief* has the hash and the packed numbers of a part or of a whole row. A *renaming* replaces versions,
-//! generations and ballot numbers by small ones, so that states with the same future become equal. It may also
-//! *stretch* (widen) a gap between two numbers. A *stride* is one round of ballot numbers, with one for each host.
+//! The monitor's place is `REFEREE`.
 
 use super::brief::Brief;
 use super::parts::{Prepared, Scratch, Versions};

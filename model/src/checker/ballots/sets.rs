@@ -3,9 +3,7 @@
 //!
 //! A set is a word in which bit n stands for the number n. `& !1` removes 0, which means "none".
 //!
-//! Ballot numbers have their own layout, [`Set`]: a *stride* is one round of them, with one bit for each host. A vote
-//! is *settled* when all present and future ballots are above it. It then keeps only its *rank*, its place in the order
-//! of such votes.
+//! Ballot numbers have their own layout, [`Set`], with one bit for each host in each stride.
 
 use super::host::{BallotHost, Client, Position, ResourceContext};
 use super::leaders::{self, SAMPLED};

@@ -1,8 +1,7 @@
 //! Sets of numbers as single words, and the limits that let them fit. A space without time keeps its versions,
 //! generations and ballot numbers small, so that one bit can stand for each.
 //!
-//! A *stride* is one round of ballot numbers, with one for each host. In a [`Set`], it takes [`HOSTS`] neighbouring
-//! bits.
+//! In a [`Set`], a stride takes [`HOSTS`] neighbouring bits.
 
 /// The maximum number of hosts in a ballot space.
 pub(super) const HOSTS: usize = 3;

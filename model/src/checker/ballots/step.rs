@@ -1,10 +1,7 @@
 //! The steps of one host: which are possible, what they read, and their results. Each is computed only once.
 //!
-//! A state is a row of ids of `parts`, and a *place* is an index in it. A *flight* is an I/O in flight. A read
-//! *samples* sectors and a write *lands*, and either may complete later. The *area* is the leader and all blocks. A
-//! write is *late* once it has timed out or its host has crashed. In the latter case it is a *ghost*. The *effects* of
-//! a step are the versions that it has chosen and granted. Its *situations* are what a search must reach in order not
-//! to be vacuous.
+//! A read samples sectors and a write lands, and either may complete later. A result has the versions that the step has
+//! chosen and granted, and the situations that it has reached.
 
 use super::host::{self, BallotHost, Effects, FlightOp, NOON, Position, Target};
 use super::parts::{HostPart, Looks, Scratch, StepKey, Stepped};

@@ -1,7 +1,6 @@
 //! Describes the states and actions of a cluster without leases in words, for reports and for stateright's Explorer.
 //!
-//! The cluster has two hosts and one virtual machine. A *copy* is the machine's process on one host. The *manager*
-//! sends a host an *order* to start the machine, and calls a host *silent* if it has heard nothing from it for long.
+//! The cluster has two hosts and one virtual machine.
 
 use super::state::{Action, Call, ClusterStep, Copied, Fault, HostState, Order, State, Step, Turn};
 use super::{Cluster, HOSTS};

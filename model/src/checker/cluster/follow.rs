@@ -1,6 +1,4 @@
-//! Follows a path of a space without leases in the simulator's world, so that the path becomes an ordinary run. The
-//! space has two hosts, one virtual machine, and a *manager* that orders hosts to start the machine. A *copy* is the
-//! machine's process on one host, and a *link* connects a host with the manager.
+//! Follows a path of a space without leases in the simulator's world, so that the path becomes an ordinary run.
 //!
 //! The simulator's world has hosts, processes and disks, but no manager. It only sees the manager's orders when they
 //! arrive. The lease daemons run, but join no lockspace.

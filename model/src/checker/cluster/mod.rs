@@ -8,8 +8,7 @@
 //! The manager receives the report of a host at once. Orders to start a machine, and the answers to them, take any
 //! time.
 //!
-//! A *link* connects a host with the manager, and a host's *path* connects it with the disk. A *copy* is the machine's
-//! process on one host.
+//! A *link* connects a host with the manager.
 
 mod describe;
 mod follow;

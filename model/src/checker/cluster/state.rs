@@ -1,9 +1,8 @@
 //! The states of a cluster without leases, and the steps that lead from one to the next.
 //!
-//! The cluster has two hosts, one virtual machine, and a *manager* that orders hosts to start the machine. A *copy* is
-//! the machine's process on one host. `me` is the index of a host, so `1 - me` is the other host. A step returns
-//! *marks*: one bit for each notable situation that it has reached, or 0 for none. I-ONE demands that only the copy
-//! that was started last writes to the disk, and I-IMAGE that no copy resumes after another was started.
+//! `me` is the index of a host, so `1 - me` is the other host. A step returns one bit for each notable situation that
+//! it has reached, or 0 for none. I-ONE demands that only the copy that was started last writes to the disk, and
+//! I-IMAGE that no copy resumes after another was started.
 
 use super::{HOSTS, marks};
 use crate::checker::plan::ClusterPlan;

@@ -1,8 +1,8 @@
 //! An ideal sanlock: it answers each request in one step, and a request that fails has no effect.
 //!
-//! A *hold* is what a daemon has granted to lvmlockd. A *claim* is what the disk says. The two differ when a host cannot
-//! write its release, and when others no longer respect its claims, because it has expired or is marked dead. Such
-//! claims are removed at once.
+//! A daemon's holds are what it has granted to lvmlockd, and its claims what the disk says. The two differ when a host
+//! cannot write its release, and when others no longer respect its claims, because it has expired or is marked dead.
+//! Such claims are removed at once.
 //!
 //! There are no clocks, but things happen in the order that the timeouts guarantee. A host that cannot renew *fails*.
 //! It *expires* only after it has left its lockspace or was reset, unless it has no watchdog.

@@ -1,8 +1,8 @@
 //! Follows a path of a pool's state space in the simulator's world, so that the path becomes an ordinary run. In the
 //! space, leases are ideal. In the world, engines must grant them.
 //!
-//! On the path, the manager (oVirt's engine) elects a host for the *role* of pool manager, which adds and removes the
-//! leases of virtual machines. The `driver` carries out actions in the world, and keeps the time.
+//! On the path, the manager elects a pool manager, which adds and removes the leases of virtual machines. The `driver`
+//! carries out actions in the world, and keeps the time.
 
 use super::Pool;
 use super::state::{Action as Chosen, State, Step};

@@ -1,6 +1,6 @@
 //! State spaces of a storage pool. The manager (oVirt's engine) elects one host for the *role* of pool manager. That
-//! host runs *tasks*: it adds and removes two leases in the `xleases` volume, and rebuilds their index. The pool
-//! manager may end between any two writes. A machine with one of these leases starts and stops.
+//! host runs tasks: it adds and removes two leases in the `xleases` volume, and rebuilds their index. The pool manager
+//! may end between any two writes. A machine with one of these leases starts and stops.
 //!
 //! The tasks and their bytes are those of the simulator ([`crate::pool`]). The leases are ideal: each has one owner at
 //! most. The other spaces check that.

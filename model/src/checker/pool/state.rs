@@ -1,9 +1,8 @@
 //! The states of a pool, and the steps that lead from one to the next.
 //!
-//! The manager (oVirt's engine) elects one host for the *role* of pool manager. That host runs *tasks*, which add and
-//! remove leases in the `xleases` *volume*, write by write. One virtual machine uses one of these leases. I-SPM demands
-//! that only the host that took the role last writes, and I-XLEASE that a machine's lease is where the volume's index
-//! says, and no other lease is there. A *situation* is something that the search must reach in order not to be vacuous.
+//! The pool manager adds and removes leases in the `xleases` volume, write by write. One virtual machine uses one of
+//! these leases. I-SPM demands that only the host that took the role last writes, and I-XLEASE that a machine's lease
+//! is where the volume's index says, and no other lease is there.
 
 use super::{HANDED_ON, INTERRUPTED, Pool, WRITES_BESIDE_MACHINE};
 use crate::checker::plan::Starts;

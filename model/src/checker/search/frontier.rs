@@ -1,7 +1,7 @@
 //! The frontier: states that the search has found but not expanded, which means that it has yet to take their actions.
 //!
-//! Each thread keeps its states in a [`Stack`] of blocks. It passes a *share*, a list of whole blocks, to idle threads
-//! through the [`Pool`]. The [`Gauge`] counts the blocks, so that the search knows its memory.
+//! Each thread keeps its states in a [`Stack`] of blocks. It passes lists of whole blocks to idle threads through the
+//! [`Pool`]. The [`Gauge`] counts the blocks, so that the search knows its memory.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};

@@ -1,8 +1,6 @@
 //! The result of a search: its counts, its findings with their paths, and why it ended, which may be a panic.
 //!
-//! A *finding* is a violated property or a panic of the engine. An *owner* is a host that uses the resource. A
-//! *fingerprint* is the 64-bit hash by which the search recognises a state, and the *frontier* has the states whose
-//! actions it has yet to take.
+//! An *owner* is a host that uses the resource.
 
 use crate::checker::{Finding, Space};
 use std::any::Any;

@@ -1,6 +1,5 @@
 //! Checks whether a grant always remains reachable: it finds the states from which no grant can be reached without a
-//! crash. A *grant* is a transition that gives a host the resource. A state with a *finding*, a violated property or a
-//! panic, has no transitions.
+//! crash. A state with a finding has no transitions.
 //!
 //! The search numbers all states in the order in which it finds them, breadth-first. It stores each transition as the
 //! difference between two numbers. Then it marks the states from which a grant can be reached. It passes over all

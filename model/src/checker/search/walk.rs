@@ -1,9 +1,7 @@
 //! The search itself: its threads expand the states, and the paths to the findings are reconstructed afterwards.
 //!
-//! To *expand* a state is to take all its actions. The search recognises a state by its *fingerprint*, a 64-bit hash,
-//! and stores with it only its *origin*: half the fingerprint of the state from which it was first reached. A *finding*
-//! is a violated property or a panic of the engine. A *level* is all states at one distance from the initial states,
-//! and a *stride* is [`STRIDE`] expansions of one thread.
+//! With a state's fingerprint, the search stores only its *origin*: half the fingerprint of the state from which it was
+//! first reached. A *level* is all states at one distance from the initial states.
 
 use super::frontier::{Block, Gauge, Pool, Stack};
 use super::outcome::{Found, Outcome, OwnerCounts, Path, Stop, panic_message};

@@ -1,9 +1,4 @@
 //! The actions that are possible in a state of a space with time.
-//!
-//! A *tick* advances a host's clock by a second. In a *round*, each host ticks once: all together or, with *jitter*, in
-//! any order. An *offer* is a step that a host's own state allows. A *ghost* write has outlived its host or daemon. In
-//! a *role space*, only the first host has faults, and the other hosts are *ideal observers*. In a space with a virtual
-//! machine, a client is a *copy* of that machine.
 
 use super::host::{Client, Guest, HostState, IoKind};
 use super::{ALL_HOSTS, Action, HostStep, JOINS_BESIDE_OLD_WRITES, State, Timed, canon};

@@ -13,10 +13,8 @@
 //!
 //! Some values are never renamed: zero, 1 as a stamp, and 1 to 3 as a second. They mean "any value".
 //!
-//! A *row* is a state, and a *part* is one of its hosts, one of its delta leases, or its resource. A *slot* is the
-//! index of a host id among those in use, and `at` is the index of a part's host or slot. A *stamp* is the timestamp in
-//! a record. A host's *fixed second* is the one that its clock shows in every canonical state. The *target* of a number
-//! is its new value.
+//! `at` is the index of a part's host or slot. A host's *fixed second* is the one that its clock shows in every
+//! canonical state. The *target* of a number is its new value.
 
 use super::changes::Forgettable;
 use super::disk::Resource;

@@ -1,9 +1,6 @@
 //! The changes that make a row (a state, as the ids of its hosts and sectors) canonical: what its hosts forget, and how
 //! its numbers are renamed. `memory` and `row` compute them once for each *outline*, which is a row reduced to the data
 //! that the change depends on.
-//!
-//! A *slot* is the index of a host id among those in use. A stamp that a host saw is *overtaken* if the host can never
-//! read it again. An instance (one host id, one generation) is *over* if it does not own the resource and never will.
 
 use super::disk::SLOTS;
 use super::setting::{HOSTS, Setting};

@@ -1,7 +1,4 @@
 //! Describes the states and actions of a space with time in words, for reports and for stateright's Explorer.
-//!
-//! A *ghost* write has outlived its host or daemon. The *device* is a host's watchdog, which an *ideal observer*, a
-//! host without faults, does not need. The *guest* is the virtual machine that a client runs.
 
 use super::host::{HostState, IoKind, RunningHost};
 use super::{ALL_HOSTS, Action, HostStep, State, Timed, ViolationKind};

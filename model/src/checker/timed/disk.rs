@@ -1,8 +1,7 @@
 //! The parts of the shared disk that the spaces with time need: the delta leases of the host ids in use, and the leader
 //! and host blocks of the only resource. The rest of the disk stays as it was formatted.
 //!
-//! A *slot* is the index of a host id among those in use. It selects a delta lease, and a block of the resource. A
-//! *run* in the data of a read is a number of equal sectors, with their bytes.
+//! A slot selects a delta lease, and a block of the resource.
 
 use crate::few::SortFew as _;
 use crate::setup::Setup;

@@ -1,8 +1,7 @@
 //! The effects of actions in a space with time. Each step of a host is computed only once.
 //!
-//! An [`Effect`] has the ids of the host and the sectors after a step, and its *marks*: one bit for each notable
-//! situation or violation. An *offer* is a step that a host's state allows. A *tick* advances a host's clock by a
-//! second. An *observer* is a host without faults, and its I/O is *instant*: it ends within the step that issues it.
+//! An [`Effect`] has the ids of the host and the sectors after a step, and one bit for each notable situation or
+//! violation. An *observer* is a host without faults, and its I/O is *instant*: it ends within the step that issues it.
 //! `index` is always the index of the host.
 
 use super::disk::{Overlay, SLOTS};

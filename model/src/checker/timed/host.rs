@@ -1,9 +1,8 @@
 //! One host of a space with time: the real engine, the real wdmd, a watchdog device that counts, one client process,
 //! and the I/O in flight. This file contains only the state of the host itself. The disk is elsewhere.
 //!
-//! A *stamp* is the timestamp in a delta lease. An *image* is the data of a read of the lockspace. The `visit` methods
-//! pass the host's times, stamps, generations and versions to a visitor, which lists or renames them to make a state
-//! canonical.
+//! The `visit` methods pass the host's times, stamps, generations and versions to a visitor, which lists or renames
+//! them to make a state canonical.
 
 use crate::world::wdmd::Wdmd;
 use lease_core::Engine;

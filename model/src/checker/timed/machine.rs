@@ -1,11 +1,8 @@
 //! Executes the steps of one host on concrete values. No other code of this space calls the engine or wdmd. The result
 //! depends only on the host, the sectors and the action, so the space computes each step only once.
 //!
-//! [`Machine`] is the executor of such a step, not a virtual machine. A step consists of *turns*: the chosen action,
-//! and each task that runs in a *tick* (one second of the host's clock). A *slot* is the number of an I/O (`Slot`), or
-//! the index of a host id among those in use. A *stamp* is the timestamp in a delta lease, and a *ghost* write has
-//! outlived its host or daemon. The *device* is the watchdog. In a *role space*, only the first host has faults, and
-//! the other hosts are *ideal observers*. To *mark* something is to set its bit of [`marks`].
+//! [`Machine`] is the executor of such a step, not a virtual machine. A step consists of [`Turn`]s. Notable situations
+//! and violations set their bits of [`marks`].
 
 use super::canon;
 use super::disk::{Layout, Overlay, Place, View};

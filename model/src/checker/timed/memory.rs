@@ -10,9 +10,8 @@
 //! * *Another leader*: an acquire waits for the owner that a leader names, but that leader has been replaced. The
 //!   acquire starts again as soon as it reads the new one.
 //!
-//! A *row* is a state. A *slot* is the index of a host id among those in use, a *stamp* is the timestamp in its record
-//! (its delta lease), and an *instance* is a host id in one generation. `shown` has the second that each host's clock
-//! shows. A host's [`Memory`] has what it saw and may still write, and its *summary* has the id of that memory.
+//! `shown` has the second that each host's clock shows. A host's [`Memory`] has what it saw and may still write, and
+//! its summary has the id of that memory.
 
 use super::canon;
 use super::changes::{Forgettable, Removal, WaitFades};

@@ -33,9 +33,9 @@
 //! a second again in which something was written before. The latter makes no difference, because the code that compares
 //! stamps also compares generations.
 //!
-//! A *slot* is the index of a host id among those in use, except where it numbers an I/O. A *ghost* write has outlived
-//! its host or daemon. A *stamp* is the timestamp in a record. N is the io_timeout, and W the timeout of the watchdog.
-//! The hosts without faults in a role space are *ideal observers*.
+//! The parts of a row are the hosts, the delta leases and the resource. A *slot* is the index of a host id among those
+//! in use, except where it numbers an I/O. N is the io_timeout, and W the timeout of the watchdog. In a *role space*,
+//! only the first host has faults, and the others are *ideal observers*.
 
 mod actions;
 mod canon;

@@ -1,8 +1,5 @@
 //! Reads from the state of a host what the reduction `memory` needs. That reduction lets hosts forget what they saw of
 //! each other once it can no longer affect a decision.
-//!
-//! A *slot* is the index of a host id among those in use, and a *stamp* is the timestamp in its record (its delta
-//! lease). An *image* is the data of a read of the lockspace.
 
 use super::disk::SLOTS;
 use super::host::HostState;

@@ -1,10 +1,5 @@
-//! Makes rows canonical. A *row* is a state as the ids of its *parts*: hosts, delta leases and the resource. Their
-//! stamps, generations and versions are renamed to small values, the *targets*. Equal numbers in different parts are
-//! renamed together.
-//!
-//! A *slot* is the index of a host id among those in use. A *summary* has the few facts about a host that every step
-//! needs. In a *round*, each host's clock ticks once. An *exchange* swaps the names of equal hosts, and the
-//! *fingerprint* is the 64-bit hash that identifies a state.
+//! Makes rows canonical. The stamps, generations and versions in their parts are renamed to small values. Equal numbers
+//! in different parts are renamed together.
 
 use super::canon::{self, Number};
 use super::changes::Renaming;

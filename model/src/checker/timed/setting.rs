@@ -2,9 +2,7 @@
 //!
 //! This file also finds the hosts that are so alike that they may be exchanged.
 //!
-//! A *slot* is the index of a host id among those in use, and a *stamp* is the timestamp in its delta lease. N is a
-//! host's io_timeout, and W the timeout of its watchdog. In a *role space*, only the first host has faults. The other
-//! hosts are *ideal observers*.
+//! N is a host's io_timeout, and W the timeout of its watchdog.
 
 use super::disk::{Disk, Layout, SLOTS};
 use crate::checker::plan::{Libvirt, TimedPlan};

@@ -3,9 +3,7 @@
 //! Most states of a host differ only in their timers. Neither the renaming of numbers nor the reduction `memory` reads
 //! timers. So both are computed once for all rows with the same [`Outline`].
 //!
-//! A *row* is a state, as the ids of its hosts and sectors. *Renaming* replaces its stamps and generations by canonical
-//! ones. The reduction `memory` removes what hosts remember of each other once it can no longer affect a decision. An
-//! *offer* is a step that a host's own state allows, and a *tick* is the step that advances its clock by a second.
+//! The reduction `memory` removes what hosts remember of each other once it can no longer affect a decision.
 
 use super::changes::{Removal, Renaming};
 use super::disk::SLOTS;

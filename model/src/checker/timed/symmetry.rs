@@ -1,5 +1,5 @@
 //! Symmetry: states that differ only by an exchange of equal hosts count as one state. An *exchange* is a permutation
-//! of the hosts, and a *part* of a state is a host, a delta lease or the resource.
+//! of the hosts.
 //!
 //! A state keeps the host names with which it was found. Only its fingerprint, the hash that identifies it, ignores
 //! them: the fingerprint is the smallest hash over all exchanges of hosts. To compute the hash of a part after an

@@ -1,10 +1,9 @@
 //! What a daemon must have in memory, as far as it follows from its answers and from the ends of its clients
 //! (daemon §2, §5; paxos-lease §7).
 //!
-//! A client has a *share* in a lease from the grant until the answer to its release. An *orphan* is a lease that the
-//! daemon keeps after its last client has exited. A request is *abandoned* if its sender has ended or hung up: the
-//! daemon may still carry it out, but no answer shows that. The shares of the clients that get answers are always
-//! known. All else about a lease may be *in doubt*, and then justifies any answer.
+//! A client's [`Share`] in a lease lasts from the grant until the answer to its release. If the sender of a request has
+//! ended or hung up, the daemon may still carry out the abandoned request, but no answer shows that. The shares of the
+//! clients that get answers are always known. All else about a lease may be in doubt, and then justifies any answer.
 
 use crate::history::facts::Facts;
 use crate::history::ledger::{HostLedger, Phase};

@@ -1,4 +1,4 @@
-//! The answers to a request to mark a host dead (sanlock-5 §5). A *record* is the delta lease of a host id.
+//! The answers to a request to mark a host dead (sanlock-5 §5).
 
 use super::case::Case;
 use super::lockspaces::has_host_id;

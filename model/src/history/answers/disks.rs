@@ -1,9 +1,5 @@
 //! What has been on the disks, and until when. A daemon reads at some moment between a request and its answer, so
 //! anything that was on disk in that time can justify the answer.
-//!
-//! An *instance* is one daemon's use of a host id. The *leader* of a resource names its owner, and each host's *block*
-//! holds its vote and its flags RELEASED and SHARED. A *scan* is a daemon's look at the delta leases (*records*) of the
-//! other hosts.
 
 use crate::history::damage::Damage;
 use crate::history::facts::{Area, Facts};

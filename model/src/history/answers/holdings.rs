@@ -1,5 +1,4 @@
-//! Compares what a daemon holds with what its clients use. A *hold* is a resource that one process was granted and still
-//! uses.
+//! Compares what a daemon holds with what its clients use.
 
 use crate::history::facts::Facts;
 use crate::history::ledger::{Client, Hold, HostLedger, Ledger, PendingRequest, Phase};

@@ -1,8 +1,7 @@
 //! The answers to the operations on a resource index (rindex §2, §3). I-INDEX checks that created entries stay.
 //!
-//! The *entries* of an index give the name and the offset of each resource. An operation that changes them takes the
-//! index's *private lease*. An answer is compared with the entries if no other write to an index has landed since the
-//! request.
+//! An operation that changes the entries takes the index's private lease. An answer is compared with the entries if no
+//! other write to an index has landed since the request.
 
 use super::case::{Case, Standing, is_about_record};
 use crate::excuse::Excuse;

@@ -1,9 +1,7 @@
 //! The answers to the requests with which a client holds resources: acquire, convert, release, rename, inquire, the lock
 //! value block, and the killpath (paxos-lease §7, §8; daemon §5, §6).
 //!
-//! A client has a *share* in a lease from the grant until the answer to its release. An *orphan* is a lease that the
-//! daemon keeps after its last client has exited, and that another client may *adopt*. A lease that is *in doubt*
-//! justifies any answer that does not depend on the client's own shares.
+//! A lease that is in doubt justifies any answer that does not depend on the client's own shares.
 
 use super::all_await_their_writes;
 use super::case::Case;

@@ -1,7 +1,5 @@
 //! The answers to the requests about lockspaces and the daemon: join, leave, inquiry, settings, events and the shutdown
 //! (daemon §2, §6; delta-lease §2, §7).
-//!
-//! An *instance* is one daemon's use of a host id, and a *record* is the delta lease of a host id.
 
 use super::case::{Case, Standing};
 use super::daemons::{LastEvent, is_command};

@@ -1,7 +1,4 @@
 //! Whether the owners and sharers that have been on the disks justify a refusal.
-//!
-//! An *instance* is one daemon's use of a host id. A *scan* is a daemon's look at the delta leases (*records*) of the
-//! other hosts.
 
 use super::case::Case;
 use super::disks::Instance;

@@ -1,11 +1,7 @@
-//! Updates the *ledger*, the state that all invariants share, after each event.
+//! Updates the ledger after each event.
 //!
-//! An *instance* is one daemon's use of a host id, from its join until it leaves or dies. A *hold* is a resource that
-//! one process was granted and still uses. An *orphan* is a resource that the daemon keeps after its process has
-//! exited, which the process asks for with a *persistent* acquire. A *record* is a host id's delta lease, its *stamp*
-//! the second of the last renewal, and a *scan* is the daemon's look at the records of the other hosts. *Workers* are
-//! the daemon's threads for acquires and releases. The ledger adds up their I/O and their waits (*pauses*), so that
-//! I-PACE can tell how long an answer may take.
+//! The ledger adds up the I/O and the prescribed waits (*pauses*) of the daemon's workers, so that I-PACE can tell how
+//! long an answer may take.
 
 use super::{
     Client, Ended, HUNG, Hold, HostInstance, HostLedger, LandedRecord, Ledger, NEARLY, PendingIo, PendingRequest,

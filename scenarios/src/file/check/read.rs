@@ -1,8 +1,4 @@
-//! Reads the table `[check]`, which defines a state space for the model checker. A *plan* has the kind of that space
-//! and its faults. A *reduction* makes the space smaller, and changes no verdict.
-//!
-//! A `Reader` is one TOML table of the file. Reading a key uses it up, and a key that stays unread is an error.
-//! `beyond` means that the scenario may leave the fault model, the faults that `hardened` must withstand.
+//! Reads the table `[check]`, which defines a state space for the model checker.
 
 use super::{CheckPlan, lvm, profiles_of};
 use crate::file::profile::ProfileName;

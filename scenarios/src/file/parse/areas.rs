@@ -1,7 +1,4 @@
 //! Reads the disk, and the areas of lockspaces, resources and indices on it, with their places and sizes.
-//!
-//! A *geometry* is a sector size and an area size (`align`). An *index* is sanlock's directory of resources on disk. A
-//! `Reader` is one TOML table of the file. Reading a key uses it up, and a key that stays unread is an error.
 
 use super::Read;
 use crate::file::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};

@@ -1,7 +1,5 @@
 //! The cast of a script: the hosts, areas and machines to which the `[[event]]` tables of a scenario can refer. Turns
-//! the names in a table into their indices. A *plan* is what the file states about one of these things.
-//!
-//! A `Reader` is one TOML table of the file. Reading a key uses it up, and a key that stays unread is an error.
+//! the names in a table into their indices.
 
 use super::{Read, areas};
 use crate::file::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};

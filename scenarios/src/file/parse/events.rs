@@ -1,8 +1,4 @@
 //! Reads an `[[event]]` with `do = "io"`, by which a script chooses the outcome of a later I/O of a host.
-//!
-//! `Cast` has the hosts, areas and machines of the scenario, with their names. A `Reader` is one TOML table of the
-//! file. Reading a key uses it up, and a key that stays unread is an error. `beyond` means that the scenario may leave
-//! the fault model, the faults that `hardened` must withstand.
 
 use super::Read;
 use super::cast::Cast;

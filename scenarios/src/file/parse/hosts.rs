@@ -1,8 +1,7 @@
 //! Reads the hosts of a cluster: `[cluster]` for all of them, `[[host]]` for a single one. A `HostPlan` is the
-//! configuration of a host. Its *label*, such as `A`, names it in the scenario, and its *host name* is what it writes
-//! on disk.
+//! configuration of a host. Its label, such as `A`, names it in the scenario, and its *host name* is what it writes on
+//! disk.
 //!
-//! A `Reader` is one TOML table of the file. Reading a key uses it up, and a key that stays unread is an error.
 //! `Allowances` say whether the scenario may leave the fault model (`beyond`), and whether it defines a state space for
 //! the model checker (`has_check`).
 

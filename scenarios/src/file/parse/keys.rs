@@ -1,9 +1,5 @@
 //! Translates a request to the daemon that an `[[event]]` writes with keys (`do = "convert"`, `mode = "shared"`) into a
-//! *line*: the request as a trace writes it, such as `convert LS R1 shared`. So one parser serves both forms. The
-//! *verb* is the value of `do`.
-//!
-//! `Cast` has the hosts, areas and machines of the scenario, with their names. A `Reader` is one TOML table of the
-//! file. Reading a key uses it up, and a key that stays unread is an error.
+//! *line*: the request as a trace writes it, such as `convert LS R1 shared`. So one parser serves both forms.
 
 use super::Read;
 use super::cast::Cast;

@@ -1,6 +1,4 @@
 //! Reads `[[volume_group]]`, `[[volume]]` and the events about them, and lays out each group's lock volume as LVM does.
-//!
-//! A `Reader` is one TOML table of the file. Reading a key uses it up, and a key that stays unread is an error.
 
 use super::Read;
 use super::cast::Cast;

@@ -1,11 +1,4 @@
 //! Reads `[pool]`, `[hosted_engine]`, and the events about them.
-//!
-//! In an oVirt *pool*, one host is the *pool manager* (SPM). It keeps the leases of virtual machines in the `xleases`
-//! volume, which begins with an index of them. With a *hosted engine*, the manager of the machines itself runs in a
-//! machine.
-//!
-//! `Cast` has the hosts, areas and machines of the scenario, with their names. A `Reader` is one TOML table of the
-//! file. Reading a key uses it up, and a key that stays unread is an error.
 
 use super::Read;
 use super::cast::Cast;

@@ -1,8 +1,8 @@
 //! Turns requests that a script writes as in a trace, such as `do = "A.0 acquire LS R1 shared"`, into commands.
 //!
 //! A `Request` goes to the lease daemon, and has names and places (a disk and an offset). A `Command` is a step of the
-//! scenario's script, and has indices instead. The sender is a client process (`A.0`), or the host's *agent*, which
-//! joins lockspaces for the administrator. `Cast` has the hosts, areas and machines of the scenario, with their names.
+//! scenario's script, and has indices instead. The sender is a client process (`A.0`), or the administrator's agent on
+//! the host.
 
 use super::cast::Cast;
 use crate::file::commands::{AdminCommand, ClientCommand};

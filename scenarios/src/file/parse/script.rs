@@ -1,9 +1,5 @@
-//! Reads the script of a scenario: the time, the host and the command of each `[[event]]`. The *verb* or *word* of an
-//! event is the value of its key `do`, and `lasts` is the duration of its effect.
-//!
-//! `Cast` has the hosts, areas and machines of the scenario, with their names. A `Reader` is one TOML table of the
-//! file. Reading a key uses it up, and a key that stays unread is an error. A *remark* is a warning about a valid line.
-//! `beyond` means that the scenario may leave the fault model, the faults that `hardened` must withstand.
+//! Reads the script of a scenario: the time, the host and the command of each `[[event]]`. The key `do` has the verb,
+//! and `lasts` the duration of its effect.
 
 use super::cast::Cast;
 use super::requests::is_request_line;

@@ -1,10 +1,6 @@
 //! The administrators' agents, one on each host: they ask the lease daemon to join and leave lockspaces, make
-//! *inquiries* about other hosts, and change resource indices. The scenario's *workload* sets their pauses. A request
+//! *inquiries* about other hosts, and change resource indices. The scenario's workload sets their pauses. A request
 //! with `process: None` is the agent's.
-//!
-//! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
-//! (`Illegal`). An *entry* is an item of the run's queue, which is scheduled for a time. Faults happen in the *safety
-//! phase* of a run. In the *liveness phase* after it, they are healed, and each lease must be granted.
 
 use crate::file::random::Range;
 use crate::run::clients::state::{ClientState, HasClients, Member, Membership};

@@ -1,9 +1,7 @@
 //! Carries out the less common commands of clients and administrators in a script. [`crate::run::script`] carries out
 //! the common ones, such as a plain acquire or release.
 //!
-//! The *script* is the list of a scenario's `[[event]]` tables. `cx` is the run in progress. `cx.act` carries out an
-//! action in the world, or returns why the world refuses it (`Illegal`). A request with `process: None` is the
-//! administrator's.
+//! A request with `process: None` is the administrator's.
 
 use crate::file::commands::{AdminCommand, ClientCommand};
 use crate::run::clients::state::{ClientState, HasClients};

@@ -1,9 +1,5 @@
 //! What client processes ask of the lease daemon about their end: a program to run instead of SIGTERM (the killpath),
 //! and signals never to send.
-//!
-//! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
-//! (`Illegal`). Faults happen in the *safety phase* of a run. In the *liveness phase* after it, they are healed, and
-//! each lease must be granted.
 
 use crate::file::commands::Program;
 use crate::run::clients::state::HasClients;

@@ -1,11 +1,8 @@
-//! Messages of clients and agents to other hosts, which sanlock passes on through the disk. A *call* requests a
-//! resource from the host that holds it. An *event* is a pair of numbers for the processes that listen on another host.
-//! These messages draw from a separate random generator (`dice.calls`), so they change nothing in scenarios without
-//! messages.
+//! Messages of clients and agents to other hosts, which sanlock passes on through the disk. They call for a resource
+//! that another host holds, or send an event to the processes that listen there. These messages draw from a separate
+//! random generator (`dice.calls`), so they change nothing in scenarios without messages.
 //!
-//! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
-//! (`Illegal`). A request without a process is that of the host's agent. Faults happen in the *safety phase* of a run.
-//! In the *liveness phase* after it, they are healed, and each lease must be granted.
+//! A request without a process is that of the host's agent.
 
 use crate::run::context::{Actors, Context, Phase};
 use lease_core::api::{EventChange, EventTerms, Request};

@@ -1,12 +1,9 @@
 //! What a client process of the lease daemon does next, and how it reacts to answers and signals.
 //!
-//! An *autonomous* client acts at random, as the scenario's *workload* says. A *scripted* client only does what the
-//! scenario's events say. An *orphan* is a lease that the daemon keeps after its process has ended.
+//! An *autonomous* client acts at random, as the scenario's workload says. A *scripted* client only does what the
+//! scenario's events say.
 //!
-//! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
-//! (`Illegal`). An *entry* is an item of the run's queue, which is scheduled for a time. Each client has one entry for
-//! its next action, which is the parameter `entry`, and one for its `death`. Faults happen in the *safety phase* of a
-//! run. In the *liveness phase* after it, they are healed, and each lease must be granted.
+//! Each client has one entry for its next action, which is the parameter `entry`, and one for its `death`.
 
 use crate::file::commands::Program;
 use crate::file::faults::{Fault, PlannedFault};

@@ -1,9 +1,7 @@
 //! The state of all client processes and agents, and whether they have work left.
 //!
-//! A *client* acquires leases, and a host's *agent* joins its lockspaces. A *slot* holds the clients with one process
-//! number on a host, one after the other. An *entry* is an item of the run's queue, which is scheduled for a time.
-//! Faults happen in the *safety phase* of a run. In the *liveness phase* after it, they are healed, and each lease must
-//! be granted. The run ends when those grants are done and all clients and agents are idle.
+//! The clients with one process number on a host use the same slot, one after the other. In the liveness phase, each
+//! lease must be granted. The run ends when those grants are done and all clients and agents are idle.
 
 use crate::file::commands::Program;
 use crate::file::random::RandomStream;

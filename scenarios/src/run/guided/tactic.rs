@@ -1,9 +1,9 @@
 //! Tactics: how a guided run spends its faults.
 //!
 //! A plain run has its faults at random times, so few of them meet the milliseconds of a ballot, and most of its
-//! actions are routine. A tactic selects a few of the scenario's faults, and begins them at *occasions*: just when a
-//! host has done something, and more often if it does that seldom. Their lengths are near the limits of the protocol. A
-//! tactic keeps to the kinds, hosts and lengths of faults that the scenario allows, but not to their rates.
+//! actions are routine. A tactic selects a few of the scenario's faults, and begins them just when a host has done
+//! something, more often if it does that seldom. Their lengths are near the limits of the protocol. A tactic keeps to
+//! the kinds, hosts and lengths of faults that the scenario allows, but not to their rates.
 
 use crate::file::faults::{Fault, FaultPlan, Mix, PerFault, PlannedFault, Trigger};
 use crate::file::random::{RandomStream, Range};

@@ -2,11 +2,10 @@
 //! agent on each host keeps that machine running.
 //!
 //! The agents know each other only by their metadata blocks on the storage. In a *loop* every 10 s, each agent reads
-//! all blocks, decides ([`rules`]), and writes its block. The block has the host's *score*: the host with the best
-//! score starts the machine.
+//! all blocks, decides ([`rules`]), and writes its block. The block has the host's score: the host with the best score
+//! starts the machine.
 //!
-//! `cx` is the run in progress, and `plan` is the scenario's table `[hosted_engine]`. An *entry* is an item of the
-//! run's queue, which is scheduled for a time.
+//! `plan` is the scenario's table `[hosted_engine]`.
 
 mod rules;
 

@@ -1,7 +1,6 @@
 //! What an agent of the hosted engine decides in each loop, as in ovirt-hosted-engine-ha.
 //!
-//! The *manager* (oVirt's engine) runs in a virtual machine, here called *the machine*. An agent on each host keeps the
-//! machine running, and the host with the best *score* starts it.
+//! The manager's virtual machine is here called *the machine*. The host with the best score starts it.
 
 use crate::file::timers::{PERIOD, SECOND};
 use model::hosted::AgentState;

@@ -1,9 +1,7 @@
 //! Shared LVM on all hosts: carries out the calls of each host's [`Lvmlockd`], and lets the active volumes be written.
 //!
 //! `users.rs` chooses the commands, `obstacles.rs` holds them back, `services.rs` has the faults of lvmlockd, and
-//! `audit.rs` judges it. A *job* is a command that waits for its turn on a host. `cx` is the run in progress. `cx.act`
-//! carries out an action in the world, or returns why the world refuses it (`Illegal`). An *entry* is an item of the
-//! run's queue, which is scheduled for a time.
+//! `audit.rs` judges it.
 
 mod audit;
 mod obstacles;

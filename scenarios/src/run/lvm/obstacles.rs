@@ -1,7 +1,5 @@
 //! What keeps a command from asking lvmlockd for anything: disks that it cannot read, a missing key, or an lvmlockd
 //! that hangs (lvmlockd §3). Such a command holds nothing yet, so other commands of its host may pass it.
-//!
-//! `cx` is the run in progress.
 
 use super::state::HasLvm;
 use crate::run::context::Context;

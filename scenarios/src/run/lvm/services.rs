@@ -1,7 +1,4 @@
 //! The start and the end of lvmlockd: with its host, by a fault, and together with sanlock and wdmd.
-//!
-//! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
-//! (`Illegal`).
 
 use super::state::{HasLvm, HostLvm, Job, of_host, wake};
 use crate::file::timers::SECOND;

@@ -1,5 +1,5 @@
 //! The state of shared LVM in a run: lvmlockd and the waiting commands of each host, and what all hosts know from the
-//! metadata. An *entry* is an item of the run's queue, which is scheduled for a time.
+//! metadata.
 
 use super::audit::{Audit, View};
 use crate::file::lvm::LvmPlan;

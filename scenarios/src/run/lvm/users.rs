@@ -1,11 +1,9 @@
 //! Chooses the commands of each host: those of the script, and those of the programs and people that use LVM.
 //!
-//! By itself, a host starts its groups, activates its volumes, tries to take over those for which it stands by, and runs
-//! random commands. It is careful: it stops and starts a group only while none of its volumes is active there. In the
-//! *liveness phase*, after all faults are healed, each host deactivates its volumes, and each lock must be acquired
-//! once. An administrator then reboots a host that only a reboot helps.
-//!
-//! `cx` is the run in progress. A *job* is a command that waits for its turn.
+//! By itself, a host starts its groups, activates its volumes, tries to take over those for which it stands by, and
+//! runs random commands. It is careful: it stops and starts a group only while none of its volumes is active there. In
+//! the liveness phase, each host deactivates its volumes, and each lock must be acquired once. An administrator then
+//! reboots a host that only a reboot helps.
 
 use super::audit::Audit;
 use super::state::{HasLvm, Job, Migration, audit, of_host, wake};

@@ -1,12 +1,8 @@
 //! The manager's agent on a host, modelled on vdsm. It checks the storage domains, resumes or destroys machines that an
 //! I/O error has stopped, and reports to the manager.
 //!
-//! The *manager* is oVirt's engine, which starts virtual machines on the hosts. It *polls* each agent for a status, and
-//! sends *orders*. A *storage domain* is one disk, and is *valid* while the agent can read it. A *copy* is a machine's
-//! process on one host. Its `Process` number is the index of the machine.
-//!
-//! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
-//! (`Illegal`). An *entry* is an item of the run's queue, which is scheduled for a time.
+//! The manager polls each agent for a status, and sends orders. Each storage domain is one disk, and is *valid* while
+//! the agent can read it.
 
 use crate::file::timers::{AGENT_START, PERIOD, SECOND};
 use crate::file::vms::{Resume, StorageKind};

@@ -1,9 +1,5 @@
 //! The state of each machine on each host, of the hosts' agents and of the guests' writes, and simple questions about
 //! it.
-//!
-//! A *copy* is a machine's process on one host. Its `Process` number is the index of the machine. A host's *agent*
-//! reports the copies to the *manager*, oVirt's engine. The *guest* is the system that runs in a machine. An *entry* is
-//! an item of the run's queue, which is scheduled for a time.
 
 use crate::file::random::RandomStream;
 use crate::file::timers::SECOND;

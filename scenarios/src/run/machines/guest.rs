@@ -1,10 +1,5 @@
-//! The writes of *guests*, the systems that run in virtual machines. A write that fails stops its machine. Writes to
-//! the volumes of LVM take the same steps.
-//!
-//! A write *lands* when it is durably on disk. A *ghost* write is one whose host has gone down. A *copy* is a machine's
-//! process on one host. Its `Process` number is the index of the machine. `cx` is the run in progress. `cx.act` carries
-//! out an action in the world, or returns why the world refuses it (`Illegal`). An *entry* is an item of the run's
-//! queue, which is scheduled for a time.
+//! The writes of the guests of virtual machines. A write that fails stops its machine. Writes to the volumes of LVM
+//! take the same steps.
 
 use crate::file::behaviours::DRAINED_RELEASE;
 use crate::file::random::Range;

@@ -1,11 +1,4 @@
 //! libvirt: starts, stops and ends the process of a machine, and acquires and releases its lease.
-//!
-//! A *copy* is a machine's process on one host. Its `Process` number is the index of the machine. The host's *agent*
-//! reports to the *manager*, oVirt's engine. A *loss* is downtime that the run measures. A *behaviour* of libvirt has
-//! the real variant and a safe one.
-//!
-//! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
-//! (`Illegal`). An *entry* is an item of the run's queue, which is scheduled for a time.
 
 use crate::file::behaviours::{DRAINED_RELEASE, RESUMED_VERSION};
 use crate::file::timers::{PERIOD, SECOND};

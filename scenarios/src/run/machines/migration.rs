@@ -3,10 +3,6 @@
 //! Its memory is copied while it runs. Then the guest's last writes end, the CPUs stop, and libvirt releases the lease.
 //! libvirt on the other host acquires the lease and starts the CPUs there. If that fails, or the answer is lost, the
 //! machine continues on the old host.
-//!
-//! A *copy* is a machine's process on one host. Its `Process` number is the index of the machine. `cx` is the run in
-//! progress. `cx.act` carries out an action in the world, or returns why the world refuses it (`Illegal`). An *entry*
-//! is an item of the run's queue, which is scheduled for a time.
 
 use crate::file::random::Range;
 use crate::file::timers::SECOND;

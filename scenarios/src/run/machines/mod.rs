@@ -5,6 +5,8 @@
 //! as they stop. An I/O error of the guest stops the CPUs. When the storage is back, the agent resumes the machine or
 //! not, depending on the machine's resume behaviour. The process is a client of the lease daemon like any other.
 //! Signals of the daemon end it, but not while its I/O is in flight.
+//!
+//! On each host, the `Process` number of a machine's copy is the index of the machine.
 
 pub(crate) mod agent;
 pub(crate) mod copies;

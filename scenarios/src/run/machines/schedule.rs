@@ -1,8 +1,6 @@
 //! Carries out the entries of the queue that belong to machines and to their hosts' agents.
 //!
-//! An *entry* is an item of the run's queue, and its `VmStep` says what is due. A host's *agent* (vdsm) checks the
-//! storage and looks after stopped machines. A *copy* is a machine's process on one host. Its `Process` number is the
-//! index of the machine. `cx` is the run in progress.
+//! The `VmStep` of an entry says what is due.
 
 use crate::file::scenario::Moment;
 use crate::file::timers::PERIOD;

@@ -1,5 +1,4 @@
-//! The part of I-CALM that concerns the manager (oVirt's engine): it fences, starts, destroys, moves and replaces only
-//! for a reason.
+//! The part of I-CALM that concerns the manager: it fences, starts, destroys, moves and replaces only for a reason.
 //!
 //! The audit sees what the manager receives and what it orders, and shares none of its beliefs. Orders are no actions of
 //! the world, so the history cannot make this check. So the replay of a violation repeats its seed.

@@ -1,12 +1,8 @@
-//! The network between the manager of the virtual machines (oVirt's engine) and the hosts. It can delay, lose and
-//! repeat their messages. Without a fault they arrive at once and in order.
+//! The network between the manager of the virtual machines and the hosts. It can delay, lose and repeat their messages.
+//! Without a fault they arrive at once and in order.
 //!
-//! The manager sends *orders*, and the *agent* on each host sends *replies*. The manager cannot reach the queue or the
-//! trace, so the network also carries out its other *outputs*. Each host has one *link*. A *hosted engine* is a manager
-//! that runs in a virtual machine, on its *home* host.
-//!
-//! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
-//! (`Illegal`). An *entry* is an item of the run's queue, which is scheduled for a time.
+//! The manager sends orders, and the agent on each host sends replies. The manager cannot reach the queue or the trace,
+//! so the network also carries out its other outputs. Each host has one link.
 
 use crate::file::random::Range;
 use crate::file::timers::{NO_ROUTE, VM_START};

@@ -1,9 +1,5 @@
-//! Carries out the commands about virtual machines, the agents of their hosts, the storage pool and the manager
-//! (oVirt's engine). Most are what a human operator would do. They come from the scenario's script or from random
-//! faults.
-//!
-//! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
-//! (`Illegal`).
+//! Carries out the commands about virtual machines, the agents of their hosts, the storage pool and the manager. Most
+//! are what a human operator would do. They come from the scenario's script or from random faults.
 
 use crate::file::pool::PoolCommand;
 use crate::file::random::Range;

@@ -1,11 +1,7 @@
 //! The pool manager and storage jobs on their hosts, modelled on vdsm. Each is a process that acquires a lease and then
-//! does tasks. Both are parts of the host's *agent* (vdsm), and end with it.
+//! does tasks. Both are parts of the host's agent (vdsm), and end with it.
 //!
-//! The *pool manager* (SPM) is the one host that may change the metadata of an oVirt storage pool. The *manager*
-//! (oVirt's engine) elects it, and sends it orders. A *storage job* copies a volume under the lease of that volume.
-//!
-//! `cx` is the run in progress. `cx.act` carries out an action in the world, or returns why the world refuses it
-//! (`Illegal`). An *entry* is an item of the run's queue, which is scheduled for a time.
+//! The simulated job copies a volume under the lease of that volume.
 
 use crate::file::scenario::Moment;
 use crate::file::timers::{AGENT_START, PERIOD, SECOND};

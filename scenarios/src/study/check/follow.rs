@@ -1,6 +1,6 @@
-//! Turns a path that the model checker has found into an ordinary trace. The checker searches a *state space*, a small
-//! and simplified world. To carry out the actions of its path in the simulator's full world confirms the violation, and
-//! gives a run that can be replayed and explained like any other.
+//! Turns a path that the model checker has found into an ordinary trace. The checker's state spaces are small and
+//! simplified. To carry out the actions of its path in the simulator's full world confirms the violation, and gives a
+//! run that can be replayed and explained like any other.
 
 use crate::file::check::CheckPlan;
 use crate::run::case::Case;

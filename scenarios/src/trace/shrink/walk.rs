@@ -1,10 +1,8 @@
-//! Carries out one candidate of the shrinker in a new world. Such a *walk* follows the lines of a trace or a [`Plan`].
-//! It returns the verdict, the choices (actions) that were carried out, and the *exact plan*, which repeats just these.
+//! Carries out one candidate of the shrinker in a new world. Such a walk follows the lines of a trace or a [`Plan`]. It
+//! returns the verdict, the choices (actions) that were carried out, and the *exact plan*, which repeats just these.
 //!
-//! A plan has *commands* (decisions such as requests and faults, and marks, at which a phase begins or the world is
-//! checked), the steps of I/Os (*moves*), and the times of *routines* (wake-ups of a daemon's threads, and tests of
-//! wdmd). It *names* an I/O or a routine as the n-th of its kind, because the world's numbers change when an earlier
-//! step is removed. An *agent* is the administrator's program on a host.
+//! A plan names an I/O or a routine as the n-th of its kind, because the world's numbers change when an earlier step is
+//! removed.
 
 use super::causes::{CauseWatch, Causes};
 use super::lvm::{Conduct, must_wait, shows_conduct};

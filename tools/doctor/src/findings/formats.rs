@@ -1,7 +1,7 @@
 //! Reports the formats of records: unknown ones, those that older hosts refuse, and flags that change who may take a
 //! lease.
 //!
-//! Each check appends its *findings*, the items of the doctor's report, to `found`. No advice here writes to a disk.
+//! No advice here writes to a disk.
 
 use super::places::describe_place;
 use super::{Finding, joined_hosts, lockspace_label};

@@ -1,9 +1,7 @@
 //! Reports files and areas that contain no lease, and leases that continue beyond the end of their file. Also names
 //! places on a disk for all findings.
 //!
-//! Each check appends its *findings*, the items of the doctor's report, to `found`. A *volume* is one of the files or
-//! devices that were read. An *area* is the part of it for one lockspace, resource or index, and a *cut* is an area
-//! inside which the file ends.
+//! A *cut* is an area inside which the file ends.
 
 use super::Finding;
 use super::formats::{ASK_SANLOCK, UPGRADE};

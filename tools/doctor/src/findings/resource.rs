@@ -1,9 +1,6 @@
 //! Finds problems with a resource, and reasons why no host can acquire it.
 //!
-//! On disk, a resource has a *leader* record, which names its owner and its version (`lver`), and a *block* for each
-//! host's ballots. An *instance* of a host is its host id with one generation: it ends when the host leaves or joins
-//! again. Each check appends its *findings*, the items of the doctor's report, to `found`; `place` names the resource
-//! in them.
+//! `place` names the resource in the findings.
 
 use super::{Finding, UNUSED, is_indexed, label, lvm};
 use domain::metadata::RESERVED_SLOTS;

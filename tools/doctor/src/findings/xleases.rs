@@ -2,9 +2,6 @@
 //!
 //! Each record names the VM whose lease is in its slot. vdsm can rebuild the index. It then trusts the records, and
 //! writes or clears leases to match them. So a rebuild is safe only if the records are correct and no VM uses a lease.
-//!
-//! A *slot* is the area of the volume for one lease, and the lease's *leader* is the sector with its name and owner.
-//! vdsm is oVirt's agent on a host. *Findings* are the items of the doctor's report.
 
 use super::Finding;
 use images::disk::{Disk, Holders, Resource, Xleases, holders};

@@ -1,9 +1,9 @@
 //! Finds arrays whose storage multipath queues for too long or too briefly. multipath looks for a setting in this
 //! order: in the settings of the map, in `overrides`, in `devices` and its built-in table, and in `defaults`.
 //!
-//! An *array* is a storage system, known by vendor and product, and a *map* is one multipath device. When all its paths
-//! are down, multipath *queues* I/O for `no_path_retry` checks (a `Retry`). A client cannot be killed while its I/O is
-//! queued, so after a lost lease the watchdog may reset the host. *Findings* are the items of the doctor's report.
+//! An *array* is a storage system, known by vendor and product. When all paths of a map are down, multipath *queues*
+//! I/O for `no_path_retry` checks (a `Retry`). A client cannot be killed while its I/O is queued, so after a lost lease
+//! the watchdog may reset the host.
 
 use super::hardware::ARRAYS;
 use super::multipath::{Device, Located, Multipath, Retry, Values};

@@ -1,8 +1,6 @@
 //! Finds and opens the configuration files of a host.
 //!
-//! The user gives the doctor a host's `/etc`, a copy of it, a folder with copies of single files, or a *support
-//! archive*: an unpacked sosreport, with `etc` and other folders of the host. *Findings* are the items of the doctor's
-//! report.
+//! The user gives the doctor a host's `/etc`, a copy of it, a folder with copies of single files, or a support archive.
 
 use crate::findings::Finding;
 use inputs::Source;

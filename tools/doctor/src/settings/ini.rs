@@ -1,6 +1,6 @@
 //! Reads files with `[sections]` as Python's `configparser` does, because vdsm is written in Python.
 //!
-//! vdsm is oVirt's agent on a host. The doctor checks its timeouts in `vdsm.conf`.
+//! The doctor checks its timeouts in `vdsm.conf`.
 
 use super::files::File;
 

@@ -2,8 +2,7 @@
 //! files have lines of the form `name = value`, with texts in single or double quotes. libvirt refuses a file that
 //! contains anything else.
 //!
-//! qemu.conf chooses the lock manager, and qemu-sanlock.conf configures libvirt's sanlock *plugin*. vdsm is oVirt's
-//! agent on a host. *Findings* are the items of the doctor's report.
+//! qemu.conf chooses the lock manager, and qemu-sanlock.conf configures libvirt's sanlock *plugin*.
 
 use super::files::{File, Folder, name_of};
 use crate::findings::Finding;

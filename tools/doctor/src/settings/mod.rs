@@ -1,9 +1,8 @@
 //! Reads the configuration of a host as far as leases depend on it: multipath, sanlock and wdmd, vdsm, libvirt, lvmlockd
 //! and NFS mounts. Each file is read in the same way as its own program reads it.
 //!
-//! The checks return *findings*, the items of the doctor's report. wdmd is sanlock's daemon that pings the watchdog,
-//! and vdsm is oVirt's agent on a host. A *drop-in* is a file in a `.d` folder that adds to a main file. A `Setting` is
-//! the host's io_timeout and watchdog timeout.
+//! Findings about a line have the place `file:line`. wdmd is sanlock's daemon that pings the watchdog, and A *drop-in*
+//! is a file in a `.d` folder that adds to a main file. A `Setting` is the host's io_timeout and watchdog timeout.
 
 mod arrays;
 mod files;

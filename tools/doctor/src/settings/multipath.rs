@@ -4,9 +4,8 @@
 //! on these two lines, and lines with an unknown name. Outside of quotes, `#` and `!` begin a comment, and bytes that
 //! are not ASCII separate words. If a name occurs several times, the last value counts.
 //!
-//! The doctor needs only the settings that say how long multipath *queues* I/O when all paths are down; `arrays.rs`
-//! checks them. An *array* is a storage system, and a *map* is one multipath device. A *drop-in* file adds to the main
-//! file. A *place* is `file:line`.
+//! The doctor needs only the settings that say how long multipath queues I/O when all paths are down; `arrays.rs`
+//! checks them.
 
 use super::files::{File, name_of};
 use super::patterns::is_refused;

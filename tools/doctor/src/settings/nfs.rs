@@ -1,7 +1,5 @@
 //! Finds NFS mounts that time out before sanlock does. sanlock considers an I/O lost after its io_timeout, so NFS must
 //! not send the I/O again before that. The mount option `timeo` sets when NFS does so.
-//!
-//! *Findings* are the items of the doctor's report, and a *place* is `file:line`.
 
 use super::files::{File, Folder};
 use super::ini::Entry;

@@ -1,7 +1,7 @@
 //! Regular expressions as multipath uses them: extended POSIX syntax, not anchored.
 //!
-//! multipath.conf names vendors, products and blacklisted devices with such *patterns*. The doctor uses them to find
-//! out which sections apply to a storage array.
+//! multipath.conf names vendors, products and blacklisted devices with such patterns. The doctor uses them to find out
+//! which sections apply to a storage array.
 
 use regex::bytes::RegexBuilder;
 use regex_syntax::ParserBuilder;

@@ -4,9 +4,6 @@
 //! The rules are derived from the output of `sanlock client status -D` (version 3.8.5). A name must be at the beginning
 //! of its line. The value begins after `=`, and sanlock reads it as far as it is a number. A space separates an option
 //! from its value.
-//!
-//! wdmd is sanlock's daemon that pings the watchdog. *Findings* are the items of the doctor's report, and a *place* is
-//! `file:line`.
 
 use super::files::{File, Folder};
 use super::systemd::{Line, Service};

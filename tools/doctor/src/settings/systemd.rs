@@ -1,7 +1,7 @@
 //! Reads systemd's units, and the files with variables that they use.
 //!
 //! The doctor finds out from them with which options sanlock and wdmd (its watchdog daemon) start, and how NFS is
-//! mounted. `Folder` opens the files of the examined host. A *drop-in* is a file in `UNIT.d` that adds to a unit.
+//! mounted. `Folder` opens the files of the examined host. The drop-ins of a unit are in `UNIT.d`.
 
 use super::files::{File, Folder, name_of};
 use super::ini::Entry;

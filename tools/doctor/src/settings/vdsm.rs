@@ -1,8 +1,7 @@
 //! Reads vdsm.conf and its drop-in files, and checks that their timeouts fit together. The drop-in files of all folders
 //! are read in the order of their names. If two have the same name, the one in `/etc` comes last.
 //!
-//! vdsm is oVirt's agent on a host. A *drop-in* is a file in `vdsm.conf.d` that adds to the main file. *Findings* are
-//! the items of the doctor's report.
+//! The drop-ins are in `vdsm.conf.d`.
 
 use super::files::{File, Folder};
 use super::ini;

@@ -1,9 +1,6 @@
 //! Checks the invariant I-XLEASE for the search in `crashes.rs`: a machine's lease is where the index of the `xleases`
 //! volume says, and no other lease is there. The check runs between two operations, where more must hold than after
 //! each single write.
-//!
-//! A *rebuild* makes index and leases agree after a crash. A lease's *leader* is the sector that names its owner, and
-//! each host has a *block* in the lease for its ballots.
 
 use super::{MACHINE, NAMES, Planner, State, name};
 use lease_core::format::HostBlock;

@@ -1,4 +1,4 @@
-//! Recognises shared LVM in an incident. Each lockspace is then a volume *group*, and each resource the lock of a volume
+//! Recognises shared LVM in an incident. Each lockspace is then a volume group, and each resource the lock of a volume
 //! or of a group's metadata. `Facts` answers questions about the files of one host.
 
 use super::{Incident, Resource, truncate_bytes};

@@ -1,5 +1,5 @@
 //! Writes the parts of a scenario that differ with shared LVM: groups and volumes in place of lockspaces and resources,
-//! and commands in place of the requests of processes. A *claim* is a host that holds or asks for a lock.
+//! and commands in place of the requests of processes. Each claim then belongs to a host.
 
 use super::{EventWriter, JOINED, SETTLED, escape_hidden, toml_string};
 use crate::incident::{Claim, Incident};

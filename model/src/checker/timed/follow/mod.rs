@@ -22,8 +22,7 @@
 //!
 //! No task runs before its turn. If the latest time of a wake-up comes first, the task is stalled until its turn.
 //!
-//! The *device* is a host's watchdog. A *ghost* I/O has outlived its host or daemon. A *slot* is the number under which
-//! an engine knows an I/O.
+//! Slots here are those of the engine's I/Os, not of host ids.
 
 mod score;
 

@@ -4,10 +4,8 @@
 //! A path puts everything into one order, but most turns could happen in another order as well. Only turns that touch
 //! the same sectors, or that begin or end an ownership, must keep theirs.
 //!
-//! A *turn* is one action of a host, or the run of one task in a *tick* (a second of its clock). The parent module
-//! plays the score in the simulator's world. A *period* of a host lasts from a boot, or the end of a pause, to the
-//! next. A *ghost* write has outlived its host or daemon, and has a number as its *name*. A [`Machine`] executes one
-//! step of a host, and is no virtual machine.
+//! The parent module plays the score in the simulator's world. Each ghost write is named by a number. A [`Machine`]
+//! executes one step of a host, and is no virtual machine.
 
 use super::super::disk::View;
 use super::super::host::{HostState, IoKind};

@@ -1,9 +1,8 @@
-//! The state of the manager (oVirt's engine): what it believes about hosts and virtual machines, and the *outputs* that
-//! it leaves for the network to carry out.
+//! The state of the manager: what it believes about hosts and virtual machines, and the outputs that it leaves for the
+//! network to carry out.
 //!
-//! The manager *polls* each host. A host that has not answered for too long is *silent*, and the manager *fences* it:
-//! it tries to get the host back or to switch it off. A host reports a storage domain (a disk) that it cannot read as
-//! *invalid*. A machine is named by the number of its `Process`.
+//! A host reports a storage domain (a disk) that it cannot read as *invalid*. A machine is named by the number of its
+//! `Process`.
 
 use crate::file::random::RandomStream;
 use crate::file::vms::ManagerPlan;

@@ -1,5 +1,5 @@
-//! Fencing: the steps by which the manager (oVirt's engine) makes sure that a *silent* host, which has long answered no
-//! poll, is off. Each step may end the fencing, and so does an answer of the host to a poll.
+//! Fencing: the steps by which the manager makes sure that a silent host is off. Each step may end the fencing, and so
+//! does an answer of the host to a poll.
 //!
 //! 1. The policy of the cluster, and the quiet time after the manager's start.
 //! 2. The agent is started again over SSH, unless power management says that the host is off.
@@ -7,8 +7,8 @@
 //! 4. Another host, the *proxy*, switches the host off, unless its external status is not OK, or the policy spares
 //!    hosts that renew their host id.
 //!
-//! In the *quiet time*, the manager fences no host. The *agent* is the manager's program on a host (vdsm). *Power
-//! management* is a device that reports and switches the power of a host.
+//! In the *quiet time*, the manager fences no host. *Power management* is a device that reports and switches the power
+//! of a host.
 
 use crate::file::timers::SECOND;
 use crate::run::management::manager::beliefs::{Awaited, Contact, Manager};

@@ -4,9 +4,8 @@
 //! It never sees the world: [`Manager::handle`] takes a message or a timer, and leaves orders in its outputs.
 //! [`model::manager`] has the rules about the place of a machine, which the model checker shares.
 //!
-//! A host that has long answered no poll is *silent*, and *fencing* tries to get it back or to switch it off. The *pool
-//! manager* is the host that is elected to change the storage. A *hosted engine* is a manager that itself runs in a
-//! virtual machine, on its *home* host.
+//! *Fencing* tries to get a silent host back, or to switch it off. With a hosted engine, the manager itself runs on a
+//! host, its *home*.
 
 pub(crate) mod beliefs;
 mod fencing;

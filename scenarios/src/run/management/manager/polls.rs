@@ -1,7 +1,6 @@
-//! What the manager (oVirt's engine) concludes when a host answers a poll, and when it does not.
+//! What the manager concludes when a host answers a poll, and when it does not.
 //!
-//! A host that has not answered for its *grace* period is *silent*, and *fencing* then tries to get it back or to
-//! switch it off. A host reports a storage domain (a disk) that it cannot read as *invalid*.
+//! A host that has not answered for its *grace* period counts as silent, and its fencing begins.
 
 use crate::file::timers::{GRACE_OF_SPM, GRACE_PER_VM, NEXT_TRY, SECOND};
 use crate::run::management::manager::beliefs::{Contact, Manager};

@@ -1,6 +1,6 @@
-//! The manager (oVirt's engine) elects the *pool manager*, and gives it tasks. The pool manager (SPM) is the one host
-//! that may change the pool's storage. Its lease is on the *master domain*. Each host reports as its *role* whether it
-//! is the pool manager. A *preferred* host is one that the scenario or a person has chosen for the next election.
+//! The manager elects the pool manager, and gives it tasks. The pool manager's lease is on the *master domain*. Each
+//! host reports whether it has that role. A *preferred* host is one that the scenario or a person has chosen for the
+//! next election.
 
 use crate::file::timers::PERIOD;
 use crate::run::management::manager::beliefs::{Contact, KnownHost, Manager};

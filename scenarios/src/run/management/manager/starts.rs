@@ -1,8 +1,8 @@
-//! When and where the manager (oVirt's engine) starts virtual machines.
+//! When and where the manager starts virtual machines.
 //!
-//! The *place* of a machine is where the manager believes it to be. `model::manager` has the rules that update a place,
-//! and their result `Next` says what to do. A *silent* host has long answered no poll, so its machines may still run. A
-//! machine is named by the number of its `Process`.
+//! The manager believes each machine to be in some place. `model::manager` has the rules that update a place, and their
+//! result `Next` says what to do. The machines of a silent host may still run. A machine is named by the number of its
+//! `Process`.
 
 use crate::run::management::manager::beliefs::{KnownVm, Manager, Tries};
 use crate::run::messages::{Order, Output, Timer, VmReport};
