@@ -62,7 +62,6 @@ fn arguments_of(context: i64, disk: u8, block: &ControlBlock) -> [i64; 5] {
     [context, &raw const *block as i64, disk.into(), offset, block.length as i64]
 }
 
-/// Returns the disk that a descriptor stands for, if any.
 pub(crate) fn disk_of(file: i32) -> Option<u8> {
     Some(DISKS.get(file as usize)?.get()?.0)
 }

@@ -14,7 +14,6 @@ static LOG_CONDITION: Global<usize> = Global::new(0);
 pub(crate) static HAS_PRINTED: Global<bool> = Global::new(false);
 static LINES: Global<u32> = Global::new(0);
 
-/// Notes that the current thread waits for a condition variable.
 pub(crate) fn note_wait(condition: usize) {
     if CURRENT.get() == LOG_THREAD {
         LOG_CONDITION.set(condition);

@@ -160,7 +160,6 @@ fn differs(found: &str) -> Stop {
 }
 
 impl Player {
-    /// Carries out one line of the script.
     fn play_line(&mut self, line: &str) -> Result<(), Stop> {
         match line.split(' ').collect::<Vec<_>>()[..] {
             ["say", ref words @ ..] => println!("{}", words.join(" ")),

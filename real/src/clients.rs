@@ -159,7 +159,6 @@ impl Clients {
         true
     }
 
-    /// Whether the daemon has left a question for its status unanswered.
     pub(crate) fn awaits_status(&self) -> bool {
         self.expected.values().any(|expected| matches!(expected, Expectation::Status(_)))
     }
@@ -314,7 +313,6 @@ impl Clients {
         has_closed
     }
 
-    /// Returns the registered client with this process id.
     fn client_of_process(&self, process: i32) -> Option<ClientId> {
         self.registered.iter().find(|(_, client)| client.process == process).map(|(id, _)| *id)
     }

@@ -129,7 +129,6 @@ impl RealHost {
         Ok(())
     }
 
-    /// Removes and returns the effects of the current stimulus.
     fn take_effects(&mut self) -> Vec<Effect> {
         // In a scan, the main loop looks at the delta leases of the other hosts. Another thread then passes the host
         // events that were found on to the clients. These notifications belong to the scan, so the stable sort moves

@@ -18,12 +18,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 pub(crate) struct Journal(Arc<Mutex<String>>);
 
 impl Journal {
-    /// Appends a text as one line.
     pub(crate) fn write(&self, line: &str) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).extend([line.replace('\n', " ").trim_end(), "\n"]);
     }
 
-    /// Returns all lines so far.
     pub(crate) fn text(&self) -> String {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }

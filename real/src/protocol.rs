@@ -125,12 +125,10 @@ fn size_flags(geometry: Geometry) -> u32 {
     geometry.leader_flag() | if geometry.sector() == 512 { 0x100 } else { 0x200 }
 }
 
-/// Returns the message that registers the process of a connection as a client.
 pub(crate) fn register_message() -> Vec<u8> {
     Command::Register.message(0, [0, 0], &[])
 }
 
-/// Returns the message that asks for the status of the daemon.
 pub(crate) fn status_message() -> Vec<u8> {
     Command::Status.message(0, [0, 0], &[])
 }
@@ -265,7 +263,6 @@ pub(crate) fn encode_request(
     }
 }
 
-/// Encodes an operation on the resource index at `place`.
 fn encode_index_request(lockspace: &Name, place: Place, operation: IndexOperation) -> Vec<u8> {
     // `index` encodes sanlock's `sanlk_rindex`, and `entry` that structure followed by a `sanlk_rentry`. Zeros fill the
     // fields that an operation does not use.

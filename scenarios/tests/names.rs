@@ -18,7 +18,6 @@ struct Called {
     storage: String,
 }
 
-/// Writes a text as TOML.
 fn toml(text: &str) -> String {
     let char = |char: char| match char {
         '"' | '\\' => format!("\\{char}"),

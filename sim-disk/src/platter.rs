@@ -270,7 +270,6 @@ impl Platter {
         (first, if last < self.extents[first].end() { first } else { self.index_of(last) })
     }
 
-    /// Returns the index of the extent that contains a sector.
     fn index_of(&self, sector: u64) -> usize {
         self.extents.partition_point(|extent| extent.start <= sector) - 1
     }

@@ -7,7 +7,6 @@ use std::path::Path;
 /// Plain seeds need 8,396 runs for this.
 const RARE: &str = "simulate swarm --without grant --property I-EX";
 
-/// Runs a command, and returns its exit status and its output.
 fn run(folder: &Path, arguments: &str) -> (Option<i32>, String) {
     let output = leaselab_in(folder, arguments);
     (output.status.code(), String::from_utf8(output.stdout).expect("it writes UTF-8"))

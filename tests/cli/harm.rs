@@ -26,7 +26,6 @@ fn text_of(name: &str) -> String {
     read(&root().join(format!("tests/data/harm/{name}.toml")))
 }
 
-/// Returns a new folder that has this scenario as `it.toml`.
 fn folder_with(name: &str, text: &str) -> PathBuf {
     let folder = folder(name);
     std::fs::write(folder.join("it.toml"), text).expect("it can be written");

@@ -11,7 +11,6 @@ use tune::length::Length;
 use tune::scenario::Trial;
 use tune::simulated::simulated;
 
-/// Runs a command, checks its exit status, and returns its output.
 #[track_caller]
 fn run(folder: &Path, command: &str, status: i32) -> String {
     let output = leaselab_in(folder, command);

@@ -20,7 +20,6 @@ const OF_WITNESSES: [(&str, &str, &str); 3] = [
 const OF_AUDITS: [(Symptom, &str, &str); 2] =
     [(Symptom::CommandBreaksRule, "lvm-migration", "P13"), (Symptom::ManagerActsWithoutNeed, "vm-power-loss", "P16")];
 
-/// Runs `leaselab`, checks its exit status, and returns its output.
 #[track_caller]
 fn run(folder: &Path, line: &str, status: i32) -> String {
     let output = leaselab_in(folder, line);

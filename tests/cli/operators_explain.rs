@@ -7,7 +7,6 @@ use explain::{Answer, Explainer};
 use inputs::Source;
 use proptest::prelude::*;
 
-/// Returns the answer to some lines.
 pub(crate) fn answer(lines: &str) -> Answer {
     let mut explainer = Explainer::new(None);
     explainer.read(&Source::text("test", None, lines)).expect("it is text");

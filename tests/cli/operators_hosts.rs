@@ -22,7 +22,6 @@ pub(crate) fn check(output: &Output, status: i32, said: &[&str]) {
     }
 }
 
-/// Runs `doctor` in the folder of the samples.
 fn sample(arguments: &str) -> Output {
     leaselab_in(&root().join(DATA), &format!("doctor {arguments}"))
 }
@@ -31,7 +30,6 @@ fn text_of(sample: &str) -> String {
     read(&root().join(DATA).join(sample))
 }
 
-/// Runs `doctor -` with this text.
 fn piped(text: &str) -> Output {
     leaselab_reading(text.as_bytes(), "doctor -")
 }
@@ -295,7 +293,6 @@ fn an_unknown_part_withholds_the_advice_that_writes() {
     check(&piped(&(text_of("e3-vm-status.txt") + "Quorum : lost\n")), 1, &["\"Quorum\"", "!--set-maintenance"]);
 }
 
-/// Returns the findings about a text.
 fn findings(text: &str) -> Vec<Finding> {
     let mut hosts = Hosts::default();
     let is_known = hosts.recognise(Path::new("-"), text.as_bytes(), &mut |_| {});

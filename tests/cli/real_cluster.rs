@@ -22,7 +22,6 @@ fn files_in(folder: &Path) -> Vec<PathBuf> {
     files
 }
 
-/// Returns all records, each with its file.
 fn records() -> Vec<(PathBuf, Record)> {
     let folders = files_in(&root().join("real/cluster/records")).into_iter().filter(|path| path.is_dir());
     let files = folders.flat_map(|it| files_in(&it)).filter(|path| path.extension().is_some_and(|it| it == "json"));

@@ -30,17 +30,14 @@ pub(crate) fn folder(name: &str) -> PathBuf {
     folder
 }
 
-/// Returns the path of a file in a folder as an argument.
 pub(crate) fn path(folder: &Path, name: &str) -> String {
     folder.join(name).to_str().expect("the path is UTF-8").to_owned()
 }
 
-/// Reads a text file.
 pub(crate) fn read(file: &Path) -> String {
     std::fs::read_to_string(file).unwrap_or_else(|error| panic!("{}: {error}", file.display()))
 }
 
-/// Reads a JSON file.
 pub(crate) fn json(file: &Path) -> Value {
     serde_json::from_str(&read(file)).unwrap_or_else(|error| panic!("{}: {error}", file.display()))
 }
@@ -88,18 +85,15 @@ pub(crate) fn command(program: &str, arguments: &(impl Arguments + ?Sized)) -> C
     command
 }
 
-/// Runs a program in a folder.
 pub(crate) fn output(program: &str, folder: &Path, arguments: &(impl Arguments + ?Sized)) -> Output {
     let output = command(program, arguments).current_dir(folder).output();
     output.unwrap_or_else(|error| panic!("{program} {arguments:?}: {error}"))
 }
 
-/// Runs `leaselab` in the root of the repository.
 pub(crate) fn leaselab(arguments: &(impl Arguments + ?Sized)) -> Output {
     leaselab_in(root(), arguments)
 }
 
-/// Runs `leaselab` in a folder.
 pub(crate) fn leaselab_in(folder: &Path, arguments: &(impl Arguments + ?Sized)) -> Output {
     output(LEASELAB, folder, arguments)
 }
@@ -125,7 +119,6 @@ pub(crate) fn stderr(output: &Output) -> String {
     String::from_utf8(output.stderr.clone()).expect("standard error is UTF-8")
 }
 
-/// Returns standard output, followed by standard error.
 pub(crate) fn printed(output: &Output) -> String {
     stdout(output) + &stderr(output)
 }

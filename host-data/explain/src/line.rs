@@ -46,7 +46,6 @@ impl Line {
         &self.shown
     }
 
-    /// Returns the number of words.
     pub(crate) fn len(&self) -> usize {
         self.words.len()
     }
@@ -91,7 +90,6 @@ impl Line {
     }
 }
 
-/// Whether the text is a number without a sign.
 pub(crate) fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }

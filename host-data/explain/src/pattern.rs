@@ -94,7 +94,6 @@ enum ValueKind {
 }
 
 impl ValueKind {
-    /// Returns whether a piece of a line is a valid value of this kind.
     fn accepts(self, value: &str) -> bool {
         match self {
             ValueKind::Text => !value.is_empty(),

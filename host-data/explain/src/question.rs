@@ -48,7 +48,6 @@ fn spelled(line: &Line, word: usize) -> &str {
     }
 }
 
-/// Returns all topics with their phrases.
 fn topics() -> impl Iterator<Item = (&'static Entry, &'static [&'static str])> {
     entries().filter_map(|entry| if let Key::Question(phrases) = entry.key { Some((entry, phrases)) } else { None })
 }

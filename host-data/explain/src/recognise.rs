@@ -129,12 +129,10 @@ pub(crate) fn find_code(wanted: i32) -> Option<&'static Entry> {
     entries().find(|entry| matches!(entry.key, Key::Code { number, .. } if number == wanted))
 }
 
-/// Finds a result code of lvmlockd.
 pub(crate) fn find_lvm_code(wanted: i32) -> Option<&'static Entry> {
     entries().find(|entry| matches!(entry.key, Key::LvmCode { number, .. } if number == wanted))
 }
 
-/// Finds a signal by its number.
 fn find_signal(wanted: i32) -> Option<&'static Entry> {
     entries().find(|entry| matches!(entry.key, Key::Signal { number, .. } if number == wanted))
 }

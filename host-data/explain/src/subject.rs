@@ -33,7 +33,6 @@ const NOUNS: [(&str, &str); 19] = [
 /// The subjects of one line, each with its noun.
 pub(crate) type Subjects = Vec<(&'static str, String)>;
 
-/// Returns the subjects of a line.
 pub(crate) fn subjects(hit: &Hit) -> Subjects {
     let names = |name: &str| hit.entry.means.contains(&format!("{{{name}}}"));
     let is_named =

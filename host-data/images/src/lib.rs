@@ -144,7 +144,6 @@ pub fn show_file(target: &Target, how: Show, out: &mut impl Write) -> Result<Opt
     show(&mut file, target, how, out)
 }
 
-/// Opens an image for reading, and refuses a directory.
 fn open_image(path: &Path) -> Result<File, ImageError> {
     let file = File::open(path).map_err(|error| ImageError::io(path.display(), "a disk image", error))?;
     let metadata = file.metadata().map_err(|error| ImageError::io(path.display(), "a disk image", error))?;
@@ -272,7 +271,6 @@ fn u32_at(bytes: &[u8], offset: usize) -> u32 {
     bytes.get(offset..).and_then(|rest| rest.first_chunk()).map_or(0, |bytes| u32::from_le_bytes(*bytes))
 }
 
-/// Prints the column titles of a dump.
 fn print_heading(how: Show, out: &mut impl Write) -> io::Result<()> {
     let last = if how.detail >= 1 { "lver/req/mode" } else { "lver" };
     writeln!(

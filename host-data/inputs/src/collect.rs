@@ -292,7 +292,6 @@ fn merge_hosts_with_same_id(hosts: &mut BTreeMap<String, Records>, named: &BTree
     }
 }
 
-/// Whether one of the first lines has a date with its year.
 fn has_dates_with_year(source: &Source) -> bool {
     let beginning = source.beginning();
     beginning.lines().any(|line| {

@@ -150,12 +150,10 @@ fn year_month_day(moment: f64) -> (i64, i64, i64) {
     (year, month, day_of_month)
 }
 
-/// Returns the year of a time.
 fn year_of(moment: f64) -> i64 {
     year_month_day(moment).0
 }
 
-/// Returns the month and the day of a time.
 fn month_and_day_of(moment: f64) -> (i64, i64) {
     let (_, month, day) = year_month_day(moment);
     (month, day)

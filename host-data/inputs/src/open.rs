@@ -391,7 +391,6 @@ fn add_support_archive(root: &Path, host: Option<&str>, found: &mut Vec<Source>)
     Ok(())
 }
 
-/// Whether a path is a named pipe.
 #[cfg(unix)]
 fn is_pipe(path: &Path) -> bool {
     use std::os::unix::fs::FileTypeExt as _;

@@ -431,7 +431,6 @@ impl Reader {
     }
 }
 
-/// Returns how well a message of sanlock is understood.
 fn reading_of_message(text: &str) -> Reading {
     unknown_part(text).map_or(Reading::Telling, |words| Reading::Unfamiliar(words.len()))
 }
@@ -443,7 +442,6 @@ enum Completeness {
     None,
     /// The rest of the message may be on the next line.
     Part,
-    /// The message is complete.
     Whole,
 }
 

@@ -134,7 +134,6 @@ pub enum Unfamiliar {
 }
 
 impl Unfamiliar {
-    /// Takes each of these words as a further column.
     pub(crate) fn columns<'a>(words: impl IntoIterator<Item = &'a str>) -> impl Iterator<Item = Unfamiliar> {
         words.into_iter().map(|word| Unfamiliar::Column(word.to_owned()))
     }
@@ -414,7 +413,6 @@ fn parse_state(word: &str) -> Option<HostState> {
     })
 }
 
-/// Returns the words other than the `known` states.
 fn other_states(words: &[&str], known: &[&str]) -> impl Iterator<Item = Unfamiliar> {
     words.iter().filter(|word| !known.contains(word)).map(|word| Unfamiliar::State((*word).to_owned()))
 }

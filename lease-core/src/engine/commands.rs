@@ -83,7 +83,6 @@ impl Engine {
         Ok(Answer::Hosts(lockspace.table.report(now.second(), lockspace.host_id, &self.config)))
     }
 
-    /// Queues a command, and starts the queued commands for which a worker is free.
     #[inline(always)]
     pub(super) fn queue_command(&mut self, now: Time, queued: Queued, out: &mut Orders) {
         self.queue.push_back(queued);

@@ -31,7 +31,6 @@ pub(super) struct Marking {
 }
 
 impl Marking {
-    /// Returns the I/O for which the command waits.
     pub(super) fn awaited_io_mut(&mut self) -> &mut Running {
         &mut self.io
     }

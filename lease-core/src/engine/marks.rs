@@ -11,7 +11,6 @@ use crate::numbers::{HostId, Mbal};
 use crate::profile::EventBits;
 
 impl Cx<'_> {
-    /// Reports the mark if its branch was taken.
     fn covered_if(&mut self, is_taken: bool, coverage: Coverage) {
         if is_taken {
             self.covered(coverage);

@@ -151,7 +151,6 @@ impl Notifications {
         !self.told.is_empty() && !self.called.is_empty()
     }
 
-    /// Stops passing events to a client.
     pub(super) fn forget_listener(&mut self, client: ClientId) {
         self.listeners.retain(|listener| *listener != client);
     }
@@ -291,7 +290,6 @@ impl Engine {
         Ok(())
     }
 
-    /// Stops passing the events of a lockspace to a client.
     pub(super) fn remove_listener(&mut self, name: &Name, client: ClientId) -> Result<(), Refusal> {
         self.joined_lockspace_mut(name)?.notifications.forget_listener(client);
         Ok(())

@@ -86,7 +86,6 @@ pub fn rindex_as(
     (index, resource_as(format, geometry, space, name, 0))
 }
 
-/// Converts a number of sectors to the count of a run.
 fn run_count(sectors: u64) -> u32 {
     u32::try_from(sectors).expect("an area has at most 2048 sectors")
 }

@@ -15,7 +15,6 @@ const CHECKSUM: usize = 168;
 /// The upper half of a version is the major number. Only this half is checked.
 const MAJOR: u32 = 0xffff_0000;
 
-/// Returns the magic number.
 #[inline]
 pub(super) fn magic(bytes: &[u8]) -> u32 {
     Fields(bytes).u32(0)
@@ -27,13 +26,11 @@ pub(super) fn is_major(version: u32, wanted: u32) -> bool {
     version & MAJOR == wanted & MAJOR
 }
 
-/// Returns the version of the format.
 #[inline(always)]
 pub(super) fn version(bytes: &[u8]) -> u32 {
     Fields(bytes).u32(4)
 }
 
-/// Returns the lockspace name.
 #[inline(always)]
 pub(super) fn space_name(bytes: &[u8]) -> Name {
     Name::from_raw(Fields(bytes).array(56))

@@ -37,7 +37,6 @@ pub struct StringError {
     pub found: String,
 }
 
-/// Returns the error that `what` should be as `expected`, but is `found`.
 fn error<T>(what: &'static str, expected: &'static str, found: &str) -> Result<T, StringError> {
     Err(StringError { what, expected, found: found.to_string() })
 }

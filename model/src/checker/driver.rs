@@ -149,7 +149,6 @@ impl<'a> Driver<'a> {
         self.act(Action::Spawn { host, process: Process(0) })
     }
 
-    /// Lets a write in flight land, as the next action.
     pub(super) fn land(&mut self, disk: DiskId, io: IoId, landing: Landing) -> Result<(), String> {
         self.act(Action::Land { disk, io, landing })
     }

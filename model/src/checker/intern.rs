@@ -264,13 +264,11 @@ impl<V: Copy + Default> LocalCache<V> {
         LocalCache { slots: Box::default() }
     }
 
-    /// Returns the value of a key, and computes it if the cache does not contain it.
     #[inline]
     pub(super) fn get_or(&mut self, key: &impl Hash, compute: impl FnOnce() -> V) -> V {
         self.by_fingerprint(content_hash(key), compute)
     }
 
-    /// Returns the value of a fingerprint, if the cache contains it.
     #[inline(always)]
     pub(super) fn get(&self, fingerprint: u64) -> Option<V> {
         self.slots.get(self.slot_of(fingerprint)).filter(|(known, _)| *known == fingerprint).map(|(_, value)| *value)

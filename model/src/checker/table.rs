@@ -140,7 +140,6 @@ impl<V: Copy + Default> Table<V> {
         self.bytes.load(Ordering::Relaxed)
     }
 
-    /// Returns the number of fingerprints in the table.
     pub(super) fn len(&self) -> usize {
         self.shards.iter().map(|shard| lock(shard).taken).sum()
     }
@@ -152,13 +151,11 @@ fn lock<V>(shard: &Shard<V>) -> MutexGuard<'_, Slots<V>> {
     shard.0.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Returns the index of the shard for a fingerprint.
 const fn shard_number(fingerprint: u64) -> usize {
     (fingerprint >> (u64::BITS - SHARD_BITS)) as usize
 }
 
 impl<V> Slot<V> {
-    /// Creates a slot, and splits the fingerprint into its halves.
     const fn new(fingerprint: u64, value: V) -> Slot<V> {
         Slot { halves: [(fingerprint >> 32) as u32, fingerprint as u32], value }
     }

@@ -35,7 +35,6 @@ struct Machine {
 }
 
 impl Beliefs {
-    /// Checks I-BELIEF for an event, if the setup has virtual machines.
     #[inline]
     pub(super) fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Verdict {
         if facts.setup.vms.is_empty() { Ok(()) } else { self.follow(at, event, facts) }

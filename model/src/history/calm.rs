@@ -206,7 +206,6 @@ fn excuse_window(host: &HostSetup) -> u64 {
     (10 * io_timeout + host.config.parameters.watchdog_fire_timeout) * 1_000_000
 }
 
-/// Returns the timeouts and limits with which the host's daemon is configured.
 fn parameters<'a>(host: Host, facts: &'a Facts<'_>) -> &'a Parameters {
     &facts.setup.hosts[usize::from(host.0)].config.parameters
 }

@@ -17,7 +17,6 @@ pub(super) fn known_profile<'a>(host: Host, ledger: &'a Ledger, facts: &Facts<'a
     if is_real_5 { &Profile::SANLOCK_5_1 } else { ledger.profile_of(host, facts) }
 }
 
-/// Whether a host is within the scope of an excuse.
 pub(super) fn is_in_scope(excuse: Excuse, host: Host, ledger: &Ledger, facts: &Facts<'_>) -> bool {
     let profile = known_profile(host, ledger, facts);
     match excuse.scope() {

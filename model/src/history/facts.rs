@@ -68,7 +68,6 @@ impl<'a> Facts<'a> {
         self.setup.resource_named(lockspace, name)
     }
 
-    /// Returns the resource that a request is about, if any.
     pub(super) fn resource_of(&self, request: &Request) -> Option<ResourceIx> {
         match request {
             Request::Acquire { lockspace, resource, .. }

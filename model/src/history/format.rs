@@ -78,7 +78,6 @@ pub(super) fn check_write(at: Instant, written: &DecodedWrite, ledger: &Ledger, 
     Err(Violation::new(Symptom::InvalidRecord, at, &[written.host], what).about_any(written.resource()).into())
 }
 
-/// Returns the name of a kind of record, for the message of a violation.
 fn record_name(kind: SectorKind) -> &'static str {
     match kind {
         SectorKind::Delta(_) => "delta lease",

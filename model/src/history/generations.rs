@@ -19,7 +19,6 @@ struct Join {
     lockspace: LockspaceIx,
     host_id: HostId,
     generation: Generation,
-    /// The host that joined.
     by: Host,
 }
 

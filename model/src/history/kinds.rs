@@ -67,7 +67,6 @@ pub(super) struct Kinds(u64);
 impl Kinds {
     pub(super) const ALL: Kinds = Kinds(u64::MAX);
 
-    /// Returns the set of these kinds.
     #[inline]
     pub(super) const fn of(kinds: &[Kind]) -> Kinds {
         let (mut set, mut index) = (0, 0);
@@ -78,7 +77,6 @@ impl Kinds {
         Kinds(set)
     }
 
-    /// Returns the union of both sets.
     pub(super) const fn or(self, other: Kinds) -> Kinds {
         Kinds(self.0 | other.0)
     }

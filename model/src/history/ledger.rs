@@ -352,7 +352,6 @@ pub(super) struct HostLedger {
 }
 
 impl HostLedger {
-    /// Whether the whole host is stalled.
     pub(super) fn paused(&self) -> bool {
         self.stalls.iter().any(|(part, _)| *part == Part::Host)
     }
@@ -570,7 +569,6 @@ impl Ledger {
             && self.instance_behind(hold).is_some_and(|instance| instance.is_marked)
     }
 
-    /// Returns the holds of all processes, host by host.
     pub(super) fn holds(&self) -> impl Iterator<Item = &Hold> + Clone {
         self.hosts.iter().flat_map(|host| &host.holds)
     }

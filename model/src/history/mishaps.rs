@@ -148,7 +148,6 @@ impl Mishaps {
         mishap
     }
 
-    /// Whether a leader of the resource has replaced one with a higher version.
     pub(super) fn has_regressed(&self, resource: ResourceIx) -> bool {
         self.leaders.get(&resource).is_some_and(|(_, has_regressed)| *has_regressed)
     }

@@ -148,7 +148,6 @@ fn is_known_change(
         || mishap.converted_twice && new.mbal.0 != 0 && excused.covers(Excuse::ConversionsAtOnce, host, ledger, facts)
 }
 
-/// Describes a block, for the message of a violation.
 fn describe_block(block: &HostBlock) -> String {
     let released = if block.released() { " released" } else { "" };
     format!("version {} mbal {} bal {} inp {}{released}", block.lver, block.mbal, block.bal, block.inp)

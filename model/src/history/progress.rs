@@ -165,7 +165,6 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    /// Records when the liveness phase begins, and drops earlier expectations.
     pub(super) fn begin_liveness_phase(&mut self, at: Instant) {
         self.since = Some(at);
         self.expected.clear();

@@ -101,13 +101,11 @@ impl Violations {
         &self.0
     }
 
-    /// Whether this invariant has been violated.
     #[inline]
     pub(super) fn contains_property(&self, property: Property) -> bool {
         self.0.iter().any(|violation| violation.property == property)
     }
 
-    /// Keeps the violations among these verdicts, as [`Violations::note`] does.
     pub(super) fn note_all<const N: usize>(&mut self, verdicts: [Verdict; N]) {
         for verdict in verdicts {
             self.note(verdict);

@@ -58,7 +58,6 @@ impl DecodedWrite {
         })
     }
 
-    /// Returns the resource in whose area the write is, if any.
     pub(super) fn resource(&self) -> Option<ResourceIx> {
         if let Area::Resource(resource) = self.role?.area { Some(resource) } else { None }
     }

@@ -268,13 +268,11 @@ impl Lvmlockd {
         }
     }
 
-    /// Ends the command with this outcome, after it has cleaned up.
     fn fail(&mut self, why: Outcome) {
         self.note(why);
         self.plan = VecDeque::from([Operation::CleanUp]);
     }
 
-    /// Puts operations before the rest of the plan.
     fn do_next(&mut self, operations: impl IntoIterator<Item = Operation, IntoIter: DoubleEndedIterator>) {
         operations.into_iter().rev().for_each(|operation| self.plan.push_front(operation));
     }

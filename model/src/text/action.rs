@@ -230,7 +230,6 @@ trait Field: Sized {
     fn parse(words: &mut Words<'_>, setup: &Setup) -> Result<Self, String>;
 }
 
-/// Appends a blank and a value to the line.
 fn append_word(line: &mut String, what: impl std::fmt::Display) {
     write!(line, " {what}").expect("a string takes everything");
 }

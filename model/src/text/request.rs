@@ -57,7 +57,6 @@ impl Places for HostPlaces<'_> {
         Some((membership.host_id, membership.io_timeout, self.setup.lockspaces[ix].place))
     }
 
-    /// Returns the place of the setup's resource with these names.
     fn resource(&self, space: &Name, name: &Name) -> Option<Place> {
         let found = self.setup.resources.iter().find(|resource| {
             resource.name == *name && self.setup.lockspaces[usize::from(resource.lockspace.0)].name == *space
@@ -305,7 +304,6 @@ fn parse_geometry(words: &mut Words<'_>) -> Result<Geometry, String> {
     Geometry::from_sizes(sector, align).ok_or_else(|| expected("sizes that exist", &format!("{sector} {align}")))
 }
 
-/// Reads an operation on a resource index.
 fn parse_operation(words: &mut Words<'_>) -> Result<IndexOperation, String> {
     const VERBS: &str = "format, create, delete, lookup, add, remove or rebuild";
     let verb = words.word(VERBS)?;

@@ -272,7 +272,6 @@ pub(super) const SETTINGS: [(&str, Setting); 4] = [
     ("unused-by-orphans", Setting::UnusedByOrphans),
 ];
 
-/// Returns the word that stands for a setting in a `config` request.
 fn setting_word(setting: Setting) -> &'static str {
     SETTINGS.iter().find(|(_, known)| *known == setting).map_or("", |(word, _)| word)
 }

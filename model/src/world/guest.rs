@@ -67,7 +67,6 @@ impl Guests {
         self.has_write_of(host, Writer::Guest(process))
     }
 
-    /// Whether a write of this writer is in flight, not counting ghosts.
     pub(super) fn has_write_of(&self, host: Host, writer: Writer) -> bool {
         self.writes.values().any(|write| (write.host, write.writer, write.ghost) == (host, writer, None))
     }
@@ -280,7 +279,6 @@ impl World {
         }
     }
 
-    /// Checks that the host exists, and that the number of the process is that of a virtual machine.
     fn check_is_machine(&self, host: Host, process: Process) -> Result<(), Illegal> {
         self.existing_host(host)?;
         if self.setup.role(process) == Role::Machine { Ok(()) } else { Err(Illegal::NoSuchProcess) }
@@ -298,7 +296,6 @@ impl World {
         found.ok_or(Illegal::Disk(sim_disk::Illegal::NoSuchIo))
     }
 
-    /// Returns the sector to which a writer writes.
     fn place_of(&self, writer: Writer) -> Place {
         match writer {
             Writer::Guest(process) => self.vm(process).place,

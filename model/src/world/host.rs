@@ -23,7 +23,6 @@ pub(super) const CATCH_UP: Span = Span::from_millis(50);
 /// Everything on one host, except its clock.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct HostState {
-    /// Whether the host has power.
     pub(super) on: bool,
     /// `None` if no daemon runs, or the host runs external programs.
     pub(super) engine: Option<Engine>,
@@ -166,7 +165,6 @@ impl HostState {
         self.engine.is_some() || self.programs.as_ref().is_some_and(|programs| programs.has_daemon)
     }
 
-    /// Returns this state, or refuses the action if the host has no daemon.
     #[inline]
     pub(super) fn with_daemon(&self) -> Result<&HostState, Illegal> {
         if self.has_daemon() { Ok(self) } else { Err(Illegal::NoDaemon) }
@@ -178,7 +176,6 @@ impl HostState {
         self.wdmd.as_ref().map(Wdmd::due).or_else(|| self.programs.as_ref()?.wdmd_due)
     }
 
-    /// Returns since when a part has been stalled, if it is.
     #[inline]
     pub(super) fn stalled_since(&self, part: Part) -> Option<Instant> {
         self.stalled.iter().find(|(stalled, _)| *stalled == part).map(|(_, since)| *since)
@@ -332,7 +329,6 @@ impl Wakes {
         self.pending.get(Wakes::index_of(task))?.as_ref()
     }
 
-    /// Removes and returns the wake-up of a task, if it has one.
     #[inline]
     pub(super) fn clear(&mut self, task: Task) -> Option<PendingWake> {
         self.pending.get_mut(Wakes::index_of(task))?.take()

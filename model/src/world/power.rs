@@ -337,7 +337,6 @@ impl World {
     }
 }
 
-/// Checks that the host has the part that is to be stalled.
 fn check_has_part(state: &HostState, part: Part) -> Result<(), Illegal> {
     match part {
         Part::Task(_) | Part::Daemon if !state.has_daemon() => Err(Illegal::NoDaemon),

@@ -130,7 +130,6 @@ impl Storage {
         &self.disks
     }
 
-    /// Returns a disk, or refuses the action if there is no such disk.
     pub(super) fn disk(&self, disk: DiskId) -> Result<&Disk, Illegal> {
         self.disks.get(usize::from(disk.0)).ok_or(Illegal::NoSuchDisk)
     }
@@ -485,7 +484,6 @@ impl Storage {
         })
     }
 
-    /// Returns all I/Os in flight on a disk.
     pub(super) fn in_flight(&self, disk: DiskId) -> impl Iterator<Item = InFlight> {
         let disk_ref = &self.disks[usize::from(disk.0)];
         self.ios[usize::from(disk.0)].iter().map(move |(io, issued)| InFlight {

@@ -193,7 +193,6 @@ impl World {
         sink.notice(Notice::FireDue { host, at: fires });
     }
 
-    /// Whether this mutant is active on the host.
     pub(super) fn mutated(&self, host: Host, mutant: Mutant) -> bool {
         self.setup.hosts[usize::from(host.0)].wdmd.mutated(mutant)
     }

@@ -44,7 +44,6 @@ pub(crate) struct Guest {
     console: PathBuf,
 }
 
-/// Returns the snapshot for a guest's role.
 pub(crate) fn snapshot(folder: &Path, guest: usize) -> PathBuf {
     folder.join(if guest == ARRAY { "array.snapshot" } else { "host.snapshot" })
 }

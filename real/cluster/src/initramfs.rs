@@ -87,7 +87,6 @@ impl Archive {
         archive.end()
     }
 
-    /// Returns the user's files.
     pub(crate) fn of_overlay(overlay: &Path) -> Result<Vec<u8>, String> {
         let mut archive = Archive::default();
         archive.add_tree(overlay, &|_| true)?;

@@ -93,7 +93,6 @@ impl<'a> Apt<'a> {
         self.output_of(Command::new("apt-get").args(paths).args(options.split(' ')).args(arguments))
     }
 
-    /// Unpacks all packages in a folder.
     fn extract(&self, packages: &Path, into: &Path) -> Result<(), String> {
         let files = fs::read_dir(packages).map_err(about(packages))?.flatten().map(|entry| entry.path());
         let mut files: Vec<_> = files.filter(|path| path.extension().is_some_and(|it| it == "deb")).collect();

@@ -178,7 +178,6 @@ impl<'a> Rack<'a> {
         self.counter
     }
 
-    /// Runs a script of the set-up, and returns its output.
     pub(crate) fn run(&mut self, guest: usize, script: &str) -> Result<Vec<String>, String> {
         self.run_all(&[(guest, script.to_owned())]).map(|mut outputs| outputs.remove(0))
     }

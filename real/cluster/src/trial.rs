@@ -107,7 +107,6 @@ impl Trial {
         self.scenario.run.duration.low
     }
 
-    /// Returns multipath's `no_path_retry` for the storage with this index.
     pub(crate) fn no_path_retry(&self, storage: u8) -> String {
         let storage = &self.scenario.storages[usize::from(storage)];
         match (storage.kind, (storage.gives_up.low - PATH_LOSS.low) / POLLING) {

@@ -113,7 +113,6 @@ pub(super) struct Bench<'a> {
     pub(super) log: VecDeque<String>,
 }
 
-/// Whether the process with this label is a daemon.
 fn is_daemon(label: &str) -> bool {
     matches!(label, "daemon" | "wdmd")
 }
@@ -264,7 +263,6 @@ impl<'a> Bench<'a> {
         }
     }
 
-    /// Notes that the planned trouble has struck.
     fn strike(&mut self) {
         self.struck = Some(self.step);
         self.transcript.push("(the failure happens here)".to_owned());

@@ -232,7 +232,6 @@ impl Lockspace {
         }
     }
 
-    /// Reports that a renewal has failed.
     fn fail(&mut self, why: Refusal, events: &mut Vec<EngineEvent>) {
         (self.progress, self.has_failed) = (Progress::Over, true);
         self.awaits_late_read = why == Refusal::AioTimeout && !self.is_writing;

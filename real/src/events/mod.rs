@@ -58,7 +58,6 @@ pub(crate) struct Events {
     examined: Option<(Place, RequestRecord)>,
 }
 
-/// Returns the effect that reports an event.
 fn effect(event: EngineEvent) -> Effect {
     Effect::Output(Output::Event(event))
 }
@@ -222,7 +221,6 @@ impl Events {
         self.main_loop.on_poll(until, now, &mut self.lockspaces, effects);
     }
 
-    /// Follows the main thread's wait for another thread.
     pub(crate) fn on_main_thread_waits(&mut self, effects: &mut Vec<Effect>) {
         self.main_loop.on_wait(&mut self.lockspaces, effects);
     }

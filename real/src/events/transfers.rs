@@ -25,7 +25,6 @@ impl Transfer {
         Place { disk: DiskId(self.io.disk), offset: self.io.offset }
     }
 
-    /// Whether the I/O is a compare-and-write.
     pub(super) fn compares(&self) -> bool {
         self.io.expected.is_some()
     }
@@ -48,12 +47,10 @@ impl Transfer {
         }
     }
 
-    /// Returns the data of a read that has succeeded.
     pub(super) fn data(&self) -> Option<&ReadData> {
         if let Some((IoResult::Read(data), _)) = &self.ending { Some(data) } else { None }
     }
 
-    /// Returns the first sector of a read that has succeeded.
     pub(super) fn first_sector(&self) -> Option<Cow<'_, [u8]>> {
         self.data().map(|data| data.sector_at(0, data.unit))
     }
@@ -95,7 +92,6 @@ impl Transfers {
         latest.is_some_and(|transfer| !std::mem::replace(&mut transfer.is_late, true))
     }
 
-    /// Forgets the I/Os of a task that has ended.
     pub(super) fn forget(&mut self, task: Task) {
         self.0.retain(|transfer| transfer.task != task);
     }

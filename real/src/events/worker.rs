@@ -63,7 +63,6 @@ impl Worker {
         Worker { number, command, attempt: None, version: None }
     }
 
-    /// Begins a new command, unless the worker already serves this connection.
     pub(super) fn serve(&mut self, connection: FileId, request: &Request) {
         if self.command.as_ref().is_none_or(|(served, _)| *served != connection) {
             *self = Worker::new(self.number, Some((connection, request.clone())));

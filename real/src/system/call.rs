@@ -25,7 +25,6 @@ pub(crate) enum DeviceKind {
     File,
     /// A block device that takes no SCSI commands.
     Block,
-    /// A SCSI disk.
     Scsi,
     /// A linear logical volume on a SCSI disk.
     Volume,
@@ -189,7 +188,6 @@ pub(crate) enum Mishap {
 /// What the kernel can tell a process in place of the result of a call.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Order {
-    /// Handle this signal.
     Signal(i32),
     /// Let the call of this kind fail that has this number, counted from now and from 1. Zero: none.
     Fail(Mishap, u32),
@@ -224,7 +222,6 @@ impl Order {
 }
 
 impl Call {
-    /// Whether the thread waits for a reply to this call.
     #[allow(dead_code, reason = "only the kernel decodes calls")]
     pub(crate) fn has_reply(self) -> bool {
         self as u8 >= Call::Begin as u8

@@ -54,7 +54,6 @@ impl Disks {
         Io { expected: Some(trimmed(expected)), ..self.issue(arguments, Some(trimmed(written))) }
     }
 
-    /// Returns the slot of an I/O that a context has in flight.
     pub(super) fn slot_of(&self, context: i64) -> Option<u16> {
         self.in_flight.iter().flatten().find(|issued| issued.context == context).map(|issued| issued.slot)
     }

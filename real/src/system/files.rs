@@ -141,7 +141,6 @@ impl Files {
         self.file(id).blocks = blocks;
     }
 
-    /// Makes a socket listen at `path`.
     pub(super) fn bind(&mut self, id: FileId, path: &[u8]) {
         self.file(id).kind = Kind::Listener { path: path.to_vec(), waiting: VecDeque::new() };
     }

@@ -43,7 +43,6 @@ impl Instruments {
         found
     }
 
-    /// Returns the variables that the programs need in their environment.
     pub(super) fn environment(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
         SANITIZER_OPTIONS.into_iter().filter(|_| self.has_sanitizer)
     }

@@ -172,7 +172,6 @@ impl Kernel {
         self.end_process(ThreadId { process, number: 0 }, SIGKILL);
     }
 
-    /// Returns the ids of the children of a process that run.
     pub(crate) fn children(&self, parent: i32) -> impl Iterator<Item = i32> {
         self.processes.iter().filter(move |(_, child)| child.parent == parent).map(|(id, _)| *id)
     }
@@ -201,7 +200,6 @@ impl Kernel {
         }
     }
 
-    /// Returns all threads of all processes.
     pub(crate) fn threads(&self) -> impl Iterator<Item = ThreadId> {
         self.threads.keys().copied()
     }

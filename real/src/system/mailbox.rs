@@ -114,7 +114,6 @@ impl Mailbox {
         unsafe { core::slice::from_raw_parts((&raw const (*self.0).calls).cast(), (*self.0).posted.min(CALLS_SIZE)) }
     }
 
-    /// Forgets all calls.
     pub(crate) fn clear_calls(&mut self) {
         // SAFETY: see `turn`.
         unsafe { (*self.0).posted = 0 };

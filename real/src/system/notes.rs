@@ -44,7 +44,6 @@ pub(crate) enum Note {
         /// The address of the function that the new thread runs.
         function: i64,
     },
-    /// The thread has ended.
     Ended,
     /// The thread has joined this other thread, which had ended.
     Reaped(ThreadId),

@@ -71,7 +71,6 @@ struct Host {
     replies: Vec<(ClientId, Result<Answer, Refusal>)>,
     /// The events from other hosts that clients have received.
     heard: Vec<(ClientId, ReceivedEvent)>,
-    /// Whether the host has power.
     on: bool,
     /// The signals that have ended clients.
     ended: BTreeMap<ClientId, Signal>,
@@ -150,7 +149,6 @@ impl Bench {
         Some(replies.remove(last).1)
     }
 
-    /// Removes and returns the events that a client has received from other hosts.
     pub(super) fn take_events(&mut self, host: usize, client: ClientId) -> Vec<ReceivedEvent> {
         let (mine, others) = std::mem::take(&mut self.hosts[host].heard).into_iter().partition(|(by, _)| *by == client);
         self.hosts[host].heard = others;
@@ -158,7 +156,6 @@ impl Bench {
         mine.into_iter().map(|(_, event)| event).collect()
     }
 
-    /// Lets a client exit, and reports that to its daemon.
     pub(super) fn exit_client(&mut self, host: usize, client: ClientId) {
         self.feed(host, Input::Exited { client });
     }

@@ -112,7 +112,6 @@ impl Disagreement {
         newer.iter().chain(KNOWN).find(|(is_meant, _)| is_meant(self)).map(|(_, reason)| *reason)
     }
 
-    /// Whether the two answers pass `test`, in one order or the other.
     fn in_either_order(&self, test: impl Fn(&str, &str) -> bool) -> bool {
         test(&self.engine, &self.real) || test(&self.real, &self.engine)
     }
@@ -145,7 +144,6 @@ impl Disagreement {
         }
     }
 
-    /// Whether a conversion to this mode has succeeded.
     fn has_converted(&self, mode: &str) -> bool {
         self.lines.iter().any(|line| line.contains(" convert ") && line.contains(mode) && line.ends_with(" = 0"))
     }
@@ -159,12 +157,10 @@ impl Disagreement {
         self.lines.iter().any(|line| line == text)
     }
 
-    /// Returns whether any line of the conversation contains this text.
     fn mentions(&self, words: &str) -> bool {
         self.count_lines(&[words]) > 0
     }
 
-    /// Counts the lines of the conversation that contain any of these texts.
     fn count_lines(&self, any: &[&str]) -> usize {
         self.lines.iter().filter(|line| any.iter().any(|words| line.contains(words))).count()
     }

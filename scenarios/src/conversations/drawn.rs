@@ -95,7 +95,6 @@ pub fn drawn_with(format: LeaseFormat, seed: u64) -> Vec<String> {
 
 /// Draws the lines of one conversation.
 struct Generator<'a> {
-    /// The random numbers.
     dice: &'a mut RandomStream,
     /// The lines drawn so far.
     lines: Vec<String>,
@@ -113,7 +112,6 @@ impl<'a> Generator<'a> {
         Generator { dice, lines: Vec::new(), renamed: [false; 2], away: [false; 3], nowait: false, format }
     }
 
-    /// Draws one of these words.
     fn one_of<'b>(&mut self, words: &[&'b str]) -> &'b str {
         words[self.dice.below(words.len() as u64) as usize]
     }
@@ -219,7 +217,6 @@ impl<'a> Generator<'a> {
         self.push_question(&line);
     }
 
-    /// Adds the lines that show both resources on disk.
     fn push_final_reads(&mut self) {
         for resource in ["R1", "R2"] {
             self.push_question(&format!("disk {resource}"));

@@ -122,7 +122,6 @@ impl Capability {
         })
     }
 
-    /// Returns whether the setup of the cluster or of the run uses the capability.
     fn is_used_by_setup(self, scenario: &Scenario) -> bool {
         let hosts = &scenario.hosts;
         let simulated = scenario.check.is_none();
@@ -165,7 +164,6 @@ impl Capability {
         }
     }
 
-    /// Returns whether a state space with time uses the capability.
     fn is_used_by_timed_world(self, plan: &TimedPlan) -> bool {
         match self.0 {
             LATE_WRITES => plan.late_renewals || plan.late_for_ever,

@@ -58,17 +58,14 @@ impl CheckPlan {
         matches!(self.plan, Plan::HostIds(_))
     }
 
-    /// Returns whether the state space contains virtual machines.
     pub(crate) fn is_about_machines(&self) -> bool {
         matches!(self.plan, Plan::Machines(_) | Plan::Cluster(_) | Plan::Pool(_))
     }
 
-    /// Returns whether the state space contains a volume group.
     pub(crate) fn is_about_volumes(&self) -> bool {
         matches!(self.plan, Plan::Lvm(_))
     }
 
-    /// Returns the profiles under which the state space can be searched.
     pub(crate) const fn profiles(&self) -> &'static [ProfileName] {
         profiles_of(&self.plan)
     }
@@ -347,7 +344,6 @@ fn describe_cluster_faults(plan: &ClusterPlan) -> String {
     words.into_iter().filter(|(applies, _)| *applies).map(|(_, words)| words).collect::<Vec<_>>().join("; ")
 }
 
-/// Describes in one line the faults in a state space with time.
 fn describe_timed_faults(plan: &TimedPlan) -> String {
     let whose = if plan.role { "the first host alone has faults" } else { "every host has faults" };
     let mut words = vec![whose, "crashes and rejoins without limit"];

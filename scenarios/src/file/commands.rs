@@ -95,7 +95,6 @@ pub enum AdminCommand {
 }
 
 impl ClientCommand {
-    /// Returns the fault that this command injects, if it is one.
     pub(crate) const fn fault(&self) -> Option<Fault> {
         match self {
             ClientCommand::Stop => Some(Fault::ProcessStop),
@@ -105,7 +104,6 @@ impl ClientCommand {
 }
 
 impl AdminCommand {
-    /// Returns the fault that this command injects, if it is one.
     pub(crate) const fn fault(&self) -> Option<Fault> {
         match self {
             // Of the settings, only this one is a fault: the lockspace has a user that the daemon cannot kill.

@@ -240,7 +240,6 @@ impl Parser<'_> {
     }
 }
 
-/// Returns the value of a word in a table of names.
 fn look_up<T: Copy>(all: &[(&str, T)], word: &str) -> Option<T> {
     all.iter().find(|(name, _)| *name == word).map(|(_, value)| *value)
 }

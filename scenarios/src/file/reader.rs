@@ -58,7 +58,6 @@ pub(crate) struct Source<'a> {
     pub(crate) remarks: &'a RefCell<Vec<BadScenario>>,
 }
 
-/// Returns the offset of each line feed in a text.
 pub(crate) fn line_ends(text: &str) -> Vec<usize> {
     text.match_indices('\n').map(|(at, _)| at).collect()
 }
@@ -248,7 +247,6 @@ impl<'a> Reader<'a> {
         self.source.line(self.at)
     }
 
-    /// Allows the keys of this verb to be read from now on.
     pub(crate) fn set_verb(&mut self, verb: &'static Verb) {
         self.verb = Some(verb);
     }
@@ -468,7 +466,6 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads a list of texts.
     pub(crate) fn texts(&mut self, key: &'static str) -> Read<Option<Vec<Located<String>>>> {
         let Some((_, value)) = self.take(key) else { return Ok(None) };
         let DeValue::Array(items) = value.get_ref() else {
@@ -506,7 +503,6 @@ impl<'a> Reader<'a> {
         entries.map(|(key, (span, value))| (Located { value: key, at: span.start }, value)).collect()
     }
 
-    /// Reads a whole number, or a range of such numbers.
     pub(crate) fn range_of_numbers(&mut self, key: &'static str) -> Read<Option<Located<Range>>> {
         self.range_within(key, self.row(key).bounds())
     }
@@ -559,7 +555,6 @@ impl<'a> Reader<'a> {
         Ok(Located { value: range, at })
     }
 
-    /// Reads a single whole number.
     pub(crate) fn number(&mut self, key: &'static str) -> Read<Option<Located<u64>>> {
         self.number_within(key, self.row(key).bounds())
     }

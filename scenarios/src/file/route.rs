@@ -37,7 +37,6 @@ impl Route {
         self.branches.is_empty()
     }
 
-    /// Returns this route with one more branch at its end.
     pub(crate) fn then(&self, branch: Branch) -> Route {
         Route { branches: self.branches.iter().copied().chain([branch]).collect() }
     }

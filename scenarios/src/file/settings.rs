@@ -243,12 +243,10 @@ fn set_retries(file: &mut Table, text: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the table `[name]` of a file, and creates it if it is missing.
 pub(super) fn table_mut<'a>(file: &'a mut Table, name: &str) -> &'a mut Table {
     file.entry(name).or_insert_with(|| Table::new().into()).as_table_mut().expect("the file was read as a scenario")
 }
 
-/// Returns all tables `[[name]]` of a file.
 pub(super) fn tables_mut<'a>(file: &'a mut Table, name: &str) -> impl Iterator<Item = &'a mut Table> {
     file.get_mut(name).and_then(Value::as_array_mut).into_iter().flatten().filter_map(Value::as_table_mut)
 }

@@ -45,7 +45,6 @@ impl Scenario {
     }
 }
 
-/// Finds a variant by its name.
 fn variant_named(name: &str) -> Option<Scenario> {
     KINDS.iter().find_map(|leases| leases.variant_of(&file_named(name.strip_suffix(leases.suffix)?)?))
 }

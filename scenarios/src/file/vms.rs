@@ -232,7 +232,6 @@ pub enum VmCommand {
 }
 
 impl VmCommand {
-    /// Returns the fault that this command injects, if it is one.
     pub(crate) const fn fault(self) -> Option<Fault> {
         match self {
             VmCommand::CutLink => Some(Fault::CutLink),

@@ -79,7 +79,6 @@ pub(super) struct Cluster {
 }
 
 impl Cluster {
-    /// Draws a cluster, and adds its tables to `draft`.
     pub(super) fn draw(
         dice: &Dice,
         focus: Focus,
@@ -268,7 +267,6 @@ impl Cluster {
         self.hosts.iter().flat_map(|host| &host.ids).copied().max().expect("there are hosts")
     }
 
-    /// Draws another host than this one.
     pub(super) fn other_than(&self, dice: &Dice, host: &Host) -> &Host {
         dice.pick(&self.hosts.iter().filter(|other| other.label != host.label).collect::<Vec<_>>())
     }
@@ -297,7 +295,6 @@ impl Cluster {
         dice.near(&[4 * n, 6 * n, 7 * n, 8 * n, 8 * n, killed, self.watchdog, dead - 2 * n, dead, dead, dead + 2 * n])
     }
 
-    /// Draws a short or a long time.
     pub(super) fn any_time(&self, dice: &Dice, host: &Host) -> u64 {
         if dice.one_in(2) { self.short_time(dice, host) } else { self.long_time(dice, host) }
     }

@@ -39,12 +39,10 @@ impl Dice {
         &values[self.between(0, values.len() as u64 - 1) as usize]
     }
 
-    /// Draws one of these words, which are separated by blanks.
     pub(super) fn word(&self, words: &'static str) -> &'static str {
         self.pick(&words.split_whitespace().collect::<Vec<_>>())
     }
 
-    /// Draws one of these values once in `n` calls.
     pub(super) fn rarely<T: Copy>(&self, n: u64, values: &[T]) -> Option<T> {
         self.one_in(n).then(|| self.pick(values))
     }

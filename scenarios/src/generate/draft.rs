@@ -47,17 +47,14 @@ impl Table {
         }
     }
 
-    /// Like [`Table::with`], if there is a value.
     pub(super) fn maybe(self, key: &str, value: Option<impl Display>) -> Table {
         value.into_iter().fold(self, |table, value| table.with(key, value))
     }
 
-    /// Like [`Table::text`], if there is a value.
     pub(super) fn maybe_text(self, key: &str, value: Option<impl Display>) -> Table {
         value.into_iter().fold(self, |table, value| table.text(key, value))
     }
 
-    /// Like [`Table::time`], if there is a value.
     pub(super) fn maybe_time(self, key: &str, millis: Option<u64>) -> Table {
         self.maybe_text(key, millis.map(duration))
     }

@@ -34,7 +34,6 @@ impl When {
         event.maybe("nth", (self.nth > 1).then_some(self.nth)).maybe_time("at", (self.at > 0).then_some(self.at))
     }
 
-    /// Begins an event at this time on a host.
     pub(super) fn on(self, host: &Host, verb: &str) -> Table {
         self.event().text("host", host.label).text("do", verb)
     }

@@ -66,7 +66,6 @@ impl Author<'_> {
         }
     }
 
-    /// Draws the options of a client's request.
     fn client_request(&mut self, when: When, host: &Host, process: u64, verb: &str, resource: &Resource) -> Table {
         let (dice, cluster) = (self.dice, self.cluster);
         let event = when.on(host, verb).with("process", process);
@@ -135,7 +134,6 @@ impl Author<'_> {
         }
     }
 
-    /// Draws the options of an administrator's request.
     fn administrator_request(&mut self, when: When, host: &Host, verb: &str) -> Table {
         let (dice, cluster) = (self.dice, self.cluster);
         let (resource, other) = (dice.among(&cluster.resources), dice.among(&cluster.hosts));

@@ -190,7 +190,6 @@ impl<'a, A: Actors> Context<'a, A> {
         pause
     }
 
-    /// Schedules a new entry for a single use.
     pub(crate) fn schedule_once(&mut self, what: QueuedStep, at: Instant) -> Entry {
         let entry = self.queue.entry(what);
         self.schedule(entry, at);

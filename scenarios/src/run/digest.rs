@@ -212,7 +212,6 @@ impl Digest {
         }
     }
 
-    /// Adds these numbers to the digest, in order.
     fn fold_all<const N: usize>(&mut self, numbers: [u64; N]) {
         numbers.into_iter().for_each(|number| self.fold(number));
     }

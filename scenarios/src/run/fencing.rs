@@ -34,7 +34,6 @@ fn looks_alive(record: DeltaLease) -> bool {
     record.format() != LeaseFormat::Sanlock3 && !record.timestamp.is_free() && !record.is_marked_dead()
 }
 
-/// Schedules an attempt to mark a host dead.
 pub(crate) fn mark_dead_soon(cx: &mut Context<'_, impl Actors>, host: Host) {
     hosts::undo_after(cx, Undo::MarkDead(host), PAUSE);
 }

@@ -118,7 +118,6 @@ impl Steps {
         Steps { steps: [(Instant::START, Step::Vanish); 4], count: 0 }
     }
 
-    /// Appends a step that is due at `at`.
     #[inline(always)]
     fn then(mut self, at: Instant, step: Step) -> Steps {
         self.steps[usize::from(self.count)] = (at, step);
@@ -126,7 +125,6 @@ impl Steps {
         self
     }
 
-    /// Returns the steps that were appended.
     #[inline]
     fn as_slice(&self) -> &[(Instant, Step)] {
         &self.steps[..usize::from(self.count)]
@@ -374,7 +372,6 @@ fn steps_of_fault(
     })
 }
 
-/// Whether an I/O in flight is a compare-and-write.
 fn is_compare_and_write(cx: &Context<'_, impl HasIos>, disk: DiskId, io: IoId) -> bool {
     cx.world.disk(disk).io(io).is_ok_and(|io| io.comparison().is_some())
 }

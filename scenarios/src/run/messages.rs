@@ -155,7 +155,6 @@ pub(crate) enum Input {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Output {
     Send(Host, Order),
-    /// Sets a timer to this time.
     Set(Timer, Instant),
     /// A line for the trace.
     Note(Host, HostReport),

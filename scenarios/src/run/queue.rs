@@ -40,12 +40,10 @@ impl Due {
         Due(u128::from(at.0) << 64 | u128::from(tie) << 32 | u128::from(slot))
     }
 
-    /// Unpacks the time.
     fn at(self) -> Instant {
         Instant((self.0 >> 64) as u64)
     }
 
-    /// Unpacks the number of the entry's slot.
     fn slot(self) -> u32 {
         self.0 as u32
     }
@@ -149,7 +147,6 @@ impl<T: Copy> EventQueue<T> {
         (due != Due::NEVER).then(|| due.at())
     }
 
-    /// Returns each scheduled entry with its time and its content.
     pub(crate) fn scheduled(&self) -> impl Iterator<Item = (Entry, Instant, T)> + '_ {
         let all = (0..).map(Entry).zip(&self.slots);
         all.filter(|(_, slot)| slot.due != Due::NEVER).map(|(entry, slot)| (entry, slot.due.at(), slot.what))
@@ -240,7 +237,6 @@ impl<T: Copy> EventQueue<T> {
         Some((first + index, children[index]))
     }
 
-    /// Stores an element in the heap, and notes its place in its slot.
     #[inline]
     fn set(&mut self, place: usize, due: Due) {
         self.heap[place] = due;

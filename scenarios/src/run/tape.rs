@@ -144,7 +144,6 @@ impl Sink for RunSink<'_> {
         }
     }
 
-    /// Keeps a notice for the actors.
     fn notice(&mut self, notice: Notice) {
         self.news.push(StepOutput::Notice(notice));
     }

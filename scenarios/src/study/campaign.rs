@@ -354,7 +354,6 @@ impl SummaryBuilder {
         }
     }
 
-    /// Returns the summary, and notes in it whether the campaign is complete.
     fn finish(mut self) -> Summary {
         self.summary.complete = self.is_over || self.summary.seeds == self.wanted;
         self.summary

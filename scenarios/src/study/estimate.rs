@@ -96,7 +96,6 @@ impl Splitting {
         Some(growth.tree)
     }
 
-    /// Returns the weight of a run at a level.
     fn weight(self, level: usize) -> f64 {
         1.0 / self.copies[..=level].iter().copied().map(f64::from).product::<f64>()
     }
@@ -110,7 +109,6 @@ struct Growth<'a> {
     go_on: &'a dyn Fn() -> bool,
 }
 
-/// Returns the level of a run.
 fn level_of(simulation: &Simulation<'_>) -> usize {
     simulation.run_sink.situation.as_ref().map_or(0, |situation| situation.danger(simulation.now).into())
 }

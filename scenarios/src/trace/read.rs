@@ -23,7 +23,6 @@ use std::io::{self, Write};
 /// The lines of a text in their order, without line ends. An error says in one sentence why reading has failed.
 pub type TextLines<'a> = Box<dyn Iterator<Item = Result<Cow<'a, str>, String>> + 'a>;
 
-/// Returns the lines of a text in memory.
 pub(crate) fn lines_of(text: &str) -> TextLines<'_> {
     Box::new(text.split_terminator('\n').map(|line| Ok(Cow::Borrowed(line))))
 }
@@ -159,7 +158,6 @@ impl<'a> Reader<'a> {
         };
     }
 
-    /// Moves on to the next line.
     pub(crate) fn advance(&mut self) {
         self.next += 1;
         self.read_ahead();

@@ -130,7 +130,6 @@ pub(crate) struct Recorder<'a> {
 }
 
 impl<'a> Recorder<'a> {
-    /// Creates a recorder that records from the start of the run, and passes all events on to `sink`.
     pub(crate) fn new(setup: &'a Setup, detail: Detail, sink: &'a mut dyn Sink) -> Recorder<'a> {
         Recorder { setup, detail, from: Instant::START, sink, lines: Rc::default() }
     }

@@ -330,7 +330,6 @@ pub fn lines_between(
     })
 }
 
-/// Returns the action that meets a deadline of the world.
 pub(crate) fn action_due(due: Due) -> Action {
     match due {
         Due::Wake { host, task } => Action::Wake { host, task },
@@ -472,7 +471,6 @@ impl<'a, S: Sink> Player<'a, S> {
         (&self.world, self.replay_sink.sink)
     }
 
-    /// Returns the sink that the caller gave to [`Player::new`].
     pub(crate) fn sink(&mut self) -> &mut S {
         self.replay_sink.sink
     }

@@ -41,7 +41,6 @@ pub fn world_of(run: &dyn Run, case: &Case<'_>, at: Instant) -> Result<String, B
     Ok(text)
 }
 
-/// Describes all hosts of a world, and then all its disks.
 fn describe_world(world: &World) -> String {
     let mut text = String::new();
     for host in world.hosts() {

@@ -148,7 +148,6 @@ impl<'a> Table<'a> {
         table
     }
 
-    /// Returns a finding for each disagreement between the outputs.
     pub(crate) fn findings(&self) -> Vec<Finding> {
         let within = self.hosts.iter().flat_map(|host| within::check(self, host));
         within.chain(between::owners(self)).chain(between::machines(self)).chain(volumes::check(self)).collect()

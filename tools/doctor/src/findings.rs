@@ -55,7 +55,6 @@ pub struct Finding {
 }
 
 impl Finding {
-    /// Creates a finding about something that is wrong.
     pub(crate) fn wrong(kind: &'static str, place: impl Into<String>, what: impl Into<String>) -> Finding {
         let (place, what) = (place.into(), what.into());
         Finding { weight: Weight::Wrong, kind, place, what, advice: None, procedures: Vec::new(), simulate: None }

@@ -160,7 +160,6 @@ impl Hosts {
         self.files.iter().any(|file| !file.outputs.seen.is_empty())
     }
 
-    /// Returns the statuses in all files.
     pub(crate) fn statuses(&self) -> impl Iterator<Item = &Status> {
         self.files.iter().flat_map(|file| &file.outputs.statuses)
     }

@@ -202,7 +202,6 @@ pub(crate) fn findings(logs: &[Log], files: &[File], context: &Context<'_>) -> V
     found
 }
 
-/// Whether a message reports a loss or a problem.
 fn is_trouble(explanation: &Explanation) -> bool {
     explanation.severity != Severity::Routine
 }

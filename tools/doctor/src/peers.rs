@@ -11,7 +11,6 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The lockspaces for which a host id or an io_timeout counts.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Scope {
-    /// The lockspace with this name.
     Lockspace(String),
     /// All that a program joins. The text names them for people.
     Program(&'static str),
@@ -65,7 +64,6 @@ pub(crate) struct Peer {
 /// The labels of hosts, by a value that they have.
 type ByValue<'a, T> = BTreeMap<T, BTreeSet<&'a str>>;
 
-/// Sorts the hosts by the values that each has.
 fn by_value<'a, T: Ord, I: IntoIterator<Item = T>>(
     peers: &'a [Peer],
     values: impl Fn(&'a Peer) -> I,

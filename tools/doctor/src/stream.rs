@@ -21,7 +21,6 @@ pub(crate) struct Stream {
     pieces: BTreeMap<u64, Vec<u8>>,
     /// How many bytes were read so far.
     end: u64,
-    /// Whether the stream has ended.
     is_over: bool,
 }
 

@@ -286,7 +286,6 @@ impl ServerCertVerifier for AcceptingVerifier {
         verify_tls13_signature(message, certificate, signed, &self.provider.signature_verification_algorithms)
     }
 
-    /// Returns the signature schemes that the provider can check.
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.provider.signature_verification_algorithms.supported_schemes()
     }

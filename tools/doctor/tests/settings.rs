@@ -9,7 +9,6 @@ use doctor::{Finding, Weight};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Creates a folder with these files.
 pub(crate) fn folder(files: &[(&str, &[u8])]) -> PathBuf {
     static NUMBER: AtomicUsize = AtomicUsize::new(0);
     let number = NUMBER.fetch_add(1, Ordering::Relaxed);
@@ -24,7 +23,6 @@ pub(crate) fn folder(files: &[(&str, &[u8])]) -> PathBuf {
     folder
 }
 
-/// Reads a configuration that consists of these text files.
 pub(crate) fn read(files: &[(&str, &str)]) -> Configuration {
     let files = files.iter().map(|(name, text)| (*name, text.as_bytes())).collect::<Vec<_>>();
     Configuration::read(&folder(&files)).expect("there are settings")

@@ -100,7 +100,6 @@ fn is_free_records(sector: &[u8]) -> bool {
     sector.ends_with(b"--\n") && sector[0] == 0 && sector.get(64..) == sector.get(..sector.len().saturating_sub(64))
 }
 
-/// Converts a short, fixed text to a name on disk.
 fn name(text: &str) -> Name {
     Name::from_text(text).expect("it is short")
 }

@@ -116,7 +116,6 @@ impl Domain {
         }
     }
 
-    /// Returns the domain's UUID as text.
     fn uuid_text(&self) -> String {
         String::from_utf8_lossy(self.uuid.text()).into_owned()
     }

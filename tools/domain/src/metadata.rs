@@ -53,7 +53,6 @@ impl Metadata {
         self.lines() + "EOF\n"
     }
 
-    /// Returns all `KEY=VALUE` lines except the checksum, sorted by key.
     fn lines(&self) -> String {
         self.0.iter().filter(|(key, _)| *key != CHECKSUM).flat_map(|(key, value)| [key, "=", value, "\n"]).collect()
     }

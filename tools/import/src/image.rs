@@ -104,7 +104,6 @@ pub(crate) struct DiskLease {
     pub(crate) version: u64,
     /// The instances that hold the lease: host ids with their generations. Empty if it is free.
     pub(crate) holders: Vec<(HostId, Generation)>,
-    /// Whether the holders share the lease.
     pub(crate) shared: bool,
 }
 

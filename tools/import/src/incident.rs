@@ -44,7 +44,6 @@ pub(crate) struct Host {
     pub(crate) label: String,
     /// The name that sanlock writes to disk for the host. `None`: unknown.
     pub(crate) name: Option<String>,
-    /// Its host id.
     pub(crate) id: u64,
     /// Whether a file contains the host id.
     pub(crate) is_id_known: bool,
@@ -69,7 +68,6 @@ pub(crate) struct Host {
 }
 
 impl Host {
-    /// Returns its io_timeout and the timeout of its watchdog.
     pub(crate) fn setting(&self) -> Setting {
         Setting { io_timeout: self.io_timeout as f64, watchdog: f64::from(self.watchdog.unwrap_or(USUAL_WATCHDOG)) }
     }

@@ -175,7 +175,6 @@ impl Incident {
         }
     }
 
-    /// Returns the name by which the scenario refers to the host with this index.
     fn label(&self, host: usize) -> &str {
         &self.hosts[host].label
     }

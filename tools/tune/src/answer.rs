@@ -218,7 +218,6 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// Creates a rate without uncertainty.
     fn exactly(rate: f64) -> Rate {
         Rate { estimate: rate, low: rate, high: rate }
     }

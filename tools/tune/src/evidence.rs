@@ -60,7 +60,6 @@ pub enum Clock {
 }
 
 impl Clock {
-    /// Returns `Dates` if the time of the boot is known, and `Uptime` otherwise.
     fn of(booted: Option<f64>) -> Clock {
         if booted.is_some() { Clock::Dates } else { Clock::Uptime }
     }
@@ -88,7 +87,6 @@ impl Outage {
         Outage::new(Kind::SanlockLog, (0.0, end - least), (end, most), Clock::None)
     }
 
-    /// Creates an outage without a host name, a lost lease or a reset.
     fn new(kind: Kind, begins: (f64, f64), ends: (f64, Option<f64>), clock: Clock) -> Outage {
         Outage { host: Arc::default(), kind, begins, ends, clock, lost: None, reset: None }
     }

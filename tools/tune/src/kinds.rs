@@ -81,7 +81,6 @@ pub fn compare(setting: &Setting, outage: f64, jobs: usize) -> Result<Vec<Kind>,
     Ok(kinds)
 }
 
-/// Returns the share of the runs that have something.
 pub(crate) fn share(runs: &[Observed], has: fn(&Observed) -> bool) -> f64 {
     runs.iter().filter(|run| has(run)).count() as f64 / runs.len() as f64
 }

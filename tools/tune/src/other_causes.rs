@@ -61,7 +61,6 @@ fn when(boot: &Boot, at: f64) -> String {
     }
 }
 
-/// Returns the findings in the files of a host.
 pub(crate) fn findings(records: &Records) -> Vec<Finding> {
     let rejected = records.boots.0.iter().flat_map(|boot| {
         boot.rejections.iter().map(|one| Finding::Rejected {

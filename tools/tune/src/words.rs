@@ -332,7 +332,6 @@ pub(crate) fn changes(answer: &Answer) -> bool {
     answer.recommended.is_some_and(|io_timeout| io_timeout != answer.current.seconds || answer.current.differs)
 }
 
-/// Returns the heading of the list of settings.
 pub(crate) fn settings_title(answer: &Answer) -> &'static str {
     if changes(answer) { "Set on every host" } else { "Check on every host" }
 }

@@ -285,7 +285,6 @@ impl Entry {
         format!("{sentence}.{whose} {}", self.means).trim_end().to_owned()
     }
 
-    /// Sets the text that explains the entry.
     const fn means(self, means: &'static str) -> Entry {
         Entry { means, ..self }
     }
@@ -316,7 +315,6 @@ impl Entry {
         Entry { advice, is_drastic: true, ..self }
     }
 
-    /// Sets the procedures to which the advice refers.
     const fn by(self, procedures: &'static [&'static Procedure]) -> Entry {
         Entry { procedures, ..self }
     }

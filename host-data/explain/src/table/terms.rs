@@ -2,7 +2,6 @@
 
 use super::{Entry, Role, See, Source};
 
-/// Creates the entry of a term.
 const fn term(id: &'static str, patterns: &'static [&'static str], means: &'static str) -> Entry {
     Entry::message(id, Source::Sanlock, patterns, means).role(Role::Term).with_links(&[See::Disk])
 }

@@ -14,7 +14,6 @@ const FOREIGN: u64 = 64;
 
 /// The contents of a disk.
 pub(super) enum Contents {
-    /// Areas with this geometry.
     Leases(Geometry),
     /// Only other data. They begin in the MiB at this offset.
     Other(u64),

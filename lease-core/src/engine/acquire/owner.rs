@@ -14,7 +14,6 @@ use crate::profile::{LateAnswer, Profile, RegressedLeader};
 use alloc::boxed::Box;
 
 impl Acquire {
-    /// Starts the read of the owner's delta lease, and keeps `wait` in the new step.
     pub(super) fn start_owner_read(&mut self, worker: Task, wait: Box<OwnerWait>, cx: &mut Cx<'_>) {
         let io = cx.start(worker, self.token.read_delta(self.found_leader().owner_id), self.token.timeout());
         self.step = Step::Owner(wait, io);

@@ -103,7 +103,6 @@ impl Ballots {
         }
     }
 
-    /// Ends the host's flight `index` with an error.
     pub(super) fn fail_io(&self, host: &mut BallotHost, index: u8, effects: &mut Effects) {
         let slot = host.flights.remove(index.into()).slot;
         self.context.feed(host, NOON, Input::IoDone { slot, result: IoResult::Failed(EIO) }, effects);

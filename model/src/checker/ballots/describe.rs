@@ -60,7 +60,6 @@ impl Ballots {
         text
     }
 
-    /// Describes the content of a sector.
     pub(super) fn sector_text(&self, sector: &Sector) -> String {
         match sector {
             Sector::Zero if self.context.format.is_caw() => "no mark".to_owned(),

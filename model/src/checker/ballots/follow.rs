@@ -35,7 +35,6 @@ struct Walk<'a, 'b> {
     space: &'a Ballots,
     /// Carries out actions in the world, and keeps the time.
     driver: Driver<'b>,
-    /// The lockspace of the resource.
     lockspace: LockspaceIx,
     /// When each host went down. `None` while it is up.
     down: Vec<Option<Instant>>,
@@ -78,7 +77,6 @@ impl Ballots {
         Ok(())
     }
 
-    /// Returns the state of a host in a row.
     fn host_at(&self, row: &Row, host: usize) -> &BallotHost {
         &self.hosts.get(row.parts[host]).host
     }

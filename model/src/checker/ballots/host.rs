@@ -161,7 +161,6 @@ pub(super) enum Target {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(super) enum Position {
     Leader,
-    /// The block of this host.
     Block(u8),
 }
 
@@ -193,7 +192,6 @@ pub(super) struct ResourceContext {
     pub(super) resource: ResourceIx,
     /// The host id of each host in the lockspace.
     pub(super) ids: Vec<HostId>,
-    /// The kind of lease.
     pub(super) format: LeaseFormat,
     /// Whether the reduction `partial_order` is on: idle clients ask, and back-offs end, at once. A read of the area
     /// then samples leader and blocks in one step, unless another host overwrites the leader in between.
@@ -216,14 +214,12 @@ pub(super) struct ResourceContext {
 }
 
 impl ResourceContext {
-    /// Returns the name, the place and the geometry of the resource's lockspace.
     fn lockspace(&self) -> (Name, Place, Geometry) {
         let resource = &self.setup.resources[usize::from(self.resource.0)];
         let space = &self.setup.lockspaces[usize::from(resource.lockspace.0)];
         (space.name, space.place, space.geometry)
     }
 
-    /// Returns the geometry of the resource's area.
     pub(super) fn geometry(&self) -> Geometry {
         self.setup.resources[usize::from(self.resource.0)].geometry
     }
@@ -234,7 +230,6 @@ impl ResourceContext {
         self.format.of_leader(Leader::fresh(resource.geometry, self.lockspace().0, resource.name, resource.num_hosts))
     }
 
-    /// Returns where the resource's area begins.
     pub(super) fn place(&self) -> Place {
         self.setup.resources[usize::from(self.resource.0)].place
     }
@@ -259,7 +254,6 @@ impl ResourceContext {
         geometry.ballot_length(if num_hosts == 0 { geometry.max_hosts() } else { num_hosts })
     }
 
-    /// Returns the kind of record that a sector of the resource contains.
     pub(super) fn kind(&self, position: Position) -> SectorKind {
         match position {
             Position::Leader => SectorKind::Leader,
@@ -494,7 +488,6 @@ impl ResourceContext {
         }
     }
 
-    /// Returns the request for the resource in this mode.
     pub(super) fn acquire(&self, mode: Mode) -> Request {
         let resource = &self.setup.resources[usize::from(self.resource.0)];
         Request::Acquire {
@@ -635,12 +628,10 @@ impl BallotHost {
         self.flights.iter().any(|flight| flight.task == task && !flight.late)
     }
 
-    /// Whether the host is up, and its client is idle and may ask once more.
     pub(super) fn may_ask(&self) -> bool {
         self.engine.is_some() && self.client == Client::Idle && self.acquires != Some(0)
     }
 
-    /// The late write in flight, if there is one.
     pub(super) fn late_write(&self) -> Option<&Flight> {
         self.flights.iter().find(|flight| flight.late)
     }
@@ -687,7 +678,6 @@ impl BallotHost {
         });
     }
 
-    /// Returns the leaders in writes that have not landed.
     pub(super) fn leaders_on_their_way(&mut self) -> Vec<&mut Leader> {
         let leaders = self.flights.iter_mut().filter_map(|flight| match &mut flight.op {
             FlightOp::Write(_, sector, false) => match sector.as_mut() {
@@ -758,7 +748,6 @@ impl Numbers for ClockReset {
             *second = NOON.second();
         }
     }
-    /// Sets a stamp to noon, unless it says "free".
     fn stamp(&mut self, _by: HostId, stamp: &mut Stamp) {
         if !stamp.is_free() {
             *stamp = NOON.second().stamp();

@@ -357,7 +357,6 @@ impl Ballots {
         self.context.ids.len()
     }
 
-    /// Returns the hosts of a row, in order.
     fn hosts_of(&self, row: &[u32; PARTS]) -> impl Iterator<Item = &HostPart> {
         row[..self.host_count()].iter().map(|id| self.hosts.get(*id))
     }

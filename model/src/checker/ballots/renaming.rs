@@ -354,7 +354,6 @@ impl Numbers for Rename<'_> {
             generation.0 = u64::from(self.renaming.lives[host][generation.0 as usize]);
         }
     }
-    /// Replaces a version by its new number.
     fn lver(&mut self, lver: &mut Lver) {
         lver.0 = u64::from(self.renaming.lver[lver.0 as usize]);
     }

@@ -46,12 +46,10 @@ impl Hash for Row {
 #[derive(Clone, Copy)]
 pub(super) struct Draft<'a> {
     parts: [u32; PARTS],
-    /// The brief of the part in each place.
     briefs: [&'a Brief; PARTS],
 }
 
 impl Draft<'_> {
-    /// Returns the brief of the whole row.
     pub(super) fn brief(&self) -> Brief {
         Brief::of_all(&self.briefs)
     }
@@ -171,7 +169,6 @@ impl Ballots {
         self.renamed(draft, &renaming, scratch)
     }
 
-    /// Returns the parts of a draft after a renaming.
     pub(super) fn renamed(&self, draft: &Draft<'_>, renaming: &Prepared, scratch: &mut Scratch) -> [u32; PARTS] {
         let mut parts = draft.parts;
         for (place, part) in parts.iter_mut().enumerate().filter(|(_, part)| **part != NO_PART) {

@@ -70,7 +70,6 @@ impl Walk<'_> {
         }
     }
 
-    /// Records in the run that the manager learns this about a host.
     fn report_to_manager(&mut self, host: Host, learns: HostReport) -> Result<(), String> {
         self.driver.act(Action::Manager { host, learns })
     }

@@ -185,7 +185,6 @@ impl HostState {
         writes: false,
     };
 
-    /// Whether the manager can reach the host, and the host is on.
     const fn is_reachable(&self) -> bool {
         self.on && self.link
     }

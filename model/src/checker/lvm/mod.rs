@@ -149,7 +149,6 @@ impl Lvm {
         self.reached.note(situation.mark());
     }
 
-    /// Notes the faults of a step that has led from one state to the next.
     fn note_faults(&self, state: &State, step: Step, next: &State) {
         let starts_carelessly = matches!(step, Step::Run { turn: Turn::CarelessStart, .. });
         self.happened.note_if(PlannedFault::FailedRequest, matches!(step, Step::Run { fails: true, .. }));

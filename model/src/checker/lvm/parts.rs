@@ -94,7 +94,6 @@ impl Parts {
         self.disks.hash(id)
     }
 
-    /// Returns an lvmlockd after an input.
     pub(super) fn after_input(&self, id: u32, input: Input) -> u32 {
         self.inputs.get_or((id, input), |(_, input)| {
             let (mut lvmlockd, setup) = (self.lvmlockd(id).clone(), &*self.setup);

@@ -23,7 +23,6 @@ pub(super) const IO_ERROR: Refusal = Refusal::DblockWrite;
 const STAMP: Stamp = Stamp(1);
 
 impl Lvm {
-    /// Returns the lock whose lease has this name.
     pub(super) fn lock_named(&self, name: Name) -> ResourceIx {
         self.setup.lvm.all_locks().find(|lock| self.setup.names(*lock).1 == name).expect("lvmlockd knows only locks")
     }
@@ -48,7 +47,6 @@ impl Node {
 }
 
 impl State {
-    /// Answers a request of a host.
     pub(super) fn answer(&mut self, space: &Lvm, host: Host, request: &Request) -> Reply {
         let is_joined = self.host(host).membership == Membership::Joined;
         let disk = space.lock_disk();

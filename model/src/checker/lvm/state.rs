@@ -32,7 +32,6 @@ pub struct State {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Node {
     pub(super) is_up: bool,
-    /// The id of its lvmlockd.
     pub(super) lvmlockd: u32,
     /// Whether the kill command waits for the end of another command.
     pub(super) must_kill: bool,
@@ -242,7 +241,6 @@ impl State {
         space.parts.after_change(*id, change).map(|changed| *id = changed)
     }
 
-    /// Whether the path of a host to a disk is open.
     pub(super) fn reaches(&self, space: &Lvm, host: Host, disk: DiskId) -> bool {
         self.disk(space, disk).path(path_of(host)) == Ok(PathState::Open)
     }

@@ -21,14 +21,12 @@ pub(super) struct Gauge {
 }
 
 impl Gauge {
-    /// Allocates an empty block, and counts it.
     fn allocate<T>(&self) -> Block<T> {
         let now = self.now.fetch_add(1, Ordering::Relaxed) + 1;
         self.most.fetch_max(now, Ordering::Relaxed);
         Vec::with_capacity(BLOCK)
     }
 
-    /// Frees a block, and takes it off the count.
     pub(super) fn free<T>(&self, block: Block<T>) {
         drop(block);
         self.now.fetch_sub(1, Ordering::Relaxed);
@@ -64,7 +62,6 @@ impl<'g, T> Stack<'g, T> {
         Stack { blocks: VecDeque::new(), spare: None, gauge }
     }
 
-    /// Returns the number of states.
     pub(super) fn len(&self) -> usize {
         self.blocks.iter().map(Vec::len).sum()
     }
@@ -100,7 +97,6 @@ impl<'g, T> Stack<'g, T> {
         }
     }
 
-    /// Adds blocks at the bottom of the stack.
     pub(super) fn put_below(&mut self, blocks: Vec<Block<T>>) {
         for block in blocks.into_iter().rev() {
             self.blocks.push_front(block);

@@ -137,7 +137,6 @@ struct StateGraph<'a, S: Space> {
 }
 
 impl<'a, S: Space> StateGraph<'a, S> {
-    /// Creates a graph without states.
     fn new(space: &'a S) -> StateGraph<'a, S> {
         StateGraph {
             space,
@@ -381,7 +380,6 @@ const fn zigzag(number: i64) -> u64 {
     ((number << 1) ^ (number >> 63)) as u64
 }
 
-/// Undoes [`zigzag`].
 const fn unzigzag(number: u64) -> i64 {
     (number >> 1) as i64 ^ -((number & 1) as i64)
 }

@@ -309,7 +309,6 @@ impl<'a, S: Space> Search<'a, S> {
     }
 }
 
-/// Runs each worker on a thread of its own.
 fn run_in_threads<W: Send>(workers: &mut [W], run: &(dyn Fn(&mut W) + Sync)) {
     /// Runs each job on a thread of its own, and waits for all. It is not generic, because the code that starts a
     /// thread is large.
@@ -407,7 +406,6 @@ impl<'s, 'a, S: Space> Worker<'s, 'a, S> {
         false
     }
 
-    /// Adds the initial states of the space to this worker's stack.
     fn add_initial_states(&mut self) {
         for state in self.search.space.initial() {
             self.reach(state, BEGINNING);

@@ -111,7 +111,6 @@ impl Renamed for HostState {
 }
 
 impl Renamed for Sector {
-    /// Visits the numbers of the delta lease in slot `at`, if that slot is in use.
     fn visit(&mut self, at: usize, setting: &Setting, numbers: &mut dyn Numbers) {
         if let Some(slot) = setting.layout.slots.get(at) {
             self.visit_at(SectorKind::Delta(*slot), numbers);
@@ -242,14 +241,12 @@ impl Renamer<'_> {
 }
 
 impl Numbers for Renamer<'_> {
-    /// Replaces a listed stamp by its target.
     fn stamp(&mut self, by: HostId, stamp: &mut Stamp) {
         if let Some(target) = self.target(by, Kind::Stamp, stamp.0) {
             stamp.0 = target;
         }
     }
 
-    /// Replaces a listed generation by its target.
     fn generation(&mut self, of: HostId, generation: &mut Generation) {
         if let Some(target) = self.target(of, Kind::Generation, generation.0) {
             generation.0 = target;

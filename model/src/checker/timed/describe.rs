@@ -8,7 +8,6 @@ use lease_core::numbers::Second;
 use std::fmt::Write;
 
 impl Timed {
-    /// Returns the name under which reports show the host with this index.
     fn label(&self, index: usize) -> &str {
         self.setting.setup.label(Host(index as u8))
     }

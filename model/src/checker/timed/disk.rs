@@ -105,7 +105,6 @@ impl Layout {
         (0..self.slots.len()).filter(move |slot| sectors.contains(&(self.slots[*slot].0 - 1)))
     }
 
-    /// Whether an offset lies in the resource.
     pub(super) fn is_resource(&self, offset: u64) -> bool {
         self.resource.is_some_and(|(start, length)| (start..start + length).contains(&offset))
     }
@@ -232,7 +231,6 @@ impl<'a> Overlay<'a> {
 }
 
 impl Resource {
-    /// Returns the leader record, if there is a resource.
     pub(super) fn leader(&self) -> Option<&Leader> {
         match &self.leader {
             Sector::Leader(leader) => Some(leader),
@@ -258,7 +256,6 @@ impl Resource {
         }
     }
 
-    /// Whether any block contains data.
     pub(super) fn has_blocks(&self) -> bool {
         self.blocks.iter().any(|block| *block != HostBlock::default())
     }

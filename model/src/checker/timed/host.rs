@@ -37,7 +37,6 @@ pub(super) struct RunningHost {
     pub(super) inbox: Vec<Input>,
     /// Whether the daemon is stalled. It is still alive, and may continue.
     pub(super) daemon_stopped: bool,
-    /// Whether wdmd is stalled.
     pub(super) wdmd_stopped: bool,
     /// Whether the whole host is paused, including its clock.
     pub(super) paused: bool,
@@ -138,7 +137,6 @@ impl HostState {
         HostState { on: None, ghosts: Vec::new(), joined: Generation(0) }
     }
 
-    /// Whether the host's client uses the resource, and the host is not paused.
     pub(super) fn uses(&self) -> bool {
         self.on.as_ref().is_some_and(|on| on.client.uses && !on.paused)
     }
@@ -232,7 +230,6 @@ impl HostState {
 }
 
 impl RunningHost {
-    /// Returns when a task has asked to be woken, if it has.
     pub(super) fn wake_of(&self, task: Task) -> Option<Time> {
         self.wakes.iter().find(|(known, _)| *known == task).map(|(_, at)| *at)
     }

@@ -391,7 +391,6 @@ impl<'a> Machine<'a> {
         self.join();
     }
 
-    /// Sends the administrator's request to join the lockspace to the engine.
     fn join(&mut self) {
         let request = self.setting.joins[self.index].clone();
         self.feed(Input::Request { id: JOIN, client: ClientId::ADMIN, request });
@@ -551,7 +550,6 @@ impl<'a> Machine<'a> {
         self.disk.write(Place::Lease(slot), sector);
     }
 
-    /// Returns the place of the host's own delta lease.
     fn own_lease(&self) -> Place {
         Place::Lease(self.setting.slot_of[self.index])
     }
@@ -611,7 +609,6 @@ impl<'a> Machine<'a> {
         disk
     }
 
-    /// Returns the I/O in flight in this slot.
     fn io(&mut self, slot: Slot) -> &mut Io {
         self.running().ios.iter_mut().find(|io| io.slot == slot).expect("the I/O is under way")
     }

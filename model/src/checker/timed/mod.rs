@@ -406,13 +406,11 @@ impl Timed {
         self.hosts[index].id_of_derived(host, |part, host| part.value == *host, derive)
     }
 
-    /// Returns the host with this index in a state.
     #[inline]
     fn host(&self, state: &State, index: usize) -> &HostState {
         &self.hosts[index].get(state.hosts[index]).value
     }
 
-    /// Returns the delta lease in this slot of a state.
     fn lease(&self, state: &State, slot: usize) -> &Sector {
         &self.leases[slot].get(state.leases[slot]).value
     }

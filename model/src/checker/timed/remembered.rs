@@ -30,7 +30,6 @@ pub(super) type Memories<'a> = [Option<&'a Memory>; HOSTS];
 /// An acquire's wait for the owner of the resource.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Wait {
-    /// The slot of the owner.
     pub(super) slot: usize,
     /// The version of the leader that names the owner.
     pub(super) lver: Lver,
@@ -96,7 +95,6 @@ impl Numbers for StampCollector<'_> {
         }
     }
 
-    /// Keeps the smallest generation.
     fn generation(&mut self, _of: HostId, generation: &mut Generation) {
         self.smallest = Some(self.smallest.map_or(*generation, |smallest| smallest.min(*generation)));
     }

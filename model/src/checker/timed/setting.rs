@@ -27,7 +27,6 @@ pub(super) struct Setting {
     /// How libvirt handles the resource, if it is the lease of a virtual machine.
     pub(super) libvirt: Option<Libvirt>,
     pub(super) layout: Layout,
-    /// The slot of each host.
     pub(super) slot_of: Vec<usize>,
     /// For each host: the age in seconds above which all ages have the same effect.
     pub(super) oldest: Vec<u64>,
@@ -116,7 +115,6 @@ impl Setting {
         (setting, disk)
     }
 
-    /// Returns the number of hosts.
     pub(super) fn hosts(&self) -> usize {
         self.setup.hosts.len()
     }

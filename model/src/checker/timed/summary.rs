@@ -173,7 +173,6 @@ impl Timed {
         })
     }
 
-    /// Computes the summary of the host with this index in its state `id`.
     fn summarise(&self, index: usize, id: u32) -> Summary {
         let (setting, part) = (&self.setting, self.hosts[index].get(id));
         let host = &part.value;

@@ -76,13 +76,11 @@ fn parse_number(text: &str) -> Option<u64> {
     text.parse().ok()
 }
 
-/// Returns the index of the host that uses this host id, if there is one.
 fn host_of(setting: &Setting, id: u64) -> Option<usize> {
     let slot = setting.layout.slots.iter().position(|slot| slot.0 == id)?;
     setting.slot_of.iter().position(|of| *of == slot)
 }
 
-/// Returns the host id of the host with this index.
 fn id_of(setting: &Setting, host: usize) -> u64 {
     setting.layout.slots[setting.slot_of[host]].0
 }

@@ -80,7 +80,6 @@ pub(super) fn setup(hosts: usize, (renewal, failure, fire): (u64, u64, u64)) -> 
     }
 }
 
-/// The same setup with compare-and-write leases.
 pub(super) fn with_caw(mut setup: Setup) -> Arc<Setup> {
     setup.lockspaces[0].format = lease_core::format::LeaseFormat::Sanlock5 { caw: true, timeout: true };
     Arc::new(setup)

@@ -77,7 +77,6 @@ pub(super) fn is_about_record(why: Refusal) -> bool {
 
 /// Violations.
 impl Case<'_> {
-    /// Returns a violation with this sentence.
     #[cold]
     pub(super) fn violation(&self, symptom: Symptom, what: String) -> Box<Violation> {
         Violation::new(symptom, self.at, &[self.host], what).about_any(self.resource).into()
@@ -240,7 +239,6 @@ impl<'a> Case<'a> {
 
 /// Lockspaces.
 impl<'a> Case<'a> {
-    /// Returns the host's instance in the lockspace with this name, unless it has ended.
     pub(super) fn instance(&self, name: &Name) -> Option<&'a HostInstance> {
         self.state.current(self.facts.lockspace_named(name)?)
     }

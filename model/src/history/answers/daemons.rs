@@ -61,7 +61,6 @@ impl Lease {
         self.doubted.is_some()
     }
 
-    /// Whether a client has a share, or the lease is an orphan.
     pub(super) fn is_held(&self) -> bool {
         !self.shares.is_empty() || self.is_orphan
     }
@@ -192,7 +191,6 @@ impl Daemon {
         self.leases.iter().map(|(resource, lease)| (*resource, lease))
     }
 
-    /// Returns those of [`Daemon::leases`] that belong to a lockspace.
     pub(super) fn leases_in(&self, lockspace: LockspaceIx, setup: &Setup) -> impl Iterator<Item = &Lease> {
         let is_inside = move |(resource, _): &(ResourceIx, &Lease)| setup.resource(*resource).lockspace == lockspace;
         self.leases().filter(is_inside).map(|(_, lease)| lease)
@@ -364,7 +362,6 @@ impl Daemon {
         }
     }
 
-    /// Applies the effect of an answer to `process`.
     pub(super) fn follow(
         &mut self,
         effect: Effect,

@@ -28,7 +28,6 @@ pub(super) fn marked(case: &Case<'_>, name: &Name, host_id: HostId, generation: 
     case.require_term(generation.0 == 0 || generation >= record.owner_generation, "the record has a later generation")
 }
 
-/// Whether a dead mark may be refused with this code.
 pub(super) fn may_refuse(case: &Case<'_>, name: &Name, host_id: HostId, generation: Generation, why: Refusal) -> bool {
     let record = steady_record(case, name, host_id);
     let has_reason = match why {

@@ -78,7 +78,6 @@ impl Disks {
         &self.areas[usize::from(resource.0)]
     }
 
-    /// Follows a write that has landed.
     pub(super) fn on_landed(&mut self, at: Instant, host: Host, disk: DiskId, offset: u64, facts: &Facts<'_>) {
         if facts.setup.index_at(disk, offset).is_some_and(|index| offset < index.place.offset + index.geometry.align())
         {

@@ -7,7 +7,6 @@ use lease_core::Refusal;
 use lease_core::api::{Answer, Mode, Orphan, Request, Setting};
 
 impl Effect {
-    /// Returns the effect of an answer.
     pub(super) fn of(case: &Case<'_>, result: &Result<Answer, Refusal>) -> Effect {
         let in_lockspace = |name, effect: &dyn Fn(LockspaceIx) -> Effect| {
             case.facts.lockspace_named(name).map_or(Effect::None, effect)

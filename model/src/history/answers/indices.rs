@@ -121,7 +121,6 @@ impl<'a> Operation<'a> {
         self.case.require(is_right, "the index has another entry")
     }
 
-    /// Whether the operation may be refused with this code.
     pub(super) fn may_refuse(&self, why: Refusal) -> bool {
         let Operation { case, lockspace, operation, .. } = *self;
         let profile = case.profile();

@@ -219,7 +219,6 @@ pub(super) fn may_refuse_setting(case: &Case<'_>, name: &Name, setting: Setting,
 
 // --- Events ---
 
-/// Whether the lockspace has this host id.
 pub(super) fn has_host_id(case: &Case<'_>, name: &Name, host_id: HostId) -> bool {
     let lockspace = case.facts.lockspace_named(name).map(|lockspace| case.facts.lockspace(lockspace));
     lockspace.is_some_and(|lockspace| (1..=lockspace.geometry.max_hosts()).contains(&host_id.0))

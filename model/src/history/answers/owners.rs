@@ -12,7 +12,6 @@ use lease_core::profile::SharedLiveness;
 const PROMPT_REFUSAL: u64 = 1_000_000;
 
 impl Case<'_> {
-    /// Returns the host's instance in the lockspace of a resource.
     fn own_instance(&self, resource: ResourceIx) -> Option<Instance> {
         let instance = self.state.current(self.facts.resource(resource).lockspace)?;
         Some((instance.host_id, instance.generation))

@@ -90,7 +90,6 @@ fn has_other_geometry(case: &Case<'_>, given: Option<Geometry>) -> bool {
     given.zip(case.resource).is_some_and(|(given, resource)| given != case.facts.resource(resource).geometry)
 }
 
-/// Whether the list of owners may be refused with this code.
 pub(super) fn may_refuse_owners(case: &Case<'_>, given: Option<Geometry>, why: Refusal) -> bool {
     // With another geometry, the read may also end beyond the disk.
     matches!(why, Refusal::Invalid | Refusal::ShortIo) && has_other_geometry(case, given)

@@ -10,7 +10,6 @@ use model::event::Event;
 use model::history::Property;
 use sim_disk::{Completion, Ending, IoId, sector};
 
-/// A's write to this sector fails.
 fn write_fails(s: &mut Story, offset: u64, bytes: &[u8]) {
     s.issue(A, WORKER, offset, bytes);
     s.complete(A, Ending::Refused(5), Completion::Failed(5), 1_000);

@@ -228,7 +228,6 @@ impl Story {
         }
     }
 
-    /// The host joins with this host id.
     pub(super) fn join_as(&mut self, host: Host, id: u64, generation: u64) {
         self.tell(Event::Asked { host, process: None, request: join_request(id) });
         self.read(host, THREAD, 0, 4096);

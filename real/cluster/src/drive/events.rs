@@ -175,7 +175,6 @@ impl Driver<'_> {
         }
     }
 
-    /// Schedules the end of an effect that lasts.
     pub(super) fn after(&mut self, lasts: Option<u64>, due: Due) {
         if let Some(lasts) = lasts {
             self.schedule(self.rack.now() + lasts, due);

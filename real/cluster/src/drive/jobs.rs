@@ -46,7 +46,6 @@ impl HostState {
         matches!(self.running, Some((_, Job::Boot(_))))
     }
 
-    /// Whether the host's next step is to wait for all hosts.
     fn waits_for_all(&self) -> bool {
         self.running.is_none() && matches!(self.jobs.front(), Some(Job::Step { step: Step::WaitForAllHosts, .. }))
     }
@@ -134,7 +133,6 @@ impl Driver<'_> {
         self.state(host).jobs.extend(jobs);
     }
 
-    /// Begins the next job of a host, if it is free.
     pub(super) fn begin_job(&mut self, host: Host) {
         if self.hosts.iter().all(HostState::waits_for_all) {
             self.hosts.iter_mut().for_each(|state| drop(state.jobs.pop_front()));

@@ -136,7 +136,6 @@ fn read_cluster_plan(table: &mut Reader<'_>, manager: &ManagerPlan) -> Read<Clus
     })
 }
 
-/// Reads the keys for `world = "pool"`.
 fn read_pool_plan(table: &mut Reader<'_>) -> Read<PoolPlan> {
     let words = [("never", Starts::Never), ("guarded", Starts::Guarded), ("always", Starts::Always)];
     let starts = table.word_or_default("starts", &words)?;

@@ -72,7 +72,6 @@ impl Areas {
     }
 }
 
-/// Reads the name of an area, or returns `usual` if the table has none.
 fn read_area_name(table: &mut Reader<'_>, usual: String) -> Read<String> {
     Ok(table.name("name")?.map_or(usual, |found| found.value))
 }

@@ -86,7 +86,6 @@ impl<'a> Cast<'a> {
         Ok(table.named("resource", &self.resources)?.map_or(0, |found| found.value as u16))
     }
 
-    /// Reads the number of a process.
     pub(super) fn read_process(&self, table: &mut Reader<'_>) -> Read<u16> {
         let found = table.number_within("process", Range::new(0, self.last_process().into()))?;
         Ok(found.map_or(table.row("process").default_number(), |found| found.value) as u16)

@@ -247,7 +247,6 @@ fn read_host_ids(table: &mut Reader<'_>, lockspaces: &[LockspacePlan]) -> Read<V
     Ok(ids)
 }
 
-/// Replaces the default value `usual` if the file states a value (`found`).
 fn overwrite<T>(usual: &mut T, found: Option<Located<T>>) {
     if let Some(found) = found {
         *usual = found.value;

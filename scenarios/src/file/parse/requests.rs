@@ -190,13 +190,11 @@ impl HostScope<'_> {
         Err("expected the io_timeout and the disk of this scenario, found others".to_owned())
     }
 
-    /// Returns the index of the lockspace with this name.
     fn lockspace_index(&self, name: &Name) -> Result<u8, String> {
         let index = self.cast.plans.lockspaces.iter().position(|space| space.name.as_bytes() == name.text());
         Ok(index.ok_or_else(|| format!("expected a lockspace of this scenario, found \"{name}\""))? as u8)
     }
 
-    /// Returns the index of the resource with this name in the lockspace `space`.
     fn resource_index(&self, space: &Name, name: &Name) -> Result<u16, String> {
         let index = self.cast.by_name.get(&(self.lockspace_index(space)?, name.text())).copied();
         index.ok_or_else(|| format!("expected a resource of {space}, found \"{name}\""))

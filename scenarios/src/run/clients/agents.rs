@@ -241,7 +241,6 @@ pub(crate) fn inquire(cx: &mut Context<'_, impl HasClients>, entry: Entry, host:
     cx.schedule(entry, cx.now.after_micros(pause.max(PAUSE_MIN)));
 }
 
-/// Returns whether the workload makes the agents operate on a resource index.
 pub(crate) fn has_index_work(cx: &Context<'_, impl HasClients>) -> bool {
     cx.case.scenario.workload.index.high > 0 && !cx.case.setup.indices.is_empty()
 }

@@ -265,7 +265,6 @@ fn draw_terms(cx: &mut Context<'_, impl HasClients>, host: Host, process: Proces
     }
 }
 
-/// Asks the daemon to release the client's resource.
 pub(crate) fn ask_release(
     cx: &mut Context<'_, impl HasClients>,
     entry: Entry,

@@ -218,7 +218,6 @@ pub(crate) fn is_work_left(cx: &Context<'_, impl HasClients>) -> bool {
     cx.phase == Phase::Safety || cx.actors.clients().is_granted.iter().any(|granted| !granted)
 }
 
-/// Notes that a resource was granted, if this is the liveness phase.
 pub(crate) fn note_grant(cx: &mut Context<'_, impl HasClients>, resource: ResourceIx) {
     if cx.phase == Phase::Liveness {
         cx.actors.clients_mut().is_granted[usize::from(resource.0)] = true;

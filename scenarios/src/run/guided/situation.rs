@@ -12,7 +12,6 @@ use model::setup::{Area, Host, HostSetup, Process, ResourceIx, Setup};
 use model::{Event, Instant};
 use sim_disk::IoId;
 
-/// Mixes a number into a hash.
 pub(crate) const fn mix(hash: u64, number: u64) -> u64 {
     let mixed = (hash ^ number).wrapping_add(0x9e37_79b9_7f4a_7c15).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     mixed ^ mixed >> 29

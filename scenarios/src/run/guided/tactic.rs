@@ -77,7 +77,6 @@ pub(crate) struct Tactic {
 }
 
 impl Tactic {
-    /// Draws the tactic of a branch.
     pub(crate) fn of(case: &Case<'_>, branch: Branch) -> Tactic {
         let mut dice = RandomStream::new(branch.tactic.into(), "tactic");
         let wishes = &case.scenario.faults;

@@ -146,7 +146,6 @@ impl Audit {
         require(!is_stranded || !has_begun, "ends a migration that has left its volume shared")
     }
 
-    /// Follows a call with its reply.
     pub(super) fn on_call(&mut self, view: View<'_>, call: Call, reply: Reply) -> Checked {
         let checked = match &call {
             Call::Ask(_, request) => self.on_request(view, request, &reply),

@@ -44,7 +44,6 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasLvm>, entry: Entry, host: Host, 
     cx.retry_if_refused(entry, host, result);
 }
 
-/// Reacts to an event of the world.
 pub(crate) fn on_event(cx: &mut Context<'_, impl HasLvm>, event: &Event) {
     let setup = &cx.case.setup;
     match *event {

@@ -196,7 +196,6 @@ pub(crate) fn on_cpus_stopped(cx: &mut Context<'_, impl HasMachines>, host: Host
     }
 }
 
-/// Releases the lease of a machine, if it has one.
 pub(crate) fn release(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) {
     let setup = &cx.case.setup;
     let Some(lease) = setup.vms[usize::from(process.0)].lease else { return };

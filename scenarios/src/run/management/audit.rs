@@ -65,7 +65,6 @@ impl Audit {
         self.hosts.entry(host).or_default()
     }
 
-    /// Follows an input of the manager.
     pub(crate) fn on_input(&mut self, now: Instant, input: &Input) {
         match *input {
             Input::Reply(host, ref reply) => self.on_reply(now, host, reply),

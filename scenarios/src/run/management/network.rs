@@ -147,7 +147,6 @@ impl Network {
         });
     }
 
-    /// Returns whether the host has lost its network.
     pub(crate) fn is_cut(&self, host: Host) -> bool {
         self.links[usize::from(host.0)].is_cut
     }
@@ -168,7 +167,6 @@ impl Network {
         &mut self.links[usize::from(host.0)]
     }
 
-    /// Returns the entry of the queue for a timer of the manager.
     fn timer_entry(&mut self, timer: Timer) -> Entry {
         match timer {
             Timer::Poll(host) => self.link(host).poll,
@@ -180,7 +178,6 @@ impl Network {
     }
 }
 
-/// Starts the manager, and delivers its first outputs.
 pub(crate) fn begin(cx: &mut Context<'_, impl HasNetwork>) {
     cx.actors.network_mut().manager.begin();
     deliver_all(cx);
@@ -213,7 +210,6 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasNetwork>, entry: Entry, step: Ne
     deliver_all(cx);
 }
 
-/// Passes a person's operation to the manager, and delivers the resulting orders.
 pub(crate) fn operate(cx: &mut Context<'_, impl HasNetwork>, operation: Operation) {
     cx.actors.network_mut().pass_to_manager(cx.now, Input::Person(operation));
     deliver_all(cx);

@@ -90,7 +90,6 @@ impl Pool {
         pool
     }
 
-    /// Marks the pool's processes as absent from a host that has gone down.
     pub(crate) fn on_host_down(&mut self, host: Host) {
         self.workers.iter_mut().filter(|((of, _), _)| *of == host).for_each(|(_, worker)| worker.state = State::Absent);
     }

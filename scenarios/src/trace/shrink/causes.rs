@@ -136,7 +136,6 @@ pub(super) struct CauseWatch {
 }
 
 impl CauseWatch {
-    /// Notes that an I/O is issued.
     pub(super) fn issued(&mut self, at: Instant, kind: IoKind, io: IoId) {
         let reading = self.health.entry(kind.host).or_default().reading_at(at);
         self.in_flight.insert((kind.disk, io), (kind, reading));

@@ -46,7 +46,6 @@ pub(super) struct ShrinkAttempt {
 /// A reason why a run is not at rest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Unrest {
-    /// An agent waits for an answer.
     AgentWaits,
     /// A host that was switched on is down or stalled, or its daemon or wdmd is.
     HostStopped,
@@ -322,7 +321,6 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Ends the walk, and collects its results.
     fn finish(mut self) -> ShrinkAttempt {
         let unrest = self.unrest();
         let ended = self.player.world().now();
@@ -417,7 +415,6 @@ struct PlanWalk<'a, 'p> {
 
 /// What a walk along a plan does next.
 enum Next {
-    /// The next command of the plan.
     Command,
     /// The step of an I/O that has this key in `moves`.
     Move((Instant, u32, u64)),

@@ -57,7 +57,6 @@ pub(super) struct File {
 }
 
 impl File {
-    /// Returns the place of a line, as `path:line`.
     pub(super) fn line(&self, number: usize) -> String {
         format!("{}:{number}", name_of(&self.path))
     }
@@ -122,7 +121,6 @@ impl Folder {
         &self.etc
     }
 
-    /// Returns the real path of the host's `/etc`.
     pub(super) fn real_path(&self) -> PathBuf {
         self.etc.canonicalize().unwrap_or_else(|_| self.etc.clone())
     }

@@ -22,7 +22,6 @@ pub(super) fn check_timeo(what: &str, timeo: f64, io_timeout: f64, place: &str) 
     })
 }
 
-/// Whether this type of file system is NFS.
 fn is_nfs(kind: &str) -> bool {
     matches!(kind, "nfs" | "nfs4")
 }

@@ -132,7 +132,6 @@ impl Service {
         service
     }
 
-    /// Returns the last value of a variable whose name `has_name` accepts.
     pub(super) fn variable(&self, has_name: impl Fn(&str) -> bool) -> Option<&Line> {
         self.variables.iter().rev().find(|(name, _)| has_name(name)).map(|(_, assigned)| assigned)
     }

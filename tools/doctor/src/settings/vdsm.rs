@@ -30,7 +30,6 @@ pub(super) struct Vdsm {
     found: Vec<Finding>,
 }
 
-/// Reads the number at the beginning of a value.
 fn leading_number(value: &str) -> Option<f64> {
     value[..value.find(|char: char| !char.is_ascii_digit()).unwrap_or(value.len())].parse().ok()
 }

@@ -8,7 +8,6 @@ use lease_core::printable::shown;
 /// The place of the findings about all hosts together.
 const ALL: &str = "the hosted engine";
 
-/// Names the host of an agent.
 fn label(agent: &Agent) -> String {
     match agent.name.as_str() {
         "" => format!("host id {}", agent.host_id),
@@ -16,7 +15,6 @@ fn label(agent: &Agent) -> String {
     }
 }
 
-/// Names the hosts of several agents.
 fn labels(agents: &[&Agent]) -> String {
     agents.iter().map(|agent| label(agent)).collect::<Vec<_>>().join(" and ")
 }

@@ -49,7 +49,6 @@ fn name_of(status: &Status, pid: i64) -> Option<&str> {
     status.processes.get(&pid).map(String::as_str).filter(|name| !name.is_empty() && name.parse() != Ok(pid))
 }
 
-/// Names a process for people.
 fn label(status: &Status, pid: i64) -> String {
     name_of(status, pid).map_or_else(|| format!("process {pid}"), |name| format!("{} (pid {pid})", shown(name)))
 }
@@ -120,7 +119,6 @@ pub(super) fn check(daemon: &str, on: &str, status: &Status) -> Vec<Finding> {
     found
 }
 
-/// Reports a machine without a lease.
 pub(super) fn no_lease(place: String, what: &str) -> Finding {
     let advice = "sanlock does not keep another host from starting a second copy of the VM. For that, a VM needs a \
                   <lease>. A paused VM releases its lease";

@@ -5,12 +5,10 @@ use explain::procedures::REPEAT_FENCING;
 use inputs::status::lvm::{Fencing, Group, Lock, Mode, Process, Subject};
 use lease_core::printable::shown;
 
-/// Names a volume group.
 fn name(group: &Group) -> String {
     if group.name.is_empty() { "the volume group".to_owned() } else { format!("volume group {}", shown(&group.name)) }
 }
 
-/// Names a lock.
 fn label(group: &Group, lock: &Lock) -> String {
     match &lock.subject {
         Subject::Global => format!("the global lock (in {})", name(group)),

@@ -9,7 +9,6 @@ pub(crate) fn group(lockspace: &str) -> Option<&str> {
     lockspace.strip_prefix("lvm_")
 }
 
-/// Names a lockspace.
 pub(crate) fn lockspace(name: &str) -> String {
     match group(name) {
         Some(group) => format!("volume group {} (lockspace {})", shown(group), shown(name)),
@@ -19,12 +18,10 @@ pub(crate) fn lockspace(name: &str) -> String {
     }
 }
 
-/// Names a lease.
 pub(crate) fn lease(lease: &Lease) -> String {
     resource(&lease.lockspace, &lease.resource)
 }
 
-/// Names the lease `name` of a lockspace.
 pub(crate) fn resource(lockspace: &str, name: &str) -> String {
     let resource = shown(name);
     match (group(lockspace).map(shown), name) {

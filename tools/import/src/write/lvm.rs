@@ -14,7 +14,6 @@ pub(super) const WORKLOAD: &str = "\n# The pauses before a host starts its group
                                    [workload]\nrejoin = \"0s\"\nretry = \"500ms..1s\"\n";
 
 impl Incident {
-    /// Returns the name of the group with this index.
     pub(super) fn group_name(&self, group: usize) -> &str {
         self.lockspaces[group].strip_prefix(PREFIX).unwrap_or(&self.lockspaces[group])
     }

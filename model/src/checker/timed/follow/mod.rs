@@ -267,7 +267,6 @@ impl<'a> Walk<'a> {
         Err(Halt::Lost { turn: self.turn, why: why.into() })
     }
 
-    /// Returns the turn with this index in the score.
     fn turn_at(&self, turn: usize) -> &'a HostTurn {
         &self.score.turns[turn]
     }
@@ -325,7 +324,6 @@ impl<'a> Walk<'a> {
         earliest.max(self.at)
     }
 
-    /// Whether neither this part of a host nor the whole host is stalled.
     fn runs(&self, host: Host, part: Part) -> bool {
         self.world.stalled_since(host, Part::Host).is_none() && self.world.stalled_since(host, part).is_none()
     }
@@ -726,7 +724,6 @@ impl<'a> Walk<'a> {
         })
     }
 
-    /// Resumes the task of an I/O, and completes the I/O with this ending.
     fn complete(&mut self, io: &InFlight, ending: Ending) -> Result<(), Halt> {
         self.resume_task(io.host, io.task)?;
         self.act(Action::Complete { disk: io.disk, io: io.io, ending })

@@ -82,7 +82,6 @@ pub(super) enum Fate {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Outside {
     pub(super) on: bool,
-    /// Whether the host has a daemon.
     pub(super) daemon: bool,
     /// Whether the daemon considers itself the owner of its host id.
     pub(super) joined: bool,

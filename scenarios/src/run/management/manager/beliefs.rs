@@ -165,7 +165,6 @@ impl KnownHost {
         }
     }
 
-    /// Returns whether the host is non-operational, silent or rebooting.
     pub(super) const fn is_lost(&self) -> bool {
         !self.is_operational || matches!(self.contact, Contact::Silent(_) | Contact::Rebooting(_))
     }
@@ -248,7 +247,6 @@ impl Manager {
         self.dice.one_of(&fitting)
     }
 
-    /// Leaves an order for a host in the outputs.
     pub(super) fn send(&mut self, host: Host, order: Order) {
         self.outputs.push_back(Output::Send(host, order));
     }

@@ -165,7 +165,6 @@ pub(super) fn expect_reboot(manager: &mut Manager, host: Host) {
     manager.host(host).contact = Contact::Rebooting(manager.now.after_micros(manager.plan.settings.reboot));
 }
 
-/// Ends the fencing of a host, and notes the reason in the trace.
 pub(super) fn end(manager: &mut Manager, host: Host, why: HostReport) {
     manager.host(host).fencing = None;
     manager.note(host, why);

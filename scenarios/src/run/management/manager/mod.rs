@@ -57,7 +57,6 @@ impl Manager {
         }
     }
 
-    /// Passes the reply of a host to the part of the manager that it concerns.
     fn on_reply(&mut self, host: Host, reply: Reply) {
         match reply {
             Reply::Status(status) => polls::on_answer(self, host, status),

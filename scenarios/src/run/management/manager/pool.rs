@@ -41,7 +41,6 @@ pub(super) fn on_no_pool_manager(manager: &mut Manager) {
     }
 }
 
-/// Returns the elected host if it does not answer the manager.
 fn unreachable_elected(manager: &mut Manager) -> Option<Host> {
     let elected = manager.pool.elected.0;
     elected.filter(|host| manager.host(*host).contact != Contact::Up)

@@ -100,7 +100,6 @@ pub(super) fn start_unknown(manager: &mut Manager, silent: Host) {
     }
 }
 
-/// Orders a host to start a machine, and notes that the machine is starting there.
 fn order_start(manager: &mut Manager, host: Host, vm: Process) {
     manager.vm(vm).place.order(host);
     manager.send(host, Order::Start(vm));
