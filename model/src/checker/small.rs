@@ -6,27 +6,27 @@
 use super::{FollowError, Space};
 use std::sync::atomic::{AtomicU32, Ordering};
 
-/// The marks of the situations that any step has reached, on any thread.
+/// The bits of the situations that any step has reached, on any thread.
 #[derive(Debug, Default)]
 pub(super) struct Reached(AtomicU32);
 
 impl Reached {
-    /// Writes the shared word only if one of the marks is new.
-    pub(super) fn note(&self, marks: u32) {
-        if marks & !self.0.load(Ordering::Relaxed) != 0 {
-            self.0.fetch_or(marks, Ordering::Relaxed);
+    /// Writes the shared word only if one of the situations is new.
+    pub(super) fn note(&self, situations: u32) {
+        if situations & !self.0.load(Ordering::Relaxed) != 0 {
+            self.0.fetch_or(situations, Ordering::Relaxed);
         }
     }
 
-    pub(super) fn has(&self, mark: u32) -> bool {
-        self.0.load(Ordering::Relaxed) & mark != 0
+    pub(super) fn has(&self, bit: u32) -> bool {
+        self.0.load(Ordering::Relaxed) & bit != 0
     }
 
-    /// Does the work of [`Space::reached`]. Each situation comes with its mark, its name, and whether it is possible in
+    /// Does the work of [`Space::reached`]. Each situation comes with its bit, its name, and whether it is possible in
     /// the space. Only the possible ones are listed.
     pub(super) fn list(&self, situations: &[(u32, &'static str, bool)]) -> Vec<(&'static str, bool)> {
         let possible = situations.iter().filter(|(.., is_possible)| *is_possible);
-        possible.map(|(mark, name, _)| (*name, self.has(*mark))).collect()
+        possible.map(|(bit, name, _)| (*name, self.has(*bit))).collect()
     }
 }
 

@@ -6,7 +6,7 @@
 //! `S2` their names after a rename. `wait` lets seconds pass, and `disk` shows what is on disk. `told` asks for the
 //! answer to an earlier request, `fate` whether a signal has ended a client, and `hears` which events it has received.
 
-mod marks;
+mod dead_marks;
 
 use super::command::Client;
 use crate::file::random::RandomStream;
@@ -82,7 +82,7 @@ pub fn drawn_with(format: LeaseFormat, seed: u64) -> Vec<String> {
         LeaseFormat::Sanlock5 { .. } if seed % 10 == 9 => {
             let mut dice = RandomStream::new(seed, "marks");
             let mut generator = Generator::new(&mut dice, format);
-            generator.draw_marks();
+            generator.draw_dead_marks();
             generator.lines
         }
         // 5.1.1 has no resource index.

@@ -193,7 +193,7 @@ pub struct Ballots {
     settled: Memo<u64, Stepped>,
     /// The messages of the engine's panics.
     panics: Interner<String>,
-    /// The situations of `monitor::MARKS` that any step has reached, one bit each.
+    /// The situations of `monitor::SITUATIONS` that any step has reached, one bit each.
     reached: AtomicU32,
     happened: Happened,
 }
@@ -651,11 +651,12 @@ impl Space for Ballots {
         self.happened.has(fault)
     }
 
-    /// Returns each situation of `monitor::MARKS` that this kind of lease has, and whether a step has reached it.
+    /// Returns each situation of `monitor::SITUATIONS` that this kind of lease has, and whether a step has reached it.
     fn reached(&self) -> Vec<(&'static str, bool)> {
         let reached = self.reached.load(Ordering::Relaxed);
         let own = if self.context.format.is_caw() { Leases::Caw } else { Leases::Classic };
-        let marks = monitor::MARKS.iter().enumerate().filter(|(_, (_, leases))| [own, Leases::Both].contains(leases));
-        marks.map(|(index, (name, _))| (*name, reached >> index & 1 == 1)).collect()
+        let situations =
+            monitor::SITUATIONS.iter().enumerate().filter(|(_, (_, leases))| [own, Leases::Both].contains(leases));
+        situations.map(|(index, (name, _))| (*name, reached >> index & 1 == 1)).collect()
     }
 }

@@ -50,8 +50,8 @@ fn two_hosts_and_any_number_of_acquires_are_safe() {
     assert_eq!(outcome.unique, 4_891);
     assert_eq!(outcome.owning.several, 0);
     assert!(outcome.owning.hosts[0] > 0 && outcome.owning.hosts[1] > 0, "both come to own it");
-    for mark in ["retry after a higher ballot", "adoption of another's value", "abort by a higher version"] {
-        assert!(space.reached().contains(&(mark, true)), "{mark}");
+    for situation in ["retry after a higher ballot", "adoption of another's value", "abort by a higher version"] {
+        assert!(space.reached().contains(&(situation, true)), "{situation}");
     }
 }
 

@@ -34,8 +34,8 @@ use std::sync::Arc;
 /// The number of hosts in such a space.
 pub const HOSTS: usize = 2;
 
-/// The marks of the situations.
-mod marks {
+/// The bits of the situations.
+mod situations {
     /// A new copy starts, other than by a migration.
     pub(super) const RESTARTED: u32 = 1;
     /// The manager considers a host silent on which the machine runs.
@@ -74,17 +74,17 @@ impl Cluster {
         Cluster { setup, plan, candidates, reached: Reached::default(), happened: Happened::default() }
     }
 
-    /// Notes the faults that happen when an action with these `marks` is taken in `state`.
-    fn note_faults(&self, state: &State, Action { host, what }: Action, marks: u32) {
+    /// Notes the faults that happen when an action with these `situations` is taken in `state`.
+    fn note_faults(&self, state: &State, Action { host, what }: Action, situations: u32) {
         let host = &state.hosts[usize::from(host)];
         let reports_running_host = |turn| what == ClusterStep::Manager(turn) && host.on;
         let resumes_source = what == ClusterStep::Machine(Step::GoOn) && host.copy == Copied::HandedOver;
         self.happened.note_if(PlannedFault::FalseConfirmation, reports_running_host(Turn::Confirm));
         self.happened.note_if(PlannedFault::OldDatabase, what == ClusterStep::Manager(Turn::Restore));
         self.happened.note_if(PlannedFault::FailedMigration, resumes_source);
-        let lies = reports_running_host(Turn::Fence) && marks & marks::FENCED == 0;
+        let lies = reports_running_host(Turn::Fence) && situations & situations::FENCED == 0;
         self.happened.note_if(PlannedFault::LyingPowerManagement, lies);
-        self.happened.note_if(PlannedFault::StartTakenForFailed, marks & marks::ANSWER_LOST != 0);
+        self.happened.note_if(PlannedFault::StartTakenForFailed, situations & situations::ANSWER_LOST != 0);
     }
 }
 
@@ -104,9 +104,9 @@ impl Space for Cluster {
     /// Returns the state after an action, and notes its faults and the situations that it has reached. `None` if the
     /// action is not possible or changes nothing.
     fn next(&self, state: &State, action: Action) -> Option<State> {
-        let (next, marks) = state.after(&self.plan, action)?;
-        self.reached.note(marks);
-        self.note_faults(state, action, marks);
+        let (next, situations) = state.after(&self.plan, action)?;
+        self.reached.note(situations);
+        self.note_faults(state, action, situations);
         Some(next)
     }
 
@@ -161,13 +161,13 @@ impl Space for Cluster {
 
     /// Returns the two simplifications of this space, and whether a step has used each.
     fn bounds(&self) -> Vec<Bound> {
-        let bound = |what: &str, mark| Bound { what: what.to_owned(), reached: self.reached.has(mark) };
+        let bound = |what: &str, bit| Bound { what: what.to_owned(), reached: self.reached.has(bit) };
         vec![
             bound(
                 "writes of a host that goes down are over before anything else happens",
-                marks::WRITES_OF_A_LIFE_BEFORE,
+                situations::WRITES_OF_A_LIFE_BEFORE,
             ),
-            bound("a copy that the manager has destroyed ends at once", marks::DESTROYED),
+            bound("a copy that the manager has destroyed ends at once", situations::DESTROYED),
         ]
     }
 
@@ -179,12 +179,12 @@ impl Space for Cluster {
     fn reached(&self) -> Vec<(&'static str, bool)> {
         let fences = self.plan.power_management == PowerManagement::Honest;
         self.reached.list(&[
-            (marks::RESTARTED, "the machine is started again", true),
-            (marks::RUNS_UNSEEN, "it runs on a silent host", true),
-            (marks::ANSWER_LOST, "the answer to a start is lost", true),
-            (marks::WENT_ON, "it goes on after an I/O error", true),
-            (marks::FENCED, "a running host is switched off", fences),
-            (marks::MOVED, "it is moved", self.plan.migrations),
+            (situations::RESTARTED, "the machine is started again", true),
+            (situations::RUNS_UNSEEN, "it runs on a silent host", true),
+            (situations::ANSWER_LOST, "the answer to a start is lost", true),
+            (situations::WENT_ON, "it goes on after an I/O error", true),
+            (situations::FENCED, "a running host is switched off", fences),
+            (situations::MOVED, "it is moved", self.plan.migrations),
         ])
     }
 }

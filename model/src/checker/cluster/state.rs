@@ -4,7 +4,7 @@
 //! it has reached, or 0 for none. I-ONE demands that only the copy that was started last writes to the disk, and
 //! I-IMAGE that no copy resumes after another was started.
 
-use super::{HOSTS, marks};
+use super::{HOSTS, situations};
 use crate::checker::plan::ClusterPlan;
 use crate::history::Property;
 use crate::manager::{Next, PowerManagement, Report, VmLocation};
@@ -199,7 +199,7 @@ impl HostState {
         }
     }
 
-    /// Applies a fault or its repair. Returns the [`marks`] of the situations that were reached, or `None` if the step
+    /// Applies a fault or its repair. Returns the [`situations`] that were reached, or `None` if the step
     /// is not possible.
     fn apply_fault(&mut self, fault: Fault) -> Option<u32> {
         match fault {
@@ -215,16 +215,16 @@ impl HostState {
         Some(0)
     }
 
-    /// Switches the host off, which ends its copy and loses an open order. Returns the [`marks`] of the situations that
+    /// Switches the host off, which ends its copy and loses an open order. Returns the [`situations`] that
     /// were reached.
     fn lose_power(&mut self) -> u32 {
         let HostState { link, path, silent, writes, order, .. } = *self;
         let order = if order == Order::None { Order::None } else { Order::Lost };
         *self = HostState { on: false, link, path, silent, order, ..HostState::IDLE };
-        if writes { marks::WRITES_OF_A_LIFE_BEFORE } else { 0 }
+        if writes { situations::WRITES_OF_A_LIFE_BEFORE } else { 0 }
     }
 
-    /// Ends the machine's process. Returns empty [`marks`], or `None` if that is not possible because a write is in
+    /// Ends the machine's process. Returns no [`situations`], or `None` if that is not possible because a write is in
     /// flight.
     fn end_copy(&mut self) -> Option<u32> {
         let ends = !self.writes;
@@ -249,22 +249,22 @@ impl State {
         self.hosts.iter().rev().fold(0, |all, host| all << 1 | runs(host))
     }
 
-    /// Returns the state after an action, and the marks of the situations that were reached. `None` if the action is
+    /// Returns the state after an action, and the bits of the situations that were reached. `None` if the action is
     /// not possible or changes nothing.
     pub(super) fn after(&self, plan: &ClusterPlan, action: Action) -> Option<(State, u32)> {
         let mut next = *self;
         let me = usize::from(action.host);
-        let marks = match action.what {
+        let situations = match action.what {
             _ if self.wrong.is_some() => None,
             ClusterStep::Fault(fault) => next.hosts[me].apply_fault(fault),
             ClusterStep::Machine(step) => next.execute_machine_step(plan, me, step),
             ClusterStep::Start(call) => next.execute_call(plan, me, call),
             ClusterStep::Manager(turn) => next.execute_manager_step(plan, me, turn),
         }?;
-        (next != *self).then_some((next, marks))
+        (next != *self).then_some((next, situations))
     }
 
-    /// Executes a step of the copy on host `me`. Returns the [`marks`] of the situations that were reached, or `None`
+    /// Executes a step of the copy on host `me`. Returns the [`situations`] that were reached, or `None`
     /// if the step is not possible. Records a violation of I-ONE or I-IMAGE in the state.
     fn execute_machine_step(&mut self, plan: &ClusterPlan, me: usize, step: Step) -> Option<u32> {
         // `here` and `there` are copies of both hosts before the step. Changes go to `mine`.
@@ -300,27 +300,27 @@ impl State {
         all_hosts_are_ready && self.place == VmLocation::On(Host(me as u8)) && there.copy == Copied::Absent
     }
 
-    /// Starts the CPUs of a new copy on host `me`, which makes a copy on the other host outdated. Returns the mark for
+    /// Starts the CPUs of a new copy on host `me`, which makes a copy on the other host outdated. Returns the bit for
     /// a migration or for a restart.
     fn start_copy(&mut self, me: usize) -> u32 {
         self.hosts[me].copy = Copied::Running;
         let there = &mut self.hosts[1 - me];
         there.outdated = matches!(there.copy, Copied::Running | Copied::Stopped | Copied::HandedOver);
-        if there.copy == Copied::HandedOver { marks::MOVED } else { marks::RESTARTED }
+        if there.copy == Copied::HandedOver { situations::MOVED } else { situations::RESTARTED }
     }
 
     /// Resumes the stopped copy on host `me`. That violates I-IMAGE if another copy was started since. Returns the
-    /// [`marks`] of the situations that were reached.
+    /// [`situations`] that were reached.
     fn resume_copy(&mut self, me: usize) -> u32 {
         let mine = &mut self.hosts[me];
         let before = std::mem::replace(&mut mine.copy, Copied::Running);
         if mine.outdated {
             self.wrong = Some(Property::Image);
         }
-        if before == Copied::Stopped { marks::WENT_ON } else { 0 }
+        if before == Copied::Stopped { situations::WENT_ON } else { 0 }
     }
 
-    /// Executes a step of an order to start the machine. Returns the [`marks`] of the situations that were reached, or
+    /// Executes a step of an order to start the machine. Returns the [`situations`] that were reached, or
     /// `None` if the step is not possible.
     fn execute_call(&mut self, plan: &ClusterPlan, me: usize, call: Call) -> Option<u32> {
         let host = Host(me as u8);
@@ -349,14 +349,14 @@ impl State {
             (Call::NoAnswer, order) if order == Order::Lost || order != Order::None && !here.is_reachable() => {
                 mine.order = Order::None;
                 self.place.unanswered(host, plan.unanswered_start);
-                return Some(if order == Order::Done { marks::ANSWER_LOST } else { 0 });
+                return Some(if order == Order::Done { situations::ANSWER_LOST } else { 0 });
             }
             _ => return None,
         }
         Some(0)
     }
 
-    /// Lets the manager learn or conclude something about host `me`. Returns the [`marks`] of the situations that were
+    /// Lets the manager learn or conclude something about host `me`. Returns the [`situations`] that were
     /// reached, or `None` if the step is not possible.
     fn execute_manager_step(&mut self, plan: &ClusterPlan, me: usize, turn: Turn) -> Option<u32> {
         let host = Host(me as u8);
@@ -367,14 +367,14 @@ impl State {
                 mine.silent = false;
                 if self.place.reported(host, here.report()) == Next::Destroy {
                     // The manager has the copy destroyed. A copy with a write in flight stays for now.
-                    return Some(mine.end_copy().map_or(0, |_| marks::DESTROYED));
+                    return Some(mine.end_copy().map_or(0, |_| situations::DESTROYED));
                 }
             }
             // An open order must first end, with `Call::NoAnswer`.
             Turn::CallSilent if !here.is_reachable() && here.order == Order::None => {
                 mine.silent = true;
                 self.place.silent(host);
-                return Some(if here.copy == Copied::Running { marks::RUNS_UNSEEN } else { 0 });
+                return Some(if here.copy == Copied::Running { situations::RUNS_UNSEEN } else { 0 });
             }
             // Only the silent host on which the manager expects the machine is fenced or confirmed.
             Turn::Fence | Turn::Confirm if here.silent && self.place.host() == Some(host) => {
@@ -388,13 +388,13 @@ impl State {
     }
 
     /// Reports to the manager that a silent host is off or was rebooted. `turn` is `Fence` or `Confirm`. Honest power
-    /// management first switches the host off. Returns the [`marks`] that were reached, or `None` if the plan does not
+    /// management first switches the host off. Returns the [`situations`] that were reached, or `None` if the plan does not
     /// allow the report.
     fn report_host_off(&mut self, plan: &ClusterPlan, me: usize, turn: Turn) -> Option<u32> {
         let mine = &mut self.hosts[me];
-        let marks = match (turn, plan.power_management) {
+        let situations = match (turn, plan.power_management) {
             (Turn::Fence, PowerManagement::None) => return None,
-            (Turn::Fence, PowerManagement::Honest) if mine.on => mine.lose_power() | marks::FENCED,
+            (Turn::Fence, PowerManagement::Honest) if mine.on => mine.lose_power() | situations::FENCED,
             // The host is off already, or power management only claims that it is.
             (Turn::Fence, _) => 0,
             // An administrator confirms a reboot. That is false if the host is still on.
@@ -402,6 +402,6 @@ impl State {
             _ => 0,
         };
         self.place.host_off(Host(me as u8));
-        Some(marks)
+        Some(situations)
     }
 }

@@ -62,7 +62,7 @@ enum Situation {
 }
 
 impl Situation {
-    fn mark(self) -> u32 {
+    fn bit(self) -> u32 {
         1 << self as u32
     }
 }
@@ -146,7 +146,7 @@ impl Lvm {
     }
 
     fn note(&self, situation: Situation) {
-        self.reached.note(situation.mark());
+        self.reached.note(situation.bit());
     }
 
     fn note_faults(&self, state: &State, step: Step, next: &State) {
@@ -286,6 +286,6 @@ impl Space for Lvm {
             (StoppedByKey, "only the missing key stops a write", one && fences),
             (Rejoined, "a host joins with a new generation", one && plan.power_losses),
         ];
-        self.reached.list(&all.map(|(situation, name, is_possible)| (situation.mark(), name, is_possible)))
+        self.reached.list(&all.map(|(situation, name, is_possible)| (situation.bit(), name, is_possible)))
     }
 }

@@ -28,7 +28,7 @@ use state::{Step, Store};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-// The marks of the situations.
+// The bits of the situations.
 const INTERRUPTED: u32 = 1;
 const HANDED_ON: u32 = 1 << 1;
 const WRITES_BESIDE_MACHINE: u32 = 1 << 2;

@@ -6,7 +6,7 @@
 
 use super::disk::{Overlay, SLOTS};
 use super::host::{HostState, IoKind};
-use super::machine::{Machine, marks};
+use super::machine::{Machine, situations};
 use super::summary::{Offer, Scratch};
 use super::{ALL_HOSTS, Action, Effect, HostStep, Key, Looks, State, Timed, ViolationKind, canon, host};
 use crate::checker::faults::PlannedFault;
@@ -84,8 +84,8 @@ impl Timed {
         let looks = offer.map_or_else(|| self.looks(self.host(state, index), index, what), |offer| offer.looks);
         let compute = || {
             let effect = self.compute_effect(state, index, what, looks);
-            self.reached.fetch_or(effect.marks, Ordering::Relaxed);
-            self.note_faults(self.host(state, index), what, effect.marks);
+            self.reached.fetch_or(effect.situations, Ordering::Relaxed);
+            self.note_faults(self.host(state, index), what, effect.situations);
             effect
         };
         if let Some(offer) = offer
@@ -104,11 +104,11 @@ impl Timed {
         self.steps.get_or_lately(&mut scratch.steps, key, |_| compute())
     }
 
-    /// Notes the faults that happen when `host` takes a step with these `marks`.
-    fn note_faults(&self, host: &HostState, what: HostStep, marks: u32) {
+    /// Notes the faults that happen when `host` takes a step with these `situations`.
+    fn note_faults(&self, host: &HostState, what: HostStep, situations: u32) {
         let on = host.on.as_ref();
         let awaits_io = on.is_some_and(|on| !on.paused && !on.ios.is_empty());
-        let lands_late = marks & marks::LATE_LANDING != 0;
+        let lands_late = situations & situations::LATE_LANDING != 0;
         // A host whose daemon was killed has ghost writes, too. They end when the next daemon starts.
         let has_booted = on.is_some_and(|on| on.engine.is_some());
         let is_overdue = matches!(what, HostStep::LandGhost(ghost)
@@ -145,7 +145,7 @@ impl Timed {
         }));
         match outcome {
             Ok(()) => {
-                let Machine { host, disk: Overlay { mut leases, mut resource, .. }, marks, .. } = machine;
+                let Machine { host, disk: Overlay { mut leases, mut resource, .. }, situations, .. } = machine;
                 // A sector is part of the effect only if its content has changed.
                 let lease = leases[slot].take().filter(|lease| **lease != *before.leases[slot]);
                 let lease = lease.map(|lease| self.leases[slot].part_id(*lease, slot, setting));
@@ -154,11 +154,11 @@ impl Timed {
                 let resource = resource.filter(|resource| **resource != *before.resource);
                 let resource = resource.map(|resource| self.resources.part_id(*resource, 0, setting));
                 let host = self.intern_host(host, index);
-                Effect { host, lease, resource, marks, panicked: None }
+                Effect { host, lease, resource, situations, panicked: None }
             }
             Err(panic) => {
                 let message = self.messages.id(search::panic_message(panic.as_ref()));
-                Effect { host: state.hosts[index], lease: None, resource: None, marks: 0, panicked: Some(message) }
+                Effect { host: state.hosts[index], lease: None, resource: None, situations: 0, panicked: Some(message) }
             }
         }
     }
@@ -177,11 +177,11 @@ impl Timed {
         }
         if let Some(message) = effect.panicked {
             next.finding = ViolationKind::Panicked(message);
-        } else if let Some(property) = marks::violated(effect.marks) {
+        } else if let Some(property) = situations::violated(effect.situations) {
             next.finding = ViolationKind::Violated(property);
         }
         // The machine starts on this host, which makes the copies on all other hosts outdated.
-        if effect.marks & marks::GRANTED != 0 && self.setting.libvirt.is_some() {
+        if effect.situations & situations::GRANTED != 0 && self.setting.libvirt.is_some() {
             for other in (0..self.hosts()).filter(|other| *other != index) {
                 if self.host(&next, other).on.as_ref().is_some_and(|on| on.client.guest.ran) {
                     next.hosts[other] = self.effect(&next, other, HostStep::Outdate, scratch).host;

@@ -2,7 +2,7 @@
 //! depends only on the host, the sectors and the action, so the space computes each step only once.
 //!
 //! [`Machine`] is the executor of such a step, not a virtual machine. A step consists of [`Turn`]s. Notable situations
-//! and violations set their bits of [`marks`].
+//! and violations set their bits of [`situations`].
 
 use super::canon;
 use super::disk::{Layout, Overlay, Place, View};
@@ -22,7 +22,7 @@ use std::collections::VecDeque;
 
 /// Things that may happen in a step, one bit each. They show which situations the space has reached. They also report
 /// violations that the state after the step does not show.
-pub(super) mod marks {
+pub(super) mod situations {
     use crate::history::Property;
 
     pub(crate) const JOINED: u32 = 1 << 0;
@@ -49,13 +49,13 @@ pub(super) mod marks {
 
     /// Returns the property that the step itself has violated, if there is one. Does not check the state after the
     /// step.
-    pub(crate) fn violated(marks: u32) -> Option<Property> {
+    pub(crate) fn violated(situations: u32) -> Option<Property> {
         let violations = [
             (OLD_GENERATION, Property::Generations),
             (OUTDATED_MEMORY, Property::Image),
             (OLD_WRITE, Property::OneCopy),
         ];
-        violations.into_iter().find(|(mark, _)| marks & mark != 0).map(|(_, property)| property)
+        violations.into_iter().find(|(bit, _)| situations & bit != 0).map(|(_, property)| property)
     }
 
     /// How many of the first `NAMES` a space without machines can reach.
@@ -104,8 +104,8 @@ pub(super) struct Machine<'a> {
     now: Second,
     /// Which parts of the disk the step may read. The other parts of `disk` are placeholders.
     looks: Looks,
-    /// The [`marks`] of this step so far.
-    pub(super) marks: u32,
+    /// The [`situations`] of this step so far.
+    pub(super) situations: u32,
     /// The turns of this step, in order. `follow` repeats them in the simulator's world.
     pub(super) turns: Vec<Turn>,
     /// The slots of writes that may still land although their host or daemon has gone in this step.
@@ -154,7 +154,7 @@ impl<'a> Machine<'a> {
         turns.push(Turn::default());
         let (kept, vanished) = (Vec::new(), Vec::new());
         let mut machine =
-            Machine { setting, index, host, disk, now, looks, marks: 0, turns, kept, vanished, claims: false };
+            Machine { setting, index, host, disk, now, looks, situations: 0, turns, kept, vanished, claims: false };
         // `end_turn` compares with this to find out whether the ownership has changed.
         machine.claims = machine.owns();
         machine
@@ -211,7 +211,7 @@ impl<'a> Machine<'a> {
             HostStep::LandGhost(index) => {
                 let ghost = self.host.ghosts.remove(index.into());
                 if ghost.expected.is_none_or(|expected| self.holds(self.own_lease(), &expected)) {
-                    self.marks |= marks::LATE_LANDING;
+                    self.situations |= situations::LATE_LANDING;
                     self.write_delta_lease(ghost.sector);
                 }
             }
@@ -256,14 +256,14 @@ impl<'a> Machine<'a> {
                 let guest = &mut self.running().client.guest;
                 guest.writes = false;
                 if guest.outdated {
-                    self.marks |= marks::OLD_WRITE;
+                    self.situations |= situations::OLD_WRITE;
                 }
             }
             HostStep::ReceiveMemory { memory, .. } => {
                 // This must happen after the other copy has stopped and before it exits.
                 self.touched().claims = true;
                 self.running().client.guest = memory;
-                self.marks |= marks::MIGRATED;
+                self.situations |= situations::MIGRATED;
             }
             HostStep::Outdate => self.running().client.guest.outdated = true,
         }
@@ -307,7 +307,7 @@ impl<'a> Machine<'a> {
         }
         // The watchdog device resets the host.
         if on.fires != Second::NEVER && on.fires <= now {
-            self.marks |= marks::RESET;
+            self.situations |= situations::RESET;
             return self.go_down();
         }
         // While wdmd watches nothing, a stall can only cause a delay or a reset, and a reset is the same as a crash. So
@@ -513,7 +513,7 @@ impl<'a> Machine<'a> {
             IoKind::Write(_) if miscompares => IoKind::Miscompared,
             IoKind::Write(sector) => {
                 if was_given_up {
-                    self.marks |= marks::LATE_LANDING;
+                    self.situations |= situations::LATE_LANDING;
                 }
                 let issued = self.io(slot).issued;
                 if matches!(&sector, Sector::Delta { lease, .. } if !lease.timestamp.is_free()) {
@@ -544,7 +544,7 @@ impl<'a> Machine<'a> {
         let slot = self.layout().slot(lease.owner_id).expect("a host writes its own delta lease");
         // Generations that can still be written begin at `WRITABLE`. So a larger one comes from a later join.
         if lease.owner_generation.0 > canon::WRITABLE {
-            self.marks |= marks::REJOINED;
+            self.situations |= situations::REJOINED;
         }
         self.touched().writes |= 1 << slot;
         self.disk.write(Place::Lease(slot), sector);
@@ -745,33 +745,33 @@ impl<'a> Machine<'a> {
                             self.running().client.uses = true;
                             // The client's deadline counts from the last successful renewal.
                             self.running().landed = self.running().engine.as_ref().expect("it answered").last_success();
-                            self.marks |= marks::GRANTED;
+                            self.situations |= situations::GRANTED;
                             self.run_cpus(lver);
                         }
-                        Err(Refusal::AcquireLver) => self.marks |= marks::VERSION_REFUSED,
+                        Err(Refusal::AcquireLver) => self.situations |= situations::VERSION_REFUSED,
                         _ => {}
                     }
                 }
                 None
             }
             Output::Event(event) => {
-                self.mark_event(event);
+                self.note_event(event);
                 None
             }
         }
     }
 
-    /// Starts the CPUs, if the resource is the lease of a virtual machine. Marks whether the machine resumes, and
+    /// Starts the CPUs, if the resource is the lease of a virtual machine. Notes whether the machine resumes, and
     /// whether its memory is outdated because another copy was started since. The machine remembers the `granted`
     /// version if libvirt asks for it at the next resume.
     fn run_cpus(&mut self, granted: Lver) {
         let Some(libvirt) = self.setting.libvirt else { return };
         let guest = self.running().client.guest;
         if guest.ran {
-            self.marks |= marks::RESUMED;
+            self.situations |= situations::RESUMED;
         }
         if guest.outdated {
-            self.marks |= marks::OUTDATED_MEMORY;
+            self.situations |= situations::OUTDATED_MEMORY;
         }
         let lver = if libvirt.resumed_version { granted } else { Lver(0) };
         self.running().client.guest = Guest { ran: true, outdated: false, lver, ..guest };
@@ -799,22 +799,22 @@ impl<'a> Machine<'a> {
         answered.then_some(Input::Watchdog { lockspace, answer: WatchdogAnswer::Ready { fire_timeout } })
     }
 
-    /// Marks the situation that an event of the engine shows. For a join, also marks a generation that is not new.
-    fn mark_event(&mut self, event: EngineEvent) {
-        self.marks |= match event {
+    /// Notes the situation that an event of the engine shows. For a join, also notes a generation that is not new.
+    fn note_event(&mut self, event: EngineEvent) {
+        self.situations |= match event {
             EngineEvent::Joined { generation, .. } => {
                 let before = std::mem::replace(&mut self.host.joined, generation);
-                let old = if generation <= before { marks::OLD_GENERATION } else { 0 };
-                marks::JOINED | old
+                let old = if generation <= before { situations::OLD_GENERATION } else { 0 };
+                situations::JOINED | old
             }
-            EngineEvent::JoinFailed { .. } => marks::JOIN_REFUSED,
-            EngineEvent::RenewalFailed { .. } => marks::RENEWAL_FAILED,
-            EngineEvent::Killing { .. } => marks::KILLING,
-            EngineEvent::Cleared { .. } => marks::CLEARED,
-            EngineEvent::OwnerWait { .. } => marks::OWNER_WAIT,
-            EngineEvent::Run { because: TakeoverReason::OwnerDead, .. } => marks::OWNER_DEAD,
+            EngineEvent::JoinFailed { .. } => situations::JOIN_REFUSED,
+            EngineEvent::RenewalFailed { .. } => situations::RENEWAL_FAILED,
+            EngineEvent::Killing { .. } => situations::KILLING,
+            EngineEvent::Cleared { .. } => situations::CLEARED,
+            EngineEvent::OwnerWait { .. } => situations::OWNER_WAIT,
+            EngineEvent::Run { because: TakeoverReason::OwnerDead, .. } => situations::OWNER_DEAD,
             EngineEvent::Run { because: TakeoverReason::OwnerLeft | TakeoverReason::OwnerRejoined, .. } => {
-                marks::OWNER_LEFT
+                situations::OWNER_LEFT
             }
             _ => 0,
         };

@@ -15,7 +15,7 @@
 
 use super::canon;
 use super::changes::{Forgettable, Removal, WaitFades};
-use super::machine::marks;
+use super::machine::situations;
 use super::remembered::{Memories, Memory};
 use super::setting::HOSTS;
 use super::summary::{Outline, Scratch, Summaries};
@@ -48,8 +48,8 @@ impl Timed {
         let mut removal = look_up(state, hosts);
         if let Some(freed) = removal.freed {
             // No engine will see this owner leave, so the situation is noted here.
-            if self.reached.load(Ordering::Relaxed) & marks::OWNER_LEFT == 0 {
-                self.reached.fetch_or(marks::OWNER_LEFT, Ordering::Relaxed);
+            if self.reached.load(Ordering::Relaxed) & situations::OWNER_LEFT == 0 {
+                self.reached.fetch_or(situations::OWNER_LEFT, Ordering::Relaxed);
             }
             state.resource = freed;
             removal = look_up(state, hosts);

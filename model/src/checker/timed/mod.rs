@@ -59,7 +59,7 @@ mod tests;
 use self::canon::Part;
 use self::disk::{Disk, Resource, SLOTS};
 use self::host::{Guest, HostState, RunningHost};
-use self::machine::{Machine, marks};
+use self::machine::{Machine, situations};
 use self::setting::{HOSTS, Setting};
 use self::summary::{Offer, Offers, Scratch, Summary};
 use super::faults::{Happened, PlannedFault};
@@ -184,8 +184,8 @@ struct Effect {
     lease: Option<u32>,
     /// The id of the new resource. `None`: unchanged.
     resource: Option<u32>,
-    /// The situations and violations that occurred in the step, as bits of [`marks`].
-    marks: u32,
+    /// The situations and violations that occurred in the step, as bits of [`situations`].
+    situations: u32,
     /// The id of the message, if the engine panicked.
     panicked: Option<u32>,
 }
@@ -234,7 +234,7 @@ pub struct Timed {
     faded: Memo<(u8, u32, changes::Forgettable), u32>,
     /// The initial states.
     start: Vec<State>,
-    /// The [`marks`] of all steps so far.
+    /// The [`situations`] of all steps so far.
     reached: AtomicU32,
     happened: Happened,
     /// Whether [`JOINS_BESIDE_OLD_WRITES`] has ever kept a host from booting.
@@ -569,7 +569,7 @@ impl Space for Timed {
     /// space with a machine.
     fn reached(&self) -> Vec<(&'static str, bool)> {
         let reached = self.reached.load(Ordering::Relaxed);
-        let names = if self.setting.libvirt.is_some() { marks::NAMES.len() } else { marks::OF_LEASES };
-        marks::NAMES.iter().take(names).enumerate().map(|(bit, name)| (*name, reached & 1 << bit != 0)).collect()
+        let names = if self.setting.libvirt.is_some() { situations::NAMES.len() } else { situations::OF_LEASES };
+        situations::NAMES.iter().take(names).enumerate().map(|(bit, name)| (*name, reached & 1 << bit != 0)).collect()
     }
 }

@@ -292,7 +292,7 @@ impl Score {
                 host.ticks += 1;
                 host.began = Some(first);
                 self.seconds = self.seconds.max(host.ticks);
-                let fires = machine.is_some_and(|machine| machine.marks & super::super::marks::RESET != 0);
+                let fires = machine.is_some_and(|machine| machine.situations & super::super::situations::RESET != 0);
                 let command = if fires { Command::Fire } else { Command::Start { loses: false } };
                 self.push(step, index, command, turns[0].touched);
                 for turn in &turns[1..] {

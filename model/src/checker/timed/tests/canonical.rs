@@ -14,7 +14,7 @@ use crate::checker::plan::TimedPlan;
 use crate::checker::timed::canon::{Kind, Number};
 use crate::checker::timed::disk::{Disk, SLOTS};
 use crate::checker::timed::host::{HostState, Io, IoKind};
-use crate::checker::timed::machine::{Machine, marks};
+use crate::checker::timed::machine::{Machine, situations};
 use crate::checker::timed::setting::HOSTS;
 use crate::checker::timed::{ALL_HOSTS, Action, HostStep, Looks, State, Timed, ViolationKind, canon};
 use crate::setup::WdmdProfile;
@@ -66,10 +66,10 @@ impl Raw {
         let (host, now) = (self.hosts[index].clone(), Second(self.now[index]));
         let mut machine = Machine::new(&space.setting, index, host, self.disk.view(), now, Looks::EVERYWHERE);
         machine.run(what);
-        if let Some(property) = marks::violated(machine.marks) {
+        if let Some(property) = situations::violated(machine.situations) {
             self.wrong = ViolationKind::Violated(property);
         }
-        let starts_copy = machine.marks & marks::GRANTED != 0 && space.setting.libvirt.is_some();
+        let starts_copy = machine.situations & situations::GRANTED != 0 && space.setting.libvirt.is_some();
         (self.disk, self.hosts[index]) = (machine.disk.to_disk(), machine.host);
         for (_, other) in self.hosts.iter_mut().enumerate().filter(|(other, _)| starts_copy && *other != index) {
             if let Some(on) = &mut other.on {

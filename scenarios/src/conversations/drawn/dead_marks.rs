@@ -5,7 +5,7 @@ use super::Generator;
 impl Generator<'_> {
     /// Draws a conversation in which the second host holds leases and may fall silent. The first host watches it, marks
     /// it dead, and tries to get its leases. A host that still runs then leaves, joins again and acquires.
-    pub(super) fn draw_marks(&mut self) {
+    pub(super) fn draw_dead_marks(&mut self) {
         for line in ["h acquire R1", "i acquire R2"] {
             let mode = self.one_of(&["", " shared"]);
             self.push_question(&format!("{line}{mode}"));
