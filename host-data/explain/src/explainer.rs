@@ -4,11 +4,11 @@
 
 use crate::beginning::has_epoch;
 use crate::line::{Head, Line};
+use crate::mention::{self, Mentions};
 use crate::nearest::nearest;
 use crate::pattern::NamedValues;
 use crate::procedures::{Instructions, Names, Procedure};
 use crate::recognise::{Doubt, Hit, Recogniser, find_code, find_lvm_code};
-use crate::subject::{self, Subjects};
 use crate::table::{
     Condition, Entry, IN_WORDS_OF_LVM, Key, NO_EXPIRY, NOTHING_TO_UNLOCK, Role, STARTED_AGAIN, See, Severity, Source,
     UNKNOWN_ENDING, has_meaning_in,
@@ -29,7 +29,7 @@ const JOINED_MAX: usize = 4_000;
 const SHOWN_MAX: usize = 400;
 /// With this many kinds, further hosts and codes get none of their own. So memory does not grow with a log.
 const KINDS_MAX: usize = 4_000;
-/// Limits the subjects of a kind, and the lines with bare numbers.
+/// Limits the mentions of a kind, and the lines with bare numbers.
 const LISTED_MAX: usize = 100;
 
 /// The explanations of all lines.
@@ -164,8 +164,8 @@ struct MessageGroup {
     hit: Hit,
     /// The run of the daemon to which the last line belongs (`timing.rs`).
     run: usize,
-    /// The subjects of all these lines.
-    subjects: BTreeSet<Subjects>,
+    /// The mentions of all these lines.
+    mentions: BTreeSet<Mentions>,
 }
 
 impl Explainer {
@@ -276,13 +276,13 @@ impl Explainer {
                 host: head.host.clone(),
             };
             let of_new_kind = (0, self.kinds.len(), BTreeSet::new());
-            let (count, first, mut subjects) =
-                self.kinds.remove(&kind).map_or(of_new_kind, |group| (group.count, group.first, group.subjects));
-            if subjects.len() < LISTED_MAX {
-                subjects.insert(subject::subjects(&hit));
+            let (count, first, mut mentions) =
+                self.kinds.remove(&kind).map_or(of_new_kind, |group| (group.count, group.first, group.mentions));
+            if mentions.len() < LISTED_MAX {
+                mentions.insert(mention::mentions(&hit));
             }
             let (text, head) = (text.clone(), head.clone());
-            self.kinds.insert(kind, MessageGroup { count: count + 1, first, text, head, hit, run, subjects });
+            self.kinds.insert(kind, MessageGroup { count: count + 1, first, text, head, hit, run, mentions });
         }
     }
 
@@ -332,7 +332,7 @@ impl Explainer {
 
     /// Builds the explanation of one kind of message: fills the texts of its entry with the values of its last line.
     fn explain(&self, kind: &MessageGroup) -> Explanation {
-        let MessageGroup { count, text, head, hit, run, subjects, .. } = kind;
+        let MessageGroup { count, text, head, hit, run, mentions, .. } = kind;
         let entry = self.entry_of(kind);
         let reason = Reason::of(hit, text);
         let Texts { means, mut next, advice, procedures, see } = Texts::choose(entry, hit, reason.as_ref());
@@ -342,7 +342,7 @@ impl Explainer {
         }
 
         // The first value of a name counts.
-        let mut named: NamedValues = subject::described(hit, &self.timings.lockspaces(*run, hit));
+        let mut named: NamedValues = mention::described(hit, &self.timings.lockspaces(*run, hit));
         named.push(("space", self.describe_lockspace(*run, hit.space.as_deref())));
         named.extend(reason.iter().flat_map(|reason| ["code", "lvm"].map(|name| (name, reason.words.clone()))));
         named.extend(hit.values.iter().cloned());
@@ -360,11 +360,11 @@ impl Explainer {
         let uses = |terms: &[&str]| [means.as_str(), next, advice].into_iter().any(|text| depends_on(text, terms));
         let fill_unless_empty = |text: &str| (!text.is_empty()).then(|| fill(text, &values));
 
-        let earlier = subject::others(subjects, &subject::subjects(hit));
+        let earlier = mention::others(mentions, &mention::mentions(hit));
         let also = if earlier.is_empty() {
             String::new()
         } else {
-            let more = if subjects.len() < LISTED_MAX { "" } else { "; further ones are not listed" };
+            let more = if mentions.len() < LISTED_MAX { "" } else { "; further ones are not listed" };
             format!(" Earlier lines say this of {}{more}.", earlier.join("; "))
         };
         let is_for_one = !earlier.is_empty() && depends_on(advice, &["group", "volume"]);

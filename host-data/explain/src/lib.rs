@@ -17,6 +17,7 @@ mod beginning;
 mod ending;
 mod explainer;
 mod line;
+mod mention;
 mod nearest;
 mod pattern;
 #[doc(hidden)]
@@ -26,7 +27,6 @@ mod question;
 mod reading;
 mod recognise;
 pub mod sections;
-mod subject;
 pub mod table;
 mod template;
 pub mod text;

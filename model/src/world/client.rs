@@ -117,7 +117,7 @@ impl World {
                 may_send(state, process)?;
                 if state.is_stopped(process) { Err(Illegal::Stalled) } else { Ok(FREE) }
             }
-            _ => unreachable!("{action:?} is for another subject"),
+            _ => unreachable!("{action:?} is for another component"),
         }
     }
 
@@ -155,7 +155,7 @@ impl World {
                 self.deliver(host, Input::Garbage { client: client_of(Some(process)) }, sink);
                 Some(host)
             }
-            _ => unreachable!("{action:?} is for another subject"),
+            _ => unreachable!("{action:?} is for another component"),
         }
     }
 

@@ -43,7 +43,7 @@ impl World {
                 let has_ghost_io = self.storage.ghosts(host).any(|(.., ghost)| ghost == Ghost::OfDaemon);
                 if has_ghost_io { Err(Illegal::IoOfKilledDaemon) } else { Ok(FREE) }
             }
-            _ => unreachable!("{action:?} is for another subject"),
+            _ => unreachable!("{action:?} is for another component"),
         }
     }
 
@@ -63,7 +63,7 @@ impl World {
                 self.start_daemon(host, PreviousRun::Unknown, sink);
                 Some(host)
             }
-            _ => unreachable!("{action:?} is for another subject"),
+            _ => unreachable!("{action:?} is for another component"),
         }
     }
 }

@@ -170,7 +170,7 @@ impl World {
             Action::GuestLost { host, write } => {
                 self.guest_write(host, write)?.ghost.map(|_| FREE).ok_or(Illegal::NoGhost)
             }
-            _ => unreachable!("{action:?} is for another subject"),
+            _ => unreachable!("{action:?} is for another component"),
         }
     }
 
@@ -244,7 +244,7 @@ impl World {
                 self.guests.writes.remove(&write);
                 Event::GuestLost { host, write }
             }
-            _ => unreachable!("{action:?} is for another subject"),
+            _ => unreachable!("{action:?} is for another component"),
         };
         self.emit(&event, sink);
         None

@@ -25,7 +25,7 @@ impl World {
     /// Checks whether a pool manager or a job can take this step: it needs its lease or role, and an open path. No step
     /// counts as a fault.
     pub(super) fn check_pool_action(&self, action: &Action) -> Result<Cost, Illegal> {
-        let Action::Pool { host, process, step } = *action else { unreachable!("{action:?} is for another subject") };
+        let Action::Pool { host, process, step } = *action else { unreachable!("{action:?} is for another component") };
         let state = self.unpaused_host(host)?;
         // The process must be the pool manager or a job, and alive.
         let pool = self.setup.pool_program(process).and(state.process(process)).and(self.setup.pool);
@@ -58,7 +58,7 @@ impl World {
     /// writes ends at once, with an event for its result. Returns `None` as the host whose deadline may have changed,
     /// because no wake-up, test or reset depends on the pool.
     pub(super) fn carry_out_pool_action(&mut self, action: &Action, sink: &mut dyn Sink) -> Option<Host> {
-        let Action::Pool { host, process, step } = *action else { unreachable!("{action:?} is for another subject") };
+        let Action::Pool { host, process, step } = *action else { unreachable!("{action:?} is for another component") };
         let pool = &self.setup.pool?;
         let work = match step {
             PoolStep::TakeRole => {

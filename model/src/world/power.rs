@@ -94,7 +94,7 @@ impl World {
                 self.powered_host(host)?;
                 Ok(FREE)
             }
-            _ => unreachable!("{action:?} is for another subject"),
+            _ => unreachable!("{action:?} is for another component"),
         }
     }
 

@@ -227,7 +227,7 @@ impl Storage {
                 limits.check_fault_model(true, "a sector is edited")?;
                 costs(Budget::Damage)
             }
-            _ => unreachable!("{action:?} is for another subject"),
+            _ => unreachable!("{action:?} is for another component"),
         }
     }
 
@@ -319,7 +319,7 @@ impl Storage {
                 disk.platter_mut(0).expect("replica 0 always exists").write(start, &[(1, sector(bytes))]);
                 Event::MediumChanged { disk: id }
             }
-            _ => unreachable!("{action:?} is for another subject"),
+            _ => unreachable!("{action:?} is for another component"),
         }
     }
 

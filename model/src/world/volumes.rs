@@ -34,7 +34,7 @@ impl World {
                 self.storage.disk(disk)?;
                 return self.limits.check_fault_model(true, "a disk forgets its keys").map(|()| FREE);
             }
-            _ => unreachable!("{action:?} is for another subject"),
+            _ => unreachable!("{action:?} is for another component"),
         };
         let state = self.unpaused_host(host)?;
         let known = |lock: ResourceIx| self.setup.lvm.locks.get(usize::from(lock.0)).ok_or(Illegal::BadPlace);
@@ -71,7 +71,7 @@ impl World {
                 self.change_keys(disk, Disk::forget_keys, sink);
                 return None;
             }
-            _ => unreachable!("{action:?} is for another subject"),
+            _ => unreachable!("{action:?} is for another component"),
         };
         if let LvmStep::Write { lock } = step {
             self.issue_write(host, Writer::Lock(lock), u32::from(host.0) + 1, sink);

@@ -50,7 +50,7 @@ impl World {
                 }
                 self.limits.check_fault_model(true, "wdmd starts again without a boot").map(|()| FREE)
             }
-            _ => unreachable!("{action:?} is for another subject"),
+            _ => unreachable!("{action:?} is for another component"),
         }
     }
 
@@ -76,7 +76,7 @@ impl World {
                 self.start_wdmd(host, Stimulus::RestartWdmd, sink);
                 Some(host)
             }
-            _ => unreachable!("{action:?} is for another subject"),
+            _ => unreachable!("{action:?} is for another component"),
         }
     }
 }

@@ -76,11 +76,11 @@ pub(crate) struct Timers<'a> {
     pub(crate) scenario: &'a Scenario,
     /// The hosts, with the values that the seed has drawn.
     pub(crate) hosts: &'a [HostSetup],
-    pub(crate) subject: Subject<'a>,
+    pub(crate) subject: SubjectPlan<'a>,
 }
 
 /// What the timers need to know about a machine or a volume.
-pub(crate) struct Subject<'a> {
+pub(crate) struct SubjectPlan<'a> {
     name: &'a str,
     /// The indices of its first host and of its storage.
     on: u8,
@@ -90,15 +90,22 @@ pub(crate) struct Subject<'a> {
     formula: Option<&'a Formula>,
 }
 
-impl<'a> From<&'a VmPlan> for Subject<'a> {
+impl<'a> From<&'a VmPlan> for SubjectPlan<'a> {
     fn from(VmPlan { name, on, storage, lease, back, formula, .. }: &'a VmPlan) -> Self {
-        Subject { name, on: *on, storage: *storage, has_lease: lease.is_some(), back: *back, formula: formula.as_ref() }
+        SubjectPlan {
+            name,
+            on: *on,
+            storage: *storage,
+            has_lease: lease.is_some(),
+            back: *back,
+            formula: formula.as_ref(),
+        }
     }
 }
 
-impl<'a> From<&'a VolumePlan> for Subject<'a> {
+impl<'a> From<&'a VolumePlan> for SubjectPlan<'a> {
     fn from(VolumePlan { name, on, storage, back, formula, .. }: &'a VolumePlan) -> Self {
-        Subject {
+        SubjectPlan {
             name,
             on: on.unwrap_or(0),
             storage: *storage,

@@ -1,13 +1,13 @@
 //! Puts into words what a line is about: its hosts, volumes, processes, leases and locks.
 //!
-//! Repeated lines share one explanation, which must keep the subjects of all of them.
+//! Repeated lines share one explanation, which must keep the mentions of all of them.
 
 use crate::pattern::NamedValues;
 use crate::recognise::Hit;
 use crate::table::Source;
 use std::collections::BTreeSet;
 
-/// The names in patterns whose values are subjects, each with its noun.
+/// The names in patterns whose values are mentions, each with its noun.
 const NOUNS: [(&str, &str); 19] = [
     ("vm", "VM"),
     ("host", "host"),
@@ -30,10 +30,10 @@ const NOUNS: [(&str, &str); 19] = [
     ("server", "server"),
 ];
 
-/// The subjects of one line, each with its noun.
-pub(crate) type Subjects = Vec<(&'static str, String)>;
+/// The mentions of one line, each with its noun.
+pub(crate) type Mentions = Vec<(&'static str, String)>;
 
-pub(crate) fn subjects(hit: &Hit) -> Subjects {
+pub(crate) fn mentions(hit: &Hit) -> Mentions {
     let names = |name: &str| hit.entry.means.contains(&format!("{{{name}}}"));
     let is_named =
         |name: &str| names(name) || names("lease") && ["ls", "res"].contains(&name) || names("lock") && name == "uuid";
@@ -42,15 +42,15 @@ pub(crate) fn subjects(hit: &Hit) -> Subjects {
     values.chain(tag).map(|(noun, value)| (noun, value.to_owned())).collect()
 }
 
-/// Names the subjects of `all` lines except those of the `last` one. Leaves out a subject that all lines have.
-pub(crate) fn others(all: &BTreeSet<Subjects>, last: &Subjects) -> Vec<String> {
-    let common = last.iter().filter(|subject| all.iter().all(|line| line.contains(subject))).collect::<Vec<_>>();
-    let describe = |line: &Subjects| {
-        let own = line.iter().filter(|subject| !common.contains(subject));
+/// Names the mentions of `all` lines except those of the `last` one. Leaves out a mention that all lines have.
+pub(crate) fn others(all: &BTreeSet<Mentions>, last: &Mentions) -> Vec<String> {
+    let common = last.iter().filter(|mention| all.iter().all(|line| line.contains(mention))).collect::<Vec<_>>();
+    let describe = |line: &Mentions| {
+        let own = line.iter().filter(|mention| !common.contains(mention));
         own.map(|(noun, value)| format!("{noun} {value}")).collect::<Vec<_>>().join(", ")
     };
-    // A shorter form of the message has fewer subjects, and adds nothing.
-    let others = all.iter().filter(|line| !line.iter().all(|subject| last.contains(subject)));
+    // A shorter form of the message has fewer mentions, and adds nothing.
+    let others = all.iter().filter(|line| !line.iter().all(|mention| last.contains(mention)));
     let mut others = others.map(describe).collect::<Vec<_>>();
     // This puts host id 9 before host id 10.
     others.sort_by_key(String::len);
