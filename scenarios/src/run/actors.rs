@@ -8,13 +8,13 @@ use crate::file::route::Branch;
 use crate::file::scenario::Moment;
 use crate::run::case::Case;
 use crate::run::clients::state::{Clients, HasClients};
-use crate::run::clients::{agents, killpath, processes};
+use crate::run::clients::{admins, killpath, processes};
 use crate::run::context::{Actors, Context, Phase, RandomStreams};
 use crate::run::hosted::{self, HasHosted, Hosted};
 use crate::run::io_outcomes::{self, HasIos, Ios};
 use crate::run::lvm::{self, HasLvm, Lvm};
 use crate::run::machines::copies::{HasMachines, Machines};
-use crate::run::machines::{agent, guest, libvirt, schedule};
+use crate::run::machines::{guest, libvirt, schedule, vdsm};
 use crate::run::management::network::{HasNetwork, Network};
 use crate::run::management::pool::{self, HasPool, Pool};
 use crate::run::queue::{Entry, EventQueue};
@@ -224,7 +224,7 @@ fn on_event(cx: &mut Simulation<'_>, index: usize) {
             Role::Client => processes::on_answer(cx, host, process, &request, &result),
         },
         Event::Told { host, process: None, request, result } => {
-            agents::on_answer(cx, host, &request, &result);
+            admins::on_answer(cx, host, &request, &result);
             if let Ok(answer) = &result {
                 pool::on_agent_answer(cx, host, &request, answer);
             }
@@ -242,18 +242,17 @@ fn on_event(cx: &mut Simulation<'_>, index: usize) {
         Event::KillpathRun { host, process, .. } => killpath::on_killpath_run(cx, host, process),
         Event::Engine { host, event } => {
             if let EngineEvent::Left { .. } = event {
-                agents::on_lockspace_left(cx, host);
+                admins::on_lockspace_left(cx, host);
             }
             if let Some(moment) = moment_of(&event) {
                 cx.reach_moment(moment, host);
             }
         }
         Event::DaemonUp { host, .. } => {
-            agents::on_daemon_started(cx, host);
+            admins::on_daemon_started(cx, host);
             cx.reach_moment(Moment::Up, host);
         }
-        // `agent` is the manager's agent for machines. `agents` are those that join lockspaces.
-        Event::Up { host, .. } => agent::begin(cx, host),
+        Event::Up { host, .. } => vdsm::begin(cx, host),
         Event::DaemonDown { host } => on_daemon_down(cx, host),
         Event::Down { host, .. } => on_host_down(cx, host),
         _ => {}
@@ -280,7 +279,7 @@ fn on_daemon_down(cx: &mut Simulation<'_>, host: Host) {
     for wake in &state.wakes {
         cx.queue.cancel(*wake);
     }
-    agents::on_daemon_ended(cx, host);
+    admins::on_daemon_ended(cx, host);
     io_outcomes::forget_ios_of(cx, host);
     let state = &mut cx.hosts[usize::from(host.0)];
     let is_revived = cx.phase == Phase::Liveness && cx.absent != Some(host);

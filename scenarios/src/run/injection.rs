@@ -6,8 +6,8 @@ use crate::file::faults::{Fault, PlannedFault, Trigger};
 use crate::file::random::{Range, Signed};
 use crate::file::vms::VmCommand;
 use crate::run::actors::Simulation;
-use crate::run::clients::{agents, commands};
-use crate::run::machines::{agent, copies};
+use crate::run::clients::{admins, commands};
+use crate::run::machines::{copies, vdsm};
 use crate::run::management::network::{LinkFault, Packet};
 use crate::run::management::{network, operator};
 use crate::run::messages::Reply;
@@ -119,7 +119,7 @@ pub(crate) fn inject_into(cx: &mut Simulation<'_>, fault: Fault, host: Host, las
         Fault::Leave => {
             let lockspace = cx.dice.faults.below(cx.case.setup.lockspaces.len() as u64) as u8;
             let only_if_unused = cx.dice.faults.one_in(3);
-            agents::ask_leave(cx, host, LockspaceIx(lockspace), only_if_unused)
+            admins::ask_leave(cx, host, LockspaceIx(lockspace), only_if_unused)
         }
         Fault::SplitDisk => cx.act(Action::SplitOff { host, disk: DiskId(0) }),
         // The disk is saved now, and gets that content back when the fault ends.
@@ -179,9 +179,9 @@ pub(crate) fn inject_into(cx: &mut Simulation<'_>, fault: Fault, host: Host, las
         Fault::DelayMessages => network::disturb(cx, host, LinkFault::Delays, lasts),
         Fault::LoseAnswers => network::disturb(cx, host, LinkFault::LosesAnswers, lasts),
         Fault::RepeatOrders => network::disturb(cx, host, LinkFault::RepeatsOrders, lasts),
-        Fault::RepeatReport if !agent::is_running(cx, host) => Err(Illegal::Off),
+        Fault::RepeatReport if !vdsm::is_running(cx, host) => Err(Illegal::Off),
         Fault::RepeatReport => {
-            let report = Packet::Reply(Reply::Status(agent::status(cx, host)));
+            let report = Packet::Reply(Reply::Status(vdsm::status(cx, host)));
             network::send_after(cx, host, Packet::Repeated(Box::new(report)), lasts);
             Ok(())
         }

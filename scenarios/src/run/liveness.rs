@@ -8,7 +8,7 @@ use crate::file::faults::PerFault;
 use crate::file::random::Range;
 use crate::run::actors::Simulation;
 use crate::run::clients::state::HostClients;
-use crate::run::clients::{agents, processes, state};
+use crate::run::clients::{admins, processes, state};
 use crate::run::context::Phase;
 use crate::run::marks::{Mark, late_recovery};
 use crate::run::outcome::{Verdict, wanted_violation};
@@ -77,7 +77,7 @@ fn revive_host(cx: &mut Simulation<'_>, host: Host) {
     let HostClients { inquire, index: index_operation, .. } = cx.actors.clients.hosts[usize::from(host.0)];
     let (is_up, daemon_runs, wdmd_runs) = (cx.world.is_up(host), cx.world.daemon_up(host), cx.world.wdmd_up(host));
     cx.queue.cancel(inquire);
-    if agents::has_index_work(cx) {
+    if admins::has_index_work(cx) {
         cx.actors.clients.hosts[usize::from(host.0)].rebuilds = true;
         // Otherwise the next start of the daemon schedules the operation.
         if is_up && daemon_runs && wdmd_runs {

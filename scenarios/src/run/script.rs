@@ -7,7 +7,7 @@ use crate::file::lvm::LvmOrder;
 use crate::file::scenario::{Anchor, Command, ScriptedEvent};
 use crate::file::vms::VmCommand;
 use crate::run::actors::Simulation;
-use crate::run::clients::{agents, commands, notifications, processes};
+use crate::run::clients::{admins, commands, notifications, processes};
 use crate::run::context::Phase;
 use crate::run::io_outcomes::Rule;
 use crate::run::management::operator;
@@ -155,9 +155,9 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
             let bytes: Arc<[u8]> = Arc::from(bytes.as_slice());
             cx.act(Action::Edit { disk: DiskId(0), offset: *offset, bytes })
         }
-        Command::Join(lockspace) => agents::ask_join(cx, host, LockspaceIx(*lockspace)),
+        Command::Join(lockspace) => admins::ask_join(cx, host, LockspaceIx(*lockspace)),
         // `false`: the host leaves even if the lockspace is in use.
-        Command::Leave(lockspace) => agents::ask_leave(cx, host, LockspaceIx(*lockspace), false),
+        Command::Leave(lockspace) => admins::ask_leave(cx, host, LockspaceIx(*lockspace), false),
         Command::Spawn(number) => {
             let entry = client_entry(cx, host, *number);
             processes::spawn(cx, entry, host, Process(*number));
@@ -191,7 +191,7 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
             );
             Ok(())
         }
-        Command::Index(index, operation) => agents::ask_index(cx, host, *index, *operation),
+        Command::Index(index, operation) => admins::ask_index(cx, host, *index, *operation),
         Command::Call { resource, lver, force_mode } => {
             // `None`: the agent asks, not a process.
             notifications::ask_call(cx, host, None, ResourceIx(*resource), *lver, *force_mode)

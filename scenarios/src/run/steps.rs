@@ -19,7 +19,7 @@ pub(crate) enum QueuedStep {
     PowerOn(Host),
     StartDaemon(Host),
     /// The agent joins a lockspace.
-    Agent(Host, LockspaceIx),
+    Join(Host, LockspaceIx),
     /// The agent makes its next inquiry.
     Inquire(Host),
     /// The agent asks for its next operation on the resource index.

@@ -5,7 +5,7 @@
 
 use crate::file::commands::{AdminCommand, ClientCommand};
 use crate::run::clients::state::{ClientState, HasClients};
-use crate::run::clients::{agents, killpath, processes};
+use crate::run::clients::{admins, killpath, processes};
 use crate::run::context::Context;
 use crate::run::{formatting, hosts};
 use lease_core::api::{Request, Setting, Terms};
@@ -91,7 +91,7 @@ pub(crate) fn admin_command(
         }
         AdminCommand::JoinAs { lockspace, host_id, offset } => join_as(cx, host, *lockspace, *host_id, *offset),
         // `true`: only if nothing in the lockspace is in use.
-        AdminCommand::LeaveUnused(lockspace) => agents::ask_leave(cx, host, LockspaceIx(*lockspace), true),
+        AdminCommand::LeaveUnused(lockspace) => admins::ask_leave(cx, host, LockspaceIx(*lockspace), true),
         AdminCommand::Reinstall(name) => cx.act(Action::Rename { host, name: *name }),
         AdminCommand::Upgrade => cx.act(Action::Upgrade { host }),
         AdminCommand::MarkDead { lockspace, dead, generation } => {

@@ -4,7 +4,7 @@
 //! its mode, and read or change the lock value block. It may react late to signals, hang up, or exit at any time; then
 //! another process takes its place. An agent joins the lockspaces whenever its daemon runs without them.
 
-pub(crate) mod agents;
+pub(crate) mod admins;
 pub(crate) mod commands;
 pub(crate) mod killpath;
 pub(crate) mod notifications;

@@ -62,7 +62,7 @@ impl Clients {
                 .memberships
                 .iter()
                 .filter(|_| case.setup.lvm.is_empty())
-                .map(|member| Member::new(queue.entry(QueuedStep::Agent(host, member.lockspace))))
+                .map(|member| Member::new(queue.entry(QueuedStep::Join(host, member.lockspace))))
                 .collect();
             let clients = (0..processes.max(scripted)).map(|number| {
                 let process = Process(number as u16);

@@ -15,7 +15,7 @@ use crate::file::timers::{BASE_SCORE, PERIOD, SECOND};
 use crate::run::clients::state::Membership;
 use crate::run::context::Context;
 use crate::run::machines::copies::CopyState;
-use crate::run::machines::{agent, libvirt};
+use crate::run::machines::{libvirt, vdsm};
 use crate::run::management::network::{self, HasNetwork};
 use crate::run::queue::Entry;
 use crate::run::steps::QueuedStep;
@@ -41,7 +41,7 @@ pub(crate) trait HasHosted: HasNetwork {
 #[derive(Clone, Default)]
 pub(crate) struct Hosted {
     /// The agents that work.
-    agents: BTreeMap<Host, Agent>,
+    agents: BTreeMap<Host, HostedAgent>,
     /// The last block that was written for each host id.
     blocks: BTreeMap<HostId, Block>,
     /// What people have set, on which host, and until when.
@@ -64,7 +64,7 @@ struct Block {
 
 /// The hosted engine's agent on one host.
 #[derive(Clone)]
-struct Agent {
+struct HostedAgent {
     /// When the agent began to work.
     began: Instant,
     state: AgentState,
@@ -83,7 +83,13 @@ impl Hosted {
 
     /// Lets an agent read the blocks of the other agents and the settings, and returns what it then knows. Notes in
     /// `agent` when it saw each block change. `own` is the state of the manager's machine on the agent's host.
-    fn read_blocks(&self, agent: &mut Agent, (host, id): (Host, HostId), own: Machine, now: Instant) -> Knowledge {
+    fn read_blocks(
+        &self,
+        agent: &mut HostedAgent,
+        (host, id): (Host, HostId),
+        own: Machine,
+        now: Instant,
+    ) -> Knowledge {
         let mut knowledge = Knowledge {
             age: now.micros_since(agent.since),
             own,
@@ -156,7 +162,7 @@ pub(crate) fn follow_machine(cx: &mut Context<'_, impl HasHosted>, plan: HostedP
 
 /// Returns the state of the manager's machine on a host, as the agent there sees it.
 fn machine_state(cx: &mut Context<'_, impl HasHosted>, plan: HostedPlan, host: Host) -> Machine {
-    let manager_works = cx.actors.hosted_mut().booted.is_some_and(|at| at <= cx.now) && agent::host_runs(cx, host);
+    let manager_works = cx.actors.hosted_mut().booted.is_some_and(|at| at <= cx.now) && vdsm::host_runs(cx, host);
     match cx.actors.machines().state(host, plan.vm) {
         CopyState::Absent => cx.actors.hosted_mut().endings.get(&host).copied().unwrap_or(Machine::Lost),
         CopyState::Running | CopyState::Leaving if manager_works => Machine::Healthy,
@@ -174,7 +180,7 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasHosted>, entry: Entry, host: Hos
     // If the agent cannot work, it stays removed, and so forgets all that it knew.
     let agent = cx.actors.hosted_mut().agents.remove(&host);
     let Some(id) = working_host_id(cx, plan, host) else { return };
-    let new = Agent { began: now, state: AgentState::Down, since: now, score: 0, seen: BTreeMap::new() };
+    let new = HostedAgent { began: now, state: AgentState::Down, since: now, score: 0, seen: BTreeMap::new() };
     let (mut agent, own) = (agent.unwrap_or(new), machine_state(cx, plan, host));
     let mut knowledge = cx.actors.hosted_mut().read_blocks(&mut agent, (host, id), own, now);
     if cx.actors.network_mut().is_cut(host) {
@@ -193,7 +199,7 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasHosted>, entry: Entry, host: Hos
     }
     let since = if state == agent.state { agent.since } else { now };
     let hosted = cx.actors.hosted_mut();
-    hosted.agents.insert(host, Agent { state, score, since, ..agent });
+    hosted.agents.insert(host, HostedAgent { state, score, since, ..agent });
     hosted.blocks.insert(id, Block { written: now, score, machine: own });
     // The next loop sees whether this has worked.
     match state {
@@ -215,7 +221,7 @@ fn working_host_id(cx: &Context<'_, impl HasHosted>, plan: HostedPlan, host: Hos
     let (setup, index, own) = (&cx.case.setup, usize::from(host.0), usize::from(plan.lockspace));
     let of_lease = setup.vms[usize::from(plan.vm)].lease.map_or(own, |lease| setup.resource(lease).lockspace.0.into());
     let members = &cx.actors.clients().hosts[index].members;
-    let works = agent::is_running(cx, host)
+    let works = vdsm::is_running(cx, host)
         && [own, of_lease].iter().all(|lockspace| members[*lockspace].state == Membership::In)
         && cx.run_sink.cut_since(host, setup.lockspaces[own].place.disk).is_none();
     works.then_some(setup.hosts[index].memberships[own].host_id)

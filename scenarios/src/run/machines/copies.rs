@@ -31,14 +31,14 @@ pub(crate) struct Machines {
     /// After how long an I/O fails that does not reach the storage, in microseconds. Indexed by storage.
     pub(super) gives_up: Vec<u64>,
     /// By host. Empty without machines.
-    pub(super) agents: Vec<Agent>,
+    pub(super) agents: Vec<Vdsm>,
     /// What the agents report without being asked. The network takes it after each step.
     pub(crate) outbox: Vec<(Host, Reply)>,
 }
 
 /// The manager's agent on a host, like vdsm.
 #[derive(Clone)]
-pub(super) struct Agent {
+pub(super) struct Vdsm {
     pub(super) has_crashed: bool,
     /// The next check of the storage domains.
     pub(super) check: Entry,
@@ -171,7 +171,7 @@ impl Machines {
             }
         };
         let hosts = 0..scenario.hosts.len();
-        let agent = |host: usize| Agent {
+        let agent = |host: usize| Vdsm {
             has_crashed: false,
             check: queue.entry(QueuedStep::Vm(VmStep::Check(Host(host as u8)))),
             invalid: BTreeSet::new(),
@@ -193,7 +193,7 @@ impl Machines {
         self.copies[usize::from(host.0)][usize::from(vm)].state
     }
 
-    pub(super) fn agent(&mut self, host: Host) -> &mut Agent {
+    pub(super) fn vdsm(&mut self, host: Host) -> &mut Vdsm {
         &mut self.agents[usize::from(host.0)]
     }
 

@@ -8,9 +8,9 @@
 //!
 //! On each host, the `Process` number of a machine's copy is the index of the machine.
 
-pub(crate) mod agent;
 pub(crate) mod copies;
 pub(crate) mod guest;
 pub(crate) mod libvirt;
 pub(crate) mod migration;
 pub(crate) mod schedule;
+pub(crate) mod vdsm;

@@ -6,7 +6,7 @@ use crate::file::scenario::Moment;
 use crate::file::timers::PERIOD;
 use crate::run::context::Context;
 use crate::run::machines::copies::{CopyState, HasMachines};
-use crate::run::machines::{agent, guest, libvirt, migration};
+use crate::run::machines::{guest, libvirt, migration, vdsm};
 use crate::run::queue::Entry;
 use crate::run::steps::VmStep;
 use model::Action;
@@ -37,12 +37,12 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, step: V
         VmStep::AgentStarts(host) => {
             cx.queue.remove(entry);
             // This fails if the agent has already started together with its host.
-            let _ = agent::restart(cx, host);
+            let _ = vdsm::restart(cx, host);
         }
-        VmStep::Check(host) => agent::check_domains(cx, entry, host),
+        VmStep::Check(host) => vdsm::check_domains(cx, entry, host),
         VmStep::CheckFails(host, disk) => {
             cx.queue.remove(entry);
-            agent::on_check_failed(cx, host, disk);
+            vdsm::on_check_failed(cx, host, disk);
         }
     }
 }
@@ -80,7 +80,7 @@ fn next_action(cx: &mut Context<'_, impl HasMachines>, entry: Entry, host: Host,
             }
             cx.schedule(entry, cx.now.after_micros(PERIOD));
         }
-        CopyState::Stopped { .. } => agent::resume_or_destroy(cx, entry, host, process),
+        CopyState::Stopped { .. } => vdsm::resume_or_destroy(cx, entry, host, process),
     }
 }
 
@@ -88,7 +88,7 @@ fn next_action(cx: &mut Context<'_, impl HasMachines>, entry: Entry, host: Host,
 /// writes may still land.
 pub(crate) fn on_host_down(cx: &mut Context<'_, impl HasMachines>, host: Host) {
     if !cx.case.setup.vms.is_empty() {
-        agent::on_host_down(cx, host);
+        vdsm::on_host_down(cx, host);
     }
     for vm in 0..cx.case.setup.vms.len() {
         libvirt::forget_copy(cx, host, Process(vm as u16));

@@ -9,7 +9,7 @@ use crate::file::timers::{NO_ROUTE, VM_START};
 use crate::run::case::Case;
 use crate::run::clients::state::HasClients;
 use crate::run::context::Context;
-use crate::run::machines::agent;
+use crate::run::machines::vdsm;
 use crate::run::management::audit::Audit;
 use crate::run::management::manager::beliefs::Manager;
 use crate::run::management::pool::{self, HasPool};
@@ -284,7 +284,7 @@ pub(crate) fn deliver_all(cx: &mut Context<'_, impl HasNetwork>) {
     loop {
         // The reports that machines have left are lost if no agent runs to send them.
         for (host, reply) in std::mem::take(&mut cx.actors.machines_mut().outbox) {
-            if agent::is_running(cx, host) {
+            if vdsm::is_running(cx, host) {
                 cx.actors.network_mut().ready.push_back((host, Packet::Reply(reply)));
             } else {
                 cx.actors.network_mut().link(host).lose(&reply);
@@ -389,7 +389,7 @@ fn deliver_order(cx: &mut Context<'_, impl HasNetwork>, host: Host, order: Order
         Some((LinkFault::LosesAnswers, _)) => send_after(cx, host, Packet::Timeout(order), timeout),
         Some((LinkFault::RepeatsOrders, _)) | None => {}
     }
-    let replies = [agent::execute(cx, host, order), pool::execute(cx, host, order)];
+    let replies = [vdsm::execute(cx, host, order), pool::execute(cx, host, order)];
     cx.actors.network_mut().ready.extend(replies.into_iter().flatten().map(|reply| (host, Packet::Reply(reply))));
 }
 
@@ -397,11 +397,11 @@ fn deliver_order(cx: &mut Context<'_, impl HasNetwork>, host: Host, order: Order
 /// connection works.
 fn connection_failure_delay(cx: &mut Context<'_, impl HasNetwork>, host: Host, order: Order) -> Option<Range> {
     let plan = &cx.case.scenario.manager;
-    let is_reached = !cx.actors.network_mut().is_apart(host) && agent::host_runs(cx, host);
+    let is_reached = !cx.actors.network_mut().is_apart(host) && vdsm::host_runs(cx, host);
     let usual = match (order, is_reached) {
         // This order goes over SSH, so it needs no agent. A failed login takes no time.
         (Order::RestartAgent, _) => return (!is_reached).then_some(Range::exactly(0)),
-        (_, true) if agent::is_running(cx, host) => return None,
+        (_, true) if vdsm::is_running(cx, host) => return None,
         // The host answers at once that no agent listens.
         (_, true) => 0,
         // A host that is cut off or paused lets the request time out. If it is off, the network reports that sooner.

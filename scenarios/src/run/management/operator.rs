@@ -6,7 +6,7 @@ use crate::file::random::Range;
 use crate::file::vms::VmCommand;
 use crate::run::context::Context;
 use crate::run::hosts;
-use crate::run::machines::{agent, libvirt, migration};
+use crate::run::machines::{libvirt, migration, vdsm};
 use crate::run::management::network::{HasNetwork, Packet};
 use crate::run::management::{network, pool};
 use crate::run::messages::{Operation, Reply, Status};
@@ -47,7 +47,7 @@ pub(crate) fn vm_command(
             )?;
         }
         VmCommand::KillAgent => {
-            agent::crash(cx, host)?;
+            vdsm::crash(cx, host)?;
             pool::on_agent_ended(cx, host);
             at_the_end = Some(QueuedStep::Vm(VmStep::AgentStarts(host)));
         }
@@ -57,7 +57,7 @@ pub(crate) fn vm_command(
         }
         // The manager gets the true status of the host, but without its machines.
         VmCommand::ReportDown => {
-            let status = Status { vms: Vec::new(), ..agent::status(cx, host) };
+            let status = Status { vms: Vec::new(), ..vdsm::status(cx, host) };
             network::note(cx, host, HostReport::FalselyEmpty);
             network::send_after(cx, host, Packet::Reply(Reply::Status(status)), 0);
         }

@@ -7,8 +7,8 @@ use crate::file::scenario::Moment;
 use crate::file::timers::{AGENT_START, PERIOD, SECOND};
 use crate::run::case::Case;
 use crate::run::context::Context;
-use crate::run::machines::agent;
 use crate::run::machines::copies::HasMachines;
+use crate::run::machines::vdsm;
 use crate::run::messages::{Order, PoolOrder, Reply};
 use crate::run::queue::{Entry, EventQueue};
 use crate::run::steps::{QueuedStep, VmStep};
@@ -194,7 +194,7 @@ pub(crate) fn start_job(
     lasts: u64,
 ) -> Result<(), Illegal> {
     let PoolTask::Job { volume, .. } = job else { return Err(Illegal::NoSuchProcess) };
-    if !agent::is_running(cx, host) {
+    if !vdsm::is_running(cx, host) {
         return Err(Illegal::NoSuchProcess);
     }
     let process = cx.case.setup.storage_job();
@@ -308,7 +308,7 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasPool>, entry: Entry, host: Host,
         }
         State::Crashing => {
             // systemd starts the agent again.
-            let _ = agent::crash(cx, host);
+            let _ = vdsm::crash(cx, host);
             let takes = cx.dice.vms.within(AGENT_START);
             cx.schedule_once(QueuedStep::Vm(VmStep::AgentStarts(host)), cx.now.after_micros(takes));
             return on_agent_ended(cx, host);

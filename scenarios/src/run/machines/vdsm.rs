@@ -6,7 +6,7 @@
 
 use crate::file::timers::{AGENT_START, PERIOD, SECOND};
 use crate::file::vms::{Resume, StorageKind};
-use crate::run::clients::agents;
+use crate::run::clients::admins;
 use crate::run::clients::state::{HasClients, Membership};
 use crate::run::context::Context;
 use crate::run::machines::copies::{CopyState, HasMachines, StopReason, VmCopy};
@@ -37,7 +37,7 @@ pub(crate) fn begin(cx: &mut Context<'_, impl HasMachines>, host: Host) {
 /// Ends the agent, and notes in the trace that the manager cannot reach it. The machines of its host continue to run.
 /// Returns an error if the agent has crashed already.
 pub(crate) fn crash(cx: &mut Context<'_, impl HasMachines>, host: Host) -> Result<(), Illegal> {
-    if std::mem::replace(&mut cx.actors.machines_mut().agent(host).has_crashed, true) {
+    if std::mem::replace(&mut cx.actors.machines_mut().vdsm(host).has_crashed, true) {
         return Err(Illegal::SoAlready);
     }
     let _ = cx.act(Action::Manager { host, learns: HostReport::Unreachable });
@@ -47,7 +47,7 @@ pub(crate) fn crash(cx: &mut Context<'_, impl HasMachines>, host: Host) -> Resul
 /// Starts an agent that has crashed, and notes in the trace that the manager can reach it. Returns an error if the
 /// agent has not crashed.
 pub(crate) fn restart(cx: &mut Context<'_, impl HasMachines>, host: Host) -> Result<(), Illegal> {
-    if !cx.actors.machines_mut().agent(host).has_crashed {
+    if !cx.actors.machines_mut().vdsm(host).has_crashed {
         return Err(Illegal::SoAlready);
     }
     begin(cx, host);
@@ -82,7 +82,7 @@ pub(crate) fn check_domains(cx: &mut Context<'_, impl HasMachines>, entry: Entry
     }
     for disk in (0..cx.case.setup.disks.len() as u8).map(DiskId) {
         match cx.run_sink.cut_since(host, disk) {
-            None if cx.actors.machines_mut().agent(host).invalid.remove(&disk) => on_domain_valid(cx, host, disk),
+            None if cx.actors.machines_mut().vdsm(host).invalid.remove(&disk) => on_domain_valid(cx, host, disk),
             None => {}
             Some(since) => {
                 let fails = read_fails_at(cx, host, disk, since).min(cx.now.after_micros(READ_TIMEOUT));
@@ -107,7 +107,7 @@ fn read_fails_at(cx: &Context<'_, impl HasMachines>, host: Host, disk: DiskId, s
 /// Marks a storage domain as invalid when a check has failed, unless the host's path to it works again.
 pub(crate) fn on_check_failed(cx: &mut Context<'_, impl HasMachines>, host: Host, disk: DiskId) {
     if cx.run_sink.cut_since(host, disk).is_some() {
-        cx.actors.machines_mut().agent(host).invalid.insert(disk);
+        cx.actors.machines_mut().vdsm(host).invalid.insert(disk);
     }
 }
 
@@ -189,7 +189,7 @@ pub(crate) fn execute(cx: &mut Context<'_, impl HasMachines + HasClients>, host:
         // `pool::execute` carries this out.
         Order::Pool(_) => return None,
         Order::Leave(lockspace) => {
-            let _ = agents::detach(cx, host, lockspace);
+            let _ = admins::detach(cx, host, lockspace);
             return None;
         }
         Order::RestartAgent => {
