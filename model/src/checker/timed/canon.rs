@@ -13,8 +13,8 @@
 //!
 //! Some values are never renamed: zero, 1 as a stamp, and 1 to 3 as a second. They mean "any value".
 //!
-//! `at` is the index of a part's host or slot. A host's *fixed second* is the one that its clock shows in every
-//! canonical state. The *target* of a number is its new value.
+//! A host's *fixed second* is the one that its clock shows in every canonical state. The *target*
+//! of a number is its new value.
 
 use super::changes::Forgettable;
 use super::disk::Resource;
@@ -83,65 +83,65 @@ impl<T: std::hash::Hash> std::hash::Hash for Part<T> {
 
 /// A value that can be part of a state.
 pub(super) trait Renamed: Clone {
-    /// Visits all numbers. `at`: the index of the value's host or slot.
-    fn visit(&mut self, at: usize, setting: &Setting, numbers: &mut dyn Numbers);
+    /// Visits all numbers.
+    fn visit(&mut self, host_or_slot: usize, setting: &Setting, numbers: &mut dyn Numbers);
     /// Visits the generations that can still be written to a delta lease. By default there are none.
-    fn visit_writable(&mut self, _at: usize, _setting: &Setting, _numbers: &mut dyn Numbers) {}
+    fn visit_writable(&mut self, _host_or_slot: usize, _setting: &Setting, _numbers: &mut dyn Numbers) {}
     /// Returns the largest generation under which a host has joined. `None` for a value that is no host.
-    fn joined(&mut self) -> Option<&mut Generation> {
+    fn joined_generation(&mut self) -> Option<&mut Generation> {
         None
     }
 }
 
 impl Renamed for HostState {
     /// Visits all numbers of the host, except the generation under which it has joined.
-    fn visit(&mut self, _at: usize, setting: &Setting, numbers: &mut dyn Numbers) {
+    fn visit(&mut self, _host: usize, setting: &Setting, numbers: &mut dyn Numbers) {
         HostState::visit(self, setting.setup.disks[0].sector_size, numbers);
     }
 
     /// Visits the generations that the host may still write to its delta lease.
-    fn visit_writable(&mut self, at: usize, setting: &Setting, numbers: &mut dyn Numbers) {
-        let me = setting.layout.slots[setting.slot_of[at]];
+    fn visit_writable(&mut self, host: usize, setting: &Setting, numbers: &mut dyn Numbers) {
+        let me = setting.layout.slots[setting.slot_of[host]];
         HostState::visit_writable(self, me, setting.setup.disks[0].sector_size, numbers);
     }
 
-    fn joined(&mut self) -> Option<&mut Generation> {
-        Some(&mut self.joined)
+    fn joined_generation(&mut self) -> Option<&mut Generation> {
+        Some(&mut self.joined_generation)
     }
 }
 
 impl Renamed for Sector {
-    fn visit(&mut self, at: usize, setting: &Setting, numbers: &mut dyn Numbers) {
-        if let Some(slot) = setting.layout.slots.get(at) {
-            self.visit_at(SectorKind::Delta(*slot), numbers);
+    fn visit(&mut self, slot: usize, setting: &Setting, numbers: &mut dyn Numbers) {
+        if let Some(host_id) = setting.layout.slots.get(slot) {
+            self.visit_at(SectorKind::Delta(*host_id), numbers);
         }
     }
 
-    /// Visits the generation of the delta lease in slot `at`, from which the next one follows.
-    fn visit_writable(&mut self, at: usize, setting: &Setting, numbers: &mut dyn Numbers) {
-        if let (Some(slot), Sector::Delta { lease, .. }) = (setting.layout.slots.get(at), self) {
+    /// Visits the generation of the delta lease in this slot, from which the next one follows.
+    fn visit_writable(&mut self, slot: usize, setting: &Setting, numbers: &mut dyn Numbers) {
+        if let (Some(host_id), Sector::Delta { lease, .. }) = (setting.layout.slots.get(slot), self) {
             // This includes a slot that was never acquired, because the next generation follows from this one as well.
-            numbers.generation(*slot, &mut lease.owner_generation);
+            numbers.generation(*host_id, &mut lease.owner_generation);
         }
     }
 }
 
 impl Renamed for Resource {
-    fn visit(&mut self, _at: usize, setting: &Setting, numbers: &mut dyn Numbers) {
+    fn visit(&mut self, _host_or_slot: usize, setting: &Setting, numbers: &mut dyn Numbers) {
         Resource::visit(self, &setting.layout.slots, numbers);
     }
 }
 
 impl<T: Renamed> Part<T> {
-    /// Wraps a value, and lists the numbers in it. `at`: the index of its host or slot.
-    pub(super) fn new(mut value: T, at: usize, setting: &Setting) -> Part<T> {
+    /// Wraps a value, and lists the numbers in it.
+    pub(super) fn new(mut value: T, host_or_slot: usize, setting: &Setting) -> Part<T> {
         let mut list = Lister { setting, numbers: Vec::new(), writable: false };
-        value.visit(at, setting, &mut list);
+        value.visit(host_or_slot, setting, &mut list);
         // A second pass lists the generations that can still be written.
         list.writable = true;
-        value.visit_writable(at, setting, &mut list);
-        if let Some(joined) = value.joined() {
-            list.add_value(setting.layout.slots[setting.slot_of[at]], Kind::Joined, joined.0);
+        value.visit_writable(host_or_slot, setting, &mut list);
+        if let Some(generation) = value.joined_generation() {
+            list.add_value(setting.layout.slots[setting.slot_of[host_or_slot]], Kind::Joined, generation.0);
         }
         Part { value, numbers: list.numbers.into(), hashes: OnceLock::new() }
     }
@@ -157,28 +157,35 @@ impl<T: Renamed> Part<T> {
 
     /// Returns the value with its numbers renamed. `targets` has the new value for each of `numbers`, and `present` is
     /// the version of the resource.
-    pub(super) fn renamed(&self, at: usize, setting: &Setting, targets: &[u64], present: Lver) -> T {
+    pub(super) fn renamed(&self, host_or_slot: usize, setting: &Setting, targets: &[u64], present: Lver) -> T {
         let mut value = self.value.clone();
         let mut renamer = Renamer { setting, numbers: &self.numbers, targets, present };
-        value.visit(at, setting, &mut renamer);
-        if let Some(joined) = value.joined() {
-            let host = setting.layout.slots[setting.slot_of[at]];
-            joined.0 = renamer.target(host, Kind::Joined, joined.0).unwrap_or(joined.0);
+        value.visit(host_or_slot, setting, &mut renamer);
+        if let Some(generation) = value.joined_generation() {
+            let host = setting.layout.slots[setting.slot_of[host_or_slot]];
+            generation.0 = renamer.target(host, Kind::Joined, generation.0).unwrap_or(generation.0);
         }
         value
     }
 }
 
 impl<T: Renamed + Eq + std::hash::Hash> Interner<Part<T>> {
-    /// Returns the id of the part with this value. `at`: the index of its host or slot.
-    pub(super) fn part_id(&self, value: T, at: usize, setting: &Setting) -> u32 {
-        self.id_of_derived(value, |part, value| part.value == *value, |value| Part::new(value, at, setting))
+    /// Returns the id of the part with this value.
+    pub(super) fn part_id(&self, value: T, host_or_slot: usize, setting: &Setting) -> u32 {
+        self.id_of_derived(value, |part, value| part.value == *value, |value| Part::new(value, host_or_slot, setting))
     }
 
     /// Returns the id of the part `id` after its numbers were renamed. The other arguments are those of
     /// [`Part::renamed`].
-    pub(super) fn renamed(&self, id: u32, at: usize, setting: &Setting, targets: &[u64], present: Lver) -> u32 {
-        self.part_id(self.get(id).renamed(at, setting, targets, present), at, setting)
+    pub(super) fn renamed(
+        &self,
+        id: u32,
+        host_or_slot: usize,
+        setting: &Setting,
+        targets: &[u64],
+        present: Lver,
+    ) -> u32 {
+        self.part_id(self.get(id).renamed(host_or_slot, setting, targets, present), host_or_slot, setting)
     }
 }
 
@@ -235,8 +242,8 @@ impl Renamer<'_> {
     /// Returns the new value of a number. `None` if it is not listed, and so keeps its value.
     fn target(&self, host: HostId, kind: Kind, value: u64) -> Option<u64> {
         let slot = self.setting.layout.slot(host)? as u8;
-        let at = self.numbers.iter().position(|number| *number == Number { slot, kind, value })?;
-        Some(self.targets[at])
+        let position = self.numbers.iter().position(|number| *number == Number { slot, kind, value })?;
+        Some(self.targets[position])
     }
 }
 
@@ -318,15 +325,15 @@ pub(super) fn targets(setting: &Setting, parts: &[&[Number]], now: &[u64]) -> Fe
         out.push(match number.kind {
             // A stamp of a host's present second may be written again, so it moves with that clock. The other stamps of
             // a slot are numbered in the order in which they appear, after the reserved values.
-            Kind::Stamp => match now.iter().position(|shown| *shown == number.value) {
+            Kind::Stamp => match now.iter().position(|clock_second| *clock_second == number.value) {
                 Some(host) => setting.now(host).0,
                 None => {
                     let seen = &mut stamps_seen[slot];
-                    let at = seen.all().iter().position(|known| *known == number.value).unwrap_or_else(|| {
+                    let position = seen.all().iter().position(|known| *known == number.value).unwrap_or_else(|| {
                         seen.push(number.value);
                         seen.all().len() - 1
                     });
-                    at as u64 + SOME + 1
+                    position as u64 + SOME + 1
                 }
             },
             // A later join has a generation that can still be written. It is larger than any smaller number, so these
@@ -369,20 +376,20 @@ pub(super) fn targets(setting: &Setting, parts: &[&[Number]], now: &[u64]) -> Fe
 }
 
 /// Takes the local step: removes a host's data that decides nothing, and shifts its times to its fixed second. No other
-/// host sees this data or these times. `shown`: the second that its clock shows.
-pub(super) fn canonicalise_host(setting: &Setting, at: usize, host: &mut HostState, shown: Second) {
-    let fixed = setting.now(at);
+/// host sees this data or these times. `clock_second`: the second that its clock shows.
+pub(super) fn canonicalise_host(setting: &Setting, index: usize, host: &mut HostState, clock_second: Second) {
+    let fixed = setting.now(index);
     let unit = setting.setup.disks[0].sector_size;
     // If generations only grow, no join can repeat one, so the last one need not be remembered.
     if !setting.generations_may_return {
-        host.joined = Generation(0);
+        host.joined_generation = Generation(0);
     }
     if let Some(on) = &mut host.on {
         if let Some(engine) = &mut on.engine {
             if setting.plan.reductions.memory {
                 for io in &mut on.ios {
                     // If the engine will ignore the answer, its content does not matter. A write may still land.
-                    if !matches!(io.kind, IoKind::Write(_)) && !engine.heeds(io.slot, shown.start()) {
+                    if !matches!(io.kind, IoKind::Write(_)) && !engine.heeds(io.slot, clock_second.start()) {
                         io.kind = IoKind::Lost;
                     }
                     // The time when a stamp reached the disk only matters for a client that uses a resource.
@@ -391,7 +398,7 @@ pub(super) fn canonicalise_host(setting: &Setting, at: usize, host: &mut HostSta
                     }
                 }
             }
-            engine.forget(shown.start());
+            engine.forget(clock_second.start());
             if setting.plan.reductions.memory {
                 // `false`: only for an owner that was seen alive. Whether a stamp is overtaken depends on other hosts.
                 engine.forget_since_when(false);
@@ -400,7 +407,7 @@ pub(super) fn canonicalise_host(setting: &Setting, at: usize, host: &mut HostSta
                 }
             }
             // The first host of a role space never asks for a resource that another host owns.
-            if setting.plan.role && at == 0 {
+            if setting.plan.role && index == 0 {
                 engine.forget_others();
             }
             engine.visit_resources(&mut OfResource);
@@ -409,17 +416,17 @@ pub(super) fn canonicalise_host(setting: &Setting, at: usize, host: &mut HostSta
             on.landed = Second::NEVER;
         }
         if setting.plan.reductions.memory {
-            on.wdmd.forget_hold(shown, setting.setup.hosts[at].wdmd);
+            on.wdmd.forget_hold(clock_second, setting.setup.hosts[index].wdmd);
         }
-        on.wdmd.forget(shown, setting.setup.hosts[at].test_interval);
+        on.wdmd.forget(clock_second, setting.setup.hosts[index].test_interval);
     }
     // First collects the ages beyond all limits, because they keep their order. Then shifts all times.
-    let oldest = setting.oldest[at];
-    let mut ages = Ages { shown, oldest, old: Vec::new() };
+    let oldest = setting.oldest[index];
+    let mut ages = Ages { clock_second, oldest, old: Vec::new() };
     host.visit(unit, &mut ages);
     ages.old.sort_few();
     ages.old.dedup();
-    host.visit(unit, &mut Shift { shown, fixed, oldest, old: &ages.old });
+    host.visit(unit, &mut Shift { clock_second, fixed, oldest, old: &ages.old });
 }
 
 /// Removes from a host's engine what `fading` marks: observations of other hosts, and a wait for an owner, that can no
@@ -457,7 +464,7 @@ pub(super) fn canonicalise_resource(setting: &Setting, resource: &mut Resource) 
 /// Collects the ages beyond all limits.
 struct Ages {
     /// The second that the host's clock shows.
-    shown: Second,
+    clock_second: Second,
     /// The largest age, in seconds, whose exact value matters.
     oldest: u64,
     /// The ages above `oldest` found so far.
@@ -467,16 +474,16 @@ struct Ages {
 impl Numbers for Ages {
     /// Collects the age of a second if it is beyond all limits.
     fn second(&mut self, second: &mut Second) {
-        let age = self.shown.since(*second);
+        let age = self.clock_second.since(*second);
         if second.0 > LONG_AGO && age > self.oldest {
             self.old.push(age);
         }
     }
 }
 
-/// Shifts the times of a host, so that its clock shows the `fixed` second instead of `shown`.
+/// Shifts the times of a host, so that its clock shows the `fixed` second instead of `clock_second`.
 struct Shift<'a> {
-    shown: Second,
+    clock_second: Second,
     fixed: Second,
     /// The largest age, in seconds, whose exact value matters.
     oldest: u64,
@@ -488,8 +495,8 @@ impl Numbers for Shift<'_> {
     /// Shifts a time, and rounds it to the tick in which it is due. An overdue time is due now.
     fn time(&mut self, time: &mut Time) {
         // A time later in this second belongs to the next tick.
-        let later = time.second() == self.shown && *time > self.shown.start();
-        let ahead = time.second().since(self.shown) + u64::from(later);
+        let later = time.second() == self.clock_second && *time > self.clock_second.start();
+        let ahead = time.second().since(self.clock_second) + u64::from(later);
         *time = self.fixed.after(ahead).start();
     }
 
@@ -499,11 +506,11 @@ impl Numbers for Shift<'_> {
         if second.0 <= LONG_AGO {
             return;
         }
-        if *second > self.shown {
-            *second = self.fixed.after(second.since(self.shown));
+        if *second > self.clock_second {
+            *second = self.fixed.after(second.since(self.clock_second));
             return;
         }
-        let age = self.shown.since(*second);
+        let age = self.clock_second.since(*second);
         let age = match self.old.binary_search(&age) {
             Ok(rank) => self.oldest + 1 + rank as u64,
             Err(_) => age,

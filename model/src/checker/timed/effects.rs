@@ -137,11 +137,11 @@ impl Timed {
         if looks.resource {
             before.resource = self.resource(state);
         }
-        let shown = setting.now(index).after(u64::from(what == HostStep::Tick));
-        let mut machine = Machine::new(setting, index, self.host(state, index).clone(), before, shown, looks);
+        let clock_second = setting.now(index).after(u64::from(what == HostStep::Tick));
+        let mut machine = Machine::new(setting, index, self.host(state, index).clone(), before, clock_second, looks);
         let outcome = catch_unwind(AssertUnwindSafe(|| {
             machine.run(what);
-            canon::canonicalise_host(setting, index, &mut machine.host, shown);
+            canon::canonicalise_host(setting, index, &mut machine.host, clock_second);
         }));
         match outcome {
             Ok(()) => {
@@ -191,12 +191,12 @@ impl Timed {
         if matches!(what, HostStep::Tick | HostStep::Miss) {
             next.ticked |= 1 << index;
         }
-        let mut shown = self.shown();
+        let mut clock_seconds = self.fixed_seconds();
         // After a boot, a clock shows no second that it has shown before.
         if matches!(what, HostStep::Tick | HostStep::Crash) {
-            shown[index] += 1;
+            clock_seconds[index] += 1;
         }
-        self.canonical(next, &shown, scratch)
+        self.canonical(next, &clock_seconds, scratch)
     }
 
     /// Returns the state after an action. A tick of all hosts runs host by host, and ends at a finding.

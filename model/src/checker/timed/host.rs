@@ -18,7 +18,7 @@ pub(super) struct HostState {
     /// The writes that may still land although the daemon that issued them is gone.
     pub(super) ghosts: Vec<Ghost>,
     /// The largest generation under which this host has joined. 0: none, or it no longer matters.
-    pub(super) joined: Generation,
+    pub(super) joined_generation: Generation,
 }
 
 /// A host that is on.
@@ -134,7 +134,7 @@ pub(super) enum IoKind {
 impl HostState {
     /// Returns a host that is off and has never joined.
     pub(super) fn off() -> HostState {
-        HostState { on: None, ghosts: Vec::new(), joined: Generation(0) }
+        HostState { on: None, ghosts: Vec::new(), joined_generation: Generation(0) }
     }
 
     pub(super) fn uses(&self) -> bool {
@@ -146,7 +146,7 @@ impl HostState {
         self.on.as_ref().is_some_and(|on| !on.paused && on.engine.as_ref().is_some_and(Engine::is_joined))
     }
 
-    /// Visits every number except `joined`. `unit` is the size of a sector, in bytes.
+    /// Visits every number except `joined_generation`. `unit` is the size of a sector, in bytes.
     pub(super) fn visit(&mut self, unit: u32, numbers: &mut dyn Numbers) {
         for ghost in &mut self.ghosts {
             ghost.sector.visit(numbers);

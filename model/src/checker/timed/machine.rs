@@ -803,7 +803,7 @@ impl<'a> Machine<'a> {
     fn note_event(&mut self, event: EngineEvent) {
         self.situations |= match event {
             EngineEvent::Joined { generation, .. } => {
-                let before = std::mem::replace(&mut self.host.joined, generation);
+                let before = std::mem::replace(&mut self.host.joined_generation, generation);
                 let old = if generation <= before { situations::OLD_GENERATION } else { 0 };
                 situations::JOINED | old
             }

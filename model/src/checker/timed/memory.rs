@@ -10,8 +10,7 @@
 //! * *Another leader*: an acquire waits for the owner that a leader names, but that leader has been replaced. The
 //!   acquire starts again as soon as it reads the new one.
 //!
-//! `shown` has the second that each host's clock shows. A host's [`Memory`] has what it saw and may still write, and
-//! its summary has the id of that memory.
+//! A host's [`Memory`] has what it saw and may still write, and its summary has the id of that memory.
 
 use super::canon;
 use super::changes::{Forgettable, Removal, WaitFades};
@@ -38,12 +37,12 @@ impl Timed {
         &'a self,
         state: &mut State,
         hosts: &mut Summaries<'a>,
-        shown: &[u64; HOSTS],
+        clock_seconds: &[u64; HOSTS],
         scratch: &mut Scratch,
     ) {
         let mut look_up = |state: &State, hosts: &Summaries<'_>| {
-            let outline = Outline::new(state, shown, |index| hosts[index].memory);
-            scratch.removals.get_or(&outline, || self.removal_for(state, hosts, shown))
+            let outline = Outline::new(state, clock_seconds, |index| hosts[index].memory);
+            scratch.removals.get_or(&outline, || self.removal_for(state, hosts, clock_seconds))
         };
         let mut removal = look_up(state, hosts);
         if let Some(freed) = removal.freed {
@@ -74,7 +73,7 @@ impl Timed {
 
     /// Determines what to remove from a row. Must read nothing of the hosts except their memories. The result also has
     /// the freed resource, if its owner is gone.
-    fn removal_for(&self, state: &State, hosts: &Summaries<'_>, shown: &[u64]) -> Removal {
+    fn removal_for(&self, state: &State, hosts: &Summaries<'_>, clock_seconds: &[u64]) -> Removal {
         let memories: Memories<'_> =
             std::array::from_fn(|index| (index < self.hosts()).then(|| self.memories.get(hosts[index].memory)));
         let freed = self.owner_is_gone(state, &memories).then(|| {
@@ -82,7 +81,7 @@ impl Timed {
             canon::free_resource(&mut resource);
             self.resources.part_id(resource, 0, &self.setting)
         });
-        Removal { freed, hosts: std::array::from_fn(|index| self.forgettable(state, index, shown, &memories)) }
+        Removal { freed, hosts: std::array::from_fn(|index| self.forgettable(state, index, clock_seconds, &memories)) }
     }
 
     /// Whether every host that reads the resource will find that its owner has left or joined again, now and for ever.
@@ -108,7 +107,7 @@ impl Timed {
     /// Determines what to remove from the memory of one host: which records that it saw are *over* or *overtaken*, and
     /// whether its wait for an owner has an *overtaken* stamp or *another leader*. The module's comment defines these
     /// cases.
-    fn forgettable(&self, state: &State, index: usize, shown: &[u64], memories: &Memories<'_>) -> Forgettable {
+    fn forgettable(&self, state: &State, index: usize, clock_seconds: &[u64], memories: &Memories<'_>) -> Forgettable {
         let Some(memory) = memories[index] else { return Forgettable::default() };
         let leader = self.resource(state).leader().expect("there is a resource");
         let mut forgettable = Forgettable::default();
@@ -126,7 +125,7 @@ impl Timed {
             let overtaken = match stamp.is_free() {
                 // A free record stays free until the next instance begins.
                 true => over && self.has_later_generation(state, slot, generation, memories),
-                false => self.is_overtaken(state, memory, (slot, stamp), shown, memories),
+                false => self.is_overtaken(state, memory, (slot, stamp), clock_seconds, memories),
             };
             forgettable.overtaken |= u8::from(overtaken) << slot;
         }
@@ -135,7 +134,7 @@ impl Timed {
             if leader_was_replaced {
                 forgettable.wait = WaitFades::AnotherLeader;
             } else if !wait.stamp.is_free()
-                && self.is_overtaken(state, memory, (wait.slot, wait.stamp), shown, memories)
+                && self.is_overtaken(state, memory, (wait.slot, wait.stamp), clock_seconds, memories)
             {
                 forgettable.wait = WaitFades::Overtaken;
             }
@@ -149,12 +148,12 @@ impl Timed {
         state: &State,
         memory: &Memory,
         (slot, stamp): (usize, Stamp),
-        shown: &[u64],
+        clock_seconds: &[u64],
         memories: &Memories<'_>,
     ) -> bool {
         let is_on_disk = matches!(self.lease(state, slot), Sector::Delta { lease, .. } if lease.timestamp == stamp);
         let is_present_second =
-            (0..self.hosts()).any(|host| self.setting.slot_of[host] == slot && shown[host] == stamp.0);
+            (0..self.hosts()).any(|host| self.setting.slot_of[host] == slot && clock_seconds[host] == stamp.0);
         let known = (slot, stamp);
         let may_be_written = || memories.iter().flatten().any(|memory| memory.unwritten.contains(&known));
         !is_on_disk && !is_present_second && !memory.unread.contains(&known) && !may_be_written()

@@ -329,21 +329,21 @@ impl Timed {
         let count = self.setting.hosts();
         let mut disk = self.formatted.clone();
         let mut hosts = vec![HostState::off(); count];
-        let mut shown = self.shown();
+        let mut clock_seconds = self.fixed_seconds();
         // Each observer boots and then ticks, for four times the largest age that matters. By then it no longer
         // remembers anything of the joins.
         for round in 0..4 * self.setting.oldest.iter().max().copied().unwrap_or(0) {
             for index in (0..count).filter(|index| self.setting.is_observer(*index)) {
                 let what = if round == 0 { HostStep::Boot } else { HostStep::Tick };
-                let (host, now) = (hosts[index].clone(), Second(shown[index]));
+                let (host, now) = (hosts[index].clone(), Second(clock_seconds[index]));
                 let mut machine = Machine::new(&self.setting, index, host, disk.view(), now, Looks::EVERYWHERE);
                 machine.run(what);
                 on_step(what, &machine);
                 (disk, hosts[index]) = (machine.disk.to_disk(), machine.host);
-                shown[index] += 1;
+                clock_seconds[index] += 1;
             }
         }
-        (hosts, disk, shown)
+        (hosts, disk, clock_seconds)
     }
 
     /// Creates the initial state: the ideal observers have joined, all other hosts are off, and the rest of the disk is
@@ -351,14 +351,14 @@ impl Timed {
     /// them.
     fn create_initial_state(&mut self) {
         canon::canonicalise_resource(&self.setting, &mut self.formatted.resource);
-        let (mut hosts, disk, mut shown) = self.observers_join(|_, _| ());
+        let (mut hosts, disk, mut clock_seconds) = self.observers_join(|_, _| ());
         let observers = || (0..self.setting.hosts()).filter(|index| self.setting.is_observer(*index));
         let mut constant = [const { None }; SLOTS];
         for index in observers() {
             assert!(hosts[index].claims_host_id(), "an ideal observer joins at once");
             // Back to the second of the observer's last step.
-            shown[index] -= 1;
-            canon::canonicalise_host(&self.setting, index, &mut hosts[index], Second(shown[index]));
+            clock_seconds[index] -= 1;
+            canon::canonicalise_host(&self.setting, index, &mut hosts[index], Second(clock_seconds[index]));
             let slot = self.setting.slot_of[index];
             let mut lease = disk.leases[slot].clone();
             if let Sector::Delta { lease, .. } = &mut lease {
@@ -368,11 +368,11 @@ impl Timed {
             constant[slot] = Some(lease);
         }
         self.setting.constant = constant;
-        self.start = vec![self.row_of(hosts, disk, &shown)];
+        self.start = vec![self.row_of(hosts, disk, &clock_seconds)];
     }
 
-    /// Returns the canonical state with these hosts and this disk. `shown`: the second that each host's clock shows.
-    fn row_of(&self, hosts: Vec<HostState>, disk: Disk, shown: &[u64; HOSTS]) -> State {
+    /// Returns the canonical state with these hosts and this disk.
+    fn row_of(&self, hosts: Vec<HostState>, disk: Disk, clock_seconds: &[u64; HOSTS]) -> State {
         // The ids are filled in below. `canonical` sets the owners, the finding and the fingerprint.
         let mut state = State {
             hosts: [0; HOSTS],
@@ -389,7 +389,7 @@ impl Timed {
         for (slot, lease) in disk.leases.into_iter().enumerate() {
             state.leases[slot] = self.leases[slot].part_id(lease, slot, &self.setting);
         }
-        self.canonical(state, shown, &mut Scratch::nothing())
+        self.canonical(state, clock_seconds, &mut Scratch::nothing())
     }
 
     /// Returns the id of a state of the host with this index. A new state shares memory with an equal engine that is

@@ -28,21 +28,21 @@ pub(super) enum Column {
 impl Timed {
     /// Returns the second that each host's clock shows in a canonical state. 0 for a host that the setup does not have.
     #[inline]
-    pub(super) fn shown(&self) -> [u64; HOSTS] {
+    pub(super) fn fixed_seconds(&self) -> [u64; HOSTS] {
         std::array::from_fn(|host| if host < self.hosts() { self.setting.now(host).0 } else { 0 })
     }
 
-    /// Returns the canonical state of a row. `shown`: the seconds that the clocks show, to which stamps are compared.
+    /// Returns the canonical state of a row. Its stamps are compared with `clock_seconds`.
     /// The hosts first forget what no longer matters. Then all numbers are renamed, and [`Timed::finish_row`] completes
     /// the state.
-    pub(super) fn canonical(&self, mut state: State, shown: &[u64; HOSTS], scratch: &mut Scratch) -> State {
+    pub(super) fn canonical(&self, mut state: State, clock_seconds: &[u64; HOSTS], scratch: &mut Scratch) -> State {
         let mut hosts = self.summaries(&state);
         if self.forgets() {
-            self.forget_irrelevant(&mut state, &mut hosts, shown, scratch);
+            self.forget_irrelevant(&mut state, &mut hosts, clock_seconds, scratch);
         }
-        let outline = Outline::new(&state, shown, |index| hosts[index].numbers);
+        let outline = Outline::new(&state, clock_seconds, |index| hosts[index].numbers);
         let renaming =
-            scratch.renamings.get_or(&outline, || self.renaming(&state, &hosts, shown, &mut scratch.renamed));
+            scratch.renamings.get_or(&outline, || self.renaming(&state, &hosts, clock_seconds, &mut scratch.renamed));
         (state.leases, state.resource) = (renaming.leases, renaming.resource);
         for (index, targets) in renaming.hosts.iter().enumerate() {
             if let Some(targets) = *targets {
@@ -61,7 +61,7 @@ impl Timed {
         &self,
         state: &State,
         summaries: &Summaries<'_>,
-        shown: &[u64; HOSTS],
+        clock_seconds: &[u64; HOSTS],
         cache: &mut LocalCache<u32>,
     ) -> Renaming {
         let setting = &self.setting;
@@ -76,7 +76,7 @@ impl Timed {
         }
         parts[SLOTS + HOSTS] = &self.resources.get(state.resource).numbers;
         let present = canon::present_version(&self.resources.get(state.resource).value);
-        let targets = canon::targets(setting, &parts, &shown[..hosts]);
+        let targets = canon::targets(setting, &parts, &clock_seconds[..hosts]);
         let mut rest = targets.all();
         // Returns the id of a part's targets, or `None` if the part stays as it is. Call this for the parts in their
         // order. Slots and hosts that do not exist have no numbers, and can be skipped.

@@ -79,23 +79,23 @@ pub(super) struct Outline {
     /// For each host, the id of the aspect: of its numbers, or of its memory.
     hosts: Ids<HOSTS>,
     /// The second that each host's clock shows. These are not ids, but are hashed like them.
-    shown: Ids<HOSTS>,
+    clock_seconds: Ids<HOSTS>,
 }
 
 impl Outline {
     /// Builds the outline of a state. `aspect` returns the id that stands for each host, such as that of its numbers.
     #[inline(always)]
-    pub(super) fn new(state: &State, shown: &[u64; HOSTS], aspect: impl Fn(usize) -> u32) -> Outline {
+    pub(super) fn new(state: &State, clock_seconds: &[u64; HOSTS], aspect: impl Fn(usize) -> u32) -> Outline {
         let mut outline = Outline {
             leases: Ids(state.leases),
             resource: state.resource,
             hosts: Ids([0; HOSTS]),
-            shown: Ids([0; HOSTS]),
+            clock_seconds: Ids([0; HOSTS]),
         };
-        for (index, second) in shown.iter().enumerate() {
+        for (index, second) in clock_seconds.iter().enumerate() {
             outline.hosts.0[index] = aspect(index);
             // The clocks stay near their fixed seconds, which are a few million.
-            outline.shown.0[index] = *second as u32;
+            outline.clock_seconds.0[index] = *second as u32;
         }
         outline
     }

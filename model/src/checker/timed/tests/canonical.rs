@@ -51,7 +51,7 @@ impl Raw {
         Raw {
             hosts: (0..space.hosts()).map(|index| space.host(state, index).clone()).collect(),
             disk: Disk { leases, resource: space.resource(state).clone() },
-            now: space.shown(),
+            now: space.fixed_seconds(),
             ticked: state.ticked,
             wrong: state.finding,
         }
@@ -199,7 +199,7 @@ fn concrete(space: &Timed, state: &State, die: &mut Die) -> Raw {
             Some(_) => {
                 let me = space.setting.layout.slots[space.setting.slot_of[index]];
                 raw.hosts[index].visit(unit, &mut spread);
-                spread.generation(me, &mut raw.hosts[index].joined);
+                spread.generation(me, &mut raw.hosts[index].joined_generation);
                 raw.now[index] += ahead[index];
             }
             None => {
@@ -341,7 +341,7 @@ fn generations_keep_their_distances_above_what_can_be_written_and_their_order_be
     let number = |kind, value| Number { slot: 0, kind, value };
     let numbers = [12, 14, 3, 5, 9, 12].map(|value| number(Kind::Generation, value));
     let writable = [number(Kind::Writable, 13), number(Kind::Writable, 12)];
-    let targets = canon::targets(&space.setting, &[&numbers, &writable], &space.shown()[..2]);
+    let targets = canon::targets(&space.setting, &[&numbers, &writable], &space.fixed_seconds()[..2]);
     assert_eq!(*targets.all(), [8, 10, 5, 6, 7, 8, 9, 8]);
 }
 
@@ -349,7 +349,7 @@ fn generations_keep_their_distances_above_what_can_be_written_and_their_order_be
 fn stamps_are_named_by_equality_and_that_of_the_present_second_is_its_own() {
     let space = Timed::leases(Arc::new(setup(2, (1, 3, 2))), ROLE);
     let number = |slot, value| Number { slot, kind: Kind::Stamp, value };
-    let [a, b, ..] = space.shown();
+    let [a, b, ..] = space.fixed_seconds();
     let numbers = [number(0, 70), number(0, a), number(0, 30), number(1, 70), number(0, 70), number(1, b)];
     let targets = canon::targets(&space.setting, &[&numbers], &[a, b]);
     assert_eq!(*targets.all(), [2, a, 3, 2, 2, b]);
