@@ -1,6 +1,6 @@
 //! Puts into words what a line is about: its hosts, volumes, processes, leases and locks.
 //!
-//! Repeated lines share one explanation, which must keep the mentions of all of them.
+//! Each is a *mention*. Repeated lines share one explanation, which must keep the mentions of all of them.
 
 use crate::pattern::NamedValues;
 use crate::recognise::Hit;

@@ -199,8 +199,8 @@ impl HostState {
         }
     }
 
-    /// Applies a fault or its repair. Returns the [`situations`] that were reached, or `None` if the step
-    /// is not possible.
+    /// Applies a fault or its repair. Returns the [`situations`] that were reached, or `None` if the step is not
+    /// possible.
     fn apply_fault(&mut self, fault: Fault) -> Option<u32> {
         match fault {
             Fault::Boot => self.on = true,
@@ -215,8 +215,8 @@ impl HostState {
         Some(0)
     }
 
-    /// Switches the host off, which ends its copy and loses an open order. Returns the [`situations`] that
-    /// were reached.
+    /// Switches the host off, which ends its copy and loses an open order. Returns the [`situations`] that were
+    /// reached.
     fn lose_power(&mut self) -> u32 {
         let HostState { link, path, silent, writes, order, .. } = *self;
         let order = if order == Order::None { Order::None } else { Order::Lost };
@@ -264,8 +264,8 @@ impl State {
         (next != *self).then_some((next, situations))
     }
 
-    /// Executes a step of the copy on host `me`. Returns the [`situations`] that were reached, or `None`
-    /// if the step is not possible. Records a violation of I-ONE or I-IMAGE in the state.
+    /// Executes a step of the copy on host `me`. Returns the [`situations`] that were reached, or `None` if the step is
+    /// not possible. Records a violation of I-ONE or I-IMAGE in the state.
     fn execute_machine_step(&mut self, plan: &ClusterPlan, me: usize, step: Step) -> Option<u32> {
         // `here` and `there` are copies of both hosts before the step. Changes go to `mine`.
         let [here, there] = [self.hosts[me], self.hosts[1 - me]];
@@ -320,8 +320,8 @@ impl State {
         if before == Copied::Stopped { situations::WENT_ON } else { 0 }
     }
 
-    /// Executes a step of an order to start the machine. Returns the [`situations`] that were reached, or
-    /// `None` if the step is not possible.
+    /// Executes a step of an order to start the machine. Returns the [`situations`] that were reached, or `None` if the
+    /// step is not possible.
     fn execute_call(&mut self, plan: &ClusterPlan, me: usize, call: Call) -> Option<u32> {
         let host = Host(me as u8);
         // `here` is a copy of the host before the step. Changes go to `mine`.
@@ -356,8 +356,8 @@ impl State {
         Some(0)
     }
 
-    /// Lets the manager learn or conclude something about host `me`. Returns the [`situations`] that were
-    /// reached, or `None` if the step is not possible.
+    /// Lets the manager learn or conclude something about host `me`. Returns the [`situations`] that were reached, or
+    /// `None` if the step is not possible.
     fn execute_manager_step(&mut self, plan: &ClusterPlan, me: usize, turn: Turn) -> Option<u32> {
         let host = Host(me as u8);
         // `here` is a copy of the host before the step. Changes go to `mine`.
@@ -388,8 +388,8 @@ impl State {
     }
 
     /// Reports to the manager that a silent host is off or was rebooted. `turn` is `Fence` or `Confirm`. Honest power
-    /// management first switches the host off. Returns the [`situations`] that were reached, or `None` if the plan does not
-    /// allow the report.
+    /// management first switches the host off. Returns the [`situations`] that were reached, or `None` if the plan does
+    /// not allow the report.
     fn report_host_off(&mut self, plan: &ClusterPlan, me: usize, turn: Turn) -> Option<u32> {
         let mine = &mut self.hosts[me];
         let situations = match (turn, plan.power_management) {

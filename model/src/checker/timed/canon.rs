@@ -13,8 +13,8 @@
 //!
 //! Some values are never renamed: zero, 1 as a stamp, and 1 to 3 as a second. They mean "any value".
 //!
-//! A host's *fixed second* is the one that its clock shows in every canonical state. The *target*
-//! of a number is its new value.
+//! A host's *fixed second* is the one that its clock shows in every canonical state. The *target* of a number is its
+//! new value.
 
 use super::changes::Forgettable;
 use super::disk::Resource;
