@@ -1,5 +1,5 @@
-//! Tries the io_timeout that the crate `tune` recommends in the scenario of an *incident*, a real failure that is
-//! replayed from logs, and words the result for its page.
+//! Tries the io_timeout that the crate `tune` recommends in the scenario of an incident, and words the result for its
+//! page.
 //!
 //! Two questions are kept apart. *This outage* begins as long after a renewal as the logs say. *An outage like it* has
 //! the same length, and begins at any moment. Only the second one decides the recommendation.

@@ -1,9 +1,6 @@
 //! Prints the answers of `simulate`: what was found, with which engine, its cause, and how to see it again.
 //!
 //! Each scenario gets one answer. Its headline, steps, trace, page and commands all tell of the same run.
-//!
-//! A *campaign* runs many seeds of a *subject*, which is a scenario under a profile. The *account* of a run is a
-//! headline with the steps that explain it. An *incident* is a real failure that a scenario replays from logs.
 
 use crate::arguments::Detail;
 use crate::behaviours;

@@ -2,8 +2,7 @@
 //! amounts of memory, ranges of seeds, properties), and what `--root-causes` needs in both `check` and `simulate`. Each
 //! parser accepts its values in all forms in which leaselab prints them.
 //!
-//! `--root-causes` finds the violations of the profile `sanlock_3_8_5` one after another, and what fixes each. A *verb*
-//! is a command such as `check`.
+//! `--root-causes` finds the violations of the profile `sanlock_3_8_5` one after another, and what fixes each.
 
 use crate::destination::is_standard_output;
 use crate::misuse::Misuse;

@@ -1,13 +1,13 @@
-//! Runs several *campaigns*. A campaign runs many seeds of one *subject*: a scenario under a profile, which selects the
-//! engine. The campaigns take turns of a few seeds each, so that all of them get a share of the *budget*, the user's
-//! time limit. The module is here because it reads the clock, shows progress and reacts to interrupts.
+//! Runs several campaigns, one for each [`Subject`]. The campaigns take turns of a few seeds each, so that all of them
+//! get a share of the *budget*, the user's time limit. The module is here because it reads the clock, shows progress
+//! and reacts to interrupts.
 //!
 //! Without a budget, each campaign has one turn. With a budget, the turns continue until the time is up. A campaign
 //! that has found a violation gets no more turns. A seed that is still running soon after the limit is stopped.
 //!
-//! If the user has given no seeds, a scenario that expects violations is judged by its *witnesses*, whatever the budget
-//! is. These are the seeds that its file names for the violations. If a witness no longer shows its violation, it is
-//! *stale*, and a fixed number of seeds is searched for that violation.
+//! If the user has given no seeds, a scenario that expects violations is judged by its witnesses, whatever the budget
+//! is. These are the seeds that its file names for the violations. If a witness no longer shows its violation, a fixed
+//! number of seeds is searched for that violation.
 
 use crate::budget::Budget;
 use crate::described::{DescribedRun, Listener};

@@ -1,8 +1,5 @@
 //! Describes a run in two forms, and prints them: the *account* (a headline and a few steps, for all readers), and the
 //! *summary* (for engineers, down to single writes).
-//!
-//! A *case* is a scenario with a profile and a seed. The *head* of a trace is all of it but its lines of actions and
-//! events.
 
 use crate::arguments::Detail;
 use crate::interrupt::may_go_on;

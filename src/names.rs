@@ -1,10 +1,7 @@
 //! The names that leaselab prints and accepts, each with its meaning. `list` shows them in short, and `explain` in
 //! full.
 //!
-//! A *world* is a scenario whose states are searched. A *behaviour* is one difference between the profiles
-//! `sanlock_3_8_5` and `hardened`. A *mutant* is a deliberate bug that the checks must find. A *coverage mark* is a
-//! branch of the engine that only special schedules reach. A *procedure* is a list of steps for shared LVM. A *term* is
-//! a word of the glossary.
+//! A *procedure* is a list of steps for shared LVM.
 
 use crate::arguments::is_same_name;
 use explain::procedures::{self, Procedure};

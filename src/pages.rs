@@ -1,9 +1,5 @@
 //! Puts together the HTML pages that several commands write: about one run, and about the verdicts of many. The crate
 //! `page` draws them; this module adds what needs files, interrupts or the program's version.
-//!
-//! A page about a run has its *account* (the headline and the steps), *remedies* (changes that would have prevented the
-//! result), and the *explorer*, which shows every action. A page's *engine* is the simulator as WebAssembly, with which
-//! the explorer runs edited scenarios.
 
 use crate::interrupt::may_go_on;
 use crate::misuse::Misuse;

@@ -1,8 +1,7 @@
 //! Gives the user what is needed to see a run again: the command that reproduces it, its trace with a summary, and its
 //! page.
 //!
-//! A *trace* is the text file of a recorded run; its *head* has the scenario and the *summary* (`story`), a few lines
-//! for people. A *page* is an HTML file. A *case* is a scenario with a profile and a seed.
+//! The head of the trace has the scenario and the summary (`story`).
 
 use crate::described::Listener;
 use crate::destination::{Content, Destination, is_folder, make_folder};

@@ -1,6 +1,6 @@
-//! `--sanlock`: lets the simulated hosts run a real sanlock and wdmd (the *real programs*) in the place of the
-//! *engine*, leaselab's own implementation. The crate `real` runs the programs; this module has the options that
-//! several commands share. A scenario's `external` holds the programs that it runs.
+//! `--sanlock`: lets the simulated hosts run a real sanlock and wdmd in the place of the engine. The crate `real` runs
+//! the programs; this module has the options that several commands share. A scenario's `external` holds the programs
+//! that it runs.
 
 use crate::misuse::Misuse;
 use crate::scope;

@@ -1,9 +1,8 @@
 //! Translates between words on the command line and scenarios. It finds the scenarios that the user names (files,
 //! folders, and names in the catalogue), and writes the words for commands that select them again.
 //!
-//! The *catalogue* is the set of built-in scenarios. A *verb* is a command such as `simulate`. A *story* is a scenario
-//! to simulate, and a *world* a scenario whose states are searched. The *canary* is a built-in, deliberately broken
-//! scenario outside the catalogue.
+//! The *catalogue* is the set of built-in scenarios. A *story* is a scenario to simulate, as opposed to one whose
+//! states are searched. The canary is built in, too, but outside the catalogue.
 
 use crate::behaviours;
 use crate::canary;

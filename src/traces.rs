@@ -1,9 +1,8 @@
-//! Opens *traces*, the text files of recorded runs. Their lines are read from the files when they are needed, so a
-//! trace may be larger than the memory.
+//! Opens the files of traces. Their lines are read from the files when they are needed, so a trace may be larger than
+//! the memory.
 //!
-//! The *head* of a trace is all of it but its lines of actions and events. A trace was recorded with the *engine*,
-//! leaselab's own implementation of sanlock, or with a real sanlock. `real` has the programs of `--sanlock`, and is
-//! `None` without that option.
+//! A trace was recorded with the engine or with a real sanlock. `real` has the programs of `--sanlock`, and is `None`
+//! without that option.
 
 use crate::misuse::{Misuse, plain};
 use crate::sanlock;

@@ -5,7 +5,7 @@
 //! (periods in which a host had a lease, a machine or a fault). The modules `violation` and `outage` make the
 //! [`Finding`] from them. [`crate::story`] summarises the same run for engineers, down to single writes.
 //!
-//! A *case* is a scenario with a profile and a seed. An *incident* is a real failure that a scenario replays from logs.
+//! A *subject* is what a host can have: a lease, a virtual machine or a volume.
 
 mod advice;
 mod aftermath;

@@ -3,9 +3,8 @@
 //!
 //! The report is Markdown. It contains no times and no memory usage, so the same analysis always gives the same text.
 //!
-//! A *behaviour* is one difference between the profiles `sanlock_3_8_5` and `hardened`. An *analysis* searches one
-//! state space (a *world*) for a violation, *takes* the behaviours of `hardened` that fix (*close*) it, and searches
-//! again. A *cause* is one such violation with its fix.
+//! The analysis searches one state space for a violation, *takes* the behaviours of `hardened` that fix (*close*) it,
+//! and searches again.
 
 use crate::markdown::{block, code, heading, row, text as plain};
 use scenarios::{Analysis, End};

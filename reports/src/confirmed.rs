@@ -1,6 +1,6 @@
-//! Reports which findings of the catalogue (the built-in scenarios) real releases of sanlock have confirmed. A
-//! *finding* is a violation that a scenario expects under the profile `sanlock_3_8_5`. `leaselab confirm --json` has
-//! tried the findings with real daemons, and has written the data in `confirmed/`.
+//! Reports which findings of the catalogue (the built-in scenarios) real releases of sanlock have confirmed. These are
+//! the violations that scenarios expect under the profile `sanlock_3_8_5`. `leaselab confirm --json` has tried the
+//! findings with real daemons, and has written the data in `confirmed/`.
 
 use crate::documents::starred;
 use crate::findings;

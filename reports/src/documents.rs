@@ -1,9 +1,5 @@
 //! The tables of `docs/reference/catalogue.md`: all scenarios, how long VMs are down, and which scenarios belong to a
 //! known bug or a capability. Only the times of VMs come from runs; the rest is derived from the scenario files.
-//!
-//! A *capability* is something that a simulator must be able to do to find the bugs that such systems have had. A
-//! *profile* selects the engine: sanlock 3.8.5, `hardened`, or no leases. A *witness* is an expected violation, with a
-//! seed that shows it.
 
 use crate::markdown::{code, heading, row, text as plain};
 use scenarios::{Campaign, Capability, Expected, KNOWN_BUGS, ProfileName, Scenario, run_campaign};

@@ -1,9 +1,7 @@
 //! Describes the results of checks in headlines and sentences, for the terminal and for pages. A check is a campaign or
 //! a search of one scenario under one profile.
 //!
-//! The `verdict` of a check says what it found. Its `standing` says whether the scenario expects that verdict. A *rule*
-//! is a property that must hold, in the words for operators. A *gate* is the set of checks that a change must pass, and
-//! is *red* if it fails.
+//! The `verdict` of a check says what it found. Its `standing` says whether the scenario expects that verdict.
 
 use crate::account::{Rule, Severity, rule};
 use crate::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};

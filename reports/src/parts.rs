@@ -1,5 +1,4 @@
-//! Merges the results of a campaign (a run of many seeds) whose seeds were split over many machines. A part is also
-//! called a *shard*, and a scenario file in its header a *story*.
+//! Merges the results of a campaign (a run of many seeds) whose seeds were split over many machines.
 //!
 //! Every scheduler can tell a task "you are task I of N". Each task writes its results with a header that states which
 //! part they are. All parts together give the same results as a single run of their seeds that counts the violations.

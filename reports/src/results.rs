@@ -2,9 +2,6 @@
 //! JUnit report are three views of [`CheckResult`].
 //!
 //! This module runs nothing. The caller passes what it has counted to [`CampaignEvidence::judge`].
-//!
-//! A *campaign* runs many seeds of a scenario, and a *search* visits all its states. A *witness* is a seed that the
-//! scenario file names for an expected violation. It is *stale* if it no longer shows that violation.
 
 mod counts;
 mod judging;

@@ -3,9 +3,8 @@
 //!
 //! The report is Markdown. It contains no times and no memory usage, so the same analysis always gives the same text.
 //!
-//! A *behaviour* is one difference between the profiles `sanlock_3_8_5` and `hardened`. An *analysis* runs the seeds of
-//! one scenario (its `story`), gives 3.8.5 the behaviours of `hardened` that fix (*close*) the first violation, and
-//! runs the seeds again. A *cause* is one such violation with its fix.
+//! The analysis runs the seeds of one scenario (its `story`), gives 3.8.5 the behaviours of `hardened` that fix the
+//! first violation, and runs the seeds again.
 
 use crate::causes::{fix_list, with_behaviours_words};
 use crate::markdown::{block, code, heading, row, text as plain};

@@ -1,9 +1,7 @@
 //! The results of campaigns (many seeds of a scenario) and searches (all its states) as text for people: tables, and a
 //! summary below them.
 //!
-//! A result's `verdict` says what was found, and its `standing` whether the scenario expects that. The *fault model*
-//! limits how many faults of each kind may happen. A *coverage mark* is a branch of the engine that only special
-//! schedules reach.
+//! A result's `verdict` says what was found, and its `standing` whether the scenario expects that.
 
 #[doc(hidden)]
 pub use crate::released::table::*;

@@ -2,8 +2,7 @@
 //! shows their harm side by side, with 95 % confidence intervals.
 //!
 //! A *figure* is one measure of harm, such as the machines killed in a run. A *column* has all figures for one choice
-//! of settings. An *incident* is a real failure that a scenario replays from logs. The *moment* of an
-//! outage is the age of the last renewal when it begins.
+//! of settings.
 
 mod worst;
 

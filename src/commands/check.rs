@@ -1,9 +1,6 @@
 //! `check`: searches all states of small state spaces.
 //!
-//! A *world* is a scenario with a `[check]` part, its *plan*, which describes such a space. A *reduction* lets a search
-//! skip equivalent states. A *profile* selects the engine, a *behaviour* is one difference between `sanlock_3_8_5` and
-//! `hardened`, and a *mutant* is a deliberate bug. stateright is another model checker, whose Explorer shows states in
-//! a browser.
+//! It can also show the states in a browser, with the Explorer of stateright, another model checker.
 
 mod output;
 mod root_causes;

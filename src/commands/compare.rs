@@ -1,7 +1,6 @@
 //! `compare-daemon`: gives the same random commands and faults to the engine and to a real sanlock.
 //!
-//! The *engine* is leaselab's own implementation of sanlock. A *conversation* is the sequence of commands and faults
-//! that one seed draws, with the daemons' answers.
+//! Each seed draws one conversation.
 
 use crate::arguments::{Detail, Force, Jobs, seeds};
 use crate::colour::severity_if;

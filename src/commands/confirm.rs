@@ -1,8 +1,7 @@
-//! `confirm`: repeats a run of the *engine* (leaselab's own implementation of sanlock) with a real sanlock, to see
-//! whether that violates the same property. A trace of a real sanlock is repeated with the engine instead.
+//! `confirm`: repeats a run of the engine with a real sanlock, to see whether that violates the same property. A trace
+//! of a real sanlock is repeated with the engine instead.
 //!
-//! A *witness* is a seed that a scenario names for an expected violation. A *word* is an argument that selects a
-//! scenario or a trace.
+//! A *word* is an argument that selects a scenario or a trace.
 
 mod on_cluster;
 mod text;

@@ -2,8 +2,7 @@
 //!
 //! Users need it when storage hangs, and a process that waits for such a disk cannot be killed. So a second process,
 //! the *reader*, reads the disk, and the first process waits for it only for a limited time. The reader is this program
-//! with the hidden flag `--reads`. It prints *signs of life* while it makes progress. A *finding* is a problem or a
-//! remark, with advice.
+//! with the hidden flag `--reads`. It prints signs of life while it makes progress.
 
 use crate::json_option::JsonOption;
 use crate::misuse::Misuse;

@@ -1,7 +1,4 @@
 //! `image`: works on raw disk images, with the terms of `sanlock direct`.
-//!
-//! An *area* is the space of one lockspace or resource, and its *geometry* the sizes of a sector and of an area. An
-//! *index* is sanlock's table of resource names and their offsets.
 
 mod domain;
 mod xleases;

@@ -1,10 +1,10 @@
-//! `mutants`: tests whether the checks find engines with one deliberate bug each, the *mutants*.
+//! `mutants`: tests whether the checks find engines with one deliberate bug each.
 //!
-//! A *campaign* runs a mutant in *rounds* through the scenarios of the catalogue, each round with new seeds, until the
-//! first violation *catches* the mutant. After the first rounds, the small state spaces (*worlds*) are searched
-//! completely, too. The number of a campaign determines its first seed. Several campaigns show whether a mutant is
-//! found reliably or by luck. A mutant that survives the first campaign gets no further campaigns, because they would
-//! show nothing new. A mutant is *built* if it is implemented.
+//! Each campaign runs a mutant in rounds through the scenarios of the catalogue, each round with new seeds, until the
+//! first violation *catches* the mutant. After the first rounds, the small state spaces are searched completely, too.
+//! The number of a campaign determines its first seed. Several campaigns show whether a mutant is found reliably or by
+//! luck. A mutant that survives the first campaign gets no further campaigns, because they would show nothing new. A
+//! mutant is *built* if it is implemented.
 
 use crate::arguments::{Force, Jobs, duration};
 use crate::commands::check::{self, Answer};

@@ -1,7 +1,4 @@
 //! `replay`: repeats a recorded run, and summarises it.
-//!
-//! A *trace* is the file of a recorded run. The *account* of a run is its headline with the steps that explain it. The
-//! *engine* is leaselab's own implementation of sanlock.
 
 mod retest;
 

@@ -1,8 +1,4 @@
 //! `report`: writes a trace as a page for a browser, or for Perfetto's viewer.
-//!
-//! A *trace* is the file of a recorded run. The *explorer* is the part of the page that shows every action, from a
-//! *recording* of the run. The page's *engine* is the simulator as WebAssembly, which runs edited scenarios in the
-//! browser.
 
 use crate::arguments::Force;
 use crate::destination::{Content, Destination};

@@ -1,5 +1,5 @@
-//! `scenario`: `new` writes a file to start from. `import` creates a scenario from the logs and other files of an *incident* (a failure of real hosts),
-//! and from *images* (copies of lease disks). `show` prints a scenario of the built-in catalogue.
+//! `scenario`: `new` writes a file to start from. `import` creates a scenario from the logs and other files of an
+//! incident, and from images of lease disks. `show` prints a scenario of the built-in catalogue.
 
 mod incident;
 mod new;

@@ -1,7 +1,6 @@
 //! `simulate`: runs scenarios, once for each seed.
 //!
-//! The seeds of one scenario are a *campaign*. A *profile* selects the engine ([`engines`]). The *canary* is a deliberately broken scenario that tests the checks. An *image* is a
-//! file with the lease areas of the simulated disk.
+//! [`engines`] selects the profile.
 
 mod engines;
 mod estimate;

@@ -1,10 +1,10 @@
 //! `tune`: recommends timeouts for a storage, from the outages in the user's logs or from assumed outages. The crate
 //! `tune` computes the answer; this module reads the arguments and the files, and prints the tables.
 //!
-//! The answer has one *row* for each *setting*: an io_timeout with the watchdog's timeout. A row's `kills` are how
-//! often a host loses its leases in a *host-year* (one host, for one year), and `next_owner` the seconds from a crash
-//! to the next owner. *Retries* are multipath's `no_path_retry`: how long it queues I/O without a path. fio is a
-//! benchmark for disks, and vdsm is oVirt's host agent.
+//! The answer has one row for each pair of an io_timeout and a watchdog timeout. A row's `kills` are how often a host
+//! loses its leases in a year, and `next_owner` the seconds from a crash to the next owner. *Retries* are multipath's
+//! `no_path_retry`: how long it queues I/O without a path. fio is a benchmark for disks, and vdsm is oVirt's host
+//! agent.
 
 mod compared;
 mod kinds;

@@ -1,6 +1,6 @@
-//! `what-if`: runs one set of seeds of a scenario with each of several *choices* of settings, such as timeouts, and
-//! compares the *harm*: lost leases, killed machines, resets and downtime. The *moment* of an outage is the age of the
-//! last renewal when it begins. The recommended io_timeout comes from the crate `tune`.
+//! `what-if`: runs one set of seeds of a scenario with each of several choices of settings, such as timeouts, and
+//! compares the harm: lost leases, killed machines, resets and downtime. The recommended io_timeout comes from the
+//! crate `tune`.
 
 use crate::advice;
 use crate::arguments::{Force, Jobs, duration, seeds};

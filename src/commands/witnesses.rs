@@ -1,5 +1,5 @@
-//! `witnesses`: finds a *witness* for each property that a scenario violates: a seed that shows the violation. Writes
-//! the witnesses into the `[expect]` part of the scenario's file.
+//! `witnesses`: for each property that a scenario violates, finds a seed that shows the violation. Writes the witnesses
+//! into the `[expect]` part of the scenario's file.
 
 use crate::answers::{CATALOGUE, catalogue_file};
 use crate::arguments::{Jobs, seeds};

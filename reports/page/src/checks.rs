@@ -1,9 +1,8 @@
 //! The HTML page about many checks: how many went wrong, the worst first, and a table of all.
 //!
-//! A *check* is a campaign (many seeds) or a search (all states) of one scenario under one *profile*: the hardened
-//! engine, sanlock 3.8.5, or no leases. It is *wrong* if its result is undecided or not the one that its scenario
-//! expects. A *gate* is the set of checks that a change must pass; it also compares the engine's answers with recorded
-//! ones.
+//! A *check* is a campaign (many seeds) or a search (all states) of one scenario under one profile. It is *wrong* if
+//! its result is undecided or not the one that its scenario expects. The page of a gate also has the comparison of the
+//! engine's answers with recorded ones.
 
 use crate::run::{steps_list, tone};
 use crate::{engines, settings};

@@ -1,7 +1,6 @@
 //! The explorer: the part of a page that shows every action of a run. A script draws it from recordings in JSON.
 //!
-//! A *recording* is all data about one run. The *engine* here is the simulator as WebAssembly, with which the script
-//! runs an edited scenario in the browser.
+//! With the page's engine, the script runs an edited scenario in the browser.
 
 use crate::Recording;
 use reports::account::{Account, Clock};

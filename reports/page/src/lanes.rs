@@ -1,12 +1,11 @@
 //! Builds the detailed timeline of a run, which a page's script draws: which process used which resource and when, how
 //! each host renewed its lease, when each watchdog would have fired, and each I/O from its issue to its end.
 //!
-//! A *lane* is one row of the timeline, and each host and each disk has a *group* of lanes. A *bar* is a period in a
+//! A *lane* is one row of the timeline, and each host and each disk has a group of lanes. A *bar* is a period in a
 //! lane, a *mark* a moment in a lane, and a *band* a period across all lanes of a host. Their `kind` tells the script
-//! how to draw them, and `words` is their label. A *copy* of a virtual machine is its process on one host.
+//! how to draw them, and `words` is their label.
 //!
-//! A *step* is an action with its events. Of a long run, only some parts are shown; the steps between two parts are a
-//! *gap*. Times are microseconds since the start of the run.
+//! Of a long run, only some parts are shown, with gaps between them. Times are microseconds since the start of the run.
 
 use crate::conflicts::{Conflict, Conflicts};
 use crate::words::{path_label, renewal_kind, signal_name, stall_label};

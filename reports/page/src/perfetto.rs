@@ -3,9 +3,6 @@
 //!
 //! The encoder is written by hand, because five kinds of fields are enough. A packet has a time and either a track or
 //! an event on a track (`perfetto/trace/trace_packet.proto`, `track_event.proto`).
-//!
-//! In a recording, each host and disk has a *group* of *lanes* (rows). A *bar* is a period in a lane, a *mark* a moment
-//! in a lane, and a *band* a period across a group.
 
 use crate::Recording;
 use std::collections::BTreeMap;

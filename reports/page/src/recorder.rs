@@ -1,9 +1,8 @@
 //! Follows the replay of a run and keeps what a page shows: all of it, or some parts. Each part begins with the full
 //! state of all daemons and disks.
 //!
-//! A *step* is an action with the events that it causes. The omitted steps between two parts are a *gap*. A *record* is
-//! a sector of a lease area on disk, a *status* the output of sanlock's status commands on a host, and the *lanes* are
-//! the rows of the page's timeline. Times are microseconds since the start of the run.
+//! The state of a daemon is kept as the output of sanlock's status commands. Times are microseconds since the start of
+//! the run.
 
 use crate::lanes::Lanes;
 use crate::survey::Parts;

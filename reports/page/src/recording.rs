@@ -5,7 +5,7 @@
 //! the page can show the state after any step without running anything.
 //!
 //! A `Run` is a recorded run, and its `Case` is the scenario with the profile and the seed. Of a long run, only some
-//! *parts* (ranges of steps) are kept.
+//! ranges of steps are kept.
 
 use crate::recorder::{Recorder, sector_at};
 use crate::survey::{Parts, Surveyed, select_parts};

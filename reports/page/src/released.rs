@@ -1,6 +1,4 @@
 //! The items of earlier releases, so that programs that use them still build.
-//!
-//! The *explorer* is the part of a page that shows every action of a run.
 
 #![allow(deprecated, missing_docs)]
 

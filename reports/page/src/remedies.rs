@@ -1,10 +1,7 @@
-//! Finds out what would have prevented a *finding*, by running its scenario again with one change at a time. A finding
-//! is the violation in a run, or the loss in an *incident*: a real failure that a scenario replays from logs.
+//! Finds out what would have prevented the violation in a run, or the loss in an incident, by running the scenario
+//! again with one change at a time.
 //!
 //! The amount of work depends only on the scenario, so the counts are the same on every machine.
-//!
-//! A *profile* selects the engine: `sanlock_3_8_5`, `hardened`, or no leases. A *behaviour* is one difference between
-//! the first two, and 3.8.5's side of it is a *weak point*. A *mutant* is a deliberate bug in the engine.
 
 mod series;
 

@@ -1,8 +1,4 @@
 //! The HTML page about one run: the answer, the timeline, its cause, what helps, all events, and how to see it again.
-//!
-//! The page shows the run's *account*. Its *facts* are notable events as sentences. Its *finding* is the headline with
-//! the *steps*: the few facts that explain the result. A *remedy* is a change that would have prevented the result. An
-//! *incident* is a real failure that the run replays from logs. The *explorer* shows every action of the run.
 
 use crate::Explorer;
 use crate::engines;

@@ -3,9 +3,7 @@
 //! A browser opens a page of a few megabytes at once, but cannot open one of several hundred. So for a long run, the
 //! page contains the beginning, the end, and the steps around each line of the summary and each conflict.
 //!
-//! A *step* is an action with its events. The *summary* is the few lines that describe the run (`Story`). A *conflict*
-//! is a period in which a resource has two owners, or a machine runs on two hosts. A *digest* is a hash of all events
-//! so far, and a *checkpoint* the digest at a fixed step.
+//! A *checkpoint* is the digest of the events up to a fixed step.
 
 use crate::conflicts::Conflicts;
 use model::setup::Setup;

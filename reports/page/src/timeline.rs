@@ -1,5 +1,5 @@
-//! Draws the timeline on the page about a run: a *lane* for each host, for each VM that matters, and for the manager.
-//! A lane consists of *tracks*, the rows in which spans are drawn as bars and steps as numbered marks.
+//! Draws the timeline on the page about a run: a lane for each host, for each VM that matters, and for the manager. A
+//! lane consists of *tracks*, the rows in which spans are drawn as bars and steps as numbered marks.
 
 use model::Instant;
 use model::action::HostReport;

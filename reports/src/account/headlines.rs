@@ -1,5 +1,4 @@
-//! The headline with which the account of a run begins, for each *symptom*: each way in which a rule (an invariant) can
-//! be broken.
+//! The headline with which the account of a run begins, for each symptom.
 
 use super::{Names, Phrase, Subject};
 use model::history::{Symptom, Violation};

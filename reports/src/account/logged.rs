@@ -1,5 +1,5 @@
 //! Puts the lines of real logs into the account of an incident's replay. A replay is a simulation, so its times can be
-//! off by some seconds. Where a line of a log shows the same event as a *fact* of the replay, the fact takes the line's
+//! off by some seconds. Where a line of a log shows the same event as a fact of the replay, the fact takes the line's
 //! time and cites it. So no event appears twice, and each time says where it is from.
 
 use super::facts::{Fact, Kind};

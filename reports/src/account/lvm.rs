@@ -1,6 +1,6 @@
 //! The account of a run with shared LVM, in LVM's words: groups, volumes, locks and keys.
 //!
-//! A lock protects an active volume, and no process. So the *spans* of such a run say when a volume was active, and its
+//! A lock protects an active volume, and no process. So the spans of such a run say when a volume was active, and its
 //! harm is a *late write*: one that reaches a volume after another host has activated it. A *hazard* is a step that
 //! leaves an active volume without its protection. `narrator` turns events into facts, `finding` words a failover, and
 //! `advice` says what helps.

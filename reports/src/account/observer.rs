@@ -1,8 +1,4 @@
 //! Receives the events of a run, and keeps what its account (the headline and the steps for an operator) needs.
-//!
-//! A *fact* is a notable event as a sentence. A *span* is a period in which a host had a fault or a *subject*: a lease
-//! or a machine. An *incident* is a real failure that a scenario replays from logs; its account uses the clock of those
-//! logs.
 
 use super::facts::{Fact, Kind, Narrator};
 use super::spans::{Span, Spans, State};

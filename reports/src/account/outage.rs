@@ -1,8 +1,7 @@
-//! The *finding* of a run in which no rule was broken: a headline, a *lead* of a few sentences, and the *steps* that
-//! explain the result. Machines may have been lost all the same, and then that is the headline.
+//! The finding of a run in which no rule was broken. Machines may have been lost all the same, and then that is the
+//! headline.
 //!
-//! The input is the record of the run. Its *facts* are notable events as sentences, and its *spans* are periods in
-//! which a host had a lease, a machine or a fault. An *incident* is a real failure that a scenario replays from logs.
+//! The inputs are the facts and spans of the run.
 
 use super::facts::{Fact, Kind};
 use super::observer::RunRecord;

@@ -1,5 +1,5 @@
 //! Follows the lasting states of hosts, for the account of a run: which leases they use, which machines they run, and
-//! their faults. A *span* is the period of one state. A *subject* is a lease or a virtual machine.
+//! their faults.
 
 use super::{Names, Subject};
 use lease_core::api::Mode;

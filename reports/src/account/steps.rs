@@ -1,4 +1,4 @@
-//! Chooses the *steps* of a run's account: the facts that explain its finding.
+//! Chooses the steps of a run's account: the facts that explain its finding.
 //!
 //! [`causes`] chooses by kind, host, subject and age, and [`add_faults`] adds the faults. Neither proves that a fact was
 //! necessary: `leaselab shrink` removes the needless ones.

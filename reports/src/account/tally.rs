@@ -1,5 +1,5 @@
 //! Counts the harm that one run does, for the comparison of settings in `leaselab what-if`. The module is here because
-//! it uses the *spans* of accounts: the periods in which a host had a *subject*, which is a lease or a virtual machine.
+//! it uses the spans of accounts.
 
 use super::outage::downtimes;
 use super::spans::{Span, Spans, State};

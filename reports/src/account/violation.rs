@@ -1,5 +1,4 @@
-//! The *finding* of a run in which a rule was broken: a headline, a *lead* of a few sentences, and the *steps* that
-//! explain the violation.
+//! The finding of a run in which a rule was broken.
 //!
 //! [`super::periods`] finds each lasting harm once. Only the words depend on the subject.
 

@@ -1,5 +1,5 @@
-//! Names hosts, leases, machines and times in the sentences of an *account*: the description of a run for operators. If
-//! the run replays a real incident, the account states its times in the clock of the incident's logs.
+//! Names hosts, leases, machines and times in the sentences of an account. If the run replays a real incident, the
+//! account states its times in the clock of the incident's logs.
 
 use super::{SECOND, Subject};
 use lease_core::printable::shown;

@@ -1,8 +1,6 @@
 //! The counts of a campaign: how much was simulated, which faults fired, and which coverage marks were reached.
 //!
-//! A *campaign* runs many seeds of a scenario. Each seed *enables* some kinds of faults, and a fault *fires* when it
-//! really happens. A *coverage mark* is a branch of the engine that only special schedules reach. The *script* is the
-//! list of events that a scenario file prescribes.
+//! Each seed *enables* some kinds of faults, which need not all fire.
 
 use super::CheckResult;
 use super::serial::{known_names, rarest_first, waits_map, waits_of};

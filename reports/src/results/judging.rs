@@ -1,8 +1,6 @@
 //! Judges a campaign: compares what its seeds have shown with the expectation of the scenario.
 //!
-//! A *campaign* runs many seeds of one scenario. A *breach* is a violated property with its first seed. A *witness* is
-//! a seed that the scenario's `[expect]` part names for an expected violation; it is *stale* if it no longer shows that
-//! violation. The *share* estimates how many of all possible seeds violate a property.
+//! A *breach* is a violated property with its first seed. A witness is *stale* if it no longer shows its violation.
 
 use super::{CampaignVerdict, CheckResult, Counts, Expectation, Guided, ViolatedProperty, WitnessAdvice, described};
 use crate::confidence::Share;

@@ -1,9 +1,7 @@
 //! Writes and reads those fields of a campaign's result whose form in JSON differs from their form in Rust. Serde calls
 //! these functions.
 //!
-//! A *coverage mark* is a branch of the engine that only special schedules reach. A *wait* is the time from the loss of
-//! a resource's owner to its next owner; waits are counted by their length in tenths of a second. A *digest* is a hash
-//! of the events of runs.
+//! The waits for a resource's next owner are counted by their length in tenths of a second.
 
 use super::counts::by_rarity;
 use lease_core::api::Coverage;

@@ -1,5 +1,4 @@
-//! The words for hosts, resources, places on disk and reasons in a *story*: the summary of a run for engineers. A
-//! *coverage mark* is a branch of the engine that only special schedules reach.
+//! The words for hosts, resources, places on disk and reasons in the summary of a run for engineers.
 
 use super::{IssuedIo, Story};
 use lease_core::Refusal;

@@ -1,8 +1,7 @@
 //! Describes the result of a search for `leaselab check`: the verdict, the numbers behind it, and the path to a
 //! violation.
 //!
-//! The simulator tries to follow that path, which gives a *trace*. The *account* of a trace is its headline with the
-//! steps that explain it. A state is *stuck* if no client can get the lease from there without a crash.
+//! The simulator tries to follow that path, which gives a trace.
 
 use super::search::{Answer, Counterexample, PathForm};
 use super::stuck::StuckStates;

@@ -1,8 +1,6 @@
 //! `check --root-causes`: finds the violations in a state space one after another, and the behaviours that fix them.
 //!
-//! A *behaviour* is one difference between the profiles `sanlock_3_8_5` and `hardened`. The *analysis* of one scenario
-//! (a *world*) gives 3.8.5 the behaviours that fix a violation, and searches again. A *cause* is one violation with its
-//! fix.
+//! The analysis of a scenario gives 3.8.5 the behaviours that fix a violation, and searches again.
 
 use super::Arguments;
 use super::search::{SearchOptions, with_stop_flag};

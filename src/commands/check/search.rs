@@ -1,10 +1,8 @@
 //! Searches a state space, judges the result, and follows the path to a violation. `check`, `gate` and `mutants` use
-//! this. The search itself is in `model`; this module adds the time limit (*budget*), interrupts and the progress
-//! display.
+//! this. The search itself is in `model`; this module adds the time limit, interrupts and the progress display.
 //!
-//! To *follow* a path is to repeat it in the simulator, which gives an ordinary trace. A state is *stuck* if no client
-//! can get the lease from there without a crash. A *reduction* lets a search skip equivalent states. stateright is
-//! another model checker, which can search the same spaces as a second opinion.
+//! To *follow* a path is to repeat it in the simulator, which gives an ordinary trace. stateright is another model
+//! checker, which can search the same spaces as a second opinion.
 
 use super::stuck::StuckStates;
 use crate::interrupt;

@@ -1,5 +1,4 @@
-//! Counts the stuck states for `check --stuck-states`. A state is *stuck* if no client can get the lease from there
-//! without a crash.
+//! Counts the stuck states for `check --stuck-states`.
 
 use super::search::{SearchOptions, path_in_words, stop_reason, with_stop_flag};
 use model::checker::search::Options;

@@ -1,8 +1,6 @@
 //! The output of `confirm`: its conclusions as text, with both runs side by side, and as JSON.
 //!
-//! `confirm` repeats a run of the *engine* (leaselab's own implementation of sanlock) with a real sanlock, or the
-//! reverse. A *finding* is one such run with its result. The *sides* compare both runs in *rows*: one for each answer
-//! to a request, and one for each sector at the end.
+//! The *sides* compare both runs, with one row for each answer to a request, and one for each sector at the end.
 
 use super::{Finding, Origin};
 use crate::arguments::Detail;

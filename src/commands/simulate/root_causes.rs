@@ -1,8 +1,6 @@
 //! `simulate --root-causes`: finds all violations of a scenario's seeds, one after another, and what fixes each.
 //!
-//! A fix is a *behaviour*: one difference between the profiles `sanlock_3_8_5` and `hardened`. The *analysis* of one
-//! scenario (its `story`) gives 3.8.5 the behaviours that fix a violation, and runs the seeds again. A *cause* is one
-//! violation with its fix and its shrunk run.
+//! The analysis of a scenario (its `story`) gives 3.8.5 the behaviours that fix a violation, and runs the seeds again.
 
 use super::Arguments;
 use crate::arguments::{check_root_causes_arguments, root_causes_command};

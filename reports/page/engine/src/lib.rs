@@ -1,5 +1,5 @@
 //! The simulator as WebAssembly within the HTML page about a run, so that the reader can edit the scenario and run it
-//! again in the browser. Only pages use this crate, and they call it their *engine*. The page's script and this code
+//! again in the browser. Only pages use this crate, which is the *page's engine*. The page's script and this code
 //! exchange texts through the linear memory.
 //!
 //! The page gets the address of a buffer from [`buffer`], writes a scenario there, and calls [`run`]. This returns the

@@ -1,7 +1,5 @@
-//! Turns the events of shared LVM into *facts*: sentences for an operator. It also rewords the facts about sanlock that
-//! speak of programs, because a lock of LVM protects a volume.
-//!
-//! A host has *open* the volumes that are active there, and the metadata that one of its commands changes.
+//! Turns the events of shared LVM into facts. It also rewords the facts about sanlock that speak of programs, because a
+//! lock of LVM protects a volume.
 
 use super::{Hazard, LateWrites};
 use crate::account::facts::{Fact, Kind};
