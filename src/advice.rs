@@ -71,7 +71,6 @@ struct Replays<'a> {
 }
 
 impl Replays<'_> {
-    /// Returns the scenario with this io_timeout on all hosts.
     fn with(&self, io_timeout: u32) -> Scenario {
         let mut variant = self.scenario.clone();
         variant.hosts.iter_mut().for_each(|host| host.io_timeout = Range::exactly(u64::from(io_timeout)));

@@ -63,7 +63,6 @@ pub(crate) struct Jobs {
 }
 
 impl Jobs {
-    /// Returns the number of threads that the user has given, or else the number of cores.
     pub(crate) fn number(&self) -> usize {
         self.jobs.or(self.threads).unwrap_or_else(cores)
     }

@@ -19,7 +19,6 @@ pub(crate) struct BehaviourOptions {
     without: Vec<String>,
 }
 
-/// Reads the name of a behaviour.
 fn behaviour(word: &str) -> Result<String, UnknownBehaviour> {
     let name = Behaviours::names().find(|name| is_same_name(name, word));
     name.map(str::to_owned).ok_or_else(|| UnknownBehaviour(word.to_owned()))

@@ -49,7 +49,6 @@ const LONG: Instant = Instant::from_secs(10_000);
 const REAL_IS_SLOWER: u64 = 50;
 
 impl<'a> Subject<'a> {
-    /// Whether the scenario expects a violation under this profile.
     pub(crate) fn expects_violation(&self) -> bool {
         matches!(self.scenario.expected(self.profile), Expected::Violated(_))
     }
@@ -331,7 +330,6 @@ impl<'a> GrowingCampaign<'a> {
         !self.series.breaches.is_empty()
     }
 
-    /// Returns the mean number of actions in the seeds so far.
     pub(crate) fn mean_actions(&self) -> u64 {
         self.series.counts.actions / self.series.counts.seeds.max(1)
     }

@@ -29,7 +29,6 @@ pub(crate) struct Listener<'a> {
 }
 
 impl<'a> Listener<'a> {
-    /// Creates a listener for a case, before its first event.
     pub(crate) fn new(case: &'a Case<'_>) -> Listener<'a> {
         Listener { story: Story::new(&case.setup), observer: Observer::new(case), excused: Excused::default() }
     }

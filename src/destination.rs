@@ -60,12 +60,10 @@ fn folder_of(path: &Path) -> &Path {
     path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
-/// Whether the path of an output stands for standard output.
 pub(crate) fn is_standard_output(path: &Path) -> bool {
     path.as_os_str() == "-"
 }
 
-/// Whether the path of an output names an existing folder.
 pub(crate) fn is_folder(path: &Path) -> bool {
     !is_standard_output(path) && path.is_dir()
 }
@@ -122,7 +120,6 @@ impl Destination {
         Destination::replacing(path)
     }
 
-    /// Calls [`Destination::new`] for an option, if the user has given it.
     pub(crate) fn of(option: Option<&Path>, content: Content<'_>) -> Result<Option<Destination>, Misuse> {
         option.map(|path| Destination::new(path, content)).transpose()
     }
@@ -170,7 +167,6 @@ impl Destination {
         })
     }
 
-    /// Writes a text as the whole content of the file, in the way of [`Destination::write`].
     pub(crate) fn write_text(&self, text: &str) -> Result<(), Misuse> {
         self.write(|file| file.write_all(text.as_bytes()))
     }

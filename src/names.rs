@@ -93,7 +93,6 @@ impl Name {
         self
     }
 
-    /// Whether the user means this name with a word.
     pub(crate) fn is_called(&self, word: &str) -> bool {
         std::iter::once(&self.name).chain(&self.synonyms).any(|name| is_same_name(name, word))
     }

@@ -34,7 +34,6 @@ pub(crate) fn hide() {
     IS_HIDDEN.store(true, Ordering::Relaxed);
 }
 
-/// Whether progress is shown.
 pub(crate) fn is_shown() -> bool {
     !IS_HIDDEN.load(Ordering::Relaxed)
 }

@@ -131,12 +131,10 @@ impl RunFiles {
         }
     }
 
-    /// Whether the user has requested any trace or page.
     pub(crate) fn are_requested(&self) -> bool {
         !matches!((&self.traces, &self.pages), (Target::None, Target::None))
     }
 
-    /// Whether the user has asked for pages.
     pub(crate) fn has_pages(&self) -> bool {
         !matches!(self.pages, Target::None)
     }

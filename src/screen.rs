@@ -82,7 +82,6 @@ impl Screen {
         size.map(|(width, _)| usize::from(width.0).max(WIDTH))
     }
 
-    /// Whether the text on this screen has colours.
     pub(crate) fn has_colours(&mut self) -> bool {
         self.make_way();
         self.colour.applies(match self.stream {
@@ -262,7 +261,6 @@ impl Write for Screen {
     }
 }
 
-/// Describes an error of standard output.
 pub(crate) fn cannot_print(error: io::Error) -> Misuse {
     Misuse::new(format_args!("cannot write to standard output: {}", plain(&error)))
 }

@@ -33,7 +33,6 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    /// Whether a scenario is of this kind.
     fn accepts(self, scenario: &Scenario) -> bool {
         self == Kind::Any || scenario.check.is_some() == (self == Kind::Worlds)
     }

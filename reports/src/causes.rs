@@ -63,12 +63,10 @@ version 1 after version 2, and mean a later one.\n\n";
     text
 }
 
-/// Lists the names of behaviours as Markdown code, with `separator` between them.
 pub(crate) fn behaviour_list(behaviours: &[&str], separator: &str) -> String {
     behaviours.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(separator)
 }
 
-/// Lists the behaviours that together fix a violation, or says "nothing".
 pub(crate) fn fix_list(behaviours: &[&str]) -> String {
     if behaviours.is_empty() { "nothing".to_owned() } else { behaviour_list(behaviours, " and ") }
 }

@@ -115,7 +115,6 @@ fn ends(range: Range) -> [u64; 2] {
     [range.low, range.high]
 }
 
-/// Writes a range as "a to b", or as one value.
 fn span([low, high]: [u64; 2], words: fn(u64) -> String) -> String {
     let (low, high) = (words(low), words(high));
     if low == high { low } else { format!("{low} to {high}") }

@@ -63,7 +63,6 @@ enum Class {
 enum Need {
     /// A setting, or a kind of lease.
     Setting(&'static str),
-    /// A fault or an event.
     Event(&'static str),
     /// What an operator or a client does against a guard.
     Override(&'static str),

@@ -170,7 +170,6 @@ impl PartFile<'_> {
             && self.scope.options.as_ref().zip(other.scope.options.as_ref()).is_none_or(|(own, others)| own == others)
     }
 
-    /// Returns the seeds that the part was to run.
     fn assigned_seeds(&self) -> Range<u64> {
         self.header.shard.seeds(&(self.header.all_seeds.0..self.header.all_seeds.1))
     }

@@ -24,7 +24,6 @@ pub(crate) struct WithOldKeys<'a> {
 }
 
 impl WithOldKeys<'_> {
-    /// Returns a result with the keys of all versions.
     pub(crate) fn new(judged: &CheckResult) -> WithOldKeys<'_> {
         WithOldKeys {
             judged: Cow::Borrowed(judged),

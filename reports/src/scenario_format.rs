@@ -165,7 +165,6 @@ fn timers() -> String {
     heading(&["timer ", "meaning ", "with the defaults "]) + &lines.collect::<String>()
 }
 
-/// Describes the values of a kind.
 fn value(kind: Kind) -> String {
     // The bounds that only prevent an overflow are powers of two.
     let number = |number: u64| match number > u64::from(u32::MAX) && number.is_power_of_two() {

@@ -93,7 +93,6 @@ pub struct StoryLine {
 /// Counts the notes that were dropped, because they could not be in the summary under any verdict.
 #[derive(Clone, Debug)]
 struct DroppedNotes {
-    /// The number of dropped notes.
     notes: usize,
     /// For each resource, how many of these notes were beginnings and ends of its use.
     uses: Vec<usize>,

@@ -198,7 +198,6 @@ pub fn covered(judged: &[CheckResult]) -> String {
     text
 }
 
-/// Returns an indented line that names a check and gives the reason for its result.
 fn reason_line(judged: &CheckResult) -> String {
     format!("  {} ({}): {}\n", shown(&judged.scenario), judged.engine(), judged.why)
 }

@@ -107,7 +107,6 @@ impl Arguments {
         self.profile.unwrap_or_else(|| world.usual_profile())
     }
 
-    /// Returns the deliberate bug that `--mutant` has chosen.
     #[cfg(feature = "mutants")]
     fn mutant(&self) -> Option<Mutant> {
         self.mutant
@@ -344,7 +343,6 @@ fn serve(
     Err(Misuse::new(format_args!("--serve {address}: expected an address to listen at, found: {error}")))
 }
 
-/// Returns the command that reproduces a violation.
 fn reproducing_command(scenario: &Scenario, arguments: &Arguments, changes: &Changes) -> String {
     // Options such as `--with` change the text of the scenario. So compare the file names to recognise a scenario of
     // the catalogue.

@@ -235,7 +235,6 @@ impl Row {
     }
 }
 
-/// Reads the name of a mutant, as an argument.
 pub(crate) fn mutant(name: &str) -> Result<Mutant, String> {
     Mutant::from_name(name).ok_or_else(|| "expected the name of a mutant (leaselab list mutants)".to_owned())
 }

@@ -405,7 +405,6 @@ fn notes(read: &Measurements, answer: &Answer, arguments: &Arguments) -> String 
     paragraphs(&notes)
 }
 
-/// Wraps each note as a paragraph of its own.
 fn paragraphs(notes: &[String]) -> String {
     notes.iter().map(|note| paragraph(&shown(note).to_string(), "", "")).collect()
 }
@@ -542,7 +541,6 @@ fn simulated_losses(answer: &Answer, rate: f64, length: &Length, jobs: usize) ->
     Ok(text)
 }
 
-/// Returns the table of settings as CSV, with a heading.
 fn as_csv(answer: &Answer) -> String {
     let mut text = String::from(
         "io_timeout,watchdog,survives_s,most_no_path_retry,kills_per_host_year,kills_low,kills_high,next_owner_50_s,next_owner_90_s,next_owner_99_s,recommended\n",

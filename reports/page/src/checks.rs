@@ -319,7 +319,6 @@ fn meaning(judged: &CheckResult) -> String {
     }
 }
 
-/// Returns `text` as a link to the page of a check, or as plain text if the check has no page.
 fn link_to_page(judged: &CheckResult, text: &str) -> Html {
     let file = judged.page.as_ref().and_then(|page| Path::new(page).file_name());
     file.map_or_else(|| html!("{}", text), |file| link(&file.to_string_lossy(), text))

@@ -96,7 +96,6 @@ fn varint(mut value: u64) -> Vec<u8> {
     out
 }
 
-/// Encodes the field with the number `field` as an integer.
 fn number_field(field: u64, value: u64) -> Vec<u8> {
     // The lowest three bits of the key are the wire type: 0 for an integer.
     [varint(field << 3), varint(value)].concat()
@@ -108,7 +107,6 @@ fn bytes_field(field: u64, value: &[u8]) -> Vec<u8> {
     [&varint(field << 3 | 2)[..], &varint(value.len() as u64), value].concat()
 }
 
-/// Encodes the field with the number `field` as a string.
 fn text_field(field: u64, value: &str) -> Vec<u8> {
     bytes_field(field, value.as_bytes())
 }

@@ -315,7 +315,6 @@ fn source<'a>(account: &Account, fact: &'a Fact) -> &'a str {
     fact.logged.as_deref().unwrap_or(if account.is_incident { "replayed" } else { "" })
 }
 
-/// Returns the sentence of a fact in bold, followed by its detail.
 fn fact_markup(fact: &Fact) -> Html {
     html!("<b>{}</b> {}", fact.text, fact.detail)
 }

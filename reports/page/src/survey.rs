@@ -31,7 +31,6 @@ const CHECKPOINT: u64 = 512;
 pub(crate) struct Parts(Vec<Range<u64>>);
 
 impl Parts {
-    /// Returns one part that covers the whole run.
     pub(crate) fn all() -> Parts {
         Parts(std::iter::once(0..u64::MAX).collect())
     }

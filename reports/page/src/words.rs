@@ -4,7 +4,6 @@ use lease_core::api::{EngineEvent, Signal};
 use model::action::Part;
 use sim_disk::PathState;
 
-/// Returns the name of a signal, for the label of its mark.
 pub(crate) fn signal_name(signal: Signal) -> &'static str {
     match signal {
         Signal::Term => "SIGTERM",
@@ -12,7 +11,6 @@ pub(crate) fn signal_name(signal: Signal) -> &'static str {
     }
 }
 
-/// Returns the label for a stall of a host or of one of its parts.
 pub(crate) fn stall_label(part: Part) -> String {
     match part {
         Part::Host => "the host stands still".to_owned(),
@@ -23,7 +21,6 @@ pub(crate) fn stall_label(part: Part) -> String {
     }
 }
 
-/// Returns the label for the state of a host's path to its storage.
 pub(crate) fn path_label(state: PathState) -> &'static str {
     match state {
         PathState::Open => "storage answers",

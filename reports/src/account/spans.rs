@@ -67,7 +67,6 @@ pub(super) struct Spans {
 }
 
 impl Spans {
-    /// Whether a host is in this state at present.
     pub(super) fn has(&self, host: Host, state: State) -> bool {
         self.open.contains_key(&(host, state))
     }

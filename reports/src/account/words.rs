@@ -114,7 +114,6 @@ pub struct Phrase {
 }
 
 impl Phrase {
-    /// Creates a phrase without a name, such as `a host`.
     pub(super) const fn general(words: &'static str) -> Phrase {
         Phrase { words, name: String::new() }
     }

@@ -222,7 +222,6 @@ pub fn coverage_marks(judged: &[CheckResult]) -> Vec<(&'static str, u64)> {
     by_rarity(&total_counts(judged).coverage)
 }
 
-/// Adds up the counts of all campaigns.
 fn total_counts(judged: &[CheckResult]) -> Counts {
     let mut all = Counts::default();
     judged.iter().for_each(|judged| all.add(&judged.counts));

@@ -7,7 +7,6 @@ use model::setup::Host;
 use std::collections::BTreeMap;
 
 impl Story {
-    /// Returns what the story remembers about a host.
     pub(super) fn summary_of(&mut self, host: Host) -> &mut HostSummary {
         &mut self.hosts[usize::from(host.0)]
     }

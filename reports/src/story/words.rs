@@ -8,12 +8,10 @@ use lease_core::numbers::HostId;
 use model::setup::{Area, Host, LockspaceIx, ResourceIx};
 
 impl Story {
-    /// Returns the name of a resource in the summary.
     pub(super) fn resource_name(&self, resource: ResourceIx) -> String {
         self.setup.resource_text(resource)
     }
 
-    /// Whether a host uses this host id in a lockspace.
     fn has_host_id(&self, host: Host, lockspace: LockspaceIx, id: HostId) -> bool {
         let mut members = self.setup.hosts[usize::from(host.0)].memberships.iter();
         members.any(|member| member.host_id == id && member.lockspace == lockspace)
@@ -45,7 +43,6 @@ impl Story {
     }
 }
 
-/// Names a thread of the daemon.
 pub(super) fn task_words(task: Task) -> String {
     match task {
         Task::Main => "main loop".to_owned(),

@@ -31,7 +31,6 @@ pub(super) struct RootCauseArguments {
     output: Option<std::path::PathBuf>,
 }
 
-/// Reads a number of states.
 fn states(text: &str) -> Result<u64, String> {
     number(text).ok().filter(|states| *states > 0).ok_or_else(|| "expected a number of states above 0".to_owned())
 }
@@ -106,7 +105,6 @@ pub(super) fn run(
     })
 }
 
-/// Returns the list of violations, or "nothing found" if it is empty.
 fn or_nothing_found(found: &str) -> &str {
     if found.is_empty() { "nothing found" } else { found }
 }

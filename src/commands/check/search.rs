@@ -92,7 +92,6 @@ pub(crate) struct Answer {
 }
 
 impl Answer {
-    /// Returns the number of different states that the search has visited.
     pub(crate) fn states(&self) -> u64 {
         self.judged.searched.as_ref().map_or(0, |searched| searched.unique_states)
     }

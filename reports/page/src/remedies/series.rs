@@ -15,7 +15,6 @@ const SLICE: u64 = 1_024;
 /// The harm whose runs are counted.
 #[derive(Clone, Copy)]
 pub(super) enum Measure {
-    /// This property is violated.
     Violated(Property),
     /// A host gives its leases up because it could not renew them.
     LostLeases,
@@ -117,7 +116,6 @@ impl<'a> Series<'a> {
         self.count_until_above(runs, runs)
     }
 
-    /// Counts the harm in up to `runs` of the runs that are made.
     pub(super) fn counted(&self, runs: u64) -> Count {
         let mut count = Count::default();
         for (index, has_harm) in (0..runs).zip(&self.harms) {

@@ -39,7 +39,6 @@ pub(in crate::account) struct LvmNarrator {
     joined: BTreeSet<(Host, LockspaceIx)>,
     /// The hosts on which sanlock has not yet read a request of lvmlockd.
     unread: BTreeSet<Host>,
-    /// The key of each host on each disk.
     keys: BTreeMap<(DiskId, Host), Key>,
     /// The host that has last removed a key.
     fencer: Option<Host>,
