@@ -117,7 +117,7 @@ pub fn of_run(run: &Trace) -> Option<(String, String)> {
     Some((sentence, format!("leaselab confirm {} --property {property}{build}", scenario.name)))
 }
 
-/// Returns three sections of `docs/concepts/weak-points.md`: tables of the findings with two owners and with two writers
+/// Returns three sections of `docs/findings/evidence.md`: tables of the findings with two owners and with two writers
 /// by release, and a list of the other findings that 3.8.5 does not confirm.
 pub fn document() -> String {
     let releases = Release::all();
@@ -134,10 +134,10 @@ pub fn document() -> String {
     };
     let mut text = format!(
         "### Two owners with real daemons\n\n\
-         A scenario with a star goes beyond the [fault model](fault-model.md#the-fault-model), so its two owners are no bug of sanlock.\n\n\
+         A scenario with a star goes beyond the [fault model](../concepts/fault-model.md#the-fault-model), so its two owners are no bug of sanlock.\n\n\
          {}\n### Two hosts write to one volume\n\n\
          In these scenarios of [shared LVM](../guides/shared-lvm.md), sanlock and wdmd are real, and lvmlockd is simulated.\n\
-         [Some were also tried on real hosts](../guides/shared-lvm.md#what-ends-with-two-writers).\n\n{}",
+         [Some were also tried on real hosts](lvm.md#what-ends-with-two-writers).\n\n{}",
         table(Property::Exclusion),
         table(Property::ActiveVolume)
     );
@@ -148,7 +148,7 @@ pub fn document() -> String {
     let (all, confirmed) = (others.len(), others.len() - unconfirmed.len());
     text += &format!(
         "\n### Other violations with real daemons\n\n\
-         The catalogue expects {all} violations of other properties, and sanlock {first}confirms {confirmed} of them. These are the rest:\n\n"
+         The catalogue expects {all} violations of other rules, and sanlock {first}confirms {confirmed} of them. These are the rest:\n\n"
     );
     for Finding { scenario, property, .. } in unconfirmed {
         text += &format!(

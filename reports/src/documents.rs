@@ -46,7 +46,7 @@ pub fn bugs(scenarios: &[Scenario]) -> String {
          the bug would occur. That does not mean that sanlock 3.8.5 has the bug: a violation that the scenario expects may have\n\
          another cause. Nor need the scenario catch the bug in an engine that has it. Mutants such as `B01a` put a bug back into the\n\
          engine, to measure that.\n\n\
-         The last column says whether the bug was [put back into a real sanlock](../guides/real-sanlock.md#what-the-gate-catches),\n\
+         The last column says whether the bug was [put back into a real sanlock](../internals/comparison.md#old-bugs-of-sanlock),\n\
          and what `gate --sanlock` says of that build. The source of each such build was changed by a language model.\n",
     );
     for (letter, title, meaning) in KINDS_OF_BUGS {
@@ -106,7 +106,7 @@ pub fn virtual_machines(scenarios: &[Scenario]) -> String {
          * *Back after* is the time from the moment in which the old copy can no longer work to the start of the next copy. The boot of\n  \
            the guest comes on top.\n\
          * *No outage* means that the VM runs on, or that a person has stopped it.\n\
-         * A property in bold is violated in some seeds. I-ONE: two copies write to one disk. I-IMAGE: a copy goes on with outdated\n  \
+         * A rule in bold is violated in some seeds. I-ONE: two copies write to one disk. I-IMAGE: a copy goes on with outdated\n  \
            memory.\n\n",
     );
     text += &heading(&["scenario ", "with leases (3.8.5) ", "with leases (hardened) ", "without leases "]);

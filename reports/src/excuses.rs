@@ -97,7 +97,7 @@ impl ExcusedIn {
 /// Returns the sections of the manual that list all excuses.
 pub fn document() -> String {
     let section = |title: &str, column: &str, scope_of: &dyn Fn(Scope) -> Option<String>| {
-        let titles = ["excuse ", "properties ", column, "what is excused "];
+        let titles = ["excuse ", "rules ", column, "what is excused "];
         let titles = titles.into_iter().filter(|title| !title.is_empty()).collect::<Vec<_>>();
         let rows = Excuse::ALL.iter().filter_map(|excuse| {
             let scope = scope_of(excuse.scope())?;

@@ -6,7 +6,7 @@
 mod documents;
 mod table;
 
-pub use documents::{in_brief, in_full, with_volumes};
+pub use documents::{in_full, with_volumes};
 use model::history::Property;
 use scenarios::Scenario;
 pub use table::ALL;
@@ -27,7 +27,7 @@ pub struct Finding {
     needs: &'static [Need],
     clients: Clients,
     rests_on: RestsOn,
-    /// What prevents it, in Markdown for `docs/guides/shared-lvm.md`. Empty unless it is about volumes.
+    /// What prevents it, in Markdown for `docs/findings/lvm.md`. Empty unless it is about volumes.
     prevention: &'static str,
     /// `None`: no few commands repeat it, or it is no plain bug.
     commands: Option<Commands>,
@@ -151,7 +151,7 @@ impl Finding {
         let in_sandbox = crate::confirmed::confirming(self.scenario, self.property).join(", ");
         let strongest = match (runs(true), self.rests_on) {
             (Some(releases), _) => format!("cluster ({releases})"),
-            (None, rests_on) if in_sandbox.is_empty() || rests_on == RestsOn::Fencing => "engine only".to_owned(),
+            (None, rests_on) if in_sandbox.is_empty() || rests_on == RestsOn::Fencing => "simulated only".to_owned(),
             (None, _) => format!("sandbox (sanlock {in_sandbox})"),
         };
         let is_read = self.rests_on != RestsOn::Sanlock && self.cluster.is_empty();
@@ -171,11 +171,11 @@ mod tests {
         let evidence = |scenario, rests_on, cluster| {
             Finding { scenario, property: Property::Exclusion, rests_on, cluster, ..ALL[0] }.evidence()
         };
-        assert_eq!(evidence("idle", RestsOn::Sanlock, &[]), "engine only");
+        assert_eq!(evidence("idle", RestsOn::Sanlock, &[]), "simulated only");
         assert_eq!(evidence("torn-block-4k", RestsOn::Sanlock, &[]), "sandbox (sanlock 3.8.5, 3.9.5)");
         assert_eq!(
             evidence("daemon-crash", RestsOn::Fencing, &[]),
-            "engine only; LVM's fencing is read from the source, not run"
+            "simulated only; LVM's fencing is read from the source, not run"
         );
         assert_eq!(
             evidence("daemon-crash", RestsOn::Fencing, const { &[not_shown(DEBIAN_12), UNSTABLE] }),

@@ -23,7 +23,7 @@ pub fn messages() -> String {
             let parts = [("", means), ("**Next:** ", next), ("**What to do:** ", advice)];
             let parts = parts.iter().filter(|(_, words)| !words.is_empty());
             let mut parts = parts.map(|(label, words)| format!("{label}{}", with_code(words))).collect::<Vec<_>>();
-            parts.extend(procedures.iter().map(|name| format!("**Steps:** [{name}](../guides/shared-lvm.md#{name})")));
+            parts.extend(procedures.iter().map(|name| format!("**Steps:** [{name}](lvm-procedures.md#{name})")));
             text += &row(&[&(number + &names), &parts.join("<br>")]);
         }
     }

@@ -3,13 +3,13 @@
 use crate::markdown::{code, with_code};
 use explain::procedures::{ALL, Names, Procedure};
 
-/// Returns a section of `docs/guides/shared-lvm.md` for each procedure.
+/// Returns a section of `docs/reference/lvm-procedures.md` for each procedure.
 pub fn document() -> String {
     ALL.map(|procedure| format!("### {}\n\n{}", procedure.name, described(procedure))).join("\n")
 }
 
 /// Returns the purpose, the releases and the steps of one procedure.
-pub fn described(procedure: &Procedure) -> String {
+fn described(procedure: &Procedure) -> String {
     let simulated = procedure.scenario.map(|scenario| format!(" Simulated in {}.", code(scenario)));
     format!(
         "{} {}{}\n\n{}\n\n```sh\n{}\n```\n",

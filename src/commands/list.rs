@@ -71,14 +71,14 @@ enum Table {
     Confirmed,
     /// All findings with two owners or two writers, with their conditions and evidence
     Findings,
-    /// The gravest of these findings
-    FirstFindings,
+    /// What an operator should do about the weak points
+    Advice,
     /// The findings in which two hosts write to one volume
     TwoWriters,
     /// All procedures for shared LVM
     Procedures,
-    /// The procedure that changes the io_timeout of shared LVM
-    NewTimeout,
+    /// All weak points, each with its switch
+    Behaviours,
     /// Every table, key, fault and event of scenario files
     ScenarioFormat,
     /// The scenarios without VMs and the worlds, with their expected verdicts
@@ -310,10 +310,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             Table::WeakPoints => reports::weak_points::document(),
             Table::Confirmed => reports::confirmed::document(),
             Table::Findings => reports::findings::in_full(),
-            Table::FirstFindings => reports::findings::in_brief(),
+            Table::Advice => reports::weak_points::advice(),
             Table::TwoWriters => reports::findings::with_volumes(),
             Table::Procedures => reports::procedures::document(),
-            Table::NewTimeout => reports::procedures::described(&procedures::NEW_TIMEOUT),
+            Table::Behaviours => reports::weak_points::behaviours(),
             Table::ScenarioFormat => reports::scenario_format::document(),
             Table::Scenarios => documents::scenarios(&catalogue(), &worlds()),
             Table::Commands => crate::reference(),

@@ -1,9 +1,10 @@
-//! Tests the manual: its commands, figures and links.
+//! Tests the manual: its commands, figures, links and words.
 
 mod commands;
 mod figures;
 mod links;
 mod tables;
+mod words;
 
 pub(crate) use commands::desk;
 
@@ -80,5 +81,4 @@ fn the_tutorial_works() {
     tables::check_weak_points();
     tables::check_machines();
     tables::check_reductions();
-    commands::follow(&Page::read(commands::SLOW_PAGE));
 }

@@ -6,11 +6,12 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The pages below `docs/` that have generated parts, and the arguments of `list --markdown` for these parts.
-const GENERATED: [(&str, &[&str]); 9] = [
-    ("../README.md", &["first-findings"]),
-    ("concepts/weak-points.md", &["findings", "weak-points", "confirmed"]),
-    ("guides/choose-timeouts.md", &["new-timeout"]),
-    ("guides/shared-lvm.md", &["two-writers", "procedures"]),
+const GENERATED: [(&str, &[&str]); 10] = [
+    ("concepts/weak-points.md", &["advice"]),
+    ("findings/evidence.md", &["findings", "confirmed"]),
+    ("findings/lvm.md", &["two-writers"]),
+    ("reference/behaviours.md", &["behaviours"]),
+    ("reference/lvm-procedures.md", &["procedures"]),
     ("reference/catalogue.md", &["vms", "scenarios", "bugs", "capabilities"]),
     ("reference/commands.md", &["commands"]),
     ("reference/excuses.md", &["excuses"]),

@@ -636,7 +636,8 @@ const MENTIONS: [&str; 8] = [
 #[test]
 fn only_the_table_of_procedures_has_commands_that_start_or_restart_locks() {
     let mut texts =
-        [program_texts(), paragraphs("docs/start"), paragraphs("docs/concepts"), paragraphs("docs/guides")].concat();
+        ["docs/start", "docs/concepts", "docs/guides", "docs/findings", "docs/reference"].map(paragraphs).concat();
+    texts.extend(program_texts());
     for mention in MENTIONS {
         assert!(texts.iter().any(|text| text.contains(mention)), "no text has {mention}");
     }

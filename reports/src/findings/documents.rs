@@ -1,4 +1,4 @@
-//! Writes the findings into the README and the manual.
+//! Writes the findings into the manual.
 
 use super::{ALL, Class, Finding};
 use crate::markdown::{code, heading, row, with_code};
@@ -15,7 +15,7 @@ const CLASSES: [(Class, &str, &str); 4] = [
     (
         Class::Debatable,
         "Deliberate, or remote",
-        "A maintainer may answer that the behaviour is meant, or that the fault is too unlikely.",
+        "A maintainer may answer that this is meant, or that the fault is too unlikely.",
     ),
     (
         Class::Overridden,
@@ -35,18 +35,12 @@ fn table(is_listed: impl Fn(&Finding) -> bool, has_prevention: bool) -> String {
     heading(&["scenario ", "what happens ", "it needs ", fourth, "evidence "]) + &rows.collect::<String>()
 }
 
-/// Returns the README's table: the plain bugs and the lost protection, without their variants for LVM.
-pub fn in_brief() -> String {
-    let is_variant = |it: &Finding| it.clients == super::Clients::Lvmlockd && it.rests_on != super::RestsOn::Fencing;
-    table(|finding| finding.class <= Class::LostProtection && !is_variant(finding), false)
-}
-
-/// Returns the table of `docs/guides/shared-lvm.md`: the findings in which two hosts write to one volume.
+/// Returns the table of `docs/findings/lvm.md`: the findings in which two hosts write to one volume.
 pub fn with_volumes() -> String {
     table(|finding| finding.property == Property::ActiveVolume, true)
 }
 
-/// Returns sections of `docs/concepts/weak-points.md`: a table for each class, and the commands that repeat findings.
+/// Returns sections of `docs/findings/evidence.md`: a table for each class, and the commands that repeat findings.
 pub fn in_full() -> String {
     let mut text = String::new();
     for (class, title, meaning) in CLASSES {

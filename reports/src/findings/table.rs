@@ -215,7 +215,7 @@ pub static ALL: &[Finding] = &[
     },
     Finding {
         cluster: &[NEWEST_LVM],
-        prevention: "One id for each host, or [classic-leases](#classic-leases).",
+        prevention: "One id for each host, or [classic-leases](../reference/lvm-procedures.md#classic-leases).",
         ..writers(
             LostProtection,
             "lvm-same-host-id",
@@ -237,7 +237,7 @@ pub static ALL: &[Finding] = &[
         ..owners(
             Debatable,
             "late-unmark",
-            "The write that ends a share lands when the host shares the lease again.",
+            "A host releases a shared lease, and shares it again. The release lands late, and hides the new share.",
             &[LATE_WRITE],
         )
     },
@@ -265,7 +265,7 @@ pub static ALL: &[Finding] = &[
     },
     Finding {
         cluster: &[DEBIAN_12],
-        prevention: "[safe-restart](#safe-restart)",
+        prevention: "[safe-restart](../reference/lvm-procedures.md#safe-restart)",
         ..writers(
             Debatable,
             "lvm-sanlock-restarted",
@@ -299,7 +299,7 @@ pub static ALL: &[Finding] = &[
     },
     Finding {
         cluster: &[DEBIAN_12],
-        prevention: "[safe-restart](#safe-restart). Leave the marker: wdmd then does not start, and the host is reset in time.",
+        prevention: "[safe-restart](../reference/lvm-procedures.md#safe-restart). Leave the marker: wdmd then does not start, and the host is reset in time.",
         ..writers(
             Overridden,
             "lvm-reset-of-the-services",
@@ -309,7 +309,7 @@ pub static ALL: &[Finding] = &[
     },
     Finding {
         cluster: &[UNSTABLE],
-        prevention: "[remove-and-drop](#remove-and-drop)",
+        prevention: "[remove-and-drop](../reference/lvm-procedures.md#remove-and-drop)",
         ..writers(
             Overridden,
             "lvm-storage-lost-dropped",
@@ -330,7 +330,7 @@ pub static ALL: &[Finding] = &[
     Finding {
         cluster: &[NEWEST_LVM],
         rests_on: RestsOn::Fencing,
-        prevention: "An array that keeps them, as [set-up-fencing](#set-up-fencing) asks, and a reboot of each fenced host.",
+        prevention: "An array that keeps them, as [set-up-fencing](../reference/lvm-procedures.md#set-up-fencing) asks, and a reboot of each fenced host.",
         ..writers(
             Overridden,
             "lvm-fenced-keys-forgotten",

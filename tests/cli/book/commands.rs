@@ -1,32 +1,30 @@
 //! Runs the commands that the manual shows, and compares their output with the text.
 
-use super::{Page, leaselab, scratch};
+use super::{Page, files, leaselab, scratch};
 use crate::documents::split_at_part;
 use crate::support::{SANLOCK, is_deep, output, root, unwrapped};
 use std::path::{Path, PathBuf};
 
-/// The page that runs the whole gate.
-pub(crate) const SLOW_PAGE: &str = "docs/guides/gate-in-ci.md";
-
 /// The pages that the quick tests follow. The deep ones follow all.
-const QUICK_PAGES: [&str; 3] = ["README.md", "docs/start/install.md", "docs/concepts/how-it-works.md"];
+const QUICK_PAGES: [&str; 3] = ["README.md", "docs/start/install.md", "docs/concepts/virtual-machines.md"];
 
 /// The beginnings of commands that are not run, with the reason. Their options are still checked.
-const EXCEPTIONS: [(&str, &str); 13] = [
+const EXCEPTIONS: [(&str, &str); 11] = [
     ("compare-daemon --seeds 0..5000", "takes minutes; tests/interop runs a sample"),
     ("confirm --all", "takes minutes"),
-    ("confirm lvm-reset-of-the-services --cluster", "needs QEMU and minutes; .ci/run --long runs it"),
-    ("confirm lvm-fenced --cluster", "needs a build of LVM"),
-    ("gate --sanlock src/", "needs sanlock's source"),
-    ("doctor locks.txt", "needs a host with LVM; tests/cli/operators_hosts.rs has such files"),
+    ("gate --quick", "other tests run the quick gate of the catalogue"),
+    ("gate --sanlock src/", "needs sanlock's source; .ci/run gates the installed sanlock"),
     ("doctor --tls", "needs a server"),
-    ("doctor --etc /etc", "depends on the host"),
     ("list --markdown", "tests/cli/documents.rs compares these pages"),
     ("mutants --campaigns", "takes minutes; .ci/run runs one campaign"),
     ("simulate swarm --seeds 0..100000", "needs a scheduler"),
     ("simulate swarm --budget 1h", "needs a scheduler"),
     ("merge part-*/", "needs the artifacts of a workflow"),
+    ("merge part*.json", "needs a scheduler"),
 ];
+
+/// Where `.ci/sanlock-5` puts that release, from the root of the repository.
+const SANLOCK_5: &str = "target/sanlock-5/usr/sbin/sanlock";
 
 /// Creates a folder with the files that the pages mention.
 pub(crate) fn desk(page: &str) -> PathBuf {
@@ -36,6 +34,11 @@ pub(crate) fn desk(page: &str) -> PathBuf {
         std::fs::copy(incident.join(name), folder.join(name)).expect("it is there");
     }
     std::fs::copy(incident.join("node2.host_status-D.node1-silent"), folder.join("hosts.txt")).expect("it is there");
+    for host in ["node1", "node2"] {
+        let status = incident.join(format!("{host}.status-D"));
+        std::fs::create_dir_all(folder.join(host)).expect("it can be made");
+        std::fs::copy(status, folder.join(host).join("status")).expect("it is there");
+    }
     let etc = folder.join("node1/etc");
     std::fs::create_dir_all(etc.join("default")).expect("it can be made");
     std::fs::write(etc.join("default/sanlock"), "sanlock_opts=\"-w 0\"\n").expect("it can be written");
@@ -72,18 +75,34 @@ fn check_options(arguments: &str) {
 
 /// Runs a command, checks the width of its output, and returns the output.
 pub(crate) fn run(folder: &Path, arguments: &str) -> String {
-    let output = leaselab(folder, arguments);
+    // A test must not depend on the settings of its computer.
+    let local = arguments.replace("--etc /etc", "--etc node1/etc");
+    let output = leaselab(folder, &local.replace(SANLOCK_5, &format!("'{}'", root().join(SANLOCK_5).display())));
     // These are wrapped only on a terminal, as is the line `found:` of a replay. `status` imitates sanlock, and `-` prints a file.
-    let may_be_wide = arguments.split(' ').any(|word| ["doctor", "list", "status", "--verbose", "-"].contains(&word));
+    let may_be_wide = arguments
+        .split(' ')
+        .any(|word| ["doctor", "list", "status", "--verbose", "--root-causes", "-"].contains(&word));
     for line in output.lines().filter(|line| !may_be_wide && line.chars().count() > 80) {
         assert!(line.contains("leaselab ") || line.starts_with("found: "), "leaselab {arguments}: too wide: {line}");
     }
     output
 }
 
+/// Whether a command is a run on real hosts. Panics if there is no record of that run.
+fn is_recorded(arguments: &str) -> bool {
+    let ["confirm", scenario, "--cluster", ..] = arguments.split(' ').collect::<Vec<_>>()[..] else { return false };
+    let mut records = Vec::new();
+    files(&root().join("real/cluster/records"), "json", &mut records);
+    assert!(records.iter().any(|file| file.ends_with(format!("{scenario}.json"))), "no record of {scenario}");
+    true
+}
+
 fn is_exception(arguments: &str) -> bool {
     let needs_sanlock = arguments.split(' ').any(|word| ["--sanlock", "confirm", "compare-daemon"].contains(&word));
-    needs_sanlock && !Path::new(SANLOCK).exists() || EXCEPTIONS.iter().any(|(start, _)| arguments.starts_with(start))
+    is_recorded(arguments)
+        || arguments.contains(SANLOCK_5) && !root().join(SANLOCK_5).exists()
+        || needs_sanlock && !Path::new(SANLOCK).exists()
+        || EXCEPTIONS.iter().any(|(start, _)| arguments.starts_with(start))
 }
 
 /// Whether a command in running text is more than a name, and has no placeholder such as `FILE`.
@@ -92,11 +111,11 @@ fn is_complete(arguments: &str) -> bool {
     arguments.trim_start_matches("scenario ").contains(' ') && !arguments.split([' ', '/', '.']).any(is_placeholder)
 }
 
-/// Runs each `$ leaselab` or `$ cargo run --` line. The output must have the lines below it, in their order. A `$ sed`
-/// line is run, too, because it makes a file for later commands.
+/// Runs each `$ leaselab` or `$ cargo run --` line. The output must have the lines below it, in their order. Lines that
+/// only make or read files, such as `$ sed`, are run, too.
 fn follow_console(folder: &Path, block: &str) {
     for entry in block.split("\n$ ") {
-        if entry.starts_with("sed ") {
+        if ["sed ", "mkdir ", "printf ", "grep "].iter().any(|tool| entry.starts_with(tool)) {
             assert!(output("sh", folder, &["-c", entry]).status.success(), "{entry}");
         }
         let Some(entry) = entry.strip_prefix("leaselab ").or(entry.strip_prefix("cargo run -- ")) else { continue };
@@ -157,7 +176,7 @@ fn follow_toml(folder: &Path, name: Option<&str>, text: &str) {
 }
 
 /// Follows a page from top to bottom in one folder, as a reader would.
-pub(crate) fn follow(page: &Page) {
+fn follow(page: &Page) {
     println!("following {}", page.name);
     let folder = desk(&page.name);
     // tests/cli/help.rs runs the examples of the help.
@@ -182,8 +201,7 @@ pub(crate) fn follow(page: &Page) {
 
 #[test]
 fn the_commands_of_the_book_work() {
-    let is_followed =
-        |page: &&Page| if is_deep() { page.name != SLOW_PAGE } else { QUICK_PAGES.contains(&&*page.name) };
+    let is_followed = |page: &&Page| is_deep() || QUICK_PAGES.contains(&&*page.name);
     Page::all().iter().filter(is_followed).for_each(follow);
 }
 

@@ -31,6 +31,7 @@ fn check_counts(page: &Page) {
                 "scenarios" | "worlds" | "properties" | "behaviours" | "mutants" | "faults" => {
                     vec![listed(noun).len() as u64]
                 }
+                "rules" => vec![listed("properties").len() as u64],
                 "states" => words.iter().copied().filter_map(states).collect(),
                 "failures" => vec![Page::read("docs/reference/catalogue.md").table("Scenarios with VMs").len() as u64],
                 "conversations" => {
@@ -54,6 +55,23 @@ fn counts_are_those_of_the_catalogue() {
         let name = row[0].split(' ').next().unwrap_or_default();
         assert_eq!(number(row[1]), states(name), "docs/reference/performance.md: states of {name}");
     }
+}
+
+/// Returns each "N of M" in a text.
+fn rates(text: &str) -> Vec<(u64, u64)> {
+    let words = text.split_whitespace().collect::<Vec<_>>();
+    words.windows(3).filter(|it| it[1] == "of").filter_map(|it| number(it[0]).zip(number(it[2]))).collect()
+}
+
+#[test]
+fn the_readme_quotes_current_rates_and_the_weakest() {
+    let page = Page::read("docs/concepts/trust.md");
+    let all = page.table("Would a bug be noticed?").iter().flat_map(|row| rates(row[2])).collect::<Vec<_>>();
+    assert!(all.iter().any(|(_, tried)| *tried == listed("mutants").len() as u64), "no row counts all mutants");
+    let quoted = rates(&Page::read("README.md").text);
+    assert!(quoted.iter().all(|rate| all.contains(rate)), "README.md has {quoted:?}, and trust.md {all:?}");
+    let weakest = all.iter().min_by_key(|(caught, tried)| 1000 * caught / tried).expect("there are rates");
+    assert!(quoted.contains(weakest), "README.md lacks the weakest rate, {weakest:?}");
 }
 
 #[test]

@@ -63,12 +63,12 @@ fn a_path_to_a_moved_page_is_noticed() {
 }
 
 #[test]
-fn the_summary_lists_each_page() {
-    let listed = targets(&Page::read("docs/SUMMARY.md"));
+fn the_contents_list_each_page() {
+    let listed = ["docs/README.md", "docs/spec/README.md"].map(|name| targets(&Page::read(name))).concat();
     let is_chapter = |page: &&Page| page.name.starts_with("docs/") || !page.name.contains('/');
-    for page in Page::all().iter().filter(is_chapter).filter(|page| page.name != "docs/SUMMARY.md") {
+    for page in Page::all().iter().filter(is_chapter).filter(|page| page.name != "docs/README.md") {
         let path = root().join(&page.name).canonicalize().expect("it exists");
-        assert!(listed.contains(&path), "docs/SUMMARY.md lacks {}", page.name);
+        assert!(listed.contains(&path), "docs/README.md lacks {}", page.name);
     }
 }
 
@@ -83,8 +83,7 @@ fn each_page_is_two_links_from_the_readme() {
     let path = |page: &Page| root().join(&page.name).canonicalize().expect("it exists");
     let (pages, first) = (Page::all(), targets(&Page::read("README.md")));
     let second = pages.iter().filter(|page| first.contains(&path(page))).flat_map(targets).collect::<Vec<_>>();
-    // The summary is the menu of the book, and no page of it.
-    for page in pages.iter().filter(|page| page.name.starts_with("docs/") && page.name != "docs/SUMMARY.md") {
+    for page in pages.iter().filter(|page| page.name.starts_with("docs/")) {
         assert!(first.contains(&path(page)) || second.contains(&path(page)), "{} is hard to find", page.name);
     }
 }

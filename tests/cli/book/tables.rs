@@ -31,6 +31,14 @@ fn each_finding_shows_its_violation_and_its_conditions() {
     }
 }
 
+#[test]
+fn the_findings_of_the_readme_were_seen_on_a_cluster() {
+    for row in Page::read("README.md").table("What leaselab has found") {
+        let finding = findings::ALL.iter().find(|finding| finding.scenario == row[0]).expect(row[0]);
+        assert!(finding.cluster.iter().any(|run| run.is_shown && run.sanlock == "5.1.1"), "{}", row[0]);
+    }
+}
+
 pub(crate) fn check_fault_model() {
     let page = Page::read("docs/concepts/fault-model.md");
     for row in page.table("Assumptions") {
@@ -42,14 +50,15 @@ pub(crate) fn check_fault_model() {
         check(&arguments, "is violated");
     }
     // A cell with a whole command is run with the rest of its page.
-    for row in page.table("Properties").iter().filter(|row| !row[2].is_empty() && !row[2].contains(' ')) {
+    for row in page.table("Rules").iter().filter(|row| !row[2].is_empty() && !row[2].contains(' ')) {
         check(&simulate(&page, row[2]).replace("PROPERTY", row[0]), &format!("{} is violated", row[0]));
     }
 }
 
 pub(crate) fn check_weak_points() {
     let page = Page::read("docs/concepts/weak-points.md");
-    let names = page.table("Behaviours").into_iter().filter_map(|row| Some(row[0].split_once("<br>`")?.1));
+    let all = Page::read("docs/reference/behaviours.md");
+    let names = all.table("Behaviours").into_iter().filter_map(|row| Some(row[0].split_once("<br>`")?.1));
     let names = names.collect::<BTreeSet<_>>();
     assert!(names.len() > 15, "{names:?}");
     for name in names {
@@ -69,10 +78,10 @@ pub(crate) fn check_weak_points() {
 }
 
 pub(crate) fn check_machines() {
-    for row in Page::read("docs/guides/model-checking.md").table("Without leases") {
+    let page = Page::read("docs/findings/vms.md");
+    for row in page.table("Without leases") {
         check(&format!("check {}", row[2]), &format!(" {} steps", row[1]));
     }
-    let page = Page::read("docs/concepts/virtual-machines.md");
     for row in page.table("What leases do not prevent") {
         check(&format!("simulate {} --profile sanlock_3_8_5", row[0]), "is violated");
     }
