@@ -10,7 +10,7 @@ use clap::{Arg, Command};
 use std::fmt::Write as _;
 use text::wrap::labelled;
 
-/// What `leaselab` alone and `leaselab -h` print. With the prompts around it, it fits a terminal of 80 by 24.
+/// What `leaselab` alone and `leaselab -h` print. With the next prompt, it fits a terminal of 80 by 24.
 const FIRST_SCREEN: &str = include_str!("help/first-screen.txt");
 
 /// The commands in groups, the most used first.

@@ -3,7 +3,7 @@
 //! clap completes an argument either with fixed words or with files. A scenario is a name of the catalogue or a file,
 //! so this module adds that for bash, zsh and fish.
 
-use clap::{Arg, Command};
+use clap::{Arg, Command, ValueHint};
 use clap_complete::Shell;
 use model::history::Property;
 use scenarios::{ProfileName, Scenario, catalogue, worlds};
@@ -35,7 +35,8 @@ pub(crate) fn script(shell: Shell, program: Command) -> String {
             let cases = commands.map(|(path, names)| bash_case(&program, path, &names)).collect::<String>();
             generated + &include_str!("completions.bash").replace("        # CASES\n", &cases)
         }
-        Shell::Zsh => commands.fold(generated, |script, (path, names)| {
+        // With two colons, zsh completes no option after the first of several arguments.
+        Shell::Zsh => commands.fold(generated.replace("'*::", "'*:"), |script, (path, names)| {
             script.replace(&format!(":({})'", last_word(path)), &format!(":{{_files; compadd {names}}}'"))
         }),
         Shell::Fish => commands.fold(generated, |script, (path, names)| {
@@ -54,6 +55,8 @@ fn with_values(command: Command, path: &str, shell: Shell) -> Command {
         (Some("profile"), _) => option.value_parser(ProfileName::EVERY.iter().map(|it| it.id()).collect::<Vec<_>>()),
         (Some("property"), _) => option.value_parser(Property::ALL.iter().map(|it| it.id()).collect::<Vec<_>>()),
         (None, Some(placeholder)) if option.is_positional() => option.value_parser([placeholder]),
+        // With any other hint, clap's script for bash splits the names of files at blanks.
+        (Some(_), _) if option.get_value_hint() == ValueHint::AnyPath => option.value_hint(ValueHint::FilePath),
         _ => option,
     });
     command.mut_subcommands(|inner| {

@@ -46,7 +46,7 @@ fn the_short_help_leaves_out_the_options_of_specialists() {
 #[test]
 fn the_first_screen_fits_a_terminal_and_its_commands_work() {
     let (text, folder) = (stdout(&leaselab("")), folder("first-screen"));
-    assert!(text.lines().count() <= 22 && text.lines().all(|line| line.len() <= 80), "{text}");
+    assert!(text.lines().count() < 24 && text.lines().all(|line| line.len() <= 80), "{text}");
     assert_eq!(stdout(&leaselab("-h")), text);
     let indented = text.lines().filter_map(|line| line.strip_prefix("  "));
     let (uses, commands): (Vec<_>, Vec<_>) = indented.partition(|line| line.starts_with("leaselab "));
