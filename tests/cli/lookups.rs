@@ -55,7 +55,7 @@ fn explain_knows_each_kind_of_name() {
         ("I-EX", "I-EX (rule): Two programs never use one lease"),
         ("two owners", "I-EX (rule): "),
         ("mine (hardened), seed 3: I-STATUS is violated, as expected", "I-STATUS (rule): "),
-        ("own_vote", "own_vote (behaviour): sanlock 3.8.5 forgets its vote"),
+        ("own_vote", "own_vote (weak point): sanlock 3.8.5 forgets its vote"),
         ("ballot", "ballot (term): The vote on disk"),
         ("What are witnesses?", "witness (term): "),
         ("late_write", "late-write (fault): A write lands"),
@@ -69,4 +69,5 @@ fn explain_knows_each_kind_of_name() {
     let unknown = leaselab("explain own_vot");
     assert!(unknown.status.code() == Some(3) && stdout(&unknown).contains("Nearest: own_vote"));
     assert_eq!(json("explain i-wd --json")["explanations"][0]["name"], "I-WD");
+    assert_eq!(json("explain i-wd --json")["explanations"][0]["id"], "property-I-WD");
 }

@@ -60,7 +60,7 @@ fn the_gate_follows_the_settings_and_each_way_to_repeat_a_run_has_them() {
 
     let red = stdout(&leaselab_in(&folder, "gate own.toml --quick --set io_timeout=7")).replace("\\\n", "");
     let again = red.lines().find_map(|line| line.strip_prefix("Again: ")).expect(&red);
-    assert!(again.contains("--set io_timeout=7") && !red.contains("witnesses"), "{red}");
+    assert!(again.contains("--set io_timeout=7") && !red.contains("leaselab expect"), "{red}");
     assert_eq!(shell(&folder, &format!("{again} --trace own.trace --report own.html")).status.code(), Some(1));
     for file in ["own.trace", "own.html"] {
         assert!(read(&folder.join(file)).contains("--set io_timeout=7"), "{file}");

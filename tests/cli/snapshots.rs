@@ -42,8 +42,8 @@ fn simulate_explains_two_owners() {
             In operation. Before sanlock starts again on a host, end every program there
             that uses a lease, or reboot the host.
 
-            In the software. Wait as for a dead host, unless the host has booted. The
-            hardened engine calls this behaviour "rejoin".
+            In the software. Wait as for a dead host, unless the host has booted. leaselab
+            calls this weak point "rejoin".
 
             This violation in this scenario with the real sanlock: 3.8.5, 3.9.5, 5.1.1
             confirmed. This finding needs a kill and restart of sanlock; a fixed host name,
@@ -117,7 +117,7 @@ fn simulate_sums_up_seeds_that_hold() {
             status 0
             No split brain in 20 runs. 15 leases were down for up to 202 s.
             Simulated: hardened, sanlock without its weak points (only in leaselab).
-            sanlock 3.8.5 violates a property here (wrong host status):
+            sanlock 3.8.5 breaks a rule here (wrong host status):
             leaselab simulate power-loss --profile sanlock_3_8_5 --property I-STATUS
             The median downtime was 147 s. Still down at the scenario's end: 2.
             With 95 % confidence, fewer than 1 in 6 seeds would break a rule.
@@ -242,7 +242,8 @@ fn tune_recommends_from_an_assumption() {
               NFS         timeo=130                mount option, in 0.1 s; or more
               multipath   no_path_retry 20         section overrides; never above 23
               multipath   polling_interval 5       section defaults
-            Put the last two into a file in /etc/multipath/conf.d. While hosts have
+            Put the last two into a file in /etc/multipath/conf.d. Above 23 retries, queued
+            I/O can delay a kill until the watchdog resets the host. While hosts have
             different io_timeouts, two can own one lease. So stop the lockspace on all hosts
             first, and change all values then. oVirt: put the storage domain into
             maintenance. LVM and Incus: `leaselab explain new-timeout`.
@@ -276,7 +277,8 @@ fn tune_recommends_from_logs() {
               NFS         timeo=250                mount option, in 0.1 s; or more
               multipath   no_path_retry 37         section overrides; never above 37
               multipath   polling_interval 5       section defaults
-            Put the last two into a file in /etc/multipath/conf.d. While hosts have
+            Put the last two into a file in /etc/multipath/conf.d. Above 37 retries, queued
+            I/O can delay a kill until the watchdog resets the host. While hosts have
             different io_timeouts, two can own one lease. So stop the lockspace on all hosts
             first, and change all values then. oVirt: put the storage domain into
             maintenance. LVM and Incus: `leaselab explain new-timeout`.

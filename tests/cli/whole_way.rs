@@ -96,7 +96,7 @@ fn the_suggested_witnesses_make_the_gate_green() {
     for expect in ["", "[expect] # known\nhardened = \"holds\"\n"] {
         write(&folder, "my file.toml", &format!("{without}{expect}"));
         let red = stdout(&leaselab_in(&folder, &["gate", "--quick", "my file.toml"]));
-        let command = suggested(&red).into_iter().find(|it| it.contains("witnesses")).expect("it is suggested");
+        let command = suggested(&red).into_iter().find(|it| it.contains(" expect ")).expect("it is suggested");
         assert!(shell(&folder, &format!("{command} --seeds 0..20")).status.success());
         assert!(read(&folder.join("my file.toml")).starts_with(without.trim_end()));
         let green = leaselab_in(&folder, &["gate", "--quick", "my file.toml"]);

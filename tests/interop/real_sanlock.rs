@@ -72,7 +72,7 @@ fn a_violation_is_recorded_replayed_shrunk_and_shown() {
     real("status a.trace --host A --at 20 -D", "version_str=");
     real("report a.trace --anonymise -o a.html", "Page: a.html");
     assert!(read(&here.join("a.html")).contains("the real sanlock"));
-    real("confirm a.trace", "and with the reimplementation");
+    real("confirm a.trace", "and with the profile");
     says(here, "replay a.trace", 2, "expected --sanlock PATH");
 
     says(here, "simulate daemon-crash --profile sanlock_3_8_5 --seed 34 --trace b.trace", 0, "3.8.5");

@@ -99,7 +99,7 @@ fn claim_words(finding: &Finding) -> &'static str {
 /// is the name of the real sanlock.
 fn headline(finding: &Finding, real: &str) -> String {
     let began_with_real = finding.original.scenario.external.is_some();
-    let (first, other) = if began_with_real { (real, "the reimplementation") } else { ("the reimplementation", real) };
+    let (first, other) = if began_with_real { (real, "the profile") } else { ("the profile", real) };
     let link = if finding.conclusion() == Conclusion::Confirmed { "and" } else { "but not the same" };
     format!("{}: {} with {first}, {link} with {other}", capitalised(conclusion_words(finding)), claim_words(finding))
 }
@@ -128,7 +128,7 @@ fn evidence(finding: &Finding) -> String {
 /// row without a time is about the end of the run.
 fn difference_words(Row { at, subject, found: [engine, real] }: &Row) -> String {
     let when = at.map_or("at the end".to_owned(), |at| format!("at {} s", at.0 / 1_000_000));
-    shown(&format!("{subject} {when}: leaselab has \"{engine}\", sanlock \"{real}\"")).to_string()
+    shown(&format!("{subject} {when}: the profile has \"{engine}\", sanlock \"{real}\"")).to_string()
 }
 
 /// Prints the runs of the engine and of the real sanlock side by side: their verdicts, their answers, and their sectors
@@ -139,7 +139,7 @@ fn print_sides(
     detail: Detail,
     screen: &mut Screen,
 ) -> Result<(), Misuse> {
-    for (side, verdict) in ["leaselab", "sanlock"].into_iter().zip(&sides.verdicts) {
+    for (side, verdict) in ["Profile", "sanlock"].into_iter().zip(&sides.verdicts) {
         screen.prose(&format!("{side}: {}\n", shown(&verdict.to_string())))?;
     }
     let rows_max = if detail.verbose { usize::MAX } else { ROWS };
@@ -180,7 +180,7 @@ fn side_by_side_table(title: &str, rows: &[&Row]) -> String {
     if rows.is_empty() {
         return String::new();
     }
-    columns(&[" ", &format!("{title} "), "leaselab ", "sanlock "], &rows.iter().map(cells).collect::<Vec<_>>())
+    columns(&[" ", &format!("{title} "), "profile ", "sanlock "], &rows.iter().map(cells).collect::<Vec<_>>())
 }
 
 /// Returns the conclusions as a JSON document of the format `leaselab-confirm`.
