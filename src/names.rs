@@ -4,6 +4,7 @@
 //! A *procedure* is a list of steps for shared LVM.
 
 use crate::arguments::is_same_name;
+use crate::recipes::{self, Recipe};
 use explain::procedures::{self, Procedure};
 use lease_core::api::Coverage;
 use lease_core::mutants::Mutant;
@@ -19,6 +20,7 @@ const GLOSSARY: &str = include_str!("../docs/reference/glossary.md");
 /// A kind of names.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Kind {
+    Recipe,
     Scenario,
     World,
     Property,
@@ -31,7 +33,8 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    pub(crate) const ALL: [Kind; 9] = [
+    pub(crate) const ALL: [Kind; 10] = [
+        Kind::Recipe,
         Kind::Scenario,
         Kind::World,
         Kind::Property,
@@ -46,6 +49,7 @@ impl Kind {
     /// Returns the words that select this kind in `list`: its singular, its plural, and further spellings.
     pub(crate) fn words(self) -> &'static [&'static str] {
         match self {
+            Kind::Recipe => &["recipe", "recipes"],
             Kind::Scenario => &["scenario", "scenarios"],
             Kind::World => &["world", "worlds"],
             Kind::Property => &["rule", "rules", "property", "properties", "invariants"],
@@ -102,7 +106,10 @@ impl Name {
 pub(crate) fn all() -> Vec<Name> {
     let scenarios = catalogue().into_iter().chain(worlds()).map(|scenario| of_scenario(&scenario));
     let marks = Coverage::ALL.iter().map(|mark| Name::new(Kind::CoverageMark, mark.id(), sentence(mark.words())));
-    scenarios
+    recipes::ALL
+        .iter()
+        .map(of_recipe)
+        .chain(scenarios)
         .chain(Property::ALL.iter().copied().map(of_property))
         .chain(Fault::ALL.iter().copied().map(of_fault))
         .chain(weak_points::all().map(of_behaviour))
@@ -137,6 +144,11 @@ pub(crate) fn scenario_key(word: &str) -> Option<Name> {
 fn sentence(text: &str) -> String {
     let mut chars = text.trim_end_matches('.').chars();
     chars.next().into_iter().flat_map(char::to_uppercase).chain(chars).chain(['.']).collect()
+}
+
+fn of_recipe(recipe: &Recipe) -> Name {
+    Name::new(Kind::Recipe, recipe.name, recipe.description())
+        .see(format!("leaselab scenario new {}", recipe.name), "its file")
 }
 
 fn of_scenario(scenario: &Scenario) -> Name {

@@ -125,6 +125,9 @@ pub(crate) fn runnable(
 
 /// Suggests the name of the catalogue that was probably meant, as the end of an error. Empty if no name is similar.
 pub(crate) fn did_you_mean(word: &str) -> String {
+    if crate::recipes::ALL.iter().any(|recipe| recipe.name == word) {
+        return format!(" (it is a recipe: leaselab scenario new {word} -o {word}.toml)");
+    }
     let names = catalogue().into_iter().chain(worlds()).map(|scenario| scenario.name).collect::<Vec<_>>();
     let near = nearest(word, names.iter().map(String::as_str));
     near.map(|near| format!(" (did you mean {near}?)")).unwrap_or_default()

@@ -86,7 +86,7 @@ fn add_names(question: &str, answer: &mut Answer) {
     let names = names::all();
     let found = names_in(question, &names, answer.explanations.is_empty());
     // The words of a name such as `vm-host-shut-down` can match a question by chance.
-    if found.iter().any(|name| name.kind != Kind::Term) {
+    if found.iter().any(|name| !matches!(name.kind, Kind::Term | Kind::Recipe)) {
         answer.explanations.retain(|explanation| explanation.source != table::Source::Question);
     }
     if !found.is_empty() {

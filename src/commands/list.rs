@@ -7,6 +7,7 @@ use crate::arguments::is_same_name;
 use crate::json_option::JsonOption;
 use crate::misuse::Misuse;
 use crate::names::{self, Kind};
+use crate::recipes;
 use crate::screen::Screen;
 use clap::Args;
 use explain::procedures::{self, Instructions, Names};
@@ -36,8 +37,8 @@ pub(crate) struct Arguments {
     markdown: Option<Table>,
 }
 
-const KINDS_AND_WORDS: &str = "List only one kind: scenarios, worlds, rules, faults, weak-points, mutants, coverage, \
-    procedures or terms. List only the entries that contain each word, in any column of --verbose";
+const KINDS_AND_WORDS: &str = "List only one kind: recipes, scenarios, worlds, rules, faults, weak-points, mutants, \
+    coverage, procedures or terms. List only the entries that contain each word, in any column of --verbose";
 
 /// Which entries of a kind are listed, and how.
 #[derive(Args, Debug)]
@@ -92,6 +93,7 @@ enum Table {
 struct Listing {
     format: &'static str,
     version: u32,
+    recipes: Vec<ListedRecipe>,
     scenarios: Vec<ListedScenario>,
     worlds: Vec<ListedWorld>,
     properties: Vec<ListedProperty>,
@@ -139,6 +141,12 @@ struct ListedWorld {
     /// The expected result under each possible profile.
     #[serde(flatten)]
     expected: BTreeMap<&'static str, String>,
+}
+
+#[derive(Serialize)]
+struct ListedRecipe {
+    name: &'static str,
+    title: &'static str,
 }
 
 #[derive(Serialize)]
@@ -264,6 +272,7 @@ fn listing() -> Listing {
     Listing {
         format: "leaselab-list",
         version: 1,
+        recipes: recipes::ALL.iter().map(|it| ListedRecipe { name: it.name, title: it.title() }).collect(),
         scenarios: scenarios.collect(),
         worlds: worlds.collect(),
         properties: Property::ALL
@@ -400,7 +409,7 @@ impl Section {
 
 impl Listing {
     /// Keeps the entries that are wanted by their kind and their row in a table. Returns the table of each kind.
-    fn retain(&mut self, is_wanted: &dyn Fn(Kind, &[String]) -> bool) -> [Section; 9] {
+    fn retain(&mut self, is_wanted: &dyn Fn(Kind, &[String]) -> bool) -> [Section; 10] {
         let cells = |cells: &[&str]| cells.iter().map(|cell| (*cell).to_owned()).collect::<Vec<_>>();
         let fault_model = |beyond: bool| if beyond { "beyond" } else { "within" };
         let scenario = |it: &ListedScenario| {
@@ -426,7 +435,9 @@ impl Listing {
         let mark = |it: &ListedMark| cells(&[it.name, it.what]);
         let procedure = |it: &Instructions| cells(&[it.name, &it.scope, it.purpose]);
         let term = |it: &ListedTerm| cells(&[&it.name, &it.synonyms.join(", "), &it.title]);
+        let recipe = |it: &ListedRecipe| cells(&[it.name, it.title]);
         let sections = [
+            Section::of(Kind::Recipe, &["RECIPE ", "WHAT HAPPENS "], &mut self.recipes, recipe, is_wanted),
             Section::of(Kind::Scenario, SCENARIOS, &mut self.scenarios, scenario, is_wanted),
             Section::of(Kind::World, WORLDS, &mut self.worlds, world, is_wanted),
             Section::of(Kind::Property, PROPERTIES, &mut self.properties, property, is_wanted),

@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Subcommand)]
 pub(crate) enum Arguments {
-    /// Write a commented scenario to start from: for a lease, the failover of a VM, a cluster like yours, or shared LVM
+    /// Write a commented scenario to start from: for a lease, VMs or shared LVM, or from a recipe for a common failure
     #[command(after_help = crate::help::DONE_OR_MISUSE)]
     New(new::New),
     /// Create a scenario that repeats an incident, from the files that operators have afterwards

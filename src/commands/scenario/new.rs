@@ -5,38 +5,78 @@
 use crate::arguments::Force;
 use crate::destination::{Content, Destination};
 use crate::misuse::Misuse;
+use crate::recipes::{self, Recipe};
 use crate::screen::Screen;
+use clap::ValueEnum;
+use clap::builder::PossibleValue;
 use import::toml_string;
 use lease_core::printable::{quoted, shown};
 use scenarios::Scenario;
 use std::path::PathBuf;
+use std::sync::LazyLock;
 
 /// What a new scenario is about.
-#[derive(clap::ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Kind {
-    /// One lease, whose holder loses its storage
     Lease,
-    /// The failover of one VM with a lease, whose host loses its storage
     Vm,
-    /// Several VMs, and faults at random
     Cluster,
-    /// A shared volume group of LVM, in which the host with an active volume loses its storage
     Lvm,
+    Recipe(Recipe),
+}
+
+impl ValueEnum for Kind {
+    fn value_variants<'a>() -> &'a [Kind] {
+        static ALL: LazyLock<Vec<Kind>> = LazyLock::new(|| {
+            let recipes = recipes::ALL.iter().copied().map(Kind::Recipe);
+            [Kind::Lease, Kind::Vm, Kind::Cluster, Kind::Lvm].into_iter().chain(recipes).collect()
+        });
+        &ALL
+    }
+
+    fn to_possible_value(&self) -> Option<PossibleValue> {
+        let (name, help) = self.name_and_help();
+        Some(PossibleValue::new(name).help(help))
+    }
+}
+
+impl Kind {
+    fn name_and_help(self) -> (&'static str, &'static str) {
+        match self {
+            Kind::Lease => ("lease", "One lease, whose holder loses its storage"),
+            Kind::Vm => ("vm", "The failover of one VM with a lease, whose host loses its storage"),
+            Kind::Cluster => ("cluster", "Several VMs, and faults at random"),
+            Kind::Lvm => {
+                ("lvm", "A shared volume group of LVM, in which the host with an active volume loses its storage")
+            }
+            Kind::Recipe(recipe) => (recipe.name, recipe.title().trim_end_matches('.')),
+        }
+    }
+
+    fn template(self) -> &'static str {
+        match self {
+            Kind::Lease => include_str!("new/lease.toml"),
+            Kind::Vm => include_str!("new/vm.toml"),
+            Kind::Cluster => include_str!("new/cluster.toml"),
+            Kind::Lvm => include_str!("new/lvm.toml"),
+            Kind::Recipe(recipe) => recipe.template,
+        }
+    }
 }
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct New {
-    /// What the scenario is about
+    /// What the scenario is about. From controller-failover on, these are recipes, each with its harm and its remedy
     #[arg(value_name = "KIND", default_value = "lease")]
     kind: Kind,
     /// The hosts: their number, or their names with commas between them
     #[arg(long, value_name = "N|NAMES", default_value = "3", value_parser = hosts)]
     hosts: Names,
-    /// The VMs of the kinds vm and cluster: their number, or their names. By default one, and in a cluster one for
+    /// The VMs, if the kind has any: their number, or their names. By default one, and in a cluster one for
     /// each host
     #[arg(long, alias = "machines", value_name = "N|NAMES", value_parser = machines)]
     vms: Option<Names>,
-    /// sanlock's io_timeout, in seconds; with LVM, lvmlockd's --sanlock-timeout
+    /// sanlock's io_timeout, in seconds; with LVM, lvmlockd's --sanlock-timeout. Not for a recipe
     #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = crate::arguments::seconds::<u64>(3..=255))]
     io_timeout: u64,
     /// Where to write the scenario; by default to standard output
@@ -82,13 +122,19 @@ const NAME_MAX: usize = 47;
 
 /// Runs `scenario new`: prints the scenario, or writes it to a file and says how to go on.
 pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
-    if let (Kind::Lease | Kind::Lvm, Some(_)) = (arguments.kind, &arguments.vms) {
-        let found = if arguments.kind == Kind::Lease { "lease" } else { "lvm" };
-        return Err(Misuse::new(format_args!("--vms: expected the kind vm or cluster, found {found}")));
+    if matches!(arguments.kind, Kind::Recipe(_)) && arguments.io_timeout != recipes::IO_TIMEOUT {
+        let (expected, found) = (recipes::IO_TIMEOUT, arguments.io_timeout);
+        return Err(Misuse::new(format_args!(
+            "--io-timeout: expected {expected}, for which a recipe states its harm and remedy, found {found}; give \
+             simulate or gate --set io_timeout={found}"
+        )));
     }
     let output = Destination::of(arguments.output.as_deref(), Content::Other)?;
     let text = text(arguments);
-    Scenario::parse("new", "the new scenario", &text)?;
+    if Scenario::parse("new", "the new scenario", &text)?.vms.is_empty() && arguments.vms.is_some() {
+        let (found, _) = arguments.kind.name_and_help();
+        return Err(Misuse::new(format_args!("--vms: expected a kind with VMs, such as vm or cluster, found {found}")));
+    }
     let Some(output) = output else { return screen.say(&text).map(|()| 0) };
     output.write_text(&text)?;
     // A word without a slash could be a name of the catalogue.
@@ -109,18 +155,26 @@ fn text(arguments: &New) -> String {
     let count = if *kind == Kind::Cluster { hosts.len() } else { 1 };
     let usual = || (1..=count).map(|number| format!("vm{number}")).collect();
     let machines: Vec<String> = arguments.vms.clone().map_or_else(usual, |names| names.0);
-    let machine = |(name, host): (&String, &String)| {
-        let name = toml_string(name);
-        format!("[[resource]]\nname = {name}\n\n[[vm]]\nname = {name}\non = {host}\nlease = {name}\n\n")
+    let tables_of_machines = |before_lease: &str| {
+        let machine = |(name, host): (&String, &String)| {
+            let name = toml_string(name);
+            format!(
+                "[[resource]]\nname = {name}\n\n[[vm]]\nname = {name}\non = {host}\n{before_lease}lease = {name}\n\n"
+            )
+        };
+        machines.iter().zip(hosts.iter().cycle()).map(machine).collect()
     };
     // For a single lease, the other hosts come later, so that the first one gets it.
     let late = if *kind == Kind::Lease { "starts = \"40s..90s\"\n" } else { "" };
     let value = |word: &str| match word {
         "first" => hosts[0].clone(),
+        "second" => hosts[1].clone(),
         "other hosts" => hosts[1..].iter().map(|host| format!("[[host]]\nlabel = {host}\n{late}\n")).collect(),
         "others" => hosts[1..].join(", "),
         "queue" => (2 * io_timeout).to_string(),
-        "machines" => machines.iter().zip(hosts.iter().cycle()).map(machine).collect(),
+        "machines" => tables_of_machines(""),
+        "machines without leases" => tables_of_machines("# remedy: "),
+        "how to try" => recipes::HOW_TO_TRY.to_owned(),
         "io_timeout" => io_timeout.to_string(),
         "longer io_timeout" => (3 * io_timeout).min(255).to_string(),
         "gives up" => (8 * io_timeout).to_string(),
@@ -129,13 +183,7 @@ fn text(arguments: &New) -> String {
         "duration" => (40 * io_timeout + 300).to_string(),
         _ => unreachable!("the templates have no other words"),
     };
-    let template = match kind {
-        Kind::Lease => include_str!("new/lease.toml"),
-        Kind::Vm => include_str!("new/vm.toml"),
-        Kind::Cluster => include_str!("new/cluster.toml"),
-        Kind::Lvm => include_str!("new/lvm.toml"),
-    };
     // Every second piece was in braces. Values are never searched for braces, so names stay as they are.
-    let pieces = template.split(['{', '}']).enumerate();
+    let pieces = kind.template().split(['{', '}']).enumerate();
     pieces.map(|(index, piece)| if index % 2 == 0 { piece.to_owned() } else { value(piece) }).collect()
 }

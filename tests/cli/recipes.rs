@@ -1,0 +1,75 @@
+//! Tests that each recipe does the harm that it states, and that its remedy removes that harm.
+
+use crate::support::{depth, folder, is_misuse, leaselab, leaselab_in, read, root, stdout, unwrapped};
+
+/// Each recipe, with words of the headline as it is, and with its remedy. `None`: it has no remedy.
+const RECIPES: [(&str, &str, Option<&str>); 10] = [
+    ("controller-failover", "vm1 was killed", Some("VMs were down for up to 90 s")),
+    ("migration-in-outage", "vm1 was killed", Some("VMs were down")),
+    ("management-network-lost", "vm1 was down", Some("No rule was broken")),
+    ("wrong-confirmation", "Two copies of vm1 wrote", Some("No rule was broken")),
+    ("endless-queue", "The watchdog reset node1", Some("sanlock killed")),
+    ("host-dies", "vm1 was down", None),
+    ("package-upgrade", "node1 wrote to volume vg0/data after", Some("No rule was broken")),
+    ("lvm-controller-failover", "node1 lost the lock", Some("volumes were down for up to 90 s")),
+    ("lvm-paths-lost", "The watchdog reset node1", Some("sanlock took the lock")),
+    ("lvm-watchdog-off", "node1 wrote to volume vg0/data after", Some("The watchdog reset")),
+];
+
+/// Edits a recipe as its comment says.
+fn with_remedy(text: &str) -> String {
+    let kept = text.split_inclusive('\n').filter(|line| !line.ends_with("# before\n"));
+    kept.map(|line| line.strip_prefix("# remedy: ").unwrap_or(line)).collect()
+}
+
+#[test]
+fn each_recipe_does_its_harm_until_its_remedy_is_applied() {
+    let folder = folder("recipes");
+    for (name, harm, left) in RECIPES {
+        let check = |text: &str, seeds: u64, status, words: &str| {
+            std::fs::write(folder.join("my.toml"), text).expect("it can be written");
+            let done = leaselab_in(&folder, &format!("simulate my.toml --seeds {seeds} --quiet"));
+            let headline = unwrapped(&stdout(&done));
+            assert!(done.status.code() == Some(status) && headline.contains(words), "{name}: {headline}\n{text}");
+        };
+        let text = stdout(&leaselab(&["scenario", "new", name]));
+        assert!(["Harm", "Remedy", "Evidence"].iter().all(|part| text.contains(&format!("\n# {part}: "))), "{text}");
+        assert!(text.lines().all(|line| line.len() <= 80), "{text}");
+        check(&text, 1, 1, harm);
+        match left {
+            Some(left) => check(&with_remedy(&text), depth(5, 15), 0, left),
+            None => assert!(text.contains("# Remedy: None") && with_remedy(&text) == text, "{text}"),
+        }
+    }
+}
+
+#[test]
+fn each_recipe_is_listed_and_in_the_guide() {
+    let (list, guide) = (stdout(&leaselab("list recipes")), read(&root().join("docs/guides/recipes.md")));
+    let names = RECIPES.map(|(name, ..)| name);
+    assert!(list.lines().skip(1).filter_map(|line| line.split(' ').next()).eq(names), "{list}");
+    assert!(guide.lines().filter_map(|line| line.strip_prefix("| `")?.split('`').next()).eq(names));
+    assert!(unwrapped(&stdout(&leaselab("explain endless-queue"))).contains("Remedy: no_path_retry 16"));
+}
+
+#[test]
+fn the_timeouts_of_the_remedies_are_those_of_tune() {
+    for (name, option) in
+        [("controller-failover", ""), ("migration-in-outage", ""), ("lvm-controller-failover", "--lvm")]
+    {
+        let text = stdout(&leaselab(&["scenario", "new", name]));
+        let value = |key| text.lines().find_map(|line| line.strip_prefix(&format!("# remedy: {key} = "))).expect(name);
+        let advice = stdout(&leaselab(&format!("tune --length 90s {option}")));
+        assert!(advice.contains(&format!("--sanlock-timeout {} ", value("io_timeout"))), "{advice}");
+        assert!(advice.contains(&format!("no_path_retry {} ", value("no_path_retry"))), "{advice}");
+    }
+}
+
+#[test]
+fn a_recipe_takes_names_and_refuses_what_does_not_fit() {
+    let text = stdout(&leaselab("scenario new migration-in-outage --hosts a,b --vms db"));
+    assert!(text.contains("to = \"b\"") && text.contains("lease = \"db\""), "{text}");
+    is_misuse("scenario new package-upgrade --vms 2", &["--vms", "found package-upgrade"]);
+    is_misuse("scenario new host-dies --io-timeout 20", &["--set io_timeout=20"]);
+    is_misuse("simulate host-dies", &["leaselab scenario new host-dies"]);
+}

@@ -1,0 +1,71 @@
+//! Walks through an operator's commands, and looks for the words of developers in their output and their pages.
+
+use crate::book::desk;
+use crate::support::{leaselab_in, printed, read};
+
+/// In the singular. A flag such as `--route`, or a path, is another word.
+const OF_DEVELOPERS: [&str; 9] =
+    ["witness", "conversation", "drill", "canary", "expedition", "route", "property", "invariant", "engine"];
+
+/// Each command, with its exit status.
+const WALK: [(&str, i32); 21] = [
+    ("", 0),
+    ("--help", 0),
+    ("list recipes", 0),
+    ("list rules", 0),
+    ("scenario new vm", 0),
+    ("scenario new package-upgrade --hosts 2 -o my.toml", 0),
+    ("simulate my.toml --seeds 2 --report lvm.html", 1),
+    ("gate my.toml --quick --report .", 1),
+    ("expect my.toml --seeds 2", 0),
+    ("gate my.toml --quick", 0),
+    ("simulate power-loss --seeds 2 --report holds.html", 0),
+    ("simulate daemon-crash --profile sanlock_3_8_5 --seed 0 --trace bug.trace --report bug.html", 0),
+    ("shrink bug.trace --budget 100ms", 0),
+    ("replay bug.trace --expect holds --profile hardened", 0),
+    ("gate bug.trace --quick", 1),
+    ("tune --length 90s --scenario outage.toml --report tune.html", 0),
+    ("what-if outage.toml --set io_timeout=10 --seeds 2 --report what-if.html", 0),
+    ("scenario import node1.sanlock.log node2.sanlock.log", 0),
+    ("doctor leases.img", 0),
+    ("explain I-EX", 0),
+    ("explain rejoin", 0),
+];
+
+fn findings(source: &str, text: &str) -> Vec<String> {
+    let is_one = |word: &str| {
+        let singular = word.replace("ies", "y").replace("sses", "ss");
+        OF_DEVELOPERS.iter().any(|it| singular == *it || singular.strip_suffix('s') == Some(it))
+    };
+    let has_one = |line: &&str| {
+        let line = line.to_lowercase().replace("hosted engine", "").replace("--property <property>", "");
+        line.split(|char: char| !char.is_alphanumeric() && !"-_/".contains(char)).any(is_one)
+    };
+    text.lines().filter(has_one).map(|line| format!("{source}: {line}")).collect()
+}
+
+/// Returns the text of a page, without its scripts and styles.
+fn visible(page: &str) -> String {
+    let outside = page.split("</script>").filter_map(|part| part.split("<script").next());
+    let pieces = outside.flat_map(|part| part.split('<')).filter(|piece| !piece.starts_with("style"));
+    pieces.filter_map(|piece| Some(piece.split_once('>')?.1)).collect::<Vec<_>>().join("\n")
+}
+
+#[test]
+fn an_operator_meets_no_word_of_developers() {
+    let folder = desk("words");
+    let helps = "scenario simulate gate expect replay shrink report confirm tune what-if doctor explain list";
+    let helps = helps.split(' ').map(|command| (format!("{command} -h"), 0));
+    let mut found = Vec::new();
+    for (call, status) in WALK.into_iter().map(|(call, status)| (call.to_owned(), status)).chain(helps) {
+        let done = leaselab_in(&folder, &call);
+        assert_eq!(done.status.code(), Some(status), "{call}: {}", printed(&done));
+        found.extend(findings(&call, &printed(&done)));
+    }
+    for page in ["lvm.html", "index.html", "holds.html", "bug.html", "tune.html", "what-if.html"] {
+        let text = visible(&read(&folder.join(page)));
+        assert!(text.split_whitespace().count() > 50, "{page}: {text}");
+        found.extend(findings(page, &text));
+    }
+    assert!(found.is_empty(), "{}", found.join("\n"));
+}
