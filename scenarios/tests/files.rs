@@ -63,7 +63,7 @@ fn a_mistake_is_told_in_one_line_with_its_place() {
     );
     check(
         "[expect]\nhardened = {}",
-        "x.toml:3: [expect] hardened: expected a property with a seed that violates it: { I-EX = 17 }, found none",
+        "x.toml:3: [expect] hardened: expected a rule with a seed that violates it: { I-EX = 17 }, found none",
     );
 }
 
@@ -78,7 +78,7 @@ fn an_expected_violation_may_lack_its_seed() {
         [("I-EX", None)]
     );
     let told = scenario.remarks.iter().map(ToString::to_string).collect::<Vec<_>>();
-    assert!(told.len() == 1 && told[0].contains("leaselab witnesses"), "{told:?}");
+    assert!(told.len() == 1 && told[0].contains("leaselab expect"), "{told:?}");
 }
 
 /// Checks the answer to a scenario with two hosts whose ballots are searched. `body` continues its `[check]` table in

@@ -372,7 +372,7 @@ fn read_expectation(table: &mut Reader<'_>, key: &'static str, has_check: bool) 
     if !has_check && table.holds_table(key) {
         let (at, witnesses) = table.table(key, |table| Ok((table.at(), read_witnesses(table)?)))?;
         return match witnesses.is_empty() {
-            true => Err(table.error(at, key, "a property with a seed that violates it: { I-EX = 17 }", "none")),
+            true => Err(table.error(at, key, "a rule with a seed that violates it: { I-EX = 17 }", "none")),
             false => Ok(Expected::Violated(witnesses)),
         };
     }
@@ -383,8 +383,7 @@ fn read_expectation(table: &mut Reader<'_>, key: &'static str, has_check: bool) 
         Some(("violated", id)) if Property::from_id(id).is_some() => {
             // A simulation without a seed has to search for one. The remark says how to avoid that.
             if !has_check {
-                let advice =
-                    "a seed that shows it is found at once ({ I-EX = 17 }; `leaselab witnesses FILE` writes it)";
+                let advice = "a seed that shows it is found at once ({ I-EX = 17 }; `leaselab expect FILE` writes it)";
                 table.remark_at(found.at, format!("{key}: {:?} is searched for; {advice}", found.value));
             }
             let property = Property::from_id(id).into_iter();
@@ -392,8 +391,8 @@ fn read_expectation(table: &mut Reader<'_>, key: &'static str, has_check: bool) 
         }
         _ => {
             let expected = match has_check {
-                true => "\"holds\" or a property: \"violated I-EX\"",
-                false => "\"holds\" or properties, each with a seed that violates it: { I-EX = 17 }",
+                true => "\"holds\" or a rule: \"violated I-EX\"",
+                false => "\"holds\" or rules, each with a seed that violates it: { I-EX = 17 }",
             };
             Err(table.error(found.at, key, expected, format!("{:?}", found.value)))
         }

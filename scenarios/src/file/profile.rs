@@ -63,18 +63,18 @@ impl fmt::Display for ProfileName {
 impl FromStr for ProfileName {
     type Err = String;
 
-    /// Reads a profile by its name, or as sentences name it: `sanlock 3.8.5`, `the hardened engine`. A release
+    /// Reads a profile by its name, or as sentences name it: `sanlock 3.8.5`, `the hardened profile`. A release
     /// needs only its number: `3.8.5`, `5.1`. Case and punctuation do not matter.
     fn from_str(text: &str) -> Result<ProfileName, String> {
         let bare = |text: &str| text.to_lowercase().replace([' ', '_', '-', '.'], "");
         let in_sentences = |profile| match profile {
             ProfileName::Sanlock385 => "sanlock 3.8.5",
             ProfileName::Sanlock51 => "sanlock 5.1.1",
-            ProfileName::Hardened => "the hardened engine",
+            ProfileName::Hardened => "the hardened profile",
             ProfileName::WithoutLeases => "VMs without leases",
         };
-        // Earlier versions wrote "machines" in place of "VMs".
-        let wanted = bare(text).replace("machineswithout", "vmswithout");
+        // Earlier versions wrote "machines" in place of "VMs", and "engine" in place of "profile".
+        let wanted = bare(text).replace("machineswithout", "vmswithout").replace("engine", "profile");
         let is_wanted = |name: &String| *name == wanted || name.strip_prefix("sanlock") == Some(&wanted);
         ProfileName::EVERY
             .iter()

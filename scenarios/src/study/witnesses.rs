@@ -86,8 +86,7 @@ impl Scenario {
         let (text, value) = (&self.text, expectation_text(expected));
         let file = DeTable::parse(text).expect("the text was read before").into_inner();
         let line_end = if text.contains("\r\n") { "\r\n" } else { "\n" };
-        let remark =
-            if expected.witnesses().is_empty() { "" } else { "  # each property with a seed that violates it" };
+        let remark = if expected.witnesses().is_empty() { "" } else { "  # each rule with a seed that violates it" };
         let added = format!("{profile} = {value}{remark}");
         let Some(table) = file.get("expect") else {
             return Ok(format!("{}{line_end}{line_end}[expect]{line_end}{added}{line_end}", text.trim_end()));

@@ -88,11 +88,11 @@ pub static SECTIONS: &[Section] = sections! {
         "volume_group": Tables("volume_group", GROUPS_MAX), NONE;
         /// A logical volume of such a group.
         "volume": Tables("volume", VOLUMES_MAX), NONE;
-        /// The length of a run, and its engine.
+        /// The length of a run, and its profile.
         "run": Table("run"), USUAL;
         /// The result that a gate expects.
         "expect": Table("expect"), USUAL;
-        /// Single fixes that are switched on or off in an engine.
+        /// Single fixes that are switched on or off in a profile.
         "behaviours": Table("behaviours"), USUAL;
         /// The clock and the outages of a real incident that the scenario replays.
         "incident": Table("incident"), Means("no incident");
@@ -144,7 +144,7 @@ pub static SECTIONS: &[Section] = sections! {
         "starts": Duration, Is("\"0s..20s\"");
         /// The release of sanlock with which the host starts, for a cluster that is being upgraded. Under `hardened`,
         /// a host with 3.8.5 has all fixes, but not the formats of sanlock 5.
-        "release": Word(&[("3.8.5", ""), ("5.1.1", "")]), Means("that of the engine under test");
+        "release": Word(&[("3.8.5", ""), ("5.1.1", "")]), Means("that of the profile of the run");
     }
     "host" in ["host"] {
         /// What the file, traces and all output call this host. A label has at most 255 bytes, and no control
@@ -159,8 +159,8 @@ pub static SECTIONS: &[Section] = sections! {
         "name": Name(HOST_NAME_MAX), Follows("`hostA`, `hostB` and so on", "\"hostA\"");
         /// How often the host has joined before the run.
         "generation": Number(0, 1 << 60), Is("0");
-        /// The engine of this host, if it differs from the engine under test. Use it for a cluster of mixed versions.
-        "profile": Word(&[("sanlock_3_8_5", ""), ("sanlock_5_1", ""), ("hardened", "")]), Means("the engine under test");
+        /// The profile of this host, if it differs from that of the run. Use it for a cluster of mixed versions.
+        "profile": Word(&[("sanlock_3_8_5", ""), ("sanlock_5_1", ""), ("hardened", "")]), Means("the profile of the run");
     }
 
     "disk" in ["disk"] {
@@ -332,7 +332,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// The hosts to which the fault may happen. `ghost-lands` ignores this key.
         "hosts": List("labels of hosts"), Means("all hosts");
         /// The only profile under which the fault happens. The key exists for files of earlier versions, and draws a
-        /// warning: a fault that spares one engine makes a comparison unfair.
+        /// warning: a fault that spares one profile makes a comparison unfair.
         "only": PROFILE, Means("all profiles");
     }
     "limits" in ["limits"] {
@@ -412,7 +412,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// Of the VMs that are down, those with a higher priority start first. The others wait for them.
         "priority": Number(1, 100), Is("1");
         /// How long after a loss the VM must run again, neither earlier nor later, as in `"120s..165s"`. A run that
-        /// misses this violates the property I-UP. `"0s"` means that the VM must not be interrupted. For a VM with a
+        /// misses this violates the rule I-UP. `"0s"` means that the VM must not be interrupted. For a VM with a
         /// lease, the time is not tested under the profile `without_leases`.
         "restart_within": DurationOrFormula, Means("any time");
         /// What happens to a VM that an I/O error has stopped. A VM with a lease always behaves as with `kill`.
@@ -466,7 +466,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// Whether the volume exists at the start. If not, `create-volume` creates it.
         "exists": Flag, Is("true");
         /// For how long no host may be able to use the volume, neither shorter nor longer, as in
-        /// `"takeover + lvchange"`. A run that misses this violates the property I-ACTIVE.
+        /// `"takeover + lvchange"`. A run that misses this violates the rule I-ACTIVE.
         "active_within": DurationOrFormula, Means("any time");
     }
     "manager" in ["manager"] {
