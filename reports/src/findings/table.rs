@@ -72,6 +72,15 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        prevention: "After a host has joined, let it ask for no lease for three io_timeouts. Tried only with simulated storage.",
+        ..owners(
+            Bug,
+            "newcomer-takes-the-lease-early",
+            "A host that has not scanned the owner yet takes its lease after 60 s of silence, not 140 s.",
+            &[OUTAGE, Event("an acquire before the first renewal after a join")],
+        )
+    },
+    Finding {
         clients: Clients::Sharing,
         commands: Some(Commands {
             lines: "# sanlock 5 runs with -w 0 on both hosts.\n\
@@ -282,6 +291,16 @@ pub static ALL: &[Finding] = &[
             &[Event("a program that closes its connection and works on")],
         )
     },
+    owners(
+        Bug,
+        "first-look-at-the-owner-is-slow",
+        "A host counts an owner's silence from before a slow read, and takes the lease a few seconds before the watchdog fires.",
+        &[
+            Event("an owner that has joined since the host's last renewal"),
+            Event("a slow read"),
+            Event("a program that only the watchdog ends"),
+        ],
+    ),
     owners(
         Debatable,
         "look-at-the-owner-answered-late",
