@@ -35,6 +35,15 @@ fn broken_rule(judged: &CheckResult) -> Option<Rule> {
     judged.property.as_deref().and_then(Property::from_id).map(rule)
 }
 
+/// Whether a campaign has found only some of the violations that its scenario expects, and no other one. Those that
+/// it has found are then not what is wrong with it.
+#[doc(hidden)]
+pub fn lacks_expected_violation(judged: &CheckResult) -> bool {
+    judged.verdict == CampaignVerdict::Violated
+        && judged.standing == Expectation::Undecided
+        && judged.searched.is_none()
+}
+
 /// Says that no rule was broken. If `only` one property was searched for, says so of that property alone, because other
 /// properties may have been broken.
 pub(crate) fn nothing_broken(only: Option<Property>) -> String {
@@ -55,6 +64,9 @@ pub fn headline_about(judged: &CheckResult, only: Option<Property>) -> String {
     };
     match judged.verdict {
         _ if judged.unrepeatable.is_some() => "One seed gave two different runs".to_owned(),
+        CampaignVerdict::Violated if lacks_expected_violation(judged) => {
+            format!("Not decided: an expected violation did not show in {extent}")
+        }
         CampaignVerdict::Violated => {
             broken_rule(judged).map_or(headline_of_assertion(judged), |broken| broken.can).to_owned()
         }
@@ -129,6 +141,7 @@ pub fn short(judged: &CheckResult) -> String {
         broken_rule(judged).map_or(if judged.sanlock.is_some() { "crash" } else { "assertion" }, |rule| rule.short);
     match (judged.verdict, judged.standing) {
         _ if judged.has_own_failure() => "checker failed".to_owned(),
+        _ if lacks_expected_violation(judged) => "not found".to_owned(),
         (CampaignVerdict::Violated, Expectation::Expected) => format!("known: {broken}"),
         (CampaignVerdict::Violated, _) => broken.to_owned(),
         (CampaignVerdict::NotExercised, _) => "not tested".to_owned(),

@@ -15,6 +15,7 @@ mod pool;
 mod real;
 mod regressions;
 mod report;
+mod stale;
 mod variants;
 mod xleases;
 
@@ -41,6 +42,9 @@ use reports::scope::Scope;
 use reports::table;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+
+/// Up to this many skipped scenarios are named without `--verbose`.
+const SKIPPED_MAX: usize = 3;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
@@ -223,7 +227,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     if let Some(real) = real.as_ref().filter(|real| real.is_complete(is_red)) {
         screen.prose(&real.not_exercised(&results, &checked))?;
-        scope::print_skipped(&impossible, arguments.detail.verbose || !arguments.scenarios.is_empty(), screen)?;
+        let are_few_named = !is_catalogue && impossible.len() <= SKIPPED_MAX;
+        scope::print_skipped(&impossible, arguments.detail.verbose || are_few_named, screen)?;
     }
     if arguments.detail.verbose {
         screen.table(&table::campaigns(&judged))?;

@@ -1,6 +1,6 @@
 //! Tests the gate. `.ci/run` runs the deep gate on the whole catalogue, and with `--long` the quick one with each mutant.
 
-use crate::support::{folder, json, leaselab_in, printed, unwrapped};
+use crate::support::{folder, json, leaselab_in, printed, stdout, unwrapped};
 use lease_core::api::Coverage;
 use std::collections::BTreeSet;
 
@@ -16,7 +16,8 @@ fn the_quick_gate_is_green_has_every_scenario_and_reaches_every_coverage_mark() 
     assert_eq!(missing.collect::<Vec<_>>(), [""; 0]);
     let is_reached = |mark: &str| results.iter().any(|it| it["coverage"][mark].as_u64().is_some_and(|seeds| seeds > 0));
     let unreached = Coverage::ALL.iter().map(|mark| mark.id()).filter(|mark| !is_reached(mark));
-    assert_eq!(unreached.collect::<Vec<_>>(), [""; 0], "pin a seed that reaches each of them");
+    assert_eq!(unreached.collect::<Vec<_>>(), [""; 0], "a pinned seed is stale: pin one that reaches each mark");
+    assert!(stdout(&output).lines().count() <= 24, "{}", stdout(&output));
 }
 
 #[test]
@@ -34,6 +35,19 @@ fn a_seed_that_only_the_deep_gate_finds_can_be_pinned() {
     assert!(status == Some(1) && deep.contains("add 55 to `pinned` under [expect] in own.toml"), "{deep}");
     let (status, quick) = gate("pinned = [55]", "--quick");
     assert!(status == Some(1) && quick.contains("--seed 55") && !quick.contains("`pinned`"), "{quick}");
+}
+
+#[test]
+fn a_stale_seed_is_called_that_and_the_expected_violation_is_not_the_reason() {
+    let folder = folder("gate-stale");
+    let known = include_str!("../data/out-of-memory.toml").split("[expect]").next().unwrap();
+    let text = format!("{known}[expect]\nsanlock_3_8_5 = {{ I-EX = 0, I-INDEX = 1 }}\n");
+    std::fs::write(folder.join("own.toml"), text).unwrap();
+    let output = leaselab_in(&folder, "gate own.toml --quick --report pages");
+    let text = unwrapped(&printed(&output));
+    assert!(output.status.code() == Some(1) && text.contains("a stale seed in 1 verdict"), "{text}");
+    assert!(text.contains("I-INDEX with seed 1") && text.contains("own.toml --seeds 0..4000"), "{text}");
+    assert!(!text.contains("Two hosts") && !text.contains("witness "), "{text}");
 }
 
 /// Two mutants are equivalent to the engine, and state why.

@@ -5,7 +5,7 @@
 
 use super::minimum::GateOptions;
 use super::plan::{OWN_ACTIONS, SEARCH, is_of_user};
-use super::regressions;
+use super::{regressions, stale};
 use crate::budget::Budget;
 use crate::campaigns::{Judged, Seeds, Subject};
 use crate::commands::check::Answer;
@@ -20,6 +20,7 @@ use model::excuse::Excused;
 use model::history::Property;
 use reports::account::Account;
 use reports::harm::HarmIn;
+use reports::outcome::lacks_expected_violation;
 use reports::results::{CheckResult, Expectation};
 use scenarios::{Case, ProfileName, Run, Scenario, Trace};
 
@@ -79,7 +80,9 @@ impl<'a> GateCheck<'a> {
     pub(super) fn search_on(&mut self, gate: GateOptions, progress: &Progress) {
         let subject = Subject { scenario: self.scenario, profile: self.profile };
         let options = gate.campaign(Seeds::Usual(0..0), self.profile);
-        let matters = self.answer.is_none() && (self.is_wrong() || self.scenario.profile.is_some());
+        let matters = self.answer.is_none()
+            && (self.is_wrong() || self.scenario.profile.is_some())
+            && !lacks_expected_violation(&self.judged);
         // A guided search for it would take seconds for each of the verdicts that one bug makes wrong.
         if matters && self.judged.guided.is_none() && worse::may_hide_one(&self.judged, &options) {
             let most = if is_own(self.scenario) { SEARCH } else { SEEDS_OF_CATALOGUE };
@@ -96,6 +99,9 @@ impl<'a> GateCheck<'a> {
             _ if self.retested.is_some() => regressions::again(&judged.scenario),
             // A search has no seed.
             _ if answer.is_some() => format!("leaselab check {} --profile {profile}{mutant_option}", word(scenario)),
+            _ if lacks_expected_violation(judged) => {
+                format!("leaselab simulate {} --profile {profile}{mutant_option}", words(scenario))
+            }
             Some(seed) => {
                 let mut case = Case { route: judged.route(), ..Case::new(scenario, *profile, seed).with(*mutant) };
                 // Without --property, `simulate` would show the worst violation of the seed, and that may be another
@@ -127,6 +133,7 @@ impl<'a> GateCheck<'a> {
         }
         Some(match &self.answer {
             Some(answer) => Box::new(answer.trace()?.clone()),
+            None if lacks_expected_violation(&self.judged) => return None,
             None => Box::new(
                 DescribedRun::run(&violating_case(&self.judged, self.scenario, self.profile, self.mutant)?)?.run,
             ),
@@ -143,6 +150,9 @@ impl<'a> GateCheck<'a> {
 
     /// Describes a wrong verdict, with the steps of its run and the command that repeats it.
     pub(super) fn failure(&self) -> String {
+        if let Some(text) = stale::failure(self) {
+            return format!("{text}Again: {}\n", self.again());
+        }
         let account = self.violating_run().and_then(|run| Account::of_run(&*run, &interrupt::may_go_on).ok());
         described::failure(&self.judged, self.profile, account.as_ref(), &self.again()) + &self.crash_report()
     }

@@ -8,6 +8,7 @@
 
 use super::checked::{GateCheck, own_harm};
 use super::plan::{Depth, Selection};
+use super::stale;
 use crate::answers::witness_command;
 use crate::campaigns::Subject;
 use crate::commands::check;
@@ -46,9 +47,14 @@ pub(super) fn green(
     let worlds = (worlds > 0).then(|| format!(", and model checking of {}", counted(worlds as u64, "world")));
     let _ = writeln!(text, "That took {runs}{}.", worlds.unwrap_or_default());
     text += &accepted_violations(checked).unwrap_or_default();
-    for line in outcome::never_happened_in_each(checked.iter().map(|checked| &checked.judged)) {
-        let _ = writeln!(text, "{line}");
+    match &outcome::never_happened_in_each(checked.iter().map(|checked| &checked.judged))[..] {
+        [] => {}
+        [line] => text += &format!("{line}\n"),
+        all => {
+            text += &format!("Not tested: in {} searches, a fault never happened; --verbose names them.\n", all.len())
+        }
     }
+    text += &stale::replaced(checked);
     if extra_runs > 0 {
         let _ = writeln!(text, "A further search found no violation in {}.", counted(extra_runs, "run"));
     }
@@ -114,31 +120,52 @@ pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different], red_findin
     wrong.sort_by_key(|checked| outcome::worst_first(&checked.judged));
     let headline = match red_findings.len() as u64 {
         count @ 1.. if wrong.is_empty() => format!("{} of this build went wrong", counted(count, "check")),
-        _ => outcome::headline_of_red_gate(wrong.len(), checked.len()),
+        _ => stale::headline(&wrong).unwrap_or_else(|| outcome::headline_of_red_gate(wrong.len(), checked.len())),
     };
     let mut text = format!("RED after {seconds} s: {headline}.\n");
     if let Some(worst) = wrong.first() {
-        let _ = writeln!(text, "\n{}{}", worst.failure(), witness_command(worst.scenario, &worst.judged));
+        let to_expect = if worst.is_stale() { String::new() } else { witness_command(worst.scenario, &worst.judged) };
+        let _ = writeln!(text, "\n{}{to_expect}{}{}", worst.failure(), stale::pinned(worst), stale::renewal(&wrong));
     }
     // The advice is about seeds of the engine.
     if wrong.iter().all(|checked| checked.judged.sanlock.is_none() && checked.retested.is_none()) {
         text += &advice_to_keep(&wrong).or_else(|| advice_to_pin(&wrong)).unwrap_or_default();
     }
-    // Count the wrong verdicts by their short result, such as "two owners".
-    let kinds = wrong.chunk_by(|one, two| outcome::short(&one.judged) == outcome::short(&two.judged));
-    for kind in kinds.clone().take(KINDS_MAX) {
-        let first = &kind[0].judged;
-        let code = first.property.as_ref().map_or(String::new(), |code| format!(" ({code})"));
-        let more = if kind.len() > 1 { " and others" } else { "" };
-        let _ = writeln!(text, "{:>5}  {}{code}: {}{more}", kind.len(), outcome::short(first), first.scenario);
-    }
-    if let others @ 1.. = kinds.skip(KINDS_MAX).map(<[_]>::len).sum::<usize>() {
-        let _ = writeln!(text, "{others:>5}  others");
-    }
+    text += &kinds(&wrong);
     if let Some(first) = different.first() {
         let _ = writeln!(text, "{:>5}  answers or timelines differ, the first: {first}", different.len());
     }
     text + &allowed_harm(checked)
+}
+
+/// Counts the `wrong` verdicts by their headlines. Empty for a single one, which is described already.
+fn kinds(wrong: &[&GateCheck<'_>]) -> String {
+    if wrong.len() < 2 {
+        return String::new();
+    }
+    let mut kinds = Vec::<(String, &str, u64)>::new();
+    for check in wrong {
+        let kind = match &check.judged.property {
+            _ if check.is_stale() => format!("A {}", check.stale_noun()),
+            Some(code) if !outcome::lacks_expected_violation(&check.judged) => {
+                format!("{} ({code})", outcome::headline(&check.judged))
+            }
+            _ => outcome::headline(&check.judged),
+        };
+        match kinds.iter_mut().find(|(known, ..)| *known == kind) {
+            Some((.., count)) => *count += 1,
+            None => kinds.push((kind, &check.judged.scenario, 1)),
+        }
+    }
+    let mut text = "The wrong verdicts, by kind:\n".to_owned();
+    for (kind, scenario, count) in kinds.iter().take(KINDS_MAX) {
+        let such_as = if *count > 1 { "first " } else { "" };
+        let _ = writeln!(text, "{count:>5}  {kind}, {such_as}in the scenario {}", shown(*scenario));
+    }
+    if let others @ 1.. = kinds.iter().skip(KINDS_MAX).map(|(.., count)| count).sum::<u64>() {
+        let _ = writeln!(text, "{others:>5}  others");
+    }
+    text
 }
 
 /// Says where the details are. `file` is the detailed report, if it was written.

@@ -5,6 +5,7 @@ use super::{RealGate, Results};
 use crate::commands::gate::checked::GateCheck;
 use crate::commands::gate::plan::Depth;
 use crate::sanlock;
+use crate::selection::is_own;
 use lease_core::printable::shown;
 use reports::results::Counts;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,7 +31,8 @@ impl RealGate {
         }
         if results.conversations > 0 {
             let reference = self.reference();
-            let conversations = counted(results.conversations, "conversation");
+            let is_own = self.plan.scenarios.iter().any(|scenario| is_own(scenario));
+            let conversations = counted(results.conversations, if is_own { "recorded test" } else { "conversation" });
             let _ = writeln!(text, "It answered {conversations} as {reference} did.");
         }
         if results.drills > 0 {

@@ -1,0 +1,94 @@
+//! Describes the verdicts that depend on certain seeds. Any change of timing leads a seed another way, so these accuse
+//! the engine of nothing.
+
+use super::checked::GateCheck;
+use crate::selection::{changes, is_own, word};
+use lease_core::printable::shown;
+use reports::results::{CampaignVerdict, Expectation, WitnessAdvice};
+use scenarios::SEARCHED;
+use std::collections::BTreeSet;
+use text::number::counted;
+
+/// How many seeds a renewal searches. With only those that the gate has searched in vain, it would drop the violation
+/// from the file.
+const RENEWAL_SEEDS: u64 = 10 * SEARCHED.end;
+/// How many scenarios the command of a green gate names. For more, it renews the whole catalogue.
+const NAMED_MAX: usize = 4;
+
+impl GateCheck<'_> {
+    /// Whether a witness no longer shows its violation, and nothing unexpected has shown.
+    pub(super) fn is_stale(&self) -> bool {
+        matches!(self.judged.advice, Some(WitnessAdvice::Stale(_)))
+            && self.judged.standing != Expectation::Unexpected
+            && changes().is_empty()
+    }
+
+    /// Returns the word for a witness. Users know it only as a seed in their file.
+    pub(super) fn stale_noun(&self) -> &'static str {
+        if is_own(self.scenario) { "stale seed" } else { "stale witness" }
+    }
+}
+
+/// Returns the headline of a gate whose `wrong` verdicts are all stale. `None` for any other gate.
+pub(super) fn headline(wrong: &[&GateCheck<'_>]) -> Option<String> {
+    let noun = wrong.first().filter(|_| wrong.iter().all(|check| check.is_stale()))?.stale_noun();
+    Some(format!("a {noun} in {}, and no new violation", counted(wrong.len() as u64, "verdict")))
+}
+
+/// Describes a wrong verdict that is stale. `None` for any other verdict.
+pub(super) fn failure(check: &GateCheck<'_>) -> Option<String> {
+    let Some(WitnessAdvice::Stale(stale)) = check.judged.advice.as_ref().filter(|_| check.is_stale()) else {
+        return None;
+    };
+    let lost = stale.iter().filter(|it| check.judged.violations.iter().all(|found| found.property != it.property.id()));
+    let lost = lost.map(|it| format!("{} with seed {}", it.property, it.seed.unwrap_or_default()));
+    Some(format!(
+        "{} ({}) has a {}. It expects {}, which neither that seed nor the first {} show. A change of timing does that \
+         to a rare violation. If the renewal drops it from the file, then it is fixed, or no longer noticed.\n",
+        shown(&check.scenario.name),
+        check.profile,
+        check.stale_noun(),
+        lost.collect::<Vec<_>>().join(" and "),
+        SEARCHED.end
+    ))
+}
+
+/// Returns the command that renews all stale ones of the `wrong` verdicts. Empty: there are none.
+pub(super) fn renewal(wrong: &[&GateCheck<'_>]) -> String {
+    match words(wrong.iter().copied()).join(" ") {
+        words if words.is_empty() => words,
+        words => format!("To renew what is stale:\n  leaselab witnesses {words} --seeds 0..{RENEWAL_SEEDS}\n"),
+    }
+}
+
+/// Says, for a green gate, that other seeds have stood in for stale witnesses. Empty: none is stale.
+pub(super) fn replaced(checked: &[GateCheck<'_>]) -> String {
+    let Some(first) = checked.iter().find(|check| check.is_stale()) else { return String::new() };
+    let words = words(checked.iter());
+    let is_short = words.len() <= NAMED_MAX || checked.iter().any(|check| is_own(check.scenario));
+    format!(
+        "Other seeds stood in for a {} in {}. To renew:\n  leaselab witnesses {}\n",
+        first.stale_noun(),
+        counted(words.len() as u64, "scenario"),
+        if is_short { words.join(" ") } else { crate::answers::CATALOGUE.to_owned() }
+    )
+}
+
+/// Says how to renew the pinned seeds of a scenario in which a fault or an event has not happened. Empty for any other
+/// verdict.
+pub(super) fn pinned(check: &GateCheck<'_>) -> String {
+    if check.judged.verdict != CampaignVerdict::NotExercised || check.scenario.pinned.is_empty() {
+        return String::new();
+    }
+    format!(
+        "A seed under `pinned` may be stale. To see whether other seeds get there:\n  \
+         leaselab simulate {} --profile {} --seeds 0..{RENEWAL_SEEDS}\n",
+        crate::selection::words(check.scenario),
+        check.profile
+    )
+}
+
+fn words<'a>(checked: impl Iterator<Item = &'a GateCheck<'a>>) -> Vec<String> {
+    let stale = checked.filter(|check| check.is_stale()).map(|check| word(check.scenario));
+    stale.collect::<BTreeSet<_>>().into_iter().collect()
+}
