@@ -111,6 +111,8 @@ pub(crate) struct CampaignOptions {
     pub(crate) guided: bool,
     /// The route of a single seed: see [`Case::route`].
     pub(crate) route: Route,
+    /// Receives the outcome of each seed.
+    pub(crate) on_run: Option<fn(Subject<'_>, &CampaignOptions, &Outcome)>,
 }
 
 impl CampaignOptions {
@@ -130,6 +132,7 @@ impl CampaignOptions {
             generated: false,
             guided: false,
             route: Route::default(),
+            on_run: None,
         }
     }
 
@@ -499,6 +502,9 @@ impl<'a> Series<'a> {
     fn add_outcome(&mut self, outcome: &Outcome, harm: Option<&RunHarm>, options: &CampaignOptions) {
         if let Some(harm) = harm {
             self.harm.add(harm);
+        }
+        if let Some(on_run) = options.on_run {
+            on_run(self.subject, options, outcome);
         }
         self.last_digest = outcome.digest;
         self.is_ended |= outcome.ends_campaign() && !options.count;

@@ -45,7 +45,7 @@ const OPTIONS: [(&str, &str); 17] = [
     ("Model checker", "bfs stateright no-reduction stuck-states serve"),
     ("Root causes", "root-causes states"),
     ("For developers of lease code", "with without mutant no-checks"),
-    ("Builds of sanlock", "baseline only cache strict accepted accept"),
+    ("For developers who judge a change", "baseline only cache strict accepted accept reason"),
 ];
 
 /// Options whose name has another meaning in one command, with their group there. `None` is "Options".

@@ -41,6 +41,28 @@ pub struct Scope {
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub harm: Vec<HarmIn>,
+    /// Of a gate: what it has found apart from its verdicts, such as differences from its baseline.
+    #[doc(hidden)]
+    #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<GateFinding>,
+}
+
+#[doc(hidden)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[non_exhaustive]
+pub struct GateFinding {
+    name: String,
+    headline: String,
+    again: String,
+    red: bool,
+    accepted: bool,
+}
+
+impl GateFinding {
+    #[doc(hidden)]
+    pub fn new([name, headline, again]: [&str; 3], red: bool, accepted: bool) -> GateFinding {
+        GateFinding { name: name.to_owned(), headline: headline.to_owned(), again: again.to_owned(), red, accepted }
+    }
 }
 
 impl Scope {

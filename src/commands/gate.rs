@@ -5,6 +5,7 @@
 //! *wrong* if its scenario does not expect it, and makes the gate *red*. The *canary* is a deliberately broken scenario
 //! that tests the checks. The output fits on a screen, and a file contains the details.
 
+mod baseline;
 mod checked;
 mod domains;
 mod guided;
@@ -15,11 +16,12 @@ mod pool;
 mod real;
 mod regressions;
 mod report;
+mod review;
 mod stale;
 mod variants;
 mod xleases;
 
-use self::real::{RealGate, RealOptions, Results};
+use self::real::{RealGate, Results};
 use crate::arguments::{Detail, Jobs, ResultFiles, duration};
 use crate::canary;
 use crate::destination::{Content, Destination, is_folder, make_folder};
@@ -32,6 +34,7 @@ use crate::screen::Screen;
 use crate::selection::{self, Kind};
 use crate::settings::{self, SettingOptions};
 use crate::stopwatch::Stopwatch;
+use baseline::{Comparison, EngineBaseline};
 use clap::Args;
 use minimum::{Findings, GateOptions};
 use plan::{Depth, Selection};
@@ -40,8 +43,10 @@ use reports::excuses::{self, ExcusedIn};
 use reports::results::CheckResult;
 use reports::scope::Scope;
 use reports::table;
+use review::{ReviewOptions, finding};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use text::number::counted;
 
 /// Up to this many skipped scenarios are named without `--verbose`.
 const SKIPPED_MAX: usize = 3;
@@ -64,7 +69,10 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     real: RealPrograms,
     #[command(flatten)]
-    comparison: RealOptions,
+    comparison: ReviewOptions,
+    /// Answer the questions of another gate, whose baseline this program is
+    #[arg(long, hide = true)]
+    as_baseline: bool,
     /// After the fixed minimum, search for this time (60s, 5m) with guided runs, and in generated scenarios. With
     /// --sanlock: run more seeds and generated scenarios
     #[arg(long, value_name = "D", value_parser = duration)]
@@ -122,6 +130,9 @@ impl Arguments {
 /// Prints the verdict, and writes the report and the requested files. Returns the exit status: 1 if the gate is red, 3
 /// after an interrupt, otherwise 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
+    if arguments.as_baseline {
+        return baseline::exchange::serve(screen);
+    }
     // Check the arguments, and select the scenarios. A real sanlock cannot run all of them (`impossible`).
     let outputs = Outputs::new(&arguments.files, None)?;
     arguments.real.expect_one("to test")?;
@@ -148,6 +159,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             (Selection::named(Vec::new(), options.depth), Some(real), impossible)
         }
     };
+    let given = &arguments.comparison;
+    let baseline = given.baseline.as_deref().filter(|_| real.is_none());
+    let baseline = baseline.map(|path| EngineBaseline::open(path, given, &selection.scenarios, options)).transpose()?;
     let report = arguments.report_file()?;
 
     // Run the fixed minimum. The gate of a real build spends its budget here, too.
@@ -156,7 +170,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let results = real.as_ref().map_or_else(Results::default, |real| real.run(arguments.budget));
     let mut findings = match &real {
         Some(real) => Findings { checked: real.verdicts(&results), ..Findings::default() },
-        None => minimum::run(&selection, &canary, options)?,
+        None if !given.only.is_empty() => Findings::default(),
+        None => minimum::run(&selection, &canary, GateOptions { notes_runs: baseline.is_some(), ..options })?,
     };
     inputs.warnings.iter().chain(&findings.warning).for_each(|warning| screen.warn(warning));
     let self_tests = findings.take_self_tests(real.as_ref().map_or(&canary, RealGate::canary));
@@ -167,6 +182,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         findings.checked.extend(trace.check());
     }
 
+    let comparing = baseline.as_ref().filter(|_| !(options.fail_fast && findings.is_red()));
+    let comparison = comparing.map(EngineBaseline::compare).transpose()?.flatten();
+    findings.checked.extend(comparison.iter().flat_map(|comparison| comparison.verdicts(options)));
+
     // Spend the budget. Of its verdicts, only wrong violations count.
     let mut extra_runs = 0;
     if let Some(budget) = arguments.budget.filter(|_| real.is_none() && !findings.is_red() && !interrupt::interrupted())
@@ -176,9 +195,12 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         findings.further_excused.add(&searched.excused);
         findings.checked.extend(searched.wrong);
     }
-    let (red_findings, has_wrong_verdict) = (results.red_findings(), findings.has_wrong_verdict());
+    let listed = finding::listed(comparison.as_ref().map_or(&results.findings, |it| &it.findings));
+    let red_findings = listed.iter().filter(|it| it.is_red()).map(|it| format!("{} ({})", it.headline, it.name));
+    let red_findings = red_findings.collect::<Vec<_>>();
     let (seconds, is_red) = (watch.elapsed().as_secs(), findings.is_red() || !red_findings.is_empty());
-    if let Some(Err(error)) = real.as_ref().map(|real| real.write_accepted(&results)) {
+    let of_engine = baseline.as_ref().zip(comparison.as_ref()).map(|(baseline, it)| baseline.write_accepted(it));
+    if let Some(Err(error)) = real.as_ref().map(|real| real.write_accepted(&results)).or(of_engine) {
         screen.report_write_error(&error);
     }
 
@@ -193,36 +215,50 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         notes += "Worlds and traces keep their own settings.\n";
     }
     notes.extend((!self_tests.is_empty()).then(|| format!("{}\n", canary::PASSED)));
+    match &comparison {
+        Some(comparison) => notes += &comparison.extent(&checked),
+        None if baseline.is_some() => notes += "Not compared with the baseline, because the gate has ended early.\n",
+        None => {}
+    }
     if let Some(folder) = arguments.report.as_deref().filter(|path| is_folder(path))
-        && let Err(error) = pages::write(folder, &checked, &other_answers, &results.listed(), &notes, &mut judged)
+        && let Err(error) = pages::write(folder, &checked, &other_answers, &listed, &notes, &mut judged)
     {
         screen.report_write_error(&error);
     }
     let written = report.as_ref().is_some_and(|report| {
-        let written =
-            report.write_text(&(results.in_full() + &report::in_full(&self_tests, &checked, &different, &excused)));
+        let written = report
+            .write_text(&(report::in_full(&self_tests, &checked, &different, &excused) + &finding::in_full(&listed)));
         written.map_err(|error| screen.report_write_error(&error)).is_ok()
     });
     let file = report.filter(|_| written);
 
     // Print the verdict, and write the results.
     let interrupted = interrupt::interrupted();
+    let of_findings = comparison.as_ref().and_then(Comparison::headline).or_else(|| {
+        let count = red_findings.len() as u64;
+        (count > 0).then(|| format!("{} of this build went wrong", counted(count, "check")))
+    });
     screen.with_headline(crate::colour::severity_if(is_red, interrupted)).prose(&match (is_red, interrupted) {
-        (true, _) => report::red(&checked, &different, &red_findings, seconds),
+        (true, _) => report::red(&checked, &different, of_findings, seconds),
         (false, true) => format!("UNDECIDED: interrupted after {seconds} s, nothing wrong until then\n"),
         (false, false) => match &real {
             Some(real) => real.green(&results, seconds),
+            None if !given.only.is_empty() => format!("GREEN after {seconds} s: no difference from the baseline.\n"),
             None => report::green(&checked, &selection, options.depth, further_runs + extra_runs, seconds),
         },
     })?;
     screen.prose(&notes)?;
-    if real.is_none() && !is_red && !interrupted && (is_catalogue || arguments.detail.verbose) {
+    if real.is_none() && given.only.is_empty() && !is_red && !interrupted && (is_catalogue || arguments.detail.verbose)
+    {
         screen.prose(&report::agreement())?;
     }
     if let Some(real) = &real {
-        screen.lines(&real.findings_text(&results, has_wrong_verdict))?;
+        screen.lines(&real.findings_text(&results, arguments.detail.verbose))?;
     }
-    if is_red || !results.listed().is_empty() {
+    if let Some(comparison) = comparison.as_ref().filter(|_| is_red || arguments.detail.verbose) {
+        screen.prose(&comparison.findings_text(arguments.detail.verbose))?;
+    }
+    if is_red || !listed.is_empty() {
         screen.prose(&report::details(file.as_ref().map(Destination::path)))?;
     }
     if let Some(real) = real.as_ref().filter(|real| real.is_complete(is_red)) {
@@ -237,6 +273,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         screen.lines(&report::reasons(&checked, &judged))?;
     }
     let mut scope = Scope::without(impossible);
+    scope.findings = listed.iter().map(|finding| finding.for_json()).collect();
     scope.harm = checked::own_harm(&checked);
     let with_runs = checked.iter().filter(|checked| checked.excused.answers > 0);
     scope.excused = with_runs.map(|it| ExcusedIn::new(&it.judged.scenario, it.judged.profile, &it.excused)).collect();

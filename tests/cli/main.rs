@@ -12,6 +12,7 @@ mod documents;
 mod excuses;
 mod explain;
 mod gate;
+mod gate_baseline;
 mod general;
 mod generated;
 mod guided;

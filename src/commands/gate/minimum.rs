@@ -9,6 +9,7 @@
 //! The *canary* is a deliberately broken scenario that tests the checks. An unexpected verdict is *wrong*, and makes
 //! the gate *red*.
 
+use super::baseline::runs;
 use super::checked::GateCheck;
 use super::plan::{Depth, Generated, SEARCH, Selection, Step, Steps, USUAL_ACTIONS};
 use super::{domains, guided, pool, variants, xleases};
@@ -51,18 +52,25 @@ pub(crate) struct GateOptions {
     pub(crate) fail_fast: bool,
     /// A deliberate bug in the hardened engine, to see that the gate finds it.
     pub(crate) mutant: Option<Mutant>,
+    /// Whether the runs are noted for a comparison with a baseline.
+    pub(crate) notes_runs: bool,
 }
 
 impl GateOptions {
     /// Returns the options of a gate that checks everything, without a deliberate bug.
     pub(super) fn new(depth: Depth, jobs: usize) -> GateOptions {
-        GateOptions { depth, jobs, blind: false, fail_fast: false, mutant: None }
+        GateOptions { depth, jobs, blind: false, fail_fast: false, mutant: None, notes_runs: false }
     }
 
     /// Returns the options for a campaign over these seeds under a profile, with the gate's threads, deliberate bug and
     /// `blind`.
     pub(super) fn campaign(self, seeds: Seeds, profile: ProfileName) -> CampaignOptions {
-        CampaignOptions { blind: self.blind, mutant: self.mutant_of(profile), ..CampaignOptions::new(seeds, self.jobs) }
+        CampaignOptions {
+            blind: self.blind,
+            mutant: self.mutant_of(profile),
+            on_run: self.notes_runs.then_some(runs::note),
+            ..CampaignOptions::new(seeds, self.jobs)
+        }
     }
 
     /// Returns the deliberate bug for runs under this profile. `None` for all profiles but `hardened`.

@@ -3,7 +3,7 @@
 //! prevented a violation; finding them takes seconds.
 
 use super::checked::GateCheck;
-use super::real::finding::{Finding, index_section};
+use super::review::finding::{Finding, index_section};
 use crate::destination::{Content, Destination};
 use crate::interrupt;
 use crate::misuse::Misuse;
@@ -22,7 +22,7 @@ const WITH_REMEDIES: usize = 3;
 
 /// Writes a page for each wrong verdict that has a run, and the index. Notes the paths of the pages in `judged`, which
 /// has copies of the verdicts of `checked` in their order. `other_answers` has a line for each
-/// differing answer that makes the gate red. Each of the `findings` about a real build gets a page, too. The index
+/// differing answer that makes the gate red. Each of the `findings` gets a page, too. The index
 /// has the lines of `notes` below its headline.
 pub(super) fn write(
     folder: &Path,

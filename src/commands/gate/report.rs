@@ -114,13 +114,20 @@ fn accepted_violations(checked: &[GateCheck<'_>]) -> Option<String> {
 }
 
 /// Returns the text for a gate with wrong verdicts: the account of the worst verdict, and how many verdicts there are
-/// of each kind. `red_findings` has a line for each red finding about a real build.
-pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different], red_findings: &[String], seconds: u64) -> String {
+/// of each kind. `of_findings` is the headline for the red findings, if there are any.
+pub(super) fn red(
+    checked: &[GateCheck<'_>],
+    different: &[Different],
+    of_findings: Option<String>,
+    seconds: u64,
+) -> String {
     let mut wrong = checked.iter().filter(|checked| checked.is_wrong()).collect::<Vec<_>>();
     wrong.sort_by_key(|checked| outcome::worst_first(&checked.judged));
-    let headline = match red_findings.len() as u64 {
-        count @ 1.. if wrong.is_empty() => format!("{} of this build went wrong", counted(count, "check")),
-        _ => stale::headline(&wrong).unwrap_or_else(|| outcome::headline_of_red_gate(wrong.len(), checked.len())),
+    let headline = match (of_findings, stale::headline(&wrong)) {
+        (Some(headline), _) if wrong.is_empty() => headline,
+        (Some(headline), Some(stale)) => format!("{headline}; {stale}"),
+        (None, Some(stale)) => stale,
+        (_, None) => outcome::headline_of_red_gate(wrong.len(), checked.len()),
     };
     let mut text = format!("RED after {seconds} s: {headline}.\n");
     if let Some(worst) = wrong.first() {

@@ -1,7 +1,7 @@
 //! The *conduct* of a run is what its daemons did that clients and other hosts can see: answers, writes, kills and
 //! resets, each with its time. Two builds are compared by it, so their logs and their reads may differ.
 
-use super::finding::fingerprint;
+use crate::commands::gate::review::finding::fingerprint;
 use model::setup::Setup;
 use model::{Event, Instant};
 use text::number::counted;

@@ -1,7 +1,7 @@
 //! Holds a recorded conversation with a build, and describes the first answer that is not the expected one.
 
 use super::RealGate;
-use super::finding::{Finding, Standing, fingerprint};
+use crate::commands::gate::review::finding::{Finding, Standing, fingerprint};
 use scenarios::conversations::{Conversation, Exchange};
 
 /// Says who speaks in a transcript.

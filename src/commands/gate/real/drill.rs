@@ -1,9 +1,9 @@
 //! Runs a drill with a build, and decides which of its flaws are known: those that the baseline has in the same step,
 //! or without a baseline those of its release.
 
-use super::cache::Remembered;
-use super::finding::{Finding, Standing, fingerprint};
 use super::{Baseline, CRASH, RealGate};
+use crate::commands::gate::review::cache::Remembered;
+use crate::commands::gate::review::finding::{Finding, Standing, fingerprint};
 use real::{Drill, DrillFinding, DrillReport, Flaw};
 
 /// Says who acts in a transcript.

@@ -8,22 +8,21 @@
 //! | `plan` | which checks a gate makes, and their order |
 //! | `conversation` | holds a *conversation*: commands with the answers that a release has given |
 //! | `drill` | runs a *drill*: a script for the build's command line and library, with signals and failing calls |
-//! | `run`, `conduct`, `cache` | makes a run, excuses known violations, and compares it with the baseline's |
-//! | `finding`, `accepted` | the result of a named check, and the differences that a maintainer has accepted |
+//! | `run`, `conduct` | makes a run, excuses known violations, and compares it with the baseline's |
 //! | `verdicts`, `summary` | the verdict of each scenario, and the texts |
 
-mod accepted;
-mod cache;
 mod conduct;
 mod conversation;
 mod drill;
-pub(super) mod finding;
 mod plan;
 mod run;
 mod summary;
 mod verdicts;
 
 use super::minimum::GateOptions;
+use super::review::cache::{Cache, own_checksum};
+use super::review::finding::{Finding, Standing};
+use super::review::{Review, ReviewOptions};
 use crate::budget::Budget;
 use crate::canary;
 use crate::interrupt;
@@ -31,10 +30,6 @@ use crate::misuse::Misuse;
 use crate::progress::Progress;
 use crate::sanlock;
 use crate::selection::{changes, is_own, words};
-use accepted::Accepted;
-use cache::Cache;
-use clap::Args;
-use finding::{Finding, Standing};
 use lease_core::printable::quoted;
 use plan::{Check, Plan};
 use real::Sanlock;
@@ -42,33 +37,8 @@ use reports::outcome::CRASH;
 use reports::results::{CheckResult, Expectation};
 use run::JudgedRun;
 use scenarios::{ProfileName, Scenario};
-use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
-
-/// The options that only a gate with a real sanlock has.
-#[derive(Args, Debug)]
-pub(super) struct RealOptions {
-    /// With --sanlock: another sanlock program, such as the one before your change. The gate excuses what that program
-    /// also does, fails on any new violation, and lists the runs that differ for review
-    #[arg(long, value_name = "PATH", requires = "sanlock")]
-    baseline: Option<PathBuf>,
-    /// Also fail if an answer, a write, a kill or a reset differs from the baseline's, unless it is accepted
-    #[arg(long, requires = "baseline")]
-    strict: bool,
-    /// With --sanlock: the file with the differences that you have reviewed and accepted
-    #[arg(long, value_name = "FILE", requires = "sanlock")]
-    accepted: Option<PathBuf>,
-    /// Accept all differences of this gate, and write them to the file of --accepted. Violations and crashes stay red
-    #[arg(long, requires = "accepted")]
-    accept: bool,
-    /// With --sanlock: make only this check, and print all its steps. NAME is from a finding, or SCENARIO:SEED
-    #[arg(long, value_name = "NAME", requires = "sanlock", conflicts_with = "budget")]
-    only: Vec<String>,
-    /// The folder that keeps the results of the baseline; by default leaselab in `$XDG_CACHE_HOME` or in ~/.cache
-    #[arg(long, value_name = "DIR", requires = "baseline")]
-    cache: Option<PathBuf>,
-}
 
 /// The build to compare with.
 struct Baseline {
@@ -88,11 +58,7 @@ pub(super) struct RealGate {
     only: Vec<Check>,
     /// The deliberately broken scenario that tests the checks.
     canary: Scenario,
-    accepted: Option<Accepted>,
-    /// Whether all differences count as accepted, and are written to the file.
-    accepts_all: bool,
-    /// Whether a difference from the baseline's run makes the gate red.
-    is_strict: bool,
+    review: Review,
     options: GateOptions,
 }
 
@@ -103,7 +69,7 @@ pub(super) struct Results {
     self_test: Option<CheckResult>,
     runs: Vec<JudgedRun>,
     /// One for each check that was made, in order.
-    findings: Vec<Finding>,
+    pub(super) findings: Vec<Finding>,
     /// How many conversations went as expected.
     conversations: u64,
     /// How many drills found nothing new.
@@ -111,18 +77,6 @@ pub(super) struct Results {
 }
 
 impl Results {
-    /// Returns the findings of all checks that have not simply passed, the worst first.
-    pub(super) fn listed(&self) -> Vec<&Finding> {
-        let mut listed = self.findings.iter().filter(|it| it.standing != Standing::Passed).collect::<Vec<_>>();
-        listed.sort_by_key(|finding| finding.standing);
-        listed
-    }
-
-    /// Returns a line for each finding that makes the gate red, the worst first.
-    pub(super) fn red_findings(&self) -> Vec<String> {
-        self.listed().iter().filter(|it| it.is_red()).map(|it| format!("{} ({})", it.headline, it.name)).collect()
-    }
-
     fn is_red(&self) -> bool {
         self.self_test.as_ref().is_some_and(|judged| judged.standing == Expectation::Unexpected)
             || self.findings.iter().any(Finding::is_red)
@@ -142,25 +96,22 @@ impl RealGate {
     pub(super) fn new(
         build: Sanlock,
         (scenarios, is_catalogue): (Vec<Scenario>, bool),
-        given: &RealOptions,
+        given: &ReviewOptions,
         options: GateOptions,
     ) -> Result<RealGate, Misuse> {
-        let accepted = given.accepted.as_deref().map(|path| Accepted::read(path, given.accept)).transpose()?;
+        let review = Review::of_real_build(given)?;
         let plan = Plan::new(scenarios, is_catalogue, &build);
         let only = given.only.iter().map(|name| plan.named(name)).collect::<Result<_, _>>()?;
         let baseline = given.baseline.as_deref().map(|path| {
             let programs = Sanlock::open(path, None).map_err(Misuse::new)?;
-            let cache = Cache::open(given.cache.as_deref(), programs.external().0.name());
-            Ok::<_, Misuse>(Baseline {
-                programs,
-                cache,
-                option: format!(" --baseline {}", quoted(&path.to_string_lossy())),
-            })
+            // Another build of leaselab may make another run of the same seed.
+            let key = own_checksum().map(|own| format!("{own} {}", programs.external().0.name()));
+            let cache = key.map(|key| Cache::open(given.cache.as_deref(), &key)).unwrap_or_default();
+            Ok::<_, Misuse>(Baseline { programs, cache, option: given.baseline_option() })
         });
         let (baseline, canary) =
             (baseline.transpose()?, Scenario { external: Some(build.external()), ..canary::scenario() });
-        let (accepts_all, is_strict) = (given.accept, given.strict);
-        Ok(RealGate { build, baseline, plan, only, canary, accepted, accepts_all, is_strict, options })
+        Ok(RealGate { build, baseline, plan, only, canary, review, options })
     }
 
     /// Makes the checks of the plan, and then further runs until the `budget` is spent.
@@ -219,12 +170,7 @@ impl RealGate {
             Check::Drill(drill) => (None, self.drill(drill)),
             Check::Run(seed) => self.judge_run(seed, budget).map(|(run, finding)| (Some(run), finding))?,
         };
-        let is_accepted = self.accepts_all || self.accepted.as_ref().is_some_and(|file| file.names(&finding));
-        match finding.standing {
-            Standing::Wrong | Standing::Review if is_accepted => finding.standing = Standing::Accepted,
-            Standing::Review if self.is_strict => finding.standing = Standing::Wrong,
-            _ => {}
-        }
+        self.review.apply(&mut finding);
         // Only `--only` shows these lines, and they would fill the memory.
         if self.only.is_empty() && finding.standing == Standing::Passed {
             finding.transcript = Vec::new();
@@ -239,8 +185,7 @@ impl RealGate {
 
     /// With `--accept`, writes the differences to the file of `--accepted`.
     pub(super) fn write_accepted(&self, results: &Results) -> Result<(), Misuse> {
-        let file = self.accepted.as_ref().filter(|_| self.accepts_all);
-        file.map_or(Ok(()), |file| file.renew(&results.findings.iter().collect::<Vec<_>>()))
+        self.review.write(&results.findings, &|name| results.findings.iter().any(|finding| finding.name == name))
     }
 
     /// Names what the build's answers are compared with.

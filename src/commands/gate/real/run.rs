@@ -5,12 +5,12 @@
 //! known if the reference has one with the same signature, in the same seed or with the same faults and requests
 //! (*choices*).
 
-use super::cache::Remembered;
 use super::conduct::Conduct;
-use super::finding::{Finding, Standing};
 use super::plan::{Seed, name_of_run};
 use super::{Baseline, CRASH, RealGate};
 use crate::budget::Budget;
+use crate::commands::gate::review::cache::Remembered;
+use crate::commands::gate::review::finding::{Finding, Standing};
 use crate::interrupt;
 use lease_core::api::Request;
 use model::excuse::Excused;

@@ -1,9 +1,9 @@
 //! The texts of a gate with a real build, for the terminal and for the report.
 
-use super::finding::{Finding, Standing};
 use super::{RealGate, Results};
 use crate::commands::gate::checked::GateCheck;
 use crate::commands::gate::plan::Depth;
+use crate::commands::gate::review::finding::{Finding, Standing, listed};
 use crate::sanlock;
 use crate::selection::is_own;
 use lease_core::printable::shown;
@@ -16,6 +16,8 @@ use text::number::counted;
 const LINES_SHOWN: usize = 8;
 /// How many groups of findings, and how many names in a list, the terminal shows.
 const LISTED: usize = 6;
+/// Differences for review leave the gate green, and a green gate fits 24 lines.
+const LISTED_FOR_REVIEW: usize = 3;
 
 impl RealGate {
     /// Returns the text for a green gate.
@@ -39,26 +41,30 @@ impl RealGate {
             let drills = counted(results.drills, "drill");
             let _ = writeln!(text, "It passed {drills} of its command line, its library, signals and failing calls.");
         }
-        if self.baseline.is_some() && results.listed().is_empty() {
+        if self.baseline.is_some() && listed(&results.findings).is_empty() {
             text += "No answer, write, kill or reset differs from the baseline's.\n";
         }
         text
     }
 
-    /// Describes the worst finding, and counts the others by their headlines. With `--only`, describes each in full.
-    pub(in crate::commands::gate) fn findings_text(&self, results: &Results, has_wrong_verdict: bool) -> String {
+    /// Describes the worst red finding, and counts all findings by their headlines. With `--only`, describes each in full.
+    pub(in crate::commands::gate) fn findings_text(&self, results: &Results, is_verbose: bool) -> String {
         if !self.only.is_empty() {
             return results.findings.iter().map(|finding| format!("\n{}", finding.text(None))).collect();
         }
         let (accepted, open) =
-            results.listed().into_iter().partition::<Vec<_>, _>(|it| it.standing == Standing::Accepted);
+            listed(&results.findings).into_iter().partition::<Vec<_>, _>(|it| it.standing == Standing::Accepted);
         let mut text = String::new();
-        // Beside a wrong verdict, a mere difference would only distract.
-        if let Some(worst) = open.first().filter(|worst| worst.is_red() || !has_wrong_verdict) {
+        if let Some(worst) = open.first().filter(|worst| worst.is_red() || is_verbose) {
             let _ = write!(text, "\n{}", worst.text(Some(LINES_SHOWN)));
         }
         let (red, for_review) = open.iter().partition::<Vec<&Finding>, _>(|finding| finding.is_red());
-        text += &(grouped("Findings that make the gate red", &red) + &grouped("Differences for review", &for_review));
+        text += &grouped("Findings that make the gate red", &red, LISTED);
+        text +=
+            &grouped("Differences for review", &for_review, if is_verbose { usize::MAX } else { LISTED_FOR_REVIEW });
+        text.extend(
+            for_review.first().filter(|_| red.is_empty() && !is_verbose).map(|it| format!("Again: {}\n", it.command)),
+        );
         if open.iter().any(|finding| finding.standing != Standing::Broken) {
             text += "If a difference is intended, run the gate with --accepted FILE --accept, and\ncommit that file.\n";
         }
@@ -97,25 +103,18 @@ impl RealGate {
     }
 }
 
-impl Results {
-    /// Returns all findings and differences for the report, each with its whole transcript up to the difference.
-    pub(in crate::commands::gate) fn in_full(&self) -> String {
-        self.listed().iter().map(|it| Finding { aftermath: Vec::new(), ..(*it).clone() }.text(None) + "\n").collect()
-    }
-}
-
 /// Counts findings by their headlines, the most frequent first. Empty without findings.
-fn grouped(title: &str, findings: &[&Finding]) -> String {
+fn grouped(title: &str, findings: &[&Finding], most: usize) -> String {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     findings.iter().for_each(|finding| groups.entry(&finding.headline).or_default().push(&finding.name));
     let mut groups = groups.into_iter().collect::<Vec<_>>();
     groups.sort_by_key(|(_, names)| std::cmp::Reverse(names.len()));
     let mut text = if groups.is_empty() { String::new() } else { format!("\n{title}:\n") };
-    for (headline, names) in groups.iter().take(LISTED) {
+    for (headline, names) in groups.iter().take(most) {
         let more = if names.len() > 1 { " and others" } else { "" };
         let _ = writeln!(text, "{:>5}  {headline}: {}{more}", names.len(), shown(names[0]));
     }
-    if let others @ 1.. = groups.iter().skip(LISTED).map(|(_, names)| names.len()).sum::<usize>() {
+    if let others @ 1.. = groups.iter().skip(most).map(|(_, names)| names.len()).sum::<usize>() {
         let _ = writeln!(text, "{others:>5}  others");
     }
     text

@@ -1,8 +1,8 @@
-//! A *finding* is the result of one named check of a real build, with all that leads to its cause. A conversation and
-//! a drill have one, and so has the comparison of a run with the baseline's.
-//! Violated properties are verdicts of scenarios instead.
+//! A *finding* is the result of one named check, with all that leads to its cause. A conversation and a drill have one,
+//! and so has a comparison with the baseline. Violated properties are verdicts of scenarios instead.
 
 use lease_core::printable::shown;
+use reports::scope::GateFinding;
 use std::fmt::Write as _;
 use text::html;
 use text::html::{Document, Html, Tone, command, link, section};
@@ -27,36 +27,41 @@ pub(in crate::commands::gate) enum Standing {
 #[derive(Clone, Debug)]
 pub(in crate::commands::gate) struct Finding {
     /// One word, which selects the check for `--only` and in the file of `--accepted`.
-    pub(super) name: String,
-    pub(super) standing: Standing,
+    pub(in crate::commands::gate) name: String,
+    pub(in crate::commands::gate) standing: Standing,
     /// What was found, without a full stop. It names no single check, because findings are grouped by it.
-    pub(super) headline: String,
+    pub(in crate::commands::gate) headline: String,
     /// What that means, and its harm. Each element is a paragraph. The first one should make sense alone.
-    pub(super) details: Vec<String>,
+    pub(in crate::commands::gate) details: Vec<String>,
     /// What was asked and answered, up to and including the line that is wrong.
-    pub(super) transcript: Vec<String>,
+    pub(in crate::commands::gate) transcript: Vec<String>,
     /// The lines that follow the wrong one.
-    pub(super) aftermath: Vec<String>,
+    pub(in crate::commands::gate) aftermath: Vec<String>,
     /// The [`fingerprint`]s of what was expected and of what was found.
-    pub(super) fingerprints: [u64; 2],
+    pub(in crate::commands::gate) fingerprints: [u64; 2],
     /// The command that repeats only this check.
-    pub(super) command: String,
+    pub(in crate::commands::gate) command: String,
 }
 
 /// Returns a hash (FNV-1a) of these texts, which is the same on each computer and in each release.
-pub(super) fn fingerprint(texts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> u64 {
+pub(in crate::commands::gate) fn fingerprint(texts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> u64 {
     let add = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3);
     texts.into_iter().fold(0xcbf2_9ce4_8422_2325, |hash, text| text.as_ref().iter().chain(b"\n").fold(hash, add))
 }
 
 impl Finding {
     /// Whether the finding makes the gate red.
-    pub(super) fn is_red(&self) -> bool {
+    pub(in crate::commands::gate) fn is_red(&self) -> bool {
         self.standing <= Standing::Wrong
     }
 
+    pub(in crate::commands::gate) fn for_json(&self) -> GateFinding {
+        let is_accepted = self.standing == Standing::Accepted;
+        GateFinding::new([&self.name, &self.headline, &self.command], self.is_red(), is_accepted)
+    }
+
     /// Describes the finding with the last `lines` lines before the wrong one. `None`: with its whole transcript.
-    pub(super) fn text(&self, lines: Option<usize>) -> String {
+    pub(in crate::commands::gate) fn text(&self, lines: Option<usize>) -> String {
         let mut text = wrap::paragraph(&format!("{} ({}).", self.headline, shown(&self.name)), "", "");
         for line in self.details.iter().flat_map(|paragraph| paragraph.lines()) {
             text += &wrap::paragraph(&shown(line).to_string(), "", "  ");
@@ -102,9 +107,21 @@ impl Finding {
             section("What led to it", block(&self.transcript)),
             section("What followed", block(&self.aftermath))
         );
-        let about = ["Gate with a real sanlock", &self.name];
+        let about = ["Gate", &self.name];
         Document { tone, about, status, headline: &self.headline, lead: &lead, body }.text()
     }
+}
+
+/// Returns the findings of all checks that have not simply passed, the worst first.
+pub(in crate::commands::gate) fn listed(findings: &[Finding]) -> Vec<&Finding> {
+    let mut listed = findings.iter().filter(|it| it.standing != Standing::Passed).collect::<Vec<_>>();
+    listed.sort_by_key(|finding| finding.standing);
+    listed
+}
+
+/// Returns the findings for the report, each with its whole transcript up to the difference.
+pub(in crate::commands::gate) fn in_full(findings: &[&Finding]) -> String {
+    findings.iter().map(|it| "\n".to_owned() + &Finding { aftermath: Vec::new(), ..(*it).clone() }.text(None)).collect()
 }
 
 /// Returns the section of the index page that links to the pages of the findings. Empty without findings.

@@ -1,0 +1,99 @@
+//! The texts about a comparison with another leaselab program.
+
+use super::Comparison;
+use super::compare::Compared;
+use crate::commands::gate::checked::GateCheck;
+use crate::commands::gate::review::finding::Finding;
+use crate::run_files::again;
+use lease_core::printable::shown;
+use reports::results::Expectation;
+use std::fmt::Write as _;
+use text::number::{counted, grouped};
+
+/// How many groups are shown with their run, and how many changed functions are named, without `--verbose`.
+const SHOWN: usize = 6;
+
+impl Comparison {
+    fn count(&self, counts: impl Fn(&Compared) -> bool) -> u64 {
+        self.compared.iter().filter(|run| counts(run)).count() as u64
+    }
+
+    fn open(&self) -> Vec<&Finding> {
+        self.findings.iter().filter(|finding| finding.is_red()).collect()
+    }
+
+    /// Says why the comparison makes the gate red. `None`: it does not.
+    pub(in crate::commands::gate) fn headline(&self) -> Option<String> {
+        match self.open().len() as u64 {
+            0 => None,
+            _ if self.count(|run| run.difference.is_some()) == 0 => {
+                Some("the baseline cannot make all runs".to_owned())
+            }
+            groups => Some(format!("runs differ from the baseline's, with {} to review", counted(groups, "group"))),
+        }
+    }
+
+    /// Says what was compared, and what was not.
+    pub(in crate::commands::gate) fn extent(&self, checked: &[GateCheck<'_>]) -> String {
+        let aimed = self.count(|run| run.is_aimed && run.baseline.is_ok());
+        let aimed = if aimed > 0 { format!(", {} of them aimed", grouped(aimed)) } else { String::new() };
+        let differing = match self.count(|run| run.difference.is_some()) {
+            0 => "none differs".to_owned(),
+            1 => "1 differs".to_owned(),
+            count => format!("{} differ", grouped(count)),
+        };
+        let mut text = match self.count(|run| run.baseline.is_ok()) {
+            0 => "No run was compared with the baseline.\n".to_owned(),
+            all => format!("Compared with the baseline: {}{aimed}; {differing}.\n", counted(all, "run")),
+        };
+        if let accepted @ 1.. = self.findings.len() - self.open().len() {
+            let _ = writeln!(text, "Accepted: {}.", counted(accepted as u64, "group"));
+        }
+        if let refused @ 1.. = self.count(|run| run.baseline.is_err()) {
+            let _ =
+                writeln!(text, "Not compared: {} whose scenario the baseline cannot read.", counted(refused, "run"));
+        }
+        text += "Never compared: model checking, guided runs, traces, and the runs of --budget.\n";
+        let is_inherited = |check: &&GateCheck<'_>| {
+            self.compared.iter().filter(|run| run.fails_as_baseline()).map(|run| &run.made.planned).any(|run| {
+                (Some(run.seed), run.profile) == (check.judged.seed, check.profile)
+                    && run.shared.scenario.text == check.scenario.text
+            })
+        };
+        let is_plain = |check: &&GateCheck<'_>| check.judged.guided.is_none() && check.retested.is_none();
+        let wrong = checked.iter().filter(|check| check.judged.standing == Expectation::Unexpected).filter(is_plain);
+        if let count @ 1.. = wrong.filter(is_inherited).count() as u64 {
+            let _ = writeln!(text, "In {}, the baseline does the same in that run.", counted(count, "wrong verdict"));
+        }
+        if let Some(first) = self.inherited.first() {
+            let count = counted(self.inherited.len() as u64, "violation");
+            let _ = writeln!(text, "Aimed runs found {count} that the baseline has, too:\n  {}", again(&first.case()));
+        }
+        text
+    }
+
+    /// Names the changed code, and describes the groups that are not accepted.
+    pub(in crate::commands::gate) fn findings_text(&self, is_verbose: bool) -> String {
+        let (mut text, most, open) = (String::new(), if is_verbose { usize::MAX } else { SHOWN }, self.open());
+        if !self.changed.is_empty() {
+            text += "\nCode that differs from the baseline's:\n";
+            text.extend(self.changed.iter().take(most).map(|place| format!("  {}\n", shown(place))));
+            if let more @ 1.. = self.changed.len().saturating_sub(most) {
+                let _ = writeln!(text, "  and {more} more; --verbose names them");
+            }
+        }
+        if open.iter().any(|finding| !finding.transcript.is_empty()) {
+            text += "\nLines with - are the baseline's, and lines with + are this program's.\n";
+        }
+        text.extend(open.iter().take(most).map(|finding| format!("\n{}", finding.text(None))));
+        if open.len() > most {
+            text += "\nSmaller groups, whose runs --verbose shows:\n";
+            text.extend(open[most..].iter().map(|it| format!("{}.\n  {}\n", shown(&it.headline), it.command)));
+        }
+        if !open.is_empty() {
+            text += "\nIf all of this is intended, run the whole gate again with\n\
+                     --accepted FILE --accept --reason TEXT, and commit that file.\n";
+        }
+        text
+    }
+}

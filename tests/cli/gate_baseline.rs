@@ -1,0 +1,93 @@
+//! Tests the gate with another leaselab as its baseline. That is this program, behind a script that edits the questions
+//! or the answers.
+
+use crate::support::{LEASELAB, assert_misuse, folder, json, leaselab_in, printed, read, shell, unwrapped};
+use std::path::{Path, PathBuf};
+
+const CALM: &str = "[cluster]\nio_timeout = 10\n[run]\nprofile = \"hardened\"\nduration = \"60s\"\nheal = false\n";
+const GATE: &str = "gate own.toml --quick --baseline old --cache cache";
+
+fn desk(name: &str) -> PathBuf {
+    let folder = folder(name);
+    std::fs::write(folder.join("own.toml"), CALM).unwrap();
+    folder
+}
+
+/// Writes the baseline, with a program of sed for each direction. It adds its questions to the file `asked`.
+fn baseline(folder: &Path, questions: &str, answers: &str) {
+    let pipe = format!("tee -a asked | sed '{questions}' | '{LEASELAB}' \"$@\" | sed '{answers}'");
+    std::fs::write(folder.join("script"), format!("#!/bin/sh\nexport LC_ALL=C\n{pipe}\n")).unwrap();
+    // A file that this process has written may still be open in the child of another test, and then cannot be run.
+    assert!(shell(folder, "cp script old && chmod +x old").status.success());
+}
+
+#[track_caller]
+fn gate(folder: &Path, options: &str, status: i32, parts: &[&str]) -> String {
+    let output = leaselab_in(folder, format!("{GATE} {options}").trim_end());
+    let text = printed(&output);
+    assert_eq!(output.status.code(), Some(status), "{text}");
+    parts.iter().for_each(|part| assert!(unwrapped(&text).contains(part), "no \"{part}\" in:\n{text}"));
+    text
+}
+
+#[test]
+fn the_same_events_are_no_difference_and_the_cache_spares_the_runs() {
+    let here = &desk("baseline-same");
+    baseline(here, "", "");
+    gate(here, "", 0, &["of them aimed; none differs", "Never compared"]);
+    std::fs::remove_file(here.join("asked")).unwrap();
+    gate(here, "", 0, &["none differs"]);
+    assert_eq!(read(&here.join("asked")), "\"Identity\"\n");
+    // A moved coverage mark changes only the digests.
+    baseline(here, "", r#"s/"conduct":[0-9]*/"conduct":1/"#);
+    gate(here, "", 0, &["none differs"]);
+    assert!(shell(here, "grep -q Parting asked").status.success());
+}
+
+#[test]
+fn a_group_is_red_until_it_is_accepted_with_a_reason_and_again_when_it_changes() {
+    let here = &desk("baseline-groups");
+    baseline(here, "s/io_timeout = 10/io_timeout = 11/", r"s/twrite_claim\\t/&0/");
+    let parts = ["1 group to review", "write of the lockspace task", "write_claim in lease-core/src/engine/"];
+    let red = gate(here, "--json gate.json", 1, &parts);
+    assert_eq!(json(&here.join("gate.json"))["findings"][0]["red"], true);
+    let again = red.lines().find_map(|line| line.strip_prefix("Again: ")).expect(&red);
+    let repeated = shell(here, &format!("{again} --cache cache"));
+    assert!(repeated.status.code() == Some(1) && printed(&repeated).contains("1 run; 1 differs"), "{again}");
+
+    gate(here, "--accepted known --accept", 2, &["--reason"]);
+    gate(here, "--accepted known --accept --reason intended", 0, &["Accepted: 1 group"]);
+    gate(here, "--accepted known --jobs 1", 0, &["Accepted: 1 group"]);
+    std::fs::write(here.join("bare"), read(&here.join("known")).replace(" intended", "")).unwrap();
+    gate(here, "--accepted bare", 1, &["1 group to review"]);
+    baseline(here, "s/io_timeout = 10/io_timeout = 12/", "");
+    gate(here, "--accepted known", 1, &["1 group to review"]);
+    baseline(here, "", "");
+    gate(here, "--accepted known --accept --reason merged", 0, &["none differs"]);
+    assert_eq!(read(&here.join("known")).lines().count(), 1);
+}
+
+#[test]
+fn a_baseline_that_cannot_answer_gives_no_all_clear() {
+    let here = &desk("baseline-old");
+    assert_misuse(&leaselab_in(here, GATE), &["--baseline old", "no readable file"]);
+    baseline(here, "", "1d");
+    assert_misuse(&leaselab_in(here, GATE), &["cannot compare", "too old"]);
+    baseline(here, "", "3d");
+    gate(here, "", 2, &["cannot compare", "answers, found"]);
+    baseline(here, "s/heal = /new_key = /", "");
+    gate(here, "", 1, &["No run was compared", "cannot read a scenario", "new_key"]);
+}
+
+#[test]
+fn aimed_runs_are_compared_and_judged_but_not_blamed_for_what_the_baseline_does() {
+    let here = &desk("baseline-aim");
+    baseline(here, r#"s/"seed":100000,/"seed":7,/"#, "");
+    gate(here, "", 1, &["1 differs", "own:100000:hardened"]);
+
+    std::fs::write(here.join("own.toml"), include_str!("../data/out-of-memory.toml")).unwrap();
+    baseline(here, "", "");
+    gate(here, "", 1, &["1 of 1 verdict", "the baseline does the same", "that the baseline has, too"]);
+    baseline(here, r#"s/"profile":"sanlock_3_8_5"/"profile":"hardened"/"#, "");
+    gate(here, "--accepted known --accept --reason intended", 1, &["2 of 2 verdicts"]);
+}
