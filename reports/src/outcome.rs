@@ -130,7 +130,7 @@ pub fn never_happened_in_each<'a>(judged: impl IntoIterator<Item = &'a CheckResu
 /// answer differs from its recording: an answer of the daemon, of the manager, or about a storage domain.
 pub fn headline_of_red_gate(wrong: usize, all: usize) -> String {
     match wrong {
-        0 => "An answer differs from the recorded one".to_owned(),
+        0 => "An answer or a run differs from the recorded one".to_owned(),
         _ => format!("{wrong} of {} went wrong", counted(all as u64, "verdict")),
     }
 }

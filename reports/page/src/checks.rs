@@ -202,7 +202,7 @@ impl ChecksPage<'_> {
             )
         });
         let answers = self.other_answers.first().map(|first| {
-            let note = format!("Conversations or timelines that differ: {}.", self.other_answers.len());
+            let note = format!("Differences in all: {}.", self.other_answers.len());
             // With no wrong check, the headline of a red gate speaks of a differing answer.
             item(Severity::Bad, html!("{}", outcome::headline_of_red_gate(0, 0)), first, &note)
         });

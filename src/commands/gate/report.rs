@@ -123,7 +123,7 @@ pub(super) fn red(
 ) -> String {
     let mut wrong = checked.iter().filter(|checked| checked.is_wrong()).collect::<Vec<_>>();
     wrong.sort_by_key(|checked| outcome::worst_first(&checked.judged));
-    let headline = match (of_findings, stale::headline(&wrong)) {
+    let headline = match (of_findings, stale::headline(&wrong).filter(|_| different.is_empty())) {
         (Some(headline), _) if wrong.is_empty() => headline,
         (Some(headline), Some(stale)) => format!("{headline}; {stale}"),
         (None, Some(stale)) => stale,

@@ -12,8 +12,10 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Aimed seeds begin here, beyond those of the fixed minimum.
 const FIRST_SEED: u64 = 100_000;
 /// The aimed runs have this share of the actions of the gate's own runs.
-const PERCENT_QUICK: u64 = 30;
+const PERCENT_QUICK: u64 = 25;
 const PERCENT_DEEP: u64 = 60;
+/// A run that differs is made twice by each program, and the quick gate already has something to show then.
+const PERCENT_QUICK_DIFFERING: u64 = 5;
 /// Preparing a run takes about as long as this many actions.
 const ACTIONS_OF_START: u64 = 200;
 /// A prime. Steps of this size spread over the scenarios of a target, whose runs are sorted by scenario.
@@ -28,6 +30,11 @@ pub(super) fn choose<'a>(
     changed: &[Item<'_>],
     depth: Depth,
 ) -> Vec<Planned> {
+    let percent = match depth {
+        Depth::Quick if differing.is_empty() => PERCENT_QUICK,
+        Depth::Quick => PERCENT_QUICK_DIFFERING,
+        Depth::Deep => PERCENT_DEEP,
+    };
     let cost = |run: &Made| run.actions + ACTIONS_OF_START;
     let reaching = |mark: Coverage| made.iter().filter(|run| run.marks[mark as usize]).collect::<Target<'a>>();
     let of_reports = |reports: BTreeSet<&str>| {
@@ -48,7 +55,6 @@ pub(super) fn choose<'a>(
     kinds.iter_mut().for_each(|targets| targets.retain(|target| !target.is_empty()));
     kinds.retain(|targets| !targets.is_empty());
 
-    let percent = if depth == Depth::Quick { PERCENT_QUICK } else { PERCENT_DEEP };
     let budget = made.iter().map(cost).sum::<u64>() * percent / 100;
     let (mut allowed, mut spent, mut aimed) = (0, 0, BTreeMap::<_, Vec<_>>::new());
     for targets in &kinds {

@@ -22,6 +22,7 @@ pub(super) struct Difference {
     /// Runs with the same headline form a *group*.
     pub(super) headline: String,
     pub(super) actor: Actor,
+    pub(super) micros: u64,
     /// Of the baseline's whole run, and of this program's.
     pub(super) fingerprints: [u64; 2],
 }
@@ -96,9 +97,9 @@ impl EngineBaseline {
             match parting {
                 Ok(None) => {}
                 Ok(Some((position, other))) => {
-                    let (headline, actor) = describe(own.step(position), other);
+                    let (headline, Step { actor, micros, .. }) = describe(own.step(position), other);
                     let fingerprints = [expected, own.fingerprint()];
-                    all[index].difference = Some(Difference { position, headline, actor, fingerprints });
+                    all[index].difference = Some(Difference { position, headline, actor, micros, fingerprints });
                 }
                 Err(why) => all[index].baseline = Err(why),
             }
@@ -107,16 +108,16 @@ impl EngineBaseline {
     }
 }
 
-/// Returns the headline and the actor of a difference. The earlier event is the one that the other run lacks.
-fn describe(own: Option<Step>, other: Option<Step>) -> (String, Actor) {
+/// Returns the headline of a difference, and the earlier event, which the other run lacks at that time.
+fn describe(own: Option<Step>, other: Option<Step>) -> (String, Step) {
     match (own, other) {
-        (None, other) => ("The run ends earlier".to_owned(), other.map(|step| step.actor).unwrap_or_default()),
-        (Some(own), None) => ("The run ends later".to_owned(), own.actor),
+        (None, other) => ("The run ends earlier".to_owned(), other.unwrap_or_default()),
+        (Some(own), None) => ("The run ends later".to_owned(), own),
         (Some(own), Some(other)) => match own.micros.cmp(&other.micros) {
-            Ordering::Less => (format!("The {} is earlier or new", own.kind), own.actor),
-            Ordering::Greater => (format!("The {} is later or gone", other.kind), other.actor),
-            Ordering::Equal if own.kind == other.kind => (format!("The {} differs", own.kind), own.actor),
-            Ordering::Equal => (format!("The {} replaces the {}", own.kind, other.kind), own.actor),
+            Ordering::Less => (format!("The {} is earlier or new", own.kind), own),
+            Ordering::Greater => (format!("The {} is later or gone", other.kind), other),
+            Ordering::Equal if own.kind == other.kind => (format!("The {} differs", own.kind), own),
+            Ordering::Equal => (format!("The {} replaces the {}", own.kind, other.kind), own),
         },
     }
 }

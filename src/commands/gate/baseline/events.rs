@@ -10,7 +10,7 @@ use sim_disk::Completion;
 use std::fmt::Debug;
 
 /// What two programs tell each other about the first event that differs.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Step {
     pub(super) micros: u64,
     /// Words without names and numbers, by which runs are grouped.
@@ -18,7 +18,7 @@ pub(super) struct Step {
     pub(super) actor: Actor,
 }
 
-#[derive(Clone, Default, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Default, Serialize, Deserialize)]
 pub(super) struct Actor {
     host: Option<u8>,
     task: Option<String>,
@@ -41,6 +41,7 @@ impl Actor {
 pub(super) struct Line {
     /// How many compared events precede it.
     pub(super) position: usize,
+    pub(super) micros: u64,
     pub(super) is_compared: bool,
     /// Whether it is too frequent to show, unless it is the difference.
     pub(super) is_routine: bool,
@@ -120,6 +121,7 @@ impl Recording {
             let text = format!("{at} s  {}", event.text(setup));
             Line {
                 position,
+                micros: at.0,
                 is_compared: found.is_ok(),
                 is_routine: is_routine(event),
                 actor: Actor::of(event),

@@ -83,7 +83,13 @@ impl EngineBaseline {
         let [(common, own), (_, other)] = [&own, &other]
             .map(|lines| lines.iter().filter(is_shown).partition::<Vec<_>, _>(|it| it.position < position));
         let common = &common[common.len().saturating_sub(before)..];
-        let (own, other) = (&own[..own.len().min(after)], &other[..other.len().min(after)]);
+        // Where a task acts later, clients may fill the time until then.
+        let [own, other] = [&own, &other].map(|lines| {
+            let start =
+                lines.iter().position(|it| is_full || it.actor == difference.actor || it.micros == difference.micros);
+            let rest = &lines[start.unwrap_or(0)..];
+            &rest[..rest.len().min(after)]
+        });
         for (sign, lines) in [(' ', common), ('-', other), ('+', own)] {
             finding.transcript.extend(lines.iter().map(|line| format!("{sign} {}", line.text)));
         }
