@@ -55,7 +55,7 @@ impl RealGate {
         let mut finding = Finding {
             command: self.command(&name, None),
             name,
-            standing: Standing::Passed,
+            standing: if report.findings.is_empty() { Standing::Passed } else { Standing::Known },
             headline: "The drill has found nothing new".to_owned(),
             details: report.findings.iter().map(|found| format!("Known: {}.", found.headline)).collect(),
             transcript: report.transcript.clone(),

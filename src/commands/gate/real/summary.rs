@@ -41,6 +41,11 @@ impl RealGate {
             let drills = counted(results.drills, "drill");
             let _ = writeln!(text, "It passed {drills} of its command line, its library, signals and failing calls.");
         }
+        let known = results.findings.iter().filter(|it| it.standing == Standing::Known).collect::<Vec<_>>();
+        if let Some(first) = known.first() {
+            let (count, reference) = (known.len(), self.reference());
+            let _ = writeln!(text, "In {count} of them it has known flaws of {reference}; see --only {}.", first.name);
+        }
         if self.baseline.is_some() && listed(&results.findings).is_empty() {
             text += "No answer, write, kill or reset differs from the baseline's.\n";
         }
@@ -67,6 +72,13 @@ impl RealGate {
         );
         if open.iter().any(|finding| finding.standing != Standing::Broken) {
             text += "If a difference is intended, run the gate with --accepted FILE --accept, and\ncommit that file.\n";
+        }
+        if self.baseline.is_none() && !red.is_empty() {
+            let _ = writeln!(
+                text,
+                "Only the flaws of {} are known. To judge one change, add --baseline.",
+                self.reference()
+            );
         }
         if !accepted.is_empty() {
             let _ = writeln!(text, "Accepted: {}.", counted(accepted.len() as u64, "difference"));

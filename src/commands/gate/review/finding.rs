@@ -19,6 +19,8 @@ pub(in crate::commands::gate) enum Standing {
     Review,
     /// A difference that the file of `--accepted` names.
     Accepted,
+    /// The check has found only flaws that the baseline or the release has, too. The gate counts it.
+    Known,
     /// The check has found nothing. Only `--only` shows it.
     Passed,
 }
@@ -89,6 +91,7 @@ impl Finding {
             Standing::Broken | Standing::Wrong => (Tone::Bad, "Red: do not merge"),
             Standing::Review => (Tone::Warning, "For review"),
             Standing::Accepted => (Tone::Advice, "Accepted"),
+            Standing::Known => (Tone::Advice, "Known"),
             Standing::Passed => (Tone::Good, "Passed"),
         };
         let block = |lines: &[String]| match lines {
@@ -112,9 +115,9 @@ impl Finding {
     }
 }
 
-/// Returns the findings of all checks that have not simply passed, the worst first.
+/// Returns the findings of all checks that have found something new, the worst first.
 pub(in crate::commands::gate) fn listed(findings: &[Finding]) -> Vec<&Finding> {
-    let mut listed = findings.iter().filter(|it| it.standing != Standing::Passed).collect::<Vec<_>>();
+    let mut listed = findings.iter().filter(|it| it.standing < Standing::Known).collect::<Vec<_>>();
     listed.sort_by_key(|finding| finding.standing);
     listed
 }
