@@ -13,6 +13,12 @@ inputs:
   sanlock:
     description: The path of a sanlock program to run in place of leaselab's engine
     default: ""
+  baseline:
+    description: For a pull request, the path of the program before the change. That is a leaselab, or with `sanlock` a sanlock. Each run that differs fails the gate until it is accepted
+    default: ""
+  accepted:
+    description: With a baseline, the file with the accepted differences. It may be missing
+    default: leaselab.accepted
   budget:
     description: After the fixed minimum, try more seeds for this time (2m)
     default: ""
@@ -33,6 +39,8 @@ runs:
         SCENARIOS: ${{ inputs.scenarios }}
         TRACES: ${{ inputs.traces }}
         SANLOCK: ${{ inputs.sanlock }}
+        BASELINE: ${{ inputs.baseline }}
+        ACCEPTED: ${{ inputs.accepted }}
         BUDGET: ${{ inputs.budget }}
         SETTINGS: ${{ inputs.set }}
         ARTIFACT: ${{ inputs.artifact }}

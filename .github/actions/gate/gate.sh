@@ -23,17 +23,24 @@ for trace in ${TRACES:-}; do
   fi
 done
 
+compared=()
+if [ -n "${BASELINE:-}" ]; then
+  compared=("--baseline=$BASELINE" --strict)
+  [ ! -e "${ACCEPTED:-}" ] || compared+=("--accepted=$ACCEPTED")
+fi
+
 # Names come from the user's files. They must not end an annotation, or become Markdown.
 escapes='
   def message: gsub("%"; "%25") | gsub("\r"; "%0D") | gsub("\n"; "%0A");
   def title: message | gsub(":"; "%3A") | gsub(","; "%2C");
   def cell: gsub("[\r\n]"; " ") | gsub("(?<sign>[][\\\\`*_<>|&])"; "\\\(.sign)");'
 wrong='.results[] | select(.standing != "expected")'
+red='(.findings // [])[] | select(.red)'
 
 status=0
 # shellcheck disable=SC2086 # The list is split at blanks, and its patterns are expanded.
 "$leaselab" gate ${BUDGET:+--budget "$BUDGET"} ${SANLOCK:+--sanlock "$SANLOCK"} ${SETTINGS:+--set "$SETTINGS"} \
-  ${traces[@]+"${traces[@]}"} --report target/gate --json "$results" -- ${SCENARIOS:-} || status=$?
+  ${compared[@]+"${compared[@]}"} ${traces[@]+"${traces[@]}"} --report target/gate --json "$results" -- ${SCENARIOS:-} || status=$?
 if [ -f "$results" ]; then
   jq -r "$escapes $wrong"' |
     "::error \(if .trace then "file=\(.trace | title)," else "" end)title=\("\(.scenario) (\(.profile))" | title)::\(.why | message)"' "$results"
@@ -41,6 +48,9 @@ if [ -f "$results" ]; then
     "### leaselab: \($all - ($wrong | length)) of \($all) verdicts as expected\n",
     (select($wrong != []) | "| scenario | profile | verdict | why |\n|---|---|---|---|"),
     ($wrong[] | "| \(.scenario | cell) | \(.profile | cell) | \(.verdict) \(.property // "") | \(.why | cell) |")' "$results" >> "$summary"
+  jq -r "$escapes $red"' | "::error title=\(.name | title)::\("\(.headline). Again: \(.again)" | message)"' "$results"
+  jq -r "$escapes [$red]"' | select(. != []) | "\n### These findings make the gate red\n",
+    (.[] | "* \(.headline | cell): \(.again | cell)")' "$results" >> "$summary"
 else
   echo "::error title=leaselab::The gate did not run. The log says why."
 fi
