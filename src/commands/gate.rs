@@ -1,9 +1,8 @@
 //! `gate`: decides whether a change may be merged.
 //!
 //! The *fixed minimum* is a set of campaigns, searches and comparisons with recorded answers ([`plan`]), and is always
-//! run. The *quick* gate has a smaller minimum than the *deep* gate. A *budget* of time adds more seeds. A verdict is
-//! *wrong* if its scenario does not expect it, and makes the gate *red*. The *canary* is a deliberately broken scenario
-//! that tests the checks. The output fits on a screen, and a file contains the details.
+//! run. A verdict is *wrong* if its scenario does not expect it, and makes the gate *red*. A green gate's output fits on
+//! a screen, and a file contains the details.
 
 mod baseline;
 mod checked;
@@ -101,7 +100,6 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    /// Returns the options of the gate that the arguments choose.
     fn options(&self) -> GateOptions {
         GateOptions {
             blind: self.blind,

@@ -1,7 +1,4 @@
-//! One verdict of the gate (the checks that a change must pass), and how to see it again.
-//!
-//! A verdict comes from a *campaign*, which runs many seeds, or from a *search* of all states. Its *subject* is one
-//! scenario under one profile. A *wrong* verdict makes the gate fail (*red*).
+//! One verdict of the gate, and how to see it again.
 
 use super::minimum::GateOptions;
 use super::plan::{OWN_ACTIONS, SEARCH, is_of_user};

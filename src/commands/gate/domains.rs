@@ -1,6 +1,5 @@
-//! The part of the gate (the checks that a change must pass) that tests leaselab's commands for oVirt's storage
-//! domains: it makes domains in a temporary folder, and reads them. `domains.txt` has the commands with their expected
-//! answers, and explains its form.
+//! Tests leaselab's commands for oVirt's storage domains: makes domains in a temporary folder, and reads them.
+//! `domains.txt` has the commands with their expected answers, and explains its form.
 
 use crate::commands::doctor::SIGN_OF_LIFE;
 use crate::screen::Screen;

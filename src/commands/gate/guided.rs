@@ -21,7 +21,6 @@ const MORE_GENERATED: u64 = 1_000_000;
 /// What searches have done in which only a violation is a verdict.
 #[derive(Default)]
 pub(super) struct Searched<'a> {
-    /// How many runs they have made.
     pub(super) runs: u64,
     /// What the checks have not judged in the runs without a verdict.
     pub(super) excused: Excused,
@@ -30,7 +29,6 @@ pub(super) struct Searched<'a> {
 }
 
 impl<'a> Searched<'a> {
-    /// Adds the result of a campaign.
     pub(super) fn add(&mut self, subject: Subject<'a>, judged: Judged) {
         self.push(GateCheck::of_campaign(subject, judged));
     }
@@ -69,7 +67,6 @@ fn subjects(selection: &Selection) -> Vec<Subject<'_>> {
     subjects.filter(|subject| !subject.expects_violation()).collect()
 }
 
-/// Returns the options of a guided search over these expeditions.
 fn guided(gate: GateOptions, expeditions: Seeds) -> CampaignOptions {
     CampaignOptions { guided: true, ..gate.campaign(expeditions, ProfileName::Hardened) }
 }

@@ -1,13 +1,7 @@
-//! Carries out the *fixed minimum* of a gate: the checks that every change must pass, in the steps of [`super::plan`].
+//! Carries out the fixed minimum, in the steps of [`super::plan`].
 //!
-//! A *subject* is a scenario under a profile, which selects the engine. A subject that *must hold* expects no
-//! violation. It gets a *campaign* of seeds in two steps: a few first seeds with the *pinned* seeds that its file
-//! lists, and later the rest. A subject that expects violations runs its *witnesses*, the seeds that show them. A
-//! *world* is a scenario whose states are searched; of a large world, a *probe* searches only the first states.
-//!
-//! *Conversations* are recorded answers of real daemons, and *timelines* are rules for the actions of oVirt's manager.
-//! The *canary* is a deliberately broken scenario that tests the checks. An unexpected verdict is *wrong*, and makes
-//! the gate *red*.
+//! A subject that must hold gets its campaign in two steps: a few first seeds with the pinned ones, and later the rest.
+//! A subject that expects violations runs its witnesses.
 
 use super::baseline::runs;
 use super::checked::GateCheck;
@@ -39,10 +33,8 @@ const GROWTH_MAX: u64 = 4;
 /// The memory for a search, in bytes.
 const WORLDS_MEMORY: u64 = 2 << 30;
 
-/// The options of a gate.
 #[derive(Clone, Copy)]
 pub(crate) struct GateOptions {
-    /// Whether this is the quick or the deep gate.
     pub(crate) depth: Depth,
     /// The number of threads.
     pub(crate) jobs: usize,
@@ -57,7 +49,6 @@ pub(crate) struct GateOptions {
 }
 
 impl GateOptions {
-    /// Returns the options of a gate that checks everything, without a deliberate bug.
     pub(super) fn new(depth: Depth, jobs: usize) -> GateOptions {
         GateOptions { depth, jobs, blind: false, fail_fast: false, mutant: None, notes_runs: false }
     }
@@ -79,7 +70,6 @@ impl GateOptions {
     }
 }
 
-/// What a gate has found.
 #[derive(Default)]
 pub(super) struct Findings<'a> {
     /// The verdicts of all campaigns and searches so far, right and wrong.
@@ -104,12 +94,10 @@ impl Findings<'_> {
         }
     }
 
-    /// Whether any campaign or search has a verdict that makes the gate red.
     pub(super) fn has_wrong_verdict(&self) -> bool {
         self.checked.iter().any(GateCheck::is_wrong)
     }
 
-    /// Whether a verdict is wrong, or an answer differs from the recorded one.
     pub(super) fn is_red(&self) -> bool {
         !self.different.is_empty() || self.has_wrong_verdict()
     }
@@ -160,7 +148,6 @@ pub(super) fn run<'a>(
     Ok(gate.findings)
 }
 
-/// A running gate.
 struct Gate<'a> {
     options: GateOptions,
     progress: Progress,
@@ -177,13 +164,11 @@ struct Gate<'a> {
 /// Identifies a subject by the address of its scenario, because two files may have one name.
 type SubjectKey = (*const Scenario, &'static str);
 
-/// Returns the key under which the gate remembers the campaign of a subject.
 fn key(subject: Subject<'_>) -> SubjectKey {
     (subject.scenario, subject.profile.id())
 }
 
 impl<'a> Gate<'a> {
-    /// Creates a gate that has found nothing yet, and starts its progress display.
     fn new(options: GateOptions) -> Gate<'a> {
         let (progress, findings) = (Progress::new("seeds", None), Findings::default());
         Gate {

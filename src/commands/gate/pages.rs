@@ -1,6 +1,4 @@
-//! The HTML pages of a gate (the checks that a change must pass): an index, and a page for each wrong verdict that has
-//! a run to show. A verdict is *wrong* if its scenario does not expect it. *Remedies* are changes that would have
-//! prevented a violation; finding them takes seconds.
+//! The HTML pages of a gate: an index, and a page for each finding and for each wrong verdict that has a run to show.
 
 use super::checked::GateCheck;
 use super::review::finding::{Finding, index_section};
@@ -17,7 +15,8 @@ use scenarios::Scenario;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// How many pages get remedies, the worst first. One bug can make a hundred verdicts wrong.
+/// How many pages get remedies, the worst first. Finding them takes seconds, and one bug
+/// can make a hundred verdicts wrong.
 const WITH_REMEDIES: usize = 3;
 
 /// Writes a page for each wrong verdict that has a run, and the index. Notes the paths of the pages in `judged`, which

@@ -1,13 +1,7 @@
-//! What a gate (the checks that a change must pass) runs, in which order, and what each step costs. All of it follows
-//! from the scenarios, never from time. So the verdict is the same on a busy machine.
+//! What a gate runs, in which order, and what each step costs. All of it follows from the scenarios, never from time.
+//! So the verdict is the same on a busy machine.
 //!
-//! The steps that find most bugs for their time come first. The *quick* gate has fewer seeds and searches than the
-//! *deep* gate.
-//!
-//! A *subject* is a scenario under a profile, which selects the engine. A subject that *must hold* expects no
-//! violation; otherwise its *witnesses*, the seeds that its file names, must show the violations. *Pinned* seeds are
-//! listed in a scenario to be run by every gate. A *world* is a scenario whose states are searched; of a large world, a
-//! *probe* searches only the first states. An *action* is one step of a simulated run.
+//! The steps that find most bugs for their time come first. A subject that *must hold* expects no violation.
 
 use crate::campaigns::Subject;
 use crate::selection::is_own;
@@ -69,7 +63,6 @@ impl Depth {
         if self == Depth::Quick { 1_000 } else { 20_000 }
     }
 
-    /// Returns how many generated scenarios are run.
     pub(super) fn generated_seeds(self) -> u64 {
         if self == Depth::Quick { 700 } else { 9_000 }
     }
@@ -150,7 +143,6 @@ pub(super) struct Selection {
     pub(super) generated_5: Option<Generated>,
 }
 
-/// The generated scenarios of a gate.
 pub(super) struct Generated {
     /// The scenario that stands for all of them.
     template: Scenario,
@@ -164,7 +156,6 @@ impl Generated {
         depth.generated_seeds() / if self.template.needs_sanlock_5() { PART_OF_SANLOCK_5 } else { 1 }
     }
 
-    /// Returns the subject of a campaign over generated scenarios.
     pub(super) fn subject(&self) -> Subject<'_> {
         Subject { scenario: &self.template, profile: ProfileName::Hardened }
     }
@@ -178,7 +169,6 @@ impl Generated {
         Subject { scenario, ..self.subject() }
     }
 
-    /// Whether the gate has found a violation in a generated scenario.
     pub(super) fn has_violation(&self) -> bool {
         self.violated.get().is_some()
     }
@@ -222,7 +212,6 @@ fn is_small(world: &Scenario, depth: Depth) -> bool {
     }
 }
 
-/// A step of a gate.
 #[derive(Clone, Copy)]
 pub(super) enum Step<'a> {
     /// The first and the pinned seeds of a scenario that must hold.

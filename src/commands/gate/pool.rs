@@ -1,6 +1,6 @@
-//! The part of the gate (the checks that a change must pass) that tests how the state space of an oVirt storage pool
-//! describes its states and steps. A search would not notice a wrong description, because it compares only verdicts and
-//! numbers of states. So this module takes a few fixed paths, the *walks*, and compares the text about their ends.
+//! Tests how the state space of an oVirt storage pool describes its states and steps. A search would not notice a wrong
+//! description, because it compares only verdicts and numbers of states. So this module takes a few fixed paths, and
+//! compares the text about their ends.
 
 use model::checker::plan::Plan;
 use model::checker::pool::Pool;

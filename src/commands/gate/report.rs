@@ -1,10 +1,4 @@
-//! The output of a gate (the checks that a change must pass): about one screen of text for a person, and a file with
-//! all details.
-//!
-//! A verdict is *wrong* if its scenario does not expect it. A gate is *red* with a wrong verdict, or with an answer
-//! that differs from a recorded one (`different`); otherwise it is *green*. The *account* of a run is its headline with
-//! a few steps, and its *summary* the longer text for engineers. The *quick* gate runs fewer seeds, but always those
-//! that a scenario has *pinned*.
+//! The output of a gate: about one screen of text for a person, and a file with all details.
 
 use super::checked::{GateCheck, own_harm};
 use super::plan::{Depth, Selection};

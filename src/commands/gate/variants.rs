@@ -1,4 +1,4 @@
-//! Runs the *variants* of the catalogue in a gate: its scenarios with the other kinds of lease of sanlock 5.
+//! Runs the variants of the catalogue in a gate.
 //!
 //! A variant need not reach each event and fault of its scenario, so only a violation is a verdict.
 

@@ -1,9 +1,8 @@
-//! The part of the gate (the checks that a change must pass) that tests the operations on `xleases` sector by sector.
+//! Tests the operations on `xleases` sector by sector.
 //!
-//! `xleases` is oVirt's volume with the leases of virtual machines. It has an *index* with one *record* for each lease,
-//! and each lease lies in a *slot*. `plan` returns the writes of an operation, done safely or as vdsm (oVirt's host
-//! agent) does it. Each `wrong_` check returns what differs from its expectation, or `None` if it passes. The 0 in
-//! `Format` and `Rebuild` is the time for the index's header; the `None` in `Add` means no data of a storage job.
+//! `plan` returns the writes of an operation, done safely or as vdsm does it. Each `wrong_` check returns what differs
+//! from its expectation, or `None` if it passes. The 0 in `Format` and `Rebuild` is the time for the index's header; the
+//! `None` in `Add` means no data of a storage job.
 
 use domain::crashes::{Searched, search};
 use lease_core::format::{Geometry, HostBlock, Leader, ModeBlock, Name, checksum};

@@ -1,6 +1,6 @@
 //! Chooses further seeds for the scenarios that reach a change.
 //!
-//! A *target* is a set of the gate's runs: those of one group of differences, or those that reach one coverage mark.
+//! A [`Target`] is a set of the gate's runs: those of one group of differences, or those that reach one coverage mark.
 //! Each target of a kind gets the same work, however few its runs are. So rare paths get most seeds.
 
 use super::runs::{Made, Planned};

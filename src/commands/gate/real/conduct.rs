@@ -6,7 +6,6 @@ use model::setup::Setup;
 use model::{Event, Instant};
 use text::number::counted;
 
-/// The kind of a [`Deed`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Kind {
     Answer,

@@ -1,15 +1,6 @@
-//! The gate (the checks that a change must pass) for a build of the real sanlock. It fails (is *red*) if the build does
-//! something wrong that its *baseline*, another build, does not do. Without a baseline, a release takes its place,
-//! as recorded answers and as the engine: 5.1.1 if the build has the formats of sanlock 5, and otherwise 3.8.5. An
-//! expected violation need not show: the build may have fixed it.
-//!
-//! | file | job |
-//! |---|---|
-//! | `plan` | which checks a gate makes, and their order |
-//! | `conversation` | holds a *conversation*: commands with the answers that a release has given |
-//! | `drill` | runs a *drill*: a script for the build's command line and library, with signals and failing calls |
-//! | `run`, `conduct` | makes a run, excuses known violations, and compares it with the baseline's |
-//! | `verdicts`, `summary` | the verdict of each scenario, and the texts |
+//! The gate for a build of the real sanlock. It is red if the build does something wrong that its baseline does not do.
+//! Without a baseline, a release takes its place, as recorded answers and as the engine: 5.1.1 if the build has the
+//! formats of sanlock 5, and otherwise 3.8.5. An expected violation need not show: the build may have fixed it.
 
 mod conduct;
 mod conversation;

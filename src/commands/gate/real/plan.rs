@@ -30,7 +30,6 @@ const NAME_BYTES: usize = 48;
 /// How many runs are made twice, to see that a seed gives the same run each time.
 const REPEATED: usize = 3;
 
-/// One seed of a scenario.
 #[derive(Clone)]
 pub(super) struct Seed {
     pub(super) scenario: Arc<Scenario>,
@@ -39,7 +38,6 @@ pub(super) struct Seed {
     pub(super) is_repeated: bool,
 }
 
-/// One check of a build.
 #[derive(Clone)]
 pub(super) enum Check {
     Conversation(Conversation),

@@ -1,9 +1,9 @@
 //! Makes one run with the build under test, compares it with the baseline's run, and decides which of its failures are
-//! known. A *failure* is a violated property or a crash, and its *signature* says in which way it failed.
+//! known. These are its violated properties, and a crash.
 //!
 //! The *reference* is the baseline, or without one the engine with the profile of the build's release. A failure is
-//! known if the reference has one with the same signature, in the same seed or with the same faults and requests
-//! (*choices*).
+//! known if the reference has one with the same [`Verdict::signature`], in the same seed or with the same faults and
+//! requests.
 
 use super::conduct::Conduct;
 use super::plan::{Seed, name_of_run};
@@ -26,7 +26,6 @@ const AFTER_CONVERSION: u64 = 10_000_000;
 /// How long after a failed read of a value a client may be handed that value, in microseconds.
 const AFTER_FAILED_READ: u64 = 1_000_000;
 
-/// A run that was judged.
 pub(super) struct JudgedRun {
     pub(super) scenario: Arc<Scenario>,
     /// Its verdict is the first failure that is not known, or else the first known one.
@@ -38,7 +37,6 @@ pub(super) struct JudgedRun {
     pub(super) unrepeatable: Option<String>,
 }
 
-/// A run with its conduct.
 struct Observed {
     run: WholeRun,
     conduct: Conduct,
@@ -167,8 +165,7 @@ impl RealGate {
     }
 }
 
-/// Whether a failure has the symptom of the weak point that its scenario is about. The scenario names a seed for that
-/// weak point, its *witness*, which the engine runs here.
+/// Whether a failure has the symptom of the weak point that its scenario is about. The engine runs its witness here.
 fn is_witnessed(failure: &Verdict, of_engine: &Scenario, profile: ProfileName) -> bool {
     let shown = |seed| signatures(&WholeRun::of(&Case::new(of_engine, profile, seed), &interrupt::may_go_on));
     let witnesses = of_engine.expected(profile).witnesses().iter();

@@ -20,7 +20,6 @@ const LISTED: usize = 6;
 const LISTED_FOR_REVIEW: usize = 3;
 
 impl RealGate {
-    /// Returns the text for a green gate.
     pub(in crate::commands::gate) fn green(&self, results: &Results, seconds: u64) -> String {
         let name = sanlock::title(&self.build.external());
         let mut text = format!("GREEN after {seconds} s: {name} did nothing wrong that is new.\n");

@@ -1,5 +1,5 @@
-//! A *finding* is the result of one named check, with all that leads to its cause. A conversation and a drill have one,
-//! and so has a comparison with the baseline. Violated properties are verdicts of scenarios instead.
+//! A [`Finding`] is the result of one named check, with all that leads to its cause. A conversation and a drill have
+//! one, and so has a comparison with the baseline. Violated properties are verdicts of scenarios instead.
 
 use lease_core::printable::shown;
 use reports::scope::GateFinding;
@@ -25,7 +25,6 @@ pub(in crate::commands::gate) enum Standing {
     Passed,
 }
 
-/// The result of a named check.
 #[derive(Clone, Debug)]
 pub(in crate::commands::gate) struct Finding {
     /// One word, which selects the check for `--only` and in the file of `--accepted`.
@@ -52,7 +51,6 @@ pub(in crate::commands::gate) fn fingerprint(texts: impl IntoIterator<Item = imp
 }
 
 impl Finding {
-    /// Whether the finding makes the gate red.
     pub(in crate::commands::gate) fn is_red(&self) -> bool {
         self.standing <= Standing::Wrong
     }
