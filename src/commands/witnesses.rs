@@ -25,7 +25,7 @@ pub(crate) struct Arguments {
     jobs: Jobs,
 }
 
-/// Runs `leaselab witnesses`: searches the seeds of each scenario for violations, and rewrites `[expect]` in its file
+/// Runs `leaselab expect`: searches the seeds of each scenario for violations, and rewrites `[expect]` in its file
 /// if that differs. Returns the exit status: 1 if an assertion has failed, 3 after an interrupt, otherwise 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     interrupt::listen();

@@ -4,9 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// The heads of the files that begin with these paths still repeat definitions.
-const EXEMPT: [&str; 2] = ["src/commands/gate", "model/src/history/pace.rs"];
-
 /// Returns the terms that the head of a Rust file defines, in lower case and in the singular.
 fn defined_terms(text: &str) -> BTreeSet<String> {
     let head = text.lines().map_while(|line| line.strip_prefix("//!"));
@@ -34,9 +31,6 @@ fn no_two_heads_define_the_same_term() {
     let mut paths = vec![root.to_owned()];
     while let Some(path) = paths.pop() {
         let name = path.strip_prefix(root).expect("it is in the repository").display().to_string();
-        if EXEMPT.iter().any(|exempt| name.starts_with(exempt)) {
-            continue;
-        }
         // Cargo tags its build folders. They may contain copies of sources.
         if path.is_dir() && !name.starts_with('.') && name != "target" && !path.join("CACHEDIR.TAG").exists() {
             paths.extend(path.read_dir().expect("it can be listed").map(|entry| entry.expect("it is there").path()));

@@ -4,9 +4,7 @@
 //! The history only knows upper bounds for these waits, so it may miss a short delay. It does not check times in which
 //! something was stalled.
 //!
-//! The *ledger*, the history's record of what each host does, adds up the time of a daemon's I/O and of its prescribed
-//! waits (*pauses*). An *instance* is one daemon's use of a host id, from its join until it leaves or dies. Its *stamp*
-//! is the second of its last renewal.
+//! The ledger adds up the time of a daemon's I/O and of its prescribed waits.
 
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};

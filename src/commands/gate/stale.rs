@@ -57,7 +57,7 @@ pub(super) fn failure(check: &GateCheck<'_>) -> Option<String> {
 pub(super) fn renewal(wrong: &[&GateCheck<'_>]) -> String {
     match words(wrong.iter().copied()).join(" ") {
         words if words.is_empty() => words,
-        words => format!("To renew what is stale:\n  leaselab witnesses {words} --seeds 0..{RENEWAL_SEEDS}\n"),
+        words => format!("To renew what is stale:\n  leaselab expect {words} --seeds 0..{RENEWAL_SEEDS}\n"),
     }
 }
 
@@ -67,7 +67,7 @@ pub(super) fn replaced(checked: &[GateCheck<'_>]) -> String {
     let words = words(checked.iter());
     let is_short = words.len() <= NAMED_MAX || checked.iter().any(|check| is_own(check.scenario));
     format!(
-        "Other seeds stood in for a {} in {}. To renew:\n  leaselab witnesses {}\n",
+        "Other seeds stood in for a {} in {}. To renew:\n  leaselab expect {}\n",
         first.stale_noun(),
         counted(words.len() as u64, "scenario"),
         if is_short { words.join(" ") } else { crate::answers::CATALOGUE.to_owned() }
