@@ -13,6 +13,7 @@ mod generated;
 mod growth;
 mod language;
 mod manager;
+mod missteps;
 mod names;
 mod old_words;
 mod pool;

@@ -70,7 +70,7 @@ properties! {
         harm: "A lease exists to prevent exactly this: both could write to the disk that it guards.",
     }
     HostId = "I-HOSTID" {
-        title: "Two running daemons never own the same host id (a host's slot on the lease disk) at the same time.",
+        title: "Two running daemons never own the same host id (a host's slot on the lease disk) at the same time, and each keeps to the reads and waits that ensure this.",
         rank: 8, lasts: false, short: "host id used twice",
         can: "Two hosts can use the same host id",
         harm: "Hosts with one id cannot keep each other from a lease.",
@@ -82,7 +82,7 @@ properties! {
         harm: "From then on another host may take the lease.",
     }
     Agreement = "I-AGREE" {
-        title: "Each grant of a lease has a higher version than the last, the disk names one owner for each version, and no host erases a vote that may count.",
+        title: "Each grant of a lease has a higher version than the last, the disk names one owner for each version, and no host erases a vote that may count or skips a step of a ballot, a takeover or a release.",
         rank: 10, lasts: false, short: "ballot broken",
         can: "The ballot for a lease can choose two owners",
         harm: "The ballot on disk must choose one owner for each version of a lease.",
@@ -136,7 +136,7 @@ properties! {
         harm: "Its programs lose their leases without need.",
     }
     Killing = "I-KILL" {
-        title: "A host that could not renew for 8 io_timeouts asks the programs with leases to end, kills them after a grace period, and admits no new ones.",
+        title: "A host that could not renew for 8 io_timeouts asks the programs with leases to end, kills them after a grace period, admits no new ones, and no longer feeds its watchdog.",
         rank: 14, lasts: false, short: "programs ended wrongly",
         can: "A host can fail to end its programs as it must",
         harm: "Programs must get their time to end, and be gone before another host takes over.",
