@@ -4,7 +4,8 @@
 use crate::support::{LEASELAB, assert_misuse, folder, json, leaselab_in, printed, read, shell, unwrapped};
 use std::path::{Path, PathBuf};
 
-const CALM: &str = "[cluster]\nio_timeout = 10\n[run]\nprofile = \"hardened\"\nduration = \"60s\"\nheal = false\n";
+const CALM: &str =
+    "[cluster]\nhosts = 2\nio_timeout = 10\n[run]\nprofile = \"hardened\"\nduration = \"25s\"\nheal = false\n";
 const GATE: &str = "gate own.toml --quick --baseline old --cache cache";
 
 fn desk(name: &str) -> PathBuf {
