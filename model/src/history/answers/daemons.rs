@@ -12,7 +12,7 @@ use crate::setup::{Host, LockspaceIx, Process, ResourceIx, Setup};
 use lease_core::api::{EngineEvent, EventChange, EventTerms, Mode, Request, TakeoverReason, Terms};
 use lease_core::format::{HostEvent, Name};
 use lease_core::numbers::{Lver, Second};
-use lease_core::profile::{BusyOrphan, LateOrphan};
+use lease_core::profile::{BusyOrphan, LateOrphan, Original};
 use sim_disk::Completion;
 use std::collections::BTreeMap;
 
@@ -321,7 +321,7 @@ impl Daemon {
         let mut may_lose_orphans = false;
         for request in pending.chain(unread.iter().map(|(_, request)| request)) {
             self.abandon(at, request, is_clear, facts);
-            may_lose_orphans = profile.busy_orphan == BusyOrphan::Released;
+            may_lose_orphans = profile.busy_orphan == BusyOrphan::Released && profile.original != Original::Hardened;
         }
         self.killed.retain(|(killed, _)| *killed != Some(process));
         let keeps_late_orphans = profile.late_orphan == LateOrphan::Kept;
