@@ -27,7 +27,7 @@ fn each_missing_safeguard_is_a_misstep() {
         ("late_free", "swarm", Symptom::HostIdFreedWrongly),
         ("free_under_writes", "host-id-handed-on", Symptom::HostIdFreedWrongly),
         ("drift_allowance", "swarm", Symptom::TakenFromOwner),
-        ("owner_io_timeout", "mixed-io-timeouts", Symptom::TakenFromOwner),
+        ("peer_fire_timeout", "watchdog-timeouts-differ", Symptom::TakenFromOwner),
         ("late_answer", "first-look-at-the-owner-is-slow", Symptom::TakenFromOwner),
         ("shared_liveness", "swarm-shared", Symptom::SharerOverlooked),
         ("caw_marks", "swarm-caw-shared", Symptom::SharerOverlooked),

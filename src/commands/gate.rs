@@ -8,6 +8,7 @@ mod baseline;
 mod checked;
 mod domains;
 mod guided;
+mod last_steps;
 mod minimum;
 mod pages;
 mod plan;

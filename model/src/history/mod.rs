@@ -394,9 +394,10 @@ impl History {
         if self.is_verifying() {
             self.assert_events_are_complete(context);
         }
-        if MOVE_DEADLINES.contains(kind) {
-            // A violated invariant has no deadline any more, on any host.
-            match event.host().filter(|_| self.violations.all().len() == violations_before) {
+        // A violated invariant has no deadline any more, on any host.
+        let has_violated = self.violations.all().len() > violations_before;
+        if MOVE_DEADLINES.contains(kind) || has_violated {
+            match event.host().filter(|_| !has_violated) {
                 Some(host) => self.dues.set(host, None),
                 None => self.forget_deadlines(),
             }
@@ -476,6 +477,7 @@ impl History {
             let progress = self.progress.check_quiescent(at, ledger, facts);
             let residue = residue::check_quiescent(at, &decided, ledger, facts);
             self.violations.note_all([progress, residue, self.steps.check_quiescent()]);
+            self.forget_deadlines();
         }
     }
 }

@@ -77,7 +77,7 @@ pub static ALL: &[Finding] = &[
             Bug,
             "newcomer-takes-the-lease-early",
             "A host that has not scanned the owner yet takes its lease after 60 s of silence, not 140 s.",
-            &[OUTAGE, Event("an acquire before the first renewal after a join")],
+            &[OUTAGE, Event("an acquire before the next renewal after either host has joined")],
         )
     },
     Finding {

@@ -2,7 +2,7 @@
 
 use super::minimum::GateOptions;
 use super::plan::{OWN_ACTIONS, SEARCH, is_of_user};
-use super::{regressions, stale};
+use super::{last_steps, regressions, stale};
 use crate::budget::Budget;
 use crate::campaigns::{Judged, Seeds, Subject};
 use crate::commands::check::Answer;
@@ -151,7 +151,19 @@ impl<'a> GateCheck<'a> {
             return format!("{text}Again: {}\n", self.again());
         }
         let account = self.violating_run().and_then(|run| Account::of_run(&*run, &interrupt::may_go_on).ok());
-        described::failure(&self.judged, self.profile, account.as_ref(), &self.again()) + &self.crash_report()
+        described::failure(&self.judged, self.profile, account.as_ref(), &self.again())
+            + &self.last_steps()
+            + &self.crash_report()
+    }
+
+    /// Empty for a user's own scenario, where the mistake is not in the code.
+    fn last_steps(&self) -> String {
+        let is_of_code = !is_own(self.scenario) && self.answer.is_none() && self.retested.is_none();
+        let case = violating_case(&self.judged, self.scenario, self.profile, self.mutant);
+        case.filter(|_| is_of_code && !lacks_expected_violation(&self.judged)).map_or(String::new(), |case| {
+            // The earlier violations of a real build are known ones.
+            last_steps::describe(&Case { wanted: case.wanted.filter(|_| self.judged.sanlock.is_some()), ..case })
+        })
     }
 
     /// Returns one line that says what is wrong, and in which scenario.

@@ -76,7 +76,7 @@ impl Ballot {
             actor,
             self.highest.map_or(owner == id, |highest| highest == vote),
             Symptom::BallotRuleBroken,
-            "votes for host id {owner} generation {generation} in version {version}, which is not the vote of the highest ballot that it has read"
+            "votes for owner {owner} generation {generation} in version {version}, which is not the vote of the highest ballot that it has read"
         );
         Ok(())
     }

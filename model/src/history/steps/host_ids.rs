@@ -200,14 +200,14 @@ impl OwnRecord {
 fn check_stamp(new: Record, own: &HostInstance, actor: &mut Actor<'_>) -> Verdict {
     let (wrong, id, stamp, now) = (Symptom::UnfoundedRenewal, own.host_id, new.stamp, actor.now.second().0);
     let holds = stamp <= now && (stamp > own.last_success.0 || stamp == now);
-    require!(actor, holds, wrong, "writes the stamp {stamp} for host id {id} when its clock shows {now}");
+    require!(actor, holds, wrong, "writes the stamp {stamp} in host id {id} when its clock shows {now}");
     // sanlock writes only the lowest byte (delta-lease §2).
     let (stated, real) = (new.io_timeout_or(0), own.io_timeout);
     require!(
         actor,
         stated == real & 0xff,
         wrong,
-        "states an io_timeout of {stated} s for host id {id}, and has {real} s"
+        "states an io_timeout of {stated} s in host id {id}, and has {real} s"
     );
     Ok(())
 }

@@ -126,7 +126,7 @@ impl Program {
         if lines.next() != Some(FORMAT) {
             let first = text::wrap::cut(text.lines().chain(errors.lines()).next().unwrap_or_default(), 70);
             let found = format!("one that is too old, or another program (\"{first}\"); for a sanlock, add --sanlock");
-            return Err(self.misuse("a leaselab newer than 0.4.0", found));
+            return Err(self.misuse("leaselab 0.4.0 or newer", found));
         }
         let answers = lines.map_while(|line| serde_json::from_str(line).ok()).collect::<Vec<_>>();
         if answers.len() != count || !output.status.success() {
