@@ -106,3 +106,11 @@ fn an_owner_is_alive_if_the_last_scan_saw_a_change() {
     let verdict = run_case(&case, &mut ()).verdict;
     assert!(verdict.holds(), "{verdict}");
 }
+
+/// While a join waits for a host id, another host with a longer io_timeout takes and frees it.
+#[test]
+fn a_join_waits_by_the_io_timeout_of_its_first_look() {
+    let scenario = scenarios::generated_named("generated5-1960").unwrap();
+    let verdict = simulate(&scenario, ProfileName::Sanlock51, 1960, &mut ()).verdict;
+    assert_ne!(verdict.property(), Some("I-HOSTID"), "{verdict}");
+}

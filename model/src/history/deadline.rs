@@ -68,7 +68,8 @@ fn deadline(hold: &Hold, ledger: &Ledger, facts: &Facts<'_>) -> Option<(Second, 
     }
     let config = &facts.setup.hosts[usize::from(hold.host.0)].config;
     let parameters = &config.parameters;
-    if !instance.format.has_timeout() && !(parameters.use_watchdog && parameters.join_watchdog) {
+    let is_watched = parameters.use_watchdog && parameters.join_watchdog;
+    if !instance.format.has_timeout() && !is_watched {
         return None;
     }
     let age = parameters.failure_age * instance.io_timeout + parameters.watchdog_fire_timeout;

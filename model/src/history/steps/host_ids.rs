@@ -18,6 +18,8 @@ struct Found {
     read: Issued,
     /// When the thread first had the record in this state.
     since: Time,
+    /// The shortest that the reads since the last write have found. A join keeps that of its first look (delta-lease §2).
+    shortest_io_timeout: u64,
 }
 
 /// A write of the host's own record.
@@ -44,7 +46,9 @@ impl OwnRecord {
         let record = Record::of(bytes);
         let has_own_name = has_host_name(bytes, actor.ledger.name_of(actor.host, actor.facts).text());
         let since = self.found.filter(|found| found.record == record).map_or(actor.now, |found| found.since);
-        self.found = Some(Found { record, has_own_name, read, since });
+        let shortest_io_timeout =
+            self.found.map_or(u64::MAX, |it| it.shortest_io_timeout).min(record.io_timeout_or(own.io_timeout));
+        self.found = Some(Found { record, has_own_name, read, since, shortest_io_timeout });
     }
 
     pub(super) fn note_written(&mut self, now: Time) {
@@ -73,13 +77,13 @@ impl OwnRecord {
     /// Steps 1 and 4.
     fn check_claim(&mut self, new: Record, own: &HostInstance, knows_last_run: bool, actor: &mut Actor<'_>) -> Verdict {
         let (wrong, id) = (Symptom::HostIdClaimedTooEarly, own.host_id);
-        let Some(Found { record, has_own_name, read, since }) = self.found else {
+        let Some(Found { record, has_own_name, read, since, shortest_io_timeout }) = self.found else {
             return actor.misstep(wrong, format_args!("claims host id {id} without having read its record"));
         };
         let io_timeout = record.io_timeout_or(own.io_timeout);
         // sanlock 5 expects no competitor for a free record with its own name (sanlock-5 §7).
         let is_alone = actor.original() == Original::Sanlock5 && has_own_name && record.stamp == 0;
-        let wait = if is_alone { 0 } else { actor.times().until_confirmed(io_timeout, own.io_timeout) };
+        let wait = if is_alone { 0 } else { actor.times().until_confirmed(shortest_io_timeout, own.io_timeout) };
         self.unconfirmed = (!new.is_compared).then_some(wait);
 
         let holds = new.owner.1 > record.owner.1;

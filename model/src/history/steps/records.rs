@@ -14,11 +14,19 @@ const COMPARE_AND_WRITE: u64 = 0x8;
 /// Reads eight bytes. A sector is stored without its trailing zeros, so they may be missing.
 #[inline(always)]
 fn word(sector: &[u8], offset: usize) -> u64 {
-    let rest = sector.get(offset..).unwrap_or_default();
-    match rest.first_chunk() {
-        Some(bytes) => u64::from_le_bytes(*bytes),
-        None => rest.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte)),
+    #[cold]
+    fn partial(rest: &[u8]) -> u64 {
+        rest.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte))
     }
+    match sector.get(offset..offset + 8) {
+        Some(&[a, b, c, d, e, f, g, h]) => u64::from_le_bytes([a, b, c, d, e, f, g, h]),
+        _ => partial(sector.get(offset..).unwrap_or_default()),
+    }
+}
+
+#[inline(always)]
+fn byte(sector: &[u8], offset: usize) -> u64 {
+    sector.get(offset).map_or(0, |byte| u64::from(*byte))
 }
 
 /// The delta lease of a host id.
@@ -41,7 +49,7 @@ impl Record {
         Record {
             owner: (HostId(word(sector, 32)), Generation(word(sector, 40))),
             stamp: word(sector, 152),
-            io_timeout: word(sector, 174) & 0xffff,
+            io_timeout: byte(sector, 174) | byte(sector, 175) << 8,
             has_timeout: flags & NO_TIMEOUT == 0,
             is_marked_dead: flags & DEAD != 0,
             is_compared: flags & COMPARE_AND_WRITE != 0,
@@ -104,13 +112,13 @@ pub(super) struct Block {
 impl Block {
     #[inline(always)]
     pub(super) fn of(sector: &[u8]) -> Block {
-        let generation = if word(sector, 128) & 1 == 1 { word(sector, 136) } else { 0 };
+        let generation = if byte(sector, 128) & 1 == 1 { word(sector, 136) } else { 0 };
         Block {
             version: Lver(word(sector, 40)),
             promised: word(sector, 0),
             voted: word(sector, 8),
             proposal: ((HostId(word(sector, 16)), Generation(word(sector, 24))), word(sector, 32)),
-            is_released: sector.get(52).is_some_and(|flags| flags & 1 == 1),
+            is_released: byte(sector, 52) & 1 == 1,
             shares: (generation != 0).then_some(Generation(generation)),
         }
     }
