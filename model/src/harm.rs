@@ -115,6 +115,10 @@ impl HarmMeter {
         &self.holders
     }
 
+    pub fn has_any_host_joined(&self) -> bool {
+        !self.joined.is_empty()
+    }
+
     /// Returns the harm so far. Before [`HarmMeter::close`], it lacks the downtimes that still last.
     pub fn harm(&self) -> &RunHarm {
         &self.harm
@@ -163,7 +167,9 @@ impl HarmMeter {
             self.kill(Kill { at, it, host, by: Killer::Watchdog }, holder.process);
         }
         let is_given_up = end == Some(End::Release) && !holder.is_killed && self.holders.of(it).is_empty();
-        if self.holders.is_served(it) {
+        // Once leases are lost, a release may be forced, and the thing then waits for its next owner.
+        let is_unwanted = is_given_up && !self.harm.has_lost_leases && !matches!(it, Protected::Machine(_));
+        if self.holders.is_served(it) || is_unwanted {
             self.end_downtime(at, it);
         } else if !is_given_up && !self.stopped.contains(&it) {
             let is_pause = end == Some(End::Pause);

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use text::number::counted;
 
 /// A scenario, a line of `[expect]` that it breaks, the symptom, and words of the answer.
-pub(crate) const FORBIDDEN: [(&str, &str, Symptom, &str); 9] = [
+pub(crate) const FORBIDDEN: [(&str, &str, Symptom, &str); 10] = [
     ("restart-only", "never = ['kill', 'reset']", Symptom::ForbiddenReset, "The watchdog reset host A."),
     ("restart-only", "never = ['kill']", Symptom::ForbiddenKill, "a reset by the watchdog killed pg on host A"),
     ("ovirt-75", "never = ['kill']", Symptom::ForbiddenKill, "and the scenario allows no kill"),
@@ -20,6 +20,7 @@ pub(crate) const FORBIDDEN: [(&str, &str, Symptom, &str); 9] = [
     ("incus-75", "never = ['downtime']", Symptom::ForbiddenDowntime, "and the scenario allows no downtime"),
     ("lease-75", "max_downtime = '74s'", Symptom::ForbiddenDowntime, "lease R1 had been down for more than the 74 s"),
     ("slow-storage", "never = ['kill']", Symptom::NeverInUse, "Host A never joined"),
+    ("group-never-starts", "never = ['kill']", Symptom::NeverInUse, "Host A never joined"),
 ];
 
 fn text_of(name: &str) -> String {
@@ -165,4 +166,13 @@ fn wrong_limits_of_harm_are_refused() {
         let folder = folder_with("harm-refused", &format!("[expect]\n{lines}"));
         assert_misuse(&leaselab_in(&folder, "simulate it.toml"), &["it.toml:2", words]);
     }
+}
+
+#[test]
+fn a_release_during_an_outage_ends_the_downtime() {
+    let events = [(50, "'spawn'"), (60, "'acquire'"), (100, "'cut'\nlasts = '3s'"), (101, "'release'")];
+    let events = events.map(|(at, verb)| format!("[[event]]\nat = '{at}s'\nhost = 'A'\ndo = {verb}\n")).concat();
+    let text =
+        "[workload]\nprocesses = 0\n[run]\nduration = '400s'\n[expect]\nmax_downtime = '2s'\n".to_owned() + &events;
+    answer(&folder_with("harm-release", &text), "simulate it.toml --profile hardened --seed 0", 0);
 }

@@ -6,6 +6,7 @@ use crate::run::actors::Simulation;
 use model::harm::{Downtime, HarmMeter, Kill, Killer};
 use model::history::{Property, Symptom, Violation};
 use model::holders::Protected;
+use model::setup::Host;
 use model::{Instant, Setup};
 
 /// Ends the run if it has done forbidden harm. `is_last`: whether the scenario ends now.
@@ -68,10 +69,15 @@ impl Audit<'_> {
 
     /// A cluster in which no host can join has no kill, reset or downtime, but must not pass for that reason.
     fn never_in_use(&self) -> Option<Violation> {
-        let host = *self.meter.harm().never_joined.first()?;
+        let (host, how) = match self.meter.harm().never_joined.first() {
+            Some(host) => (*host, "failed in each attempt to join"),
+            // LVM may fail or hang before it asks sanlock.
+            None if !self.meter.has_any_host_joined() && !self.setup.lvm.is_empty() => (Host(0), "never joined"),
+            None => return None,
+        };
         let it = Protected::all_measured(self.setup).find(|it| !self.meter.holders().was_ever_held(*it))?;
         let (name, label) = (it.name(self.setup), self.setup.label(host));
-        let what = format!("{label} had failed in each attempt to join, and {name} had never been in use");
+        let what = format!("{label} had {how}, and {name} had never been in use");
         Some(Violation::new(Symptom::NeverInUse, self.now, &[host], what).about(it))
     }
 }

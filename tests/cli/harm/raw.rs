@@ -41,6 +41,7 @@ struct State {
     figures: Figures,
     is_over: bool,
     is_releasing: bool,
+    has_lost_leases: bool,
     uses: Vec<Use>,
     /// What ought to work.
     needed: BTreeSet<u16>,
@@ -71,7 +72,7 @@ impl State {
     fn end(&mut self, thing: u16, by: (Host, Process), is_release: bool) {
         let Some(ended) = self.find(thing, by).map(|index| self.uses.remove(index)) else { return };
         let is_last = self.uses.iter().all(|it| it.thing != thing);
-        if is_release && is_last && !ended.is_killed && !self.broken.contains_key(&thing) {
+        if is_release && is_last && !ended.is_killed && !(self.has_lost_leases && self.broken.contains_key(&thing)) {
             self.needed.remove(&thing);
         }
     }
@@ -154,6 +155,9 @@ impl Sink for Raw<'_> {
                     state.end(process.0, by, false);
                 }
                 state.stalled.retain(|it| *it != (host, Part::Process(process)));
+            }
+            Event::Engine { event: lease_core::api::EngineEvent::Killing { failed: true, .. }, .. } => {
+                state.has_lost_leases = true
             }
             Event::Spawned { host, process } => _ = state.counted.remove(&(host, process)),
             Event::Signalled { host, process, .. } => state.kill(has_volumes, |by| by == (host, process)),
