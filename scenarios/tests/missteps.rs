@@ -25,7 +25,7 @@ fn each_missing_safeguard_is_a_misstep() {
         ("late_confirmation", "swarm", Symptom::JoinNotConfirmed),
         ("renewal_age", "swarm", Symptom::UnfoundedRenewal),
         ("late_free", "swarm", Symptom::HostIdFreedWrongly),
-        ("free_under_writes", "host-id-handed-on", Symptom::HostIdFreedWrongly),
+        ("free_under_writes", "swarm", Symptom::HostIdFreedWrongly),
         ("drift_allowance", "swarm", Symptom::TakenFromOwner),
         ("peer_fire_timeout", "watchdog-timeouts-differ", Symptom::TakenFromOwner),
         ("late_answer", "first-look-at-the-owner-is-slow", Symptom::TakenFromOwner),
