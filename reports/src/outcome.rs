@@ -84,7 +84,7 @@ pub fn headline_about(judged: &CheckResult, only: Option<Property>) -> String {
             format!("{decided} expected violation did not show in {extent}")
         }
         // The search was complete, but its number of states differs from that in the scenario file.
-        CampaignVerdict::Holds => format!("Model checking of {extent} did not end as expected"),
+        CampaignVerdict::Holds => format!("No rule is broken in {extent}, but the file has a stale count of states"),
         CampaignVerdict::Undecided => format!("Not decided: stopped after {extent}"),
     }
 }

@@ -1,7 +1,7 @@
 //! `gate`: decides whether a change may be merged.
 //!
 //! The *fixed minimum* is a set of campaigns, searches and comparisons with recorded answers ([`plan`]), and is always
-//! run. A verdict is *wrong* if its scenario does not expect it, and makes the gate *red*. A green gate's output fits on
+//! run. A verdict that its scenario does not expect makes the gate *red*. A green gate's output fits on
 //! a screen, and a file contains the details.
 
 mod baseline;

@@ -228,7 +228,7 @@ fn a_split_brain_shows_the_setting_that_it_blames_and_its_evidence() {
     let (_, page) = run(&folder, &format!("{MIXED_TIMEOUTS} --report page.html"));
     let ([slow, fast], (plain, technical)) = (LONG_NAMES, page.split_once("For engineers").expect("it has this part"));
     for part in [
-        &format!("with a longer io_timeout. Here io_timeout is 30 s on {slow} and 10 s on {fast}."),
+        &format!("has not scanned yet. Here io_timeout is 30 s on {slow} and 10 s on {fast}."),
         "real sanlock 3.8.5 daemons made this mistake, too, and a lease had two owners",
         "the watchdog timeout is 60 s on all hosts",
     ] {

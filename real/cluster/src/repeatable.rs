@@ -87,7 +87,8 @@ fn unrepeatable_setting(scenario: &Scenario) -> Option<String> {
     };
     let plain_names =
         lockspaces.iter().map(|it| &it.name).chain(resources.iter().filter(|_| lvm.is_empty()).map(|it| &it.name));
-    let mut names = plain_names.chain(lvm.volumes.iter().map(|it| &it.name));
+    let mut names =
+        plain_names.chain(lvm.volumes.iter().map(|it| &it.name)).chain(lvm.groups.iter().map(|it| &it.name));
     let (is_plain, labels) = (lvm.is_empty(), || hosts.iter().map(|host| &host.label));
     let unusual_requests = [
         work.shared_one_in,

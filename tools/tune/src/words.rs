@@ -298,7 +298,7 @@ pub(crate) fn places(answer: &Answer) -> Vec<Place> {
 pub(crate) fn cautions(answer: &Answer) -> String {
     let row = answer.chosen_row();
     let mut text = format!(
-        "Put the last two into a file in /etc/multipath/conf.d. Above {} retries, queued I/O can delay a kill until the \
+        "Put the last two into a file in /etc/multipath/conf.d. With no_path_retry above {}, queued I/O can delay a kill until the \
          watchdog resets the host.",
         row.most_retries
     );

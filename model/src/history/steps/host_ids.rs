@@ -217,7 +217,7 @@ fn check_stamp(new: Record, own: &HostInstance, actor: &mut Actor<'_>) -> Verdic
 }
 
 fn has_expired(stamp: u64, own: &HostInstance, actor: &Actor<'_>) -> bool {
-    own.format.has_timeout() && actor.now.second().0 >= stamp + actor.times().until_failed(own.io_timeout)
+    own.format.has_timeout() && actor.now.second().0 >= stamp.saturating_add(actor.times().until_failed(own.io_timeout))
 }
 
 /// Checks that no program uses a lease of an instance that ends.

@@ -37,7 +37,12 @@ pub(super) fn check_takeover(
     actor: &mut Actor<'_>,
 ) -> Verdict {
     let (wrong, (id, generation), last) = (Symptom::TakenFromOwner, leader.owner, leader.version);
-    require!(actor, version.0 == last.0 + 1, wrong, "begins version {version} after it has read version {last}");
+    require!(
+        actor,
+        version.0 == last.0.wrapping_add(1),
+        wrong,
+        "begins version {version} after it has read version {last}"
+    );
     // I-ZOMBIE judges a host that has left.
     let Some(own) = actor.instance() else { return Ok(()) };
     let is_over = leader.stamp == 0
