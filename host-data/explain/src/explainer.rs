@@ -197,6 +197,11 @@ impl Explainer {
         self.timings.of_status.insert(name.to_owned(), io_timeout);
     }
 
+    /// States the `space_id` of a lockspace, as the host's status has it. It is the number in a tag such as `s3`.
+    pub fn note_space_id(&mut self, name: &str, space_id: u32) {
+        self.timings.names_of_status.insert(format!("s{space_id}"), name.to_owned());
+    }
+
     /// Reads a line. `head` is the prefix that a logger has written. A line without a prefix may continue the previous
     /// line, because terminals and mail programs wrap lines. So each line is counted only when the next one arrives, or
     /// in [`Explainer::answer`].

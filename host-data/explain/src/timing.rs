@@ -67,6 +67,8 @@ pub(crate) struct Timings {
     pub(crate) given_watchdog: Option<u32>,
     /// The io_timeouts that the host's status states, by the names of the lockspaces.
     pub(crate) of_status: BTreeMap<String, u32>,
+    /// The names of the lockspaces in the host's status, by their tags.
+    pub(crate) names_of_status: BTreeMap<String, String>,
     runs: BTreeMap<usize, Run>,
     /// The index of each host's last run. `None` stands for the lines that name no host.
     last_runs: BTreeMap<Option<String>, usize>,
@@ -80,7 +82,7 @@ struct Run {
     default_io_timeout: Option<u32>,
     watchdog: Option<u32>,
     grace: Option<u32>,
-    /// The time of day and the uptime of the last join. `None`: there was none, or the daemon has stopped in order.
+    /// The time of day and the uptime of the last join. `None`: there was none, or the host has left since.
     joined: Option<(u32, u64)>,
     /// The lockspaces, by their tags. Lines without a tag count under the empty one.
     spaces: BTreeMap<String, Space>,
@@ -111,7 +113,7 @@ impl Timings {
         let run = self.runs.entry(index).or_insert_with(|| Run { host: host.clone(), ..Run::default() });
         match hit.entry.id {
             "joins" => run.joined = head.day.zip(head.clock),
-            "helper-ended" | "removed-lockspace-well" => run.joined = None,
+            "removed-lockspace-well" => run.joined = None,
             _ => {}
         }
         if run.spaces.len() > SPACES_MAX
@@ -161,7 +163,10 @@ impl Timings {
     pub(crate) fn lockspaces<'a>(&'a self, run: usize, hit: &'a Hit) -> Vec<&'a str> {
         let of_wdmd = || hit.value("client")?.strip_prefix("sanlock_")?.split(':').next();
         let names: Vec<_> = match (&hit.space, of_wdmd()) {
-            (Some(tag), _) => self.name(run, tag).into_iter().collect(),
+            (Some(tag), _) => {
+                let of_status = self.names_of_status.get(tag).filter(|_| !self.is_over(run));
+                return self.name(run, tag).or(of_status.map(String::as_str)).into_iter().collect();
+            }
             (None, Some(name)) => vec![name],
             (None, None) => self.runs[&run].spaces.values().filter_map(|space| space.name.as_deref()).collect(),
         };

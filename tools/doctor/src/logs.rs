@@ -148,6 +148,9 @@ impl Log {
                 if let Some(seconds @ 1..) = space.keys.get("io_timeout").and_then(|it| it.parse::<u32>().ok()) {
                     explainer.note_lockspace(&space.name, seconds);
                 }
+                if let Some(id) = space.keys.get("space_id").and_then(|it| it.parse().ok()) {
+                    explainer.note_space_id(&space.name, id);
+                }
             }
         }
         messages(explainer)

@@ -344,7 +344,10 @@ pub(super) static GRAVE: &[Entry] = &[
         "lvmlockd has crashed or was killed.",
     )
     .problem()
-    .next("The locks of active volumes stay as orphans, and no kill command runs for them.")
+    .next(
+        "The locks of active volumes usually stay as orphans, and no kill command runs for them. If lvmlockd died \
+         during a request, sanlock may have released them, so that another host can activate the volumes.",
+    )
     .advice(
         "`dmsetup table` shows the active volumes, and `sanlock client status` the leases. Give both to \
          `leaselab doctor`.",

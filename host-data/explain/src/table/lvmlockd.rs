@@ -155,7 +155,8 @@ pub(crate) static IN_WORDS_OF_LVM: &[Entry] = &[
         "io-no-space",
         Sanlock,
         &[],
-        "A write went past the end of a volume (-28). That is how lvmlockd finds the end of a lock volume \
-         while it formats leases.",
-    ),
+        "A write went past the end of a volume, or the storage is full (-28). lvmlockd finds the end of a lock \
+         volume in this way while it formats leases, but a full thin LUN gives the same error.",
+    )
+    .advice("Check the free space of the storage, also that of the array's thin pool."),
 ];

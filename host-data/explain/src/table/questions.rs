@@ -170,7 +170,7 @@ pub(super) static QUESTIONS: &[Entry] = &[
             "recover|recovery",
         ],
         "A host that has lost its leases needs no reboot if nothing uses them any more in time: the watchdog fires \
-         {8N+W-T..8N+W} after the last renewal. An outage of less than {6N} needs nothing.",
+         {8N+W-T..8N+W} after the last renewal. An outage of less than {6N-2} needs nothing.",
     )
     .drastic(
         "Only if sanlock.log has `check_our_lease failed`: end what uses that storage. With LVM, follow remove-and-drop, \

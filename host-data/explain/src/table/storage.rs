@@ -223,7 +223,7 @@ pub(super) static STORAGE_MESSAGES: &[Entry] = &[
     .loss()
     .next(
         "wdmd goes on watching its leases: {8N+W-T..8N+W} after the last renewal the watchdog resets the host. \
-         Nothing stops that.",
+         Do not prevent that by removing wdmd's marker /dev/shm/wdmd: two hosts could then write.",
     )
     .drastic(
         "Shut down cleanly what runs here, then restart the host. Do not just start sanlock again: others \

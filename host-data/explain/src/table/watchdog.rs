@@ -90,7 +90,7 @@ pub(super) static WATCHDOG: &[Entry] = &[
     .loss()
     .next(
         "That happens between second {@expire+W-T} and {@expire+W} since the host booted (`cat /proc/uptime`). \
-         Nothing stops it.",
+         Do not prevent that by removing wdmd's marker /dev/shm/wdmd: two hosts could then write.",
     )
     .drastic(
         "Shut down cleanly what runs here, then restart the host yourself. Do not just start sanlock again: \
