@@ -11,6 +11,8 @@ use std::path::Path;
 
 /// Bytes of a file that are read to recognise it. JSON with sorted keys names its format after its longest lists.
 const READ_MAX: u64 = 64 << 20;
+/// Bytes of a file that are searched for leases.
+const EXAMINED_MAX: u64 = 1 << 30;
 
 /// What an output has in it.
 #[derive(Clone, Copy)]
@@ -82,12 +84,14 @@ impl Content<'_> {
         if text.is_empty() || self.is_in(&bytes, text) {
             return Ok(None);
         }
-        let disk = examine(metadata.len().min(1 << 30), &mut |offset, size| {
+        let disk = examine(metadata.len().min(EXAMINED_MAX), &mut |offset, size| {
             let mut bytes = vec![0; size.min(metadata.len().saturating_sub(offset) as usize)];
             file.read_exact_at(&mut bytes, offset).map(|()| bytes)
         })?;
         Ok(match self {
-            Content::Image(scenarios) if !disk.lockspaces.is_empty() => real_host(&disk, scenarios),
+            Content::Image(scenarios) if !disk.lockspaces.is_empty() => {
+                real_host(&disk, scenarios).or_else(|| other_data(&disk, metadata.len(), scenarios))
+            }
             _ if disk.geometry.is_some() => Some("a disk image with leases".to_owned()),
             Content::Image(_) if disk.unknown.is_empty() && is_zero(&bytes) && metadata.len() <= READ_MAX => None,
             _ => Some(Content::earlier_output(&bytes, text).unwrap_or_else(|| images::foreign(&bytes))),
@@ -151,4 +155,25 @@ fn real_host(disk: &Disk, scenarios: &[Scenario]) -> Option<String> {
         let (id, lease) = space.hosts.iter().find(|(_, lease)| !is_simulated(lease))?;
         Some(format!("lockspace {}, in which host id {id} belongs to {}", space.name.shown(), lease.owner_name.shown()))
     })
+}
+
+/// Describes what a disk without real hosts may have besides leases. `length` is that of its file, in bytes.
+fn other_data(disk: &Disk, length: u64, scenarios: &[Scenario]) -> Option<String> {
+    let was_simulated = disk.lockspaces.iter().any(|space| !space.hosts.is_empty());
+    // The faults of a run can damage its own areas beyond recognition.
+    let own = scenarios.iter().map(end_of_areas).max().filter(|_| was_simulated).unwrap_or(0);
+    match disk.unknown.iter().find(|place| place.offset >= own) {
+        Some(place) => Some(format!("leases, and other data in the area at byte {}", place.offset)),
+        None if !was_simulated && length > EXAMINED_MAX => Some("a disk image that is too large to check".to_owned()),
+        None => None,
+    }
+}
+
+/// Returns the byte offset behind the last lease area of a scenario.
+fn end_of_areas(scenario: &Scenario) -> u64 {
+    let lockspaces = scenario.lockspaces.iter().map(|area| area.offset + area.geometry.align());
+    let resources = scenario.resources.iter().map(|area| area.offset + area.geometry.align());
+    let align = scenario.geometry.align();
+    let indices = scenario.indices.iter().map(|index| index.offset + (2 + u64::from(index.max_resources)) * align);
+    lockspaces.chain(resources).chain(indices).max().unwrap_or(0)
 }

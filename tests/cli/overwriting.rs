@@ -256,3 +256,23 @@ fn a_limit_of_the_file_size_leaves_the_old_file_and_no_other() {
     }
     assert_eq!(bytes(&folder, "r.json"), before);
 }
+
+#[test]
+fn an_image_does_not_replace_other_data_behind_leases() {
+    let folder = folder("overwriting-mixed-images");
+    let keep = "simulate power-loss --seed 0 --keep-image j.img";
+    succeeds(&folder, "image make j.img -s ls:0:0");
+    // The second round appends to the image of a run.
+    for _ in 0..2 {
+        let mut image = bytes(&folder, "j.img");
+        image.resize(3 << 20, 0);
+        image.extend(b"other data");
+        write(&folder, "j.img", image);
+        is_refused(&folder, keep, "j.img", "3145728");
+        succeeds(&folder, &format!("{keep} --force"));
+    }
+    let mut damaged = bytes(&folder, "j.img");
+    damaged[1 << 20..].fill(1);
+    write(&folder, "j.img", damaged);
+    succeeds(&folder, keep);
+}
