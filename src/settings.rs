@@ -39,6 +39,11 @@ impl SettingOptions {
     }
 }
 
+/// Returns all settings as one value of the option.
+pub(crate) fn value() -> Option<String> {
+    GIVEN.get().map(Settings::to_string)
+}
+
 /// Returns the option, to append to a command. Empty without it.
 pub(crate) fn given() -> String {
     GIVEN.get().map_or(String::new(), |settings| format!(" --set {}", quoted(&settings.to_string())))

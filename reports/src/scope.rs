@@ -130,6 +130,9 @@ pub struct PartOptions {
     pub mutant: Option<String>,
     /// Whether the user has asked for as many seeds as fit into a budget, and not for certain ones.
     pub open_ended: bool,
+    /// The value of `--set`, such as `io_timeout=5`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub set: Option<String>,
 }
 
 impl PartOptions {

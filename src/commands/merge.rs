@@ -100,6 +100,7 @@ fn again(judged: &CheckResult, scenario: &Scenario, profile: ProfileName, option
     // `--with` and `--without` are part of the text of the scenario. Repeating one that its file has does no harm.
     let known = Scenario::named(&scenario.name).filter(|known| known.file == scenario.file);
     let mut words = word(known.as_ref().unwrap_or(case.scenario));
+    words.extend(options.set.iter().map(|settings| format!(" --set {}", quoted(settings))));
     let (flag, names) = match profile {
         ProfileName::Hardened => ("--without", &scenario.behaviours.without[..]),
         _ if profile.is_sanlock() => ("--with", &scenario.behaviours.with[..]),

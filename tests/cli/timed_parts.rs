@@ -99,6 +99,7 @@ fn merge_gives_the_whole_command_for_a_violation() {
             " --with own_vote ",
         ),
         ("'my file.toml' --profile sanlock_3_8_5 --property I-EX --seeds 3", " 'my file.toml' "),
+        ("daemon-crash --profile sanlock_3_8_5 --set io_timeout=5 --property I-EX --seeds 3", " --set "),
         ("--generated --profile sanlock_3_8_5 --guided --seeds 1..2", " generated-1"),
     ] {
         shell(here, &format!("leaselab simulate {campaign} --shard 1/1 --json part"));
