@@ -205,6 +205,16 @@ pub static ALL: &[Finding] = &[
             &[Event("a host that leaves and joins while a program there waits for a lease")],
         )
     },
+    owners(
+        Bug,
+        "first-look-at-the-owner-is-slow",
+        "A host counts an owner's silence from before a slow read, and takes the lease a few seconds before the watchdog fires.",
+        &[
+            Event("an owner that has joined since the host's last renewal"),
+            Event("a slow read"),
+            Event("a program that only the watchdog ends"),
+        ],
+    ),
     Finding {
         cluster: &[UNSTABLE],
         commands: Some(Commands {
@@ -291,16 +301,6 @@ pub static ALL: &[Finding] = &[
             &[Event("a program that closes its connection and works on")],
         )
     },
-    owners(
-        Bug,
-        "first-look-at-the-owner-is-slow",
-        "A host counts an owner's silence from before a slow read, and takes the lease a few seconds before the watchdog fires.",
-        &[
-            Event("an owner that has joined since the host's last renewal"),
-            Event("a slow read"),
-            Event("a program that only the watchdog ends"),
-        ],
-    ),
     owners(
         Debatable,
         "look-at-the-owner-answered-late",
