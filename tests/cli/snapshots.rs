@@ -242,10 +242,10 @@ fn tune_recommends_from_an_assumption() {
               NFS         timeo=130                mount option, in 0.1 s; or more
               multipath   no_path_retry 20         section overrides; never above 23
               multipath   polling_interval 5       section defaults
-            Put the last two into a file in /etc/multipath/conf.d. Above 23 retries, queued
-            I/O can delay a kill until the watchdog resets the host. While hosts have
-            different io_timeouts, two can own one lease. So stop the lockspace on all hosts
-            first, and change all values then. oVirt: put the storage domain into
+            Put the last two into a file in /etc/multipath/conf.d. With no_path_retry above
+            23, queued I/O can delay a kill until the watchdog resets the host. While hosts
+            have different io_timeouts, two can own one lease. So stop the lockspace on all
+            hosts first, and change all values then. oVirt: put the storage domain into
             maintenance. LVM and Incus: `leaselab explain new-timeout`.
 
             Assumed: 12 outages per host and year (lognormal, median 8 s, spread 1).
@@ -277,10 +277,10 @@ fn tune_recommends_from_logs() {
               NFS         timeo=250                mount option, in 0.1 s; or more
               multipath   no_path_retry 37         section overrides; never above 37
               multipath   polling_interval 5       section defaults
-            Put the last two into a file in /etc/multipath/conf.d. Above 37 retries, queued
-            I/O can delay a kill until the watchdog resets the host. While hosts have
-            different io_timeouts, two can own one lease. So stop the lockspace on all hosts
-            first, and change all values then. oVirt: put the storage domain into
+            Put the last two into a file in /etc/multipath/conf.d. With no_path_retry above
+            37, queued I/O can delay a kill until the watchdog resets the host. While hosts
+            have different io_timeouts, two can own one lease. So stop the lockspace on all
+            hosts first, and change all values then. oVirt: put the storage domain into
             maintenance. LVM and Incus: `leaselab explain new-timeout`.
 
             2 outages in 8.4 minutes of 2 hosts:

@@ -71,15 +71,12 @@ pub static ALL: &[Finding] = &[
             )],
         )
     },
-    Finding {
-        prevention: "After a host has joined, let it ask for no lease for three io_timeouts. Tried only with simulated storage.",
-        ..owners(
-            Bug,
-            "newcomer-takes-the-lease-early",
-            "A host that has not scanned the owner yet takes its lease after 60 s of silence, not 140 s.",
-            &[OUTAGE, Event("an acquire before the next renewal after either host has joined")],
-        )
-    },
+    owners(
+        Bug,
+        "newcomer-takes-the-lease-early",
+        "A host that has not scanned the owner yet takes its lease after 60 s of silence, not 140 s.",
+        &[OUTAGE, Event("an acquire before the next renewal after either host has joined")],
+    ),
     Finding {
         clients: Clients::Sharing,
         commands: Some(Commands {
