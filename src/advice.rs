@@ -26,6 +26,19 @@ pub(crate) fn paragraph(advice: &Advice, watchdog: f64) -> String {
     format!("{}. {}", advice.title(), explanation(advice, watchdog))
 }
 
+/// Returns the warning for an io_timeout in a scenario. `None`: it needs none, or all lockspaces are those of LVM.
+pub(crate) fn warning(scenario: &Scenario, io_timeout: u32) -> Option<String> {
+    tune::advice::warning(io_timeout).filter(|_| scenario.lockspaces.len() > scenario.lvm.groups.len())
+}
+
+/// Appends the [`warning`] to a text about the advice, if that needs one.
+pub(crate) fn with_warning(text: String, advice: &Advice, scenario: &Scenario) -> String {
+    match warning(scenario, advice.longest_suggested()) {
+        Some(warning) => format!("{text} {warning}"),
+        None => text,
+    }
+}
+
 /// Returns [`paragraph`] without its first sentence.
 fn explanation(advice: &Advice, watchdog: f64) -> String {
     if !advice.raises() {
@@ -48,15 +61,16 @@ pub(crate) fn remedies(scenario: &Scenario, profile: ProfileName) -> Vec<Remedy>
     let Some(advice) = for_incident(scenario) else { return Vec::new() };
     let text = explanation(&advice, scripted::setting(scenario).watchdog);
     if !advice.raises() {
-        return vec![Remedy::new(advice.title(), text, None)];
+        return vec![Remedy::new(advice.title(), with_warning(text, &advice, scenario), None)];
     }
     let (replays, Advice { current, io_timeout, .. }) = (Replays { scenario, profile }, &advice);
     let (without, with) = (replays.like_it(*current), replays.like_it(*io_timeout));
+    let text = format!(
+        "{text} These logs alone do not show how often that pays. Change it only while no host uses the lockspace."
+    );
     let recommended = Remedy {
         title: format!("An io_timeout of {io_timeout} s instead of {current} s"),
-        text: format!(
-            "{text} These logs alone do not show how often that pays. Change it only while no host uses the lockspace."
-        ),
+        text: with_warning(text, &advice, scenario),
         // If the replayed outage outlasts every io_timeout, its counts say nothing about the one that decides.
         proof: (without.found > 0 && with.is_never()).then_some(Proof { counted: COUNTED, without, with }),
         procedures: Vec::new(),

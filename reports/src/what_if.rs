@@ -262,6 +262,9 @@ pub struct Comparison {
     pub draws_moment: bool,
     /// `None`: the scenario has no outage for which there is advice.
     pub advice: Option<Recommendation>,
+    /// Paragraphs about dangers of the compared or the recommended io_timeouts, which the runs need not show.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     /// Paragraphs about the weak points and the price of the kinds of lease. Empty if all leases are those of sanlock 3,
     /// and no choice names a kind.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -211,8 +211,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let harm = words::harm(&answer, &outages, arguments.no_path_retry);
     let severity =
         crate::colour::severity_if(needs_care, answer.recommended != Some(current.seconds) || harm.is_some());
-    let headline =
+    let mut headline =
         harm.iter().chain(&[words::headline(&answer, &outages)]).map(|it| format!("{it}.")).collect::<Vec<_>>();
+    // As a part of the headline, the warning is also printed with --quiet.
+    headline.extend(words::timeout_warning(&answer, &outages));
     if needs_care {
         let headline = if has_only_other_causes { String::new() } else { paragraphs(&headline) };
         screen.with_headline(severity).lines(&format!("{warning}{other_causes}{headline}"))?;
@@ -251,6 +253,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         let mut text = serde_json::to_value(&answer).map_err(|error| Misuse::new(error.to_string()))?;
         text["seen"] = listing::as_json(&outages);
         text["harm"] = harm.into();
+        text["warnings"] = words::warnings(&answer, &outages).into();
         text["largest_io_timeout"] = tune::advice::limit(current.seconds).into();
         text["proven"] = answer.is_proven().into();
         text["other_causes"] = other_causes::described(&measurements.evidence).into();
@@ -303,8 +306,11 @@ fn answer_text(answer: &Answer, outages: &Outages, basis: &str, arguments: &Argu
         + &retry_checks(answer, arguments)
         + &machines_table(answer, outages, arguments);
     let mut text = paragraph(&format!("{}.", answer.why), "", "") + &time_to_log_in(arguments);
-    for part in [&words::settings(answer, arguments.verbose), basis].iter().filter(|part| !part.is_empty()) {
-        let _ = write!(text, "\n{part}");
+    // No empty line precedes the settings, so that the usual answer fits 24 lines.
+    text.extend(words::product_warning(answer).map(|warning| paragraph(&warning, "", "")));
+    text += &words::settings(answer, arguments.verbose);
+    if !basis.is_empty() {
+        let _ = write!(text, "\n{basis}");
     }
     text += &tables;
     if let Some(certainty) = words::certainty(answer, outages) {
@@ -392,6 +398,7 @@ fn notes(read: &Measurements, answer: &Answer, arguments: &Arguments) -> String 
             advice.title(),
             advice.reason()
         ));
+        notes.extend(tune::advice::warning(advice.longest_suggested()).filter(|_| !answer.is_for_lvm));
     }
     let slowest_renewal = read.evidence.iter().filter_map(|host| host.slowest).reduce(f64::max);
     for (slowest, what) in [(slowest_renewal, "renewal"), (read.measured, "I/O of fio")] {

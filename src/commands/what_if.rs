@@ -102,6 +102,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let advice = advice_for(scenario, &variants, arguments.outage).filter(|_| draws_moment);
     // Without a timeout, no io_timeout decides whether an outage costs the leases.
     let advice = advice.filter(|_| !variants.iter().all(lacks_timeout));
+    let io_timeouts = variants.iter().map(scripted::io_timeout).chain(advice.as_ref().map(Advice::longest_suggested));
     let mut comparison = Comparison {
         scenario: scenario.name.clone(),
         profile: profile.id(),
@@ -118,6 +119,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
                 variants.iter().map(|it| scripted::setting(it).watchdog).fold(f64::MAX, f64::min),
             ),
         }),
+        warnings: io_timeouts.max().and_then(|longest| advice::warning(scenario, longest)).into_iter().collect(),
         kinds_of_lease: kinds_of_lease(&choices, &variants, profile),
         io_timeout: scripted::io_timeout(scenario),
         columns: Vec::new(),

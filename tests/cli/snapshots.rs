@@ -233,7 +233,7 @@ fn tune_recommends_from_an_assumption() {
             io_timeout 13 is the shortest with which a host loses its lease at most 0.1
             times per year, if outages are as assumed. With it, a lease of a dead host is
             free after about 165 s instead of 141 s.
-
+            Warning: with oVirt on NFS, timeo=130 can fail the I/O of VMs after only 52 s.
             Set on every host:
               oVirt       io_timeout = 13          [sanlock] in vdsm.conf
               oVirt       watchdog_interval = 26   [spm] in vdsm.conf
@@ -268,7 +268,7 @@ fn tune_recommends_from_logs() {
             io_timeout 25 would have survived all that was seen (longest outage 123 to
             143 s, on 17 Dec 2026). With it, a lease of a dead host is free after about
             261 s instead of 141 s.
-
+            Warning: with oVirt on NFS, timeo=250 can fail the I/O of VMs after only 100 s.
             Set on every host:
               oVirt       io_timeout = 25          [sanlock] in vdsm.conf
               oVirt       watchdog_interval = 50   [spm] in vdsm.conf
@@ -314,6 +314,9 @@ fn what_if_compares_two_timeouts() {
             whenever that begins. With multipath, no_path_retry 68 goes with it (section
             overrides, with polling_interval 5). The price: a lease of a dead host is free
             after about 469 s instead of 141 s.
+            Warning: with sanlock 5.1.1, do not use an io_timeout above 30. A host that has
+            just joined can then take the lease of a healthy host, without any fault, and
+            both keep it. This concerns clients that wait for a lease, not lvmlockd.
 
                                    io_timeout=10            io_timeout=20
                                    ^ best

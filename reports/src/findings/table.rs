@@ -71,12 +71,19 @@ pub static ALL: &[Finding] = &[
             )],
         )
     },
-    owners(
-        Bug,
-        "newcomer-takes-the-lease-early",
-        "A host that has not scanned the owner yet takes its lease after 60 s of silence, not 140 s.",
-        &[OUTAGE, Event("an acquire before the next renewal after either host has joined")],
-    ),
+    Finding {
+        clients: Clients::Waiting,
+        ..owners(
+            Bug,
+            "newcomer-takes-the-lease-early",
+            "A host that has not scanned the owner yet takes its lease after 60 s of silence, not 140 s. With an \
+             io_timeout above 30, a healthy owner is silent for that long, and both keep the lease.",
+            &[
+                Event("an io_timeout above 30, or else a loss of storage"),
+                Event("an acquire before the next renewal after either host has joined"),
+            ],
+        )
+    },
     Finding {
         clients: Clients::Sharing,
         commands: Some(Commands {

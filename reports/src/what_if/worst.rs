@@ -5,10 +5,11 @@ use explain::procedures::{REMOVE_AND_DROP, START_LOCKS};
 use text::number::counted;
 
 impl Comparison {
-    /// Returns the paragraphs with which the answer begins: the harm, the verdict, a danger, and the advice.
+    /// Returns the paragraphs with which the answer begins: the harm, the verdict, a danger, the advice, and warnings.
     pub fn opening(&self) -> Vec<String> {
         let sentences = self.worst().into_iter().chain([self.headline()]).map(|sentence| sentence + ".");
-        sentences.chain(self.danger()).chain(self.advice.iter().map(|advice| advice.text.clone())).collect()
+        let advice = self.advice.iter().map(|advice| advice.text.clone());
+        sentences.chain(self.danger()).chain(advice).chain(self.warnings.iter().cloned()).collect()
     }
 
     /// Whether a setting is dangerous, or did more harm than downtime.

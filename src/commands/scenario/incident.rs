@@ -53,7 +53,10 @@ pub(super) fn report(
     page.write_text(&page_of(&run, &About { evidence: &lines, ..About::new(&again) })?)?;
     account.cite(&case, &lines);
     let advice = advice::for_incident(&scenario);
-    let advice = advice.map(|advice| advice::paragraph(&advice, scripted::setting(&scenario).watchdog) + "\n\n");
+    let advice = advice.map(|advice| {
+        let text = advice::paragraph(&advice, scripted::setting(&scenario).watchdog);
+        advice::with_warning(text, &advice, &scenario) + "\n\n"
+    });
     let (text, sources) = (account.text(), sources_of_steps(&account));
     screen.with_headline(account.finding.severity);
     screen.prose(&format!("{text}{sources}\n{}Page: {}\n", advice.unwrap_or_default(), page.path().display()))

@@ -12,6 +12,21 @@ use crate::words::{length, longest_known_length};
 /// The longest io_timeout that is recommended, in seconds. With it, a takeover already needs nine minutes.
 pub const IO_TIMEOUT_MAX: u32 = 60;
 
+/// The longest io_timeout that is safe with sanlock 5.1.1, in seconds. That release waits only 60 s for an owner that it
+/// has not scanned yet, and an owner renews every two io_timeouts.
+const SAFE_IO_TIMEOUT_MAX: u32 = 30;
+
+/// Returns the warning that must accompany an io_timeout, unless lvmlockd is the only client. `None`: it needs none.
+pub fn warning(io_timeout: u32) -> Option<String> {
+    (io_timeout > SAFE_IO_TIMEOUT_MAX).then(|| {
+        format!(
+            "Warning: with sanlock 5.1.1, do not use an io_timeout above {SAFE_IO_TIMEOUT_MAX}. A host that has just joined \
+             can then take the lease of a healthy host, without any fault, and both keep it. This concerns clients that \
+             wait for a lease, not lvmlockd."
+        )
+    })
+}
+
 /// The shortest io_timeout that survives some outages.
 #[derive(Clone, PartialEq, Debug)]
 #[non_exhaustive]
@@ -128,16 +143,26 @@ impl Advice {
         if !self.has_chance() {
             return Some(format!("An outage of {lasts} outlasts every io_timeout up to {limit}: look for its cause."));
         }
-        // An outage without a known end still lasted when the next renewal was due.
-        let likely = outage.most().unwrap_or(outage.least() + Setting::new(f64::from(self.current)).period());
-        let likely = Outage::lasting(likely, Some(likely));
-        let may = shortest(self.current, &likely).unwrap_or(limit);
+        let may = self.likely_enough(outage);
         let why = if outage.most().is_none() { ", for no line shows its end" } else { "" };
         Some(format!(
             "No io_timeout is sure to survive an outage of {lasts}{why}. If it was over within {:.0} s, io_timeout {may} \
              is enough.",
             Setting::new(f64::from(may)).survives()
         ))
+    }
+
+    /// Returns the io_timeout that may survive an outage which none is sure to survive.
+    fn likely_enough(&self, outage: &Outage) -> u32 {
+        // An outage without a known end still lasted when the next renewal was due.
+        let likely = outage.most().unwrap_or(outage.least() + Setting::new(f64::from(self.current)).period());
+        shortest(self.current, &Outage::lasting(likely, Some(likely))).unwrap_or(limit(self.current))
+    }
+
+    /// Returns the longest io_timeout that [`Advice::title`] and [`Advice::reason`] suggest.
+    pub fn longest_suggested(&self) -> u32 {
+        let doubtful = self.outlasting.as_ref().filter(|_| self.has_chance());
+        doubtful.map_or(0, |outage| self.likely_enough(outage)).max(self.io_timeout)
     }
 
     /// Returns the other settings that fit the recommended io_timeout. `watchdog` is the fire timeout, in seconds.

@@ -4,7 +4,7 @@
 //! virtual machines are *killed* if their host loses its lease, and *paused* if only their I/O fails. `no_path_retry`
 //! sets how long multipath queues I/O before it fails.
 
-use crate::advice::limit;
+use crate::advice::{limit, warning};
 use crate::answer::{self, Answer, Outages, Row};
 use crate::formulas::queue;
 use crate::length::Length;
@@ -40,6 +40,10 @@ pub struct Page<'a> {
     pub again: &'a str,
 }
 
+fn caution(text: String) -> Html {
+    html!("<p class=caution>{}</p>", text)
+}
+
 impl Page<'_> {
     /// Returns the whole page as HTML.
     pub fn text(&self) -> String {
@@ -58,7 +62,9 @@ impl Page<'_> {
             true => length_plot,
             false => html!("<div class='two even'>{}{}</div>\n", price_plot, length_plot),
         };
+        let warnings = words::warnings(answer, outages).into_iter().map(caution);
         let body = [
+            warnings.collect(),
             section(words::settings_title(answer), self.instructions()),
             availability,
             html!(
@@ -245,10 +251,12 @@ impl Page<'_> {
         const FACTORS: [f64; 3] = [0.5, 1.0, 2.0];
         let Outages::Assumed { rate, length } = self.outages else { return Html::default() };
         let Answer { current, accepted, .. } = *self.answer;
+        let mut longest = 0;
         let rows = FACTORS.map(|rate_factor| {
             let cells = FACTORS.map(|length_factor| {
                 let outages = Outages::Assumed { rate: rate * rate_factor, length: length.times(length_factor) };
                 let other = answer::answer(&outages, current, self.answer.current_row().setting.watchdog, accepted);
+                longest = longest.max(other.recommended.unwrap_or(limit(current.seconds)));
                 other
                     .recommended
                     .map_or_else(|| html!("over {} s", limit(current.seconds)), |seconds| html!("{} s", seconds))
@@ -260,10 +268,11 @@ impl Page<'_> {
         });
         let table = compact_table(&["Outages", "half as long", "as you said", "twice as long"], rows);
         html!(
-            "<p>The shortest io_timeout from {} s up with which a host loses its leases at most {}:</p>{}",
+            "<p>The shortest io_timeout from {} s up with which a host loses its leases at most {}:</p>{}{}",
             current.floor(),
             words::how_often(accepted),
-            table
+            table,
+            warning(longest).filter(|_| !self.answer.is_for_lvm).map(caution).unwrap_or_default()
         )
     }
 

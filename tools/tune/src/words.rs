@@ -2,7 +2,7 @@
 //!
 //! The length of an outage is known only as a range.
 
-use crate::advice::{Advice, limit, survives};
+use crate::advice::{Advice, limit, survives, warning};
 use crate::answer::{Answer, IO_TIMEOUTS, LATENCY_MARGIN, Outages, Settings, VDSM, YEAR, poisson};
 use crate::evidence::{Clock, Outage};
 use crate::multipath::Retries;
@@ -319,6 +319,34 @@ pub(crate) fn cautions(answer: &Answer) -> String {
         text += &format!(" With so short a watchdog, multipath must give up early: I/O can fail after {queued} s.");
     }
     text
+}
+
+/// Warns if the answer shows or suggests an io_timeout that is not safe with sanlock 5.1.1. `None`: it does not, or it
+/// is for LVM.
+pub fn timeout_warning(answer: &Answer, outages: &Outages) -> Option<String> {
+    let shown = answer.rows.iter().map(|row| row.setting.io_timeout as u32);
+    let suggested = outages.advice(answer.current.seconds).map(|advice| advice.longest_suggested());
+    shown.chain(suggested).max().filter(|_| !answer.is_for_lvm).and_then(warning)
+}
+
+/// Warns of what the settings do not protect with Incus, or with oVirt on NFS. `None`: the answer is not for LVM, and
+/// has no settings.
+pub fn product_warning(answer: &Answer) -> Option<String> {
+    /// vdsm mounts NFS `soft` with `retrans=3`, and Linux then fails an I/O after `timeo` × (`retrans` + 1).
+    const NFS_ATTEMPTS: u32 = 4;
+    if answer.is_for_lvm {
+        let text = "Warning: Incus keeps the disks of VMs active in shared mode, so no lease protects them. A second host \
+                    can write to such a disk, whatever the timeout.";
+        return Some(text.to_owned());
+    }
+    let timeo = answer.settings?.nfs_timeo;
+    let seconds = NFS_ATTEMPTS * timeo / 10;
+    Some(format!("Warning: with oVirt on NFS, timeo={timeo} can fail the I/O of VMs after only {seconds} s."))
+}
+
+/// Returns all warnings that belong beside the recommendation.
+pub fn warnings(answer: &Answer, outages: &Outages) -> Vec<String> {
+    timeout_warning(answer, outages).into_iter().chain(product_warning(answer)).collect()
 }
 
 /// Returns the steps that set the recommended io_timeout. `None`: the answer is not for LVM, or changes nothing.
