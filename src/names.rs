@@ -104,7 +104,24 @@ impl Name {
 
 /// Returns all names, in the order of their kinds.
 pub(crate) fn all() -> Vec<Name> {
-    let scenarios = catalogue().into_iter().chain(worlds()).map(|scenario| of_scenario(&scenario));
+    with(catalogue().into_iter().chain(worlds()), weak_points::all())
+}
+
+/// Returns a part of [`all`] names that includes each name with one of these spellings. Reading the catalogue is slow,
+/// so this does it only if a spelling names a scenario.
+pub(crate) fn candidates(spellings: &[&str]) -> Vec<Name> {
+    let is_scenario =
+        |word: &&str| Scenario::named(&word.trim().to_ascii_lowercase().replace([' ', '_'], "-")).is_some();
+    if spellings.iter().any(is_scenario) {
+        return all();
+    }
+    let is_named = |point: &WeakPoint| spellings.iter().any(|word| is_same_name(point.behaviour, word));
+    with(std::iter::empty(), weak_points::all().filter(is_named))
+}
+
+/// Returns the names of these scenarios and weak points, and all names of the other kinds.
+fn with(scenarios: impl Iterator<Item = Scenario>, points: impl Iterator<Item = WeakPoint>) -> Vec<Name> {
+    let scenarios = scenarios.map(|scenario| of_scenario(&scenario));
     let marks = Coverage::ALL.iter().map(|mark| Name::new(Kind::CoverageMark, mark.id(), sentence(mark.words())));
     recipes::ALL
         .iter()
@@ -112,7 +129,7 @@ pub(crate) fn all() -> Vec<Name> {
         .chain(scenarios)
         .chain(Property::ALL.iter().copied().map(of_property))
         .chain(Fault::ALL.iter().copied().map(of_fault))
-        .chain(weak_points::all().map(of_behaviour))
+        .chain(points.map(of_behaviour))
         .chain(Mutant::ALL.iter().copied().map(of_mutant))
         .chain(marks)
         .chain(procedures::ALL.map(of_procedure))

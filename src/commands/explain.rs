@@ -83,7 +83,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 /// Adds the meanings of the names that the user asks for to an answer. If there is still nothing to explain, suggests a
 /// similar name.
 fn add_names(question: &str, answer: &mut Answer) {
-    let names = names::all();
+    let mut names = names::candidates(&spellings(&subject_of(question)));
+    if answer.explanations.is_empty() && names_in(question, &names, false).is_empty() {
+        names = names::all();
+    }
     let found = names_in(question, &names, answer.explanations.is_empty());
     // The words of a name such as `vm-host-shut-down` can match a question by chance.
     if found.iter().any(|name| !matches!(name.kind, Kind::Term | Kind::Recipe)) {
@@ -116,9 +119,7 @@ fn add_names(question: &str, answer: &mut Answer) {
 fn names_in<'a>(question: &str, names: &'a [Name], by_words: bool) -> Vec<&'a Name> {
     let subject = subject_of(question);
     let called = |word: &str| names.iter().filter(|name| name.is_called(word)).collect::<Vec<_>>();
-    // The subject may be in the plural.
-    let spellings = [Some(subject.as_str()), subject.strip_suffix('s'), subject.strip_suffix("es")];
-    let as_whole = spellings.into_iter().flatten().map(called).find(|found| !found.is_empty());
+    let as_whole = spellings(&subject).into_iter().map(called).find(|found| !found.is_empty());
     if as_whole.is_some() || !by_words {
         return as_whole.unwrap_or_default();
     }
@@ -127,6 +128,11 @@ fn names_in<'a>(question: &str, names: &'a [Name], by_words: bool) -> Vec<&'a Na
     let words = words.collect::<Vec<_>>();
     let are_all_names = words.iter().all(|names| !names.is_empty());
     words.into_iter().flatten().filter(|name| are_all_names || name.kind == Kind::Property).collect()
+}
+
+/// Returns a subject, and the singulars that it may be the plural of.
+fn spellings(subject: &str) -> Vec<&str> {
+    [Some(subject), subject.strip_suffix('s'), subject.strip_suffix("es")].into_iter().flatten().collect()
 }
 
 /// Returns what a question is about, in lower case: `ballot` for "What is a ballot?".

@@ -19,7 +19,7 @@ use model::history::Property;
 use reports::account::rule;
 use reports::table::columns;
 use reports::{documents, weak_points};
-use scenarios::{Fault, ProfileName, Trigger, catalogue, worlds};
+use scenarios::{Fault, ProfileName, Scenario, Trigger, catalogue, worlds};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use text::wrap;
@@ -212,9 +212,11 @@ fn mutant_place(mutant: Mutant) -> String {
     }
 }
 
-/// Collects all scenarios, state spaces, properties, faults, behaviours, coverage marks, mutants and terms.
-fn listing() -> Listing {
-    let scenarios = catalogue().into_iter().map(|scenario| ListedScenario {
+/// Collects all scenarios, state spaces, properties, faults, behaviours, coverage marks, mutants and terms. Reading the
+/// catalogue is slow, so scenarios and state spaces stay empty unless they are among the `kinds`.
+fn listing(kinds: &[Kind]) -> Listing {
+    let read = |kind, all: fn() -> Vec<Scenario>| if kinds.contains(&kind) { all() } else { Vec::new() };
+    let scenarios = read(Kind::Scenario, catalogue).into_iter().map(|scenario| ListedScenario {
         title: scenario.title().to_owned(),
         beyond: scenario.beyond,
         hosts: scenario.hosts.len(),
@@ -227,7 +229,7 @@ fn listing() -> Listing {
         without_leases: (!scenario.vms.is_empty()).then(|| scenario.expected(ProfileName::WithoutLeases).to_string()),
         name: scenario.name,
     });
-    let worlds = worlds().into_iter().map(|world| {
+    let worlds = read(Kind::World, worlds).into_iter().map(|world| {
         let check = world.check.as_ref().expect("every world has it");
         ListedWorld {
             title: world.title().to_owned(),
@@ -310,10 +312,10 @@ fn listing() -> Listing {
 /// status: 1 if nothing matches.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     if let Some(table) = arguments.markdown {
-        let all = catalogue().into_iter().chain(worlds()).collect::<Vec<_>>();
+        let all = || catalogue().into_iter().chain(worlds()).collect::<Vec<_>>();
         screen.say(&match table {
-            Table::Bugs => documents::bugs(&all),
-            Table::Capabilities => documents::capabilities(&all),
+            Table::Bugs => documents::bugs(&all()),
+            Table::Capabilities => documents::capabilities(&all()),
             Table::Vms => documents::virtual_machines(&catalogue()),
             Table::Excuses => reports::excuses::document(),
             Table::WeakPoints => reports::weak_points::document(),
@@ -352,7 +354,7 @@ fn print(kinds: &[Kind], words: &[String], filter: &Filter, screen: &mut Screen)
         let text = row.join("\n").to_lowercase();
         kinds.contains(&kind) && words.iter().all(|word| text.contains(word))
     };
-    let mut listing = listing();
+    let mut listing = listing(kinds);
     let sections =
         listing.retain(&is_wanted).into_iter().filter(|section| !section.rows.is_empty()).collect::<Vec<_>>();
     filter.json.put(&listing, screen)?;
