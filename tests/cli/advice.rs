@@ -4,7 +4,8 @@ use crate::support::{depth, folder, json, leaselab_in, read, stdout, unwrapped};
 use scenarios::{RandomStream, Range};
 use serde_json::Value;
 use std::fmt::Write as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 use tune::advice::limit;
 use tune::formulas::Setting;
 use tune::length::Length;
@@ -72,7 +73,7 @@ fn write_incident(folder: &Path, seed: u64) -> (u32, u64) {
     let mut random = RandomStream::new(seed, "incident");
     let n = random.one_of(&[5, 7, 10, 10, 10, 15, 20, 25, 30, 40]).expect("there are some");
     let volume = if random.one_in(2) { "xleases" } else { "leases" };
-    let hosts = 1..=random.within(Range::new(1, 5));
+    let hosts = 1..=random.within(Range::new(1, depth(2, 5)));
     let log = |host| Log { text: String::new(), host, io_timeout: n, volume, joins: 0 };
     let mut logs = hosts.map(log).collect::<Vec<_>>();
     for log in &mut logs {
@@ -80,7 +81,7 @@ fn write_incident(folder: &Path, seed: u64) -> (u32, u64) {
         log.join(110);
     }
     let mut longest = 0;
-    for number in 1..=random.within(Range::new(1, 3)) {
+    for number in 1..=random.within(Range::new(1, depth(1, 3))) {
         let begins = 3_000 * number;
         let lasts = random.within(Range::new(3 * n + 2, if seed % 3 == 1 { 900 } else { (6 * n + 30).max(190) }));
         longest = longest.max(lasts);
@@ -121,7 +122,7 @@ fn check_incident(name: &str, seed: u64) -> &'static str {
     run(&folder, &format!("scenario import {} -o i.toml --report i.html", logs.collect::<Vec<_>>().join(" ")));
     let sets = [shorter.unwrap_or(advised + 10), advised + 5, advised].map(|it| format!("--set io_timeout={it}"));
     let told_by_what_if =
-        run(&folder, &format!("what-if i.toml {} --seeds 0..20 --jobs 1 --json w.json", sets.join(" ")));
+        run(&folder, &format!("what-if i.toml {} --seeds {} --jobs 1 --json w.json", sets.join(" "), depth(5, 20)));
     let (compared, page) = (json(&folder.join("w.json")), read(&folder.join("i.html")));
     assert_eq!(compared["advice"]["io_timeout"], advised, "seed {seed}");
     assert_eq!(compared["advice"]["survives_all"], is_enough, "seed {seed}");
@@ -172,7 +173,7 @@ fn check_incidents(name: &str, count: u64) {
 
 #[test]
 fn drawn_incidents_get_one_advice() {
-    check_incidents("advice-drawn", depth(3, 10));
+    check_incidents("advice-drawn", depth(2, 10));
 }
 
 #[test]
@@ -181,22 +182,23 @@ fn two_hundred_incidents_get_one_advice() {
     check_incidents("advice-all", 200);
 }
 
-/// Imports the recorded incident with all its files. Returns the terminal's text and the page.
-fn import_sample(folder: &Path) -> (String, String) {
+/// The import of the recorded incident with all its files: the folder with `i.toml`, the terminal's text and the page.
+static IMPORTED: LazyLock<(PathBuf, String, String)> = LazyLock::new(|| {
+    let folder = folder("advice-imported");
     let files = ["1.sanlock.log", "1.status-D", "2.sanlock.log", "2.status.waiting"];
     let files = files.map(|name| format!("{SAMPLE}/node{name}")).join(" ");
-    let terminal = run(folder, &format!("scenario import {files} -o i.toml --report i.html"));
-    (terminal, read(&folder.join("i.html")))
-}
+    let terminal = run(&folder, &format!("scenario import {files} -o i.toml --report i.html"));
+    let page = read(&folder.join("i.html"));
+    (folder, terminal, page)
+});
 
 #[test]
 fn this_moment_and_an_outage_like_it_are_told_apart() {
-    let folder = folder("advice-moment");
-    let (terminal, page) = import_sample(&folder);
+    let (folder, terminal, page) = &*IMPORTED;
     assert!(terminal.contains("Consider io_timeout 25.") && terminal.contains("no_path_retry 37"), "{terminal}");
     assert!(page.contains("An io_timeout of 25 s instead of 10 s"));
     assert!(page.contains("Not recommended: 20 s, which was enough only at this moment"));
-    let told = run(&folder, "what-if i.toml --set io_timeout=20 --seeds 0..100 --json w.json");
+    let told = run(folder, &format!("what-if i.toml --set io_timeout=20 --seeds {} --json w.json", depth(15, 100)));
     assert!(told.contains(". None of these settings is sure to save the VMs in an outage like it."), "{told}");
     let twenty = &json(&folder.join("w.json"))["columns"][1];
     assert_eq!(twenty["lost_leases_at_logged_moment"]["value"], 0.0);
@@ -237,8 +239,7 @@ fn each_kind_of_file_gives_one_advice() {
 
 #[test]
 fn the_incident_page_takes_times_and_names_from_the_logs() {
-    let folder = folder("advice-page");
-    let (terminal, page) = import_sample(&folder);
+    let (_, terminal, page) = &*IMPORTED;
     assert!(terminal.contains("15:25:03 db was killed by sanlock on node1."), "{terminal}");
     assert!(terminal.contains("At 15:26:11, node2 was told to leave"), "{terminal}");
     let page = page.split("See it yourself").next().expect("it has a beginning");
@@ -272,7 +273,8 @@ fn the_what_if_that_tune_suggests_agrees_with_it() {
     ] {
         let told = stdout(&leaselab_in(&folder, &format!("tune {arguments} --verbose --json t.json")));
         let suggested = told.lines().last().and_then(|line| line.strip_prefix("leaselab "));
-        run(&folder, &format!("{} --seeds 0..30 --json w.json", suggested.unwrap_or_else(|| panic!("{told}"))));
+        let suggested = suggested.unwrap_or_else(|| panic!("{told}"));
+        run(&folder, &format!("{suggested} --seeds {} --json w.json", depth(8, 30)));
         let (tuned, compared) = (json(&folder.join("t.json")), json(&folder.join("w.json")));
         let advised =
             format!("io_timeout={},no_path_retry={}", tuned["recommended"], tuned["settings"]["no_path_retry"]);

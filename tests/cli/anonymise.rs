@@ -1,6 +1,6 @@
 //! `report --anonymise`: no name that a user has chosen remains in any output.
 
-use crate::support::{folder, leaselab_in};
+use crate::support::{folder, leaselab_in, sample};
 use scenarios::{Case, ProfileName, Renamed, Run as _, catalogue, record, replay_run};
 
 /// A scenario with realistic names wherever a scenario can contain one. A part of each name occurs nowhere else.
@@ -152,7 +152,7 @@ fn no_name_remains_in_any_output() {
 
 #[test]
 fn other_names_change_nothing_in_a_run() {
-    for (scenario, profile) in catalogue().iter().zip(ProfileName::ENGINES.into_iter().cycle()) {
+    for (scenario, profile) in sample(catalogue().iter().zip(ProfileName::ENGINES.into_iter().cycle()), 7) {
         let profile = if profile == ProfileName::Hardened { profile } else { scenario.sanlock_profile() };
         let (outcome, trace) = record(&Case::new(scenario, profile, 1));
         let renamed = Renamed::new(&trace).unwrap_or_else(|bad| panic!("{}: {bad}", scenario.name));

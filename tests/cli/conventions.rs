@@ -1,8 +1,10 @@
 //! Tests what all commands have in common: the names of options, `-`, the forms of values, colours, `--quiet`, and the
 //! errors about arguments.
 
+use crate::gate::SHORT_SPLIT_BRAIN;
 use crate::support::{
-    LEASELAB, assert_misuse, check, command, folder, is_misuse, leaselab, leaselab_in, shell, stderr, stdout,
+    LEASELAB, assert_misuse, check, command, folder, is_misuse, leaselab, leaselab_in, leaselab_reading, shell, stderr,
+    stdout,
 };
 use expect_test::expect;
 use serde_json::Value;
@@ -19,6 +21,14 @@ fn with_trace(name: &str) -> PathBuf {
     folder
 }
 
+/// Creates a folder with `short.trace`, which has two owners after few steps.
+fn with_short_trace(name: &str) -> PathBuf {
+    let folder = folder(name);
+    let run = leaselab_reading(SHORT_SPLIT_BRAIN.as_bytes(), "simulate - --seed 0 --trace -");
+    std::fs::write(folder.join("short.trace"), run.stdout).expect("it can be written");
+    folder
+}
+
 /// Checks that two calls succeed, and print the same.
 #[track_caller]
 fn are_equal(folder: &Path, one: &[&str], other: &str) {
@@ -31,7 +41,7 @@ fn are_equal(folder: &Path, one: &[&str], other: &str) {
 fn an_option_has_one_name_and_its_earlier_names_work() {
     let folder = folder("one-name");
     for (new, old) in [
-        ("check check-ballots-2 -j 1", "check check-ballots-2 --threads 1"),
+        ("check check-host-ids-equal -j 1", "check check-host-ids-equal --threads 1"),
         ("check check-ballots-2-crashes --without OWN-VOTE", "check check-ballots-2-crashes --except own_vote"),
         ("check check-host-ids-equal --no-reduction memory", "check check-host-ids-equal --without memory"),
         ("check check-host-ids-equal --stuck-states", "check check-host-ids-equal --progress"),
@@ -49,7 +59,7 @@ fn an_option_has_one_name_and_its_earlier_names_work() {
 
 #[test]
 fn a_dash_is_standard_output_and_leaves_it_to_its_file() {
-    let folder = with_trace("dash");
+    let folder = with_short_trace("dash");
     assert!(leaselab_in(&folder, "simulate power-loss --seeds 2 --shard 1/1 --json part.json").status.success());
     let (json, xml, page, trace) = ("{", "<?xml", "<!doctype html", "#");
     let what_if = "what-if vm-storage-loss --set io_timeout=20 --seeds 2";
@@ -64,8 +74,8 @@ fn a_dash_is_standard_output_and_leaves_it_to_its_file() {
         ("gate check-host-ids-equal --quick", "--json", json),
         ("gate check-host-ids-equal --quick", "--report", "scenario"),
         ("merge part.json", "--junit", xml),
-        ("shrink bug.trace --budget 100ms", "-o", trace),
-        ("report bug.trace", "-o", page),
+        ("shrink short.trace --budget 100ms", "-o", trace),
+        ("report short.trace", "-o", page),
         ("tune --outages 12 --length 8s", "--json", json),
         ("tune --outages 12 --length 8s", "--csv", "io_timeout,"),
         (what_if, "--json", json),
@@ -88,7 +98,7 @@ fn a_dash_is_standard_output_and_leaves_it_to_its_file() {
     for (call, cause) in [
         ("simulate power-loss --json - --junit -", "several"),
         ("simulate power-loss --seed 1 --keep-image -", "only text"),
-        ("report bug.trace --perfetto -", "only text"),
+        ("report short.trace --perfetto -", "only text"),
         ("image make - -s LS:0:0", "only text"),
     ] {
         assert_misuse(&leaselab_in(&folder, call), &[cause]);
@@ -180,16 +190,16 @@ fn a_violation_is_red_on_a_terminal() {
 
 #[test]
 fn each_answer_has_a_headline_in_colour_which_is_all_that_quiet_prints() {
-    let folder = with_trace("headlines");
+    let folder = with_short_trace("headlines");
     assert!(leaselab_in(&folder, "simulate power-loss --seeds 2 --shard 1/1 --json part.json").status.success());
     for call in [
         TWO_OWNERS,
         "simulate power-loss --seeds 2",
         "simulate power-loss daemon-crash --seeds 2",
         "check check-host-ids-equal",
-        "replay bug.trace",
-        "replay bug.trace --expect holds",
-        "replay bug.trace --expect holds --profile hardened",
+        "replay short.trace",
+        "replay short.trace --expect holds",
+        "replay short.trace --expect holds --profile hardened",
         "merge part.json",
         "tune --outages 12 --length lognormal:8s:1",
         "what-if vm-storage-loss --set io_timeout=20 --seeds 2",
@@ -216,7 +226,7 @@ fn each_answer_has_a_headline_in_colour_which_is_all_that_quiet_prints() {
 
 #[test]
 fn quiet_hides_the_progress() {
-    let call = "simulate power-loss --budget 500ms";
+    let call = "simulate power-loss --budget 300ms -j 1";
     assert!(on_terminal(call, ("NO_COLOR", "1")).contains("\x1b[K"));
     assert!(!on_terminal(&format!("{call} -q"), ("NO_COLOR", "1")).contains('\x1b'));
 }

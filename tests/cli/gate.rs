@@ -4,6 +4,9 @@ use crate::support::{folder, json, leaselab_in, printed, stdout, unwrapped};
 use lease_core::api::Coverage;
 use std::collections::BTreeSet;
 
+/// A scenario whose runs are very short. With sanlock 3.8.5, seed 0 has two owners.
+pub(crate) const SHORT_SPLIT_BRAIN: &str = include_str!("../data/short-split-brain.toml");
+
 #[test]
 fn the_quick_gate_is_green_has_every_scenario_and_reaches_every_coverage_mark() {
     let folder = folder("gate-quick");
@@ -23,8 +26,9 @@ fn the_quick_gate_is_green_has_every_scenario_and_reaches_every_coverage_mark() 
 #[test]
 fn a_seed_that_only_the_deep_gate_finds_can_be_pinned() {
     let folder = folder("gate-pinned");
-    let known = scenarios::Scenario::named("power-loss").unwrap().text;
-    let text = known.split("[expect]").next().unwrap().to_owned() + "[expect]\n";
+    // The daemon rarely comes back before the run ends.
+    let text =
+        SHORT_SPLIT_BRAIN.replace("lasts = \"1s\"", "lasts = \"1s..800s\"") + "[faults]\nmix = \"uniform\"\n[expect]\n";
     let gate = |expect: &str, arguments: &str| {
         std::fs::write(folder.join("own.toml"), format!("{text}{expect}")).unwrap();
         let output = leaselab_in(&folder, &format!("gate own.toml {arguments}"));
@@ -32,16 +36,15 @@ fn a_seed_that_only_the_deep_gate_finds_can_be_pinned() {
     };
     assert_eq!(gate("", "--quick").0, Some(0));
     let (status, deep) = gate("", "");
-    assert!(status == Some(1) && deep.contains("add 55 to `pinned` under [expect] in own.toml"), "{deep}");
-    let (status, quick) = gate("pinned = [55]", "--quick");
-    assert!(status == Some(1) && quick.contains("--seed 55") && !quick.contains("`pinned`"), "{quick}");
+    assert!(status == Some(1) && deep.contains("add 74 to `pinned` under [expect] in own.toml"), "{deep}");
+    let (status, quick) = gate("pinned = [74]", "--quick");
+    assert!(status == Some(1) && quick.contains("--seed 74") && !quick.contains("`pinned`"), "{quick}");
 }
 
 #[test]
 fn a_stale_seed_is_called_that_and_the_expected_violation_is_not_the_reason() {
     let folder = folder("gate-stale");
-    let known = include_str!("../data/out-of-memory.toml").split("[expect]").next().unwrap();
-    let text = format!("{known}[expect]\nsanlock_3_8_5 = {{ I-EX = 0, I-INDEX = 1 }}\n");
+    let text = format!("{SHORT_SPLIT_BRAIN}[expect]\nsanlock_3_8_5 = {{ I-EX = 0, I-INDEX = 1 }}\n");
     std::fs::write(folder.join("own.toml"), text).unwrap();
     let output = leaselab_in(&folder, "gate own.toml --quick --report pages");
     let text = unwrapped(&printed(&output));

@@ -1,6 +1,7 @@
 //! Tests the gate with another leaselab as its baseline. That is this program, behind a script that edits the questions
 //! or the answers.
 
+use crate::gate::SHORT_SPLIT_BRAIN;
 use crate::support::{LEASELAB, assert_misuse, folder, json, leaselab_in, printed, read, shell, unwrapped};
 use std::path::{Path, PathBuf};
 
@@ -86,7 +87,10 @@ fn aimed_runs_are_compared_and_judged_but_not_blamed_for_what_the_baseline_does(
     baseline(here, r#"s/"seed":100000,/"seed":7,/"#, "");
     gate(here, "", 1, &["1 differs", "own:100000:hardened"]);
 
-    std::fs::write(here.join("own.toml"), include_str!("../data/out-of-memory.toml")).unwrap();
+    // With a head start, A gets the lease in the aimed run, too.
+    let hosts = "[[host]]\nstarts = \"0s\"\n[[host]]\nstarts = \"2s\"";
+    let text = SHORT_SPLIT_BRAIN.replace("hosts = 2\n", "").replace("starts = \"0s\"", hosts).replace("30s", "35s");
+    std::fs::write(here.join("own.toml"), text).unwrap();
     baseline(here, "", "");
     gate(here, "", 1, &["1 of 1 verdict", "the baseline does the same", "that the baseline has, too"]);
     baseline(here, r#"s/"profile":"sanlock_3_8_5"/"profile":"hardened"/"#, "");

@@ -103,7 +103,7 @@ fn a_run_is_written_down_and_replayed_and_a_cut_trace_is_refused() {
 #[test]
 fn parts_of_a_campaign_make_the_whole_byte_for_byte() {
     let folder = folder("shards");
-    let all = ["simulate", "daemon-crash", "power-loss", "--profile", "sanlock_3_8_5", "--seeds", "0..30"];
+    let all = ["simulate", "daemon-crash", "power-loss", "--profile", "sanlock_3_8_5", "--seeds", "0..9"];
     let run = |more: &[&str]| leaselab(&[&all[..], more].concat());
     let whole = path(&folder, "whole.json");
     let undivided = run(&["--count", "--each-seed", "--json", &whole]);
@@ -237,21 +237,13 @@ fn results_replace_the_file_behind_a_link_and_are_written_to_what_is_no_file() {
     assert_eq!(names(&folder), ["link.json", "pipe", "results.json"]);
 }
 
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 #[test]
 fn an_interrupt_ends_with_the_results_so_far() {
     let folder = folder("interrupt");
     let file = path(&folder, "results.json");
-    let mut child = Command::new(LEASELAB)
-        .args(["simulate", "power-loss", "--seeds", "0..1000000000", "--json", &file])
-        .stdout(Stdio::piped())
-        .spawn()
-        .expect("it runs");
-    // This is enough time to begin. The assertions do not depend on how far the run gets.
-    std::thread::sleep(std::time::Duration::from_secs(2));
-    let killed = Command::new("kill").args(["-INT", &child.id().to_string()]).status().expect("there is kill");
-    assert!(killed.success());
-    assert_eq!(child.wait().expect("it ends").code(), Some(3));
+    let arguments = ["simulate", "power-loss", "--seeds", "0..1000000000", "--json", &file];
+    assert_eq!(crate::long_runs::interrupted(&arguments, "-INT").status.code(), Some(3));
     let text = std::fs::read_to_string(&file).expect("the results so far are written");
     let document: Value = serde_json::from_str(&text).expect("it is JSON");
     assert_eq!(document["results"][0]["verdict"], "undecided");

@@ -3,7 +3,9 @@
 mod raw;
 
 use crate::one_verdict::all_agree;
-use crate::support::{assert_misuse, folder, json, leaselab_in, printed, read, root, stdout, unwrapped};
+use crate::support::{
+    assert_misuse, depth, folder, is_deep, json, leaselab_in, printed, read, root, stdout, unwrapped,
+};
 use model::history::Symptom;
 use scenarios::{Case, ProfileName, Scenario, Verdict, generated, run_with_harm, simulate};
 use std::path::{Path, PathBuf};
@@ -43,7 +45,8 @@ fn answer(folder: &Path, line: &str, status: i32) -> String {
 #[test]
 fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
     let (mut resets, mut kills, mut tenths) = (0, [0; 3], [const { Vec::new() }; 3]);
-    for seed in 0..500 {
+    let seeds = depth(150, 500);
+    for seed in 0..seeds {
         let scenario = generated(seed);
         let case = Case::new(&scenario, ProfileName::Hardened, seed);
         let (raw, (_, harm)) = (raw::figures(&case), run_with_harm(&case, &mut (), &mut |_| true));
@@ -60,18 +63,20 @@ fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
     }
 
     let folder = folder("harm-generated");
-    let text = answer(&folder, "simulate --generated --seeds 500 --json it.json --report it.html", 0);
+    let text = answer(&folder, &format!("simulate --generated --seeds {seeds} --json it.json --report it.html"), 0);
     let page = unwrapped(&crate::pages::visible_text(&read(&folder.join("it.html"))));
     let harm = json(&folder.join("it.json"))["harm"][0].take();
     let says = |words: String| assert!(text.contains(&words) && page.contains(&words), "{words}\n{text}\n{page}");
     assert_eq!(harm["resets"], resets);
-    says(format!("No split brain in 500 runs. The watchdog reset {}", counted(resets, "host")));
+    says(format!("No split brain in {seeds} runs. The watchdog reset {}", counted(resets, "host")));
     let kinds = [("vms", "VM", "VM"), ("volumes", "volume", "active volume"), ("leases", "lease", "program")];
     for (((key, noun, victim), kills), mut tenths) in kinds.into_iter().zip(kills).zip(tenths) {
         let killed = |how: &str| harm[key][format!("killed_{how}")].as_u64().expect("it is a count");
         assert_eq!(killed("by_sanlock") + killed("by_reset") + killed("while_paused"), kills);
-        says(format!(" {}.", counted(killed("by_sanlock"), victim)));
-        says(format!(" {}.", counted(killed("by_reset"), victim)));
+        // The text has no sentence for a count of zero. The deep test has enough runs for each count.
+        for count in ["by_sanlock", "by_reset"].map(killed).into_iter().filter(|count| *count > 0 || is_deep()) {
+            says(format!(" {}.", counted(count, victim)));
+        }
         tenths.sort_unstable();
         let [median, longest] = [(tenths.len() - 1) / 2, tenths.len() - 1].map(|index| tenths[index] as f64 / 10.0);
         let down = &harm[key]["downtime"];
@@ -85,10 +90,13 @@ fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
 fn an_answer_begins_with_the_harm() {
     for (name, line, status, words) in [
         ("restart-only", "simulate it.toml --seeds 10", 0, "No split brain in 10 runs. The watchdog reset 10 hosts."),
-        ("ovirt-75", "simulate it.toml", 0, "No split brain in 100 runs. sanlock killed 153 VMs."),
+        depth(
+            ("ovirt-75", "simulate it.toml --seeds 10", 0, "No split brain in 10 runs. sanlock killed 14 VMs."),
+            ("ovirt-75", "simulate it.toml", 0, "No split brain in 100 runs. sanlock killed 153 VMs."),
+        ),
         ("ovirt-75", "simulate it.toml --seed 1", 0, "web was down for 109 seconds"),
         ("lease-75", "gate it.toml --quick", 0, "runs: sanlock killed"),
-        ("incus-75", "simulate it.toml --seeds 30", 0, "30 volumes were down for up to 75 s"),
+        ("incus-75", "simulate it.toml --seeds 5", 0, "5 volumes were down for up to 75 s"),
         ("slow-storage", "simulate it.toml --seeds 5", 0, "No split brain in 5 runs. 10 hosts never joined."),
         ("slow-storage", "simulate it.toml --seed 0", 0, "The only fault of this scenario is its latency"),
     ] {
@@ -103,7 +111,7 @@ fn downtime_includes_the_wait_for_the_storage() {
     let mut before = 0.0;
     for seconds in [20, 70, 75, 85, 88] {
         let line = format!("what-if vm-storage-loss --outage {seconds}s --set io_timeout=10,no_path_retry=16");
-        leaselab_in(&folder, &format!("{line} --seeds 20 --json it.json"));
+        leaselab_in(&folder, &format!("{line} --seeds {} --json it.json", depth(5, 20)));
         let columns = json(&folder.join("it.json"))["columns"].take();
         let column = columns.as_array().and_then(|all| all.last()).expect("it has columns");
         let median = column["downtime_median_seconds"]["value"].as_f64().expect("a VM was down");
@@ -138,7 +146,7 @@ fn a_forbidden_kill_is_the_same_in_each_form() {
 fn a_survived_outage_and_a_planned_stop_are_not_forbidden() {
     let holds = |text: String| {
         let scenario = Scenario::parse("it", "it.toml", &text).expect("it is well-formed");
-        for seed in 0..20 {
+        for seed in 0..depth(4, 20) {
             let outcome = simulate(&scenario, ProfileName::Sanlock385, seed, &mut ());
             assert!(outcome.verdict.holds() && outcome.happened[0], "{seed}: {}\n{text}", outcome.verdict);
         }

@@ -1,16 +1,33 @@
 //! Tests the help: its groups, and that its examples work. The tests of `src/help.rs` check that each command has one.
 
 use crate::book::desk;
-use crate::support::{folder, leaselab, output, read, root, shell, stderr, stdout, unwrapped};
+use crate::support::{folder, is_deep, leaselab, output, read, root, shell, stderr, stdout, unwrapped};
 
 /// Examples that are only parsed, because they need a real sanlock, a host, a feature or more than seconds.
 const NOT_RUN: [&str; 5] = ["gate --quick", "doctor /rhev/", "confirm ", "compare-daemon ", "mutants "];
+
+/// Parts of the examples that take a second or more. Only the deep tests run them: other tests use the same options on
+/// smaller inputs.
+const SLOW: [&str; 11] = [
+    "--report incident.html",
+    "--guided",
+    "--estimate",
+    "--report bug.html",
+    "--generated",
+    "gate my.toml",
+    "gate vm-storage-loss",
+    "--expect holds --profile",
+    "shrink bug.trace",
+    "report bug.trace",
+    "image crashes",
+];
 
 #[test]
 fn the_examples_work_in_their_order() {
     let folder = desk("examples");
     let examples = read(&root().join("src/examples.txt"));
     let calls = examples.lines().filter(|line| !line.is_empty() && !line.starts_with(['#', '[']));
+    let calls = calls.filter(|call| is_deep() || !SLOW.iter().any(|part| call.contains(part)));
     for call in calls.filter(|call| !NOT_RUN.iter().any(|start| call.starts_with(&format!("leaselab {start}")))) {
         let done = shell(&folder, call);
         // Only these show a violation that nothing expects.
@@ -51,7 +68,8 @@ fn the_first_screen_fits_a_terminal_and_its_commands_work() {
     let indented = text.lines().filter_map(|line| line.strip_prefix("  "));
     let (uses, commands): (Vec<_>, Vec<_>) = indented.partition(|line| line.starts_with("leaselab "));
     assert_eq!(uses.len(), 3, "{text}");
-    for call in uses {
+    // The test of README's commands runs a new scenario through the gate, too.
+    for call in uses.into_iter().filter(|call| is_deep() || !call.contains("leaselab gate ")) {
         let done = shell(&folder, call);
         assert!(done.status.success(), "{call}:\n{}{}", stdout(&done), stderr(&done));
     }

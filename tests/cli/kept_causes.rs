@@ -1,7 +1,10 @@
 //! `shrink`, `confirm` and `status` stay with the run that the user has.
 
-use crate::support::{folder, json, leaselab_in, printed, read, root, sanlock_is_installed, stdout, unwrapped};
+use crate::support::{
+    folder, is_deep, json, leaselab_in, printed, read, root, sanlock_is_installed, stdout, unwrapped,
+};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 fn run(folder: &Path, arguments: &str, status: i32) -> String {
     let output = leaselab_in(folder, arguments);
@@ -9,14 +12,14 @@ fn run(folder: &Path, arguments: &str, status: i32) -> String {
     unwrapped(&stdout(&output))
 }
 
-/// Returns a folder with `long.trace` and `short.trace` of a split brain that needs a lost link and a killed daemon.
-fn two_causes(name: &str) -> PathBuf {
-    let folder = folder(name);
+/// A folder with `long.trace` and `short.trace` of a split brain that needs a lost link and a killed daemon.
+static TWO_CAUSES: LazyLock<PathBuf> = LazyLock::new(|| {
+    let folder = folder("two-causes");
     std::fs::copy(root().join("tests/data/new-user/ovirt-oom.toml"), folder.join("oom.toml")).expect("it is copied");
     run(&folder, "simulate oom.toml --seed 0 --trace long.trace", 1);
-    run(&folder, "shrink long.trace -o short.trace -j 2", 0);
+    run(&folder, "shrink long.trace -o short.trace -j 1", 0);
     folder
-}
+});
 
 fn second_of(trace: &str, action: &str) -> f64 {
     let time = trace.lines().find_map(|line| line.strip_suffix(action)?.trim().parse().ok());
@@ -25,7 +28,7 @@ fn second_of(trace: &str, action: &str) -> f64 {
 
 #[test]
 fn a_shrunk_split_brain_keeps_the_reason_and_the_time_of_the_manager() {
-    let folder = two_causes("causes-manager");
+    let folder = &*TWO_CAUSES;
     let [long, short] = ["long.trace", "short.trace"].map(|name| read(&folder.join(name)));
     assert!(short.len() * 3 < long.len() * 2, "{} of {} bytes", short.len(), long.len());
     assert!(second_of(&short, "kvm1.0 run-cpus") <= second_of(&short, "kvm1 manager unreachable"));
@@ -37,20 +40,20 @@ fn a_shrunk_split_brain_keeps_the_reason_and_the_time_of_the_manager() {
 
 #[test]
 fn status_answers_at_each_moment_of_an_answer() {
-    let folder = two_causes("causes-status");
+    let folder = &*TWO_CAUSES;
     for trace in ["long.trace", "short.trace"] {
-        let answer = run(&folder, &format!("replay {trace}"), 0);
+        let answer = run(folder, &format!("replay {trace}"), 0);
         let words = answer.split([' ', ',', '.']);
         let is_time =
             |word: &&str| word.split_once(':').is_some_and(|it| it.0.parse::<u8>().and(it.1.parse::<u8>()).is_ok());
         let mut times = words.filter(is_time).collect::<Vec<_>>();
         times.sort_unstable();
-        let states = times.iter().map(|at| run(&folder, &format!("status {trace} --host kvm2 --at {at}"), 0));
+        let states = times.iter().map(|at| run(folder, &format!("status {trace} --host kvm2 --at {at}"), 0));
         let owns = states.map(|state| state.contains("r LS:pg:")).collect::<Vec<_>>();
         assert_eq!((owns.first(), owns.last()), (Some(&false), Some(&true)), "{answer}");
     }
-    assert!(run(&folder, "status long.trace --host kvm1 --at 6:10 --what machines", 0).contains("running"));
-    assert!(run(&folder, "status long.trace --host kvm1 --at 6:20", 1).contains("no daemon"));
+    assert!(run(folder, "status long.trace --host kvm1 --at 6:10 --what machines", 0).contains("running"));
+    assert!(run(folder, "status long.trace --host kvm1 --at 6:20", 1).contains("no daemon"));
 }
 
 #[test]
@@ -58,9 +61,16 @@ fn confirm_runs_a_shrunk_trace_itself_or_says_that_it_could_not() {
     if !sanlock_is_installed() {
         return;
     }
-    let folder = two_causes("causes-confirm");
-    run(&folder, "simulate mixed-io-timeouts --profile sanlock_3_8_5 --trace mixed.trace", 0);
-    run(&folder, "shrink mixed.trace", 0);
+    let folder = folder("causes-confirm");
+    std::fs::copy(TWO_CAUSES.join("short.trace"), folder.join("short.trace")).expect("it is copied");
+    if is_deep() {
+        run(&folder, "simulate mixed-io-timeouts --profile sanlock_3_8_5 --trace mixed.trace", 0);
+        run(&folder, "shrink mixed.trace", 0);
+    } else {
+        // Those two commands wrote this file.
+        let stored = root().join("tests/data/mixed-io-timeouts.shrunk.trace");
+        std::fs::copy(stored, folder.join("mixed.shrunk.trace")).expect("it is copied");
+    }
     // The second one asks before the engine's first scan, and the real daemon scans sooner.
     for (trace, is_other) in [("short.trace", false), ("mixed.shrunk.trace", true)] {
         let answer = run(&folder, &format!("confirm {trace} --json confirmed.json"), 0);

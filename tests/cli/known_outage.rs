@@ -1,7 +1,9 @@
 //! From an outage of known length to settings and to a gate: `tune`, `what-if` and `doctor` agree, and the simulator
 //! confirms them.
 
-use crate::support::{depth, folder, is_misuse, json, leaselab, leaselab_in, printed, read, stdout, unwrapped};
+use crate::support::{
+    depth, folder, is_deep, is_misuse, json, leaselab, leaselab_in, printed, read, stdout, unwrapped,
+};
 use reports::account::harm;
 use scenarios::{Case, Scenario};
 use serde_json::Value;
@@ -69,10 +71,10 @@ fn each_length_from_20_to_300_seconds_gets_exact_advice() {
 fn downtime_does_not_fall_when_the_outage_grows() {
     let lengths = depth(&[70, 75, 88][..], &[20, 50, 60, 70, 75, 80, 85, 88, 100, 120, 150, 200, 300]);
     for scenario in ["vm-storage-loss", "lvm-storage-lost"] {
-        let sets = "--set io_timeout=10,no_path_retry=16 --set io_timeout=15,no_path_retry=24 --seeds 9";
+        let sets = "--set io_timeout=10,no_path_retry=16 --set io_timeout=15,no_path_retry=24";
         let mut before = [0.0; 2];
         for seconds in lengths {
-            let found = json_of(&format!("what-if {scenario} --outage {seconds}s {sets}"));
+            let found = json_of(&format!("what-if {scenario} --outage {seconds}s {sets} --seeds {}", depth(3, 9)));
             for (column, before) in before.iter_mut().enumerate() {
                 let down = found["columns"][column]["downtime_median_seconds"]["value"].as_f64().expect("it was down");
                 assert!(
@@ -100,8 +102,11 @@ fn four_printed_commands_lead_to_a_red_and_a_green_gate() {
         };
         let write = next(&format!("tune --length 90s{option}")).remove(0);
         let gates = next(&write);
-        run(&folder, &format!("{} --quick --fail-fast", gates[0]), 1);
-        run(&folder, &format!("{} --quick", gates[1]), 0);
+        // `check_advice` runs the scenarios of both kinds with both settings, too.
+        if is_deep() || option.is_empty() {
+            run(&folder, &format!("{} --quick --fail-fast", gates[0]), 1);
+            run(&folder, &format!("{} --quick", gates[1]), 0);
+        }
         // People edit the scenario, so it is not replaced.
         run(&folder, &write, 2);
     }
@@ -194,10 +199,18 @@ fn too_low_a_no_path_retry_is_named() {
 #[test]
 fn pages_plot_the_availability() {
     let folder = folder("availability");
-    for (command, parts) in [
-        ("tune --length 75s --lvm", ["<h2>Is fencing worth it?</h2>", "<code>leaselab explain new-timeout</code>"]),
+    let mut cases = vec![
+        ("tune --length 75s", ["VMs that can work", "<code>leaselab explain new-timeout</code>"]),
         ("what-if vm-storage-loss --outage 75s --set io_timeout=13 --seeds 9", ["VMs that can work", "<h1>With the"]),
-    ] {
+    ];
+    // This page compares all kinds of lease, which takes seconds.
+    if is_deep() {
+        cases.push((
+            "tune --length 75s --lvm",
+            ["<h2>Is fencing worth it?</h2>", "<code>leaselab explain new-timeout</code>"],
+        ));
+    }
+    for (command, parts) in cases {
         run(&folder, &format!("{command} --report p.html"), 0);
         let page = read(&folder.join("p.html"));
         assert!(parts.iter().all(|part| page.contains(part)) && !page.contains("99 % end within"), "{page}");

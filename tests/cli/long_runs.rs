@@ -29,11 +29,11 @@ fn works(child: &Child) -> bool {
     let listens = u64::from_str_radix(caught, 16).is_ok_and(|caught| caught >> 1 & 1 == 1);
     // The processor time in user mode, in hundredths of a second.
     let used = read("stat").rsplit(')').next().and_then(|rest| rest.split_whitespace().nth(11)?.parse::<u64>().ok());
-    listens && used.is_some_and(|used| used >= 20)
+    listens && used.is_some_and(|used| used >= 10)
 }
 
 /// Starts a run, sends it a signal as soon as it works, and waits for its end.
-fn interrupted(arguments: &[&str], signal: &str) -> Output {
+pub(crate) fn interrupted(arguments: &[&str], signal: &str) -> Output {
     let child = command(LEASELAB, arguments).spawn().expect("it runs");
     while !works(&child) {
         std::thread::yield_now();
@@ -80,7 +80,7 @@ fn working_at_most(seconds: u32, folder: &Path, line: &str) -> (i32, String) {
 fn a_budget_ends_a_run_that_has_begun() {
     let folder = folder("budget-of-a-run");
     let file = storm(&folder, 32, 1_000_000);
-    for more in sample(["", "--estimate", "--shard 1/2 --json part.json", "--root-causes", "--guided --seeds 9"], 2) {
+    for more in sample(["--shard 1/2 --json part.json", "", "--estimate", "--guided --seeds 9", "--root-causes"], 3) {
         let line = format!("simulate {file} --profile sanlock_3_8_5 --property I-PACE --budget 100ms -j 1 {more}");
         let (status, said) = working_at_most(10, &folder, &line);
         assert!(status == 3 || more == "--root-causes" && status == 1, "{line}: {said}");
@@ -92,9 +92,11 @@ fn a_budget_ends_a_run_that_has_begun() {
 #[test]
 fn a_budget_ends_the_shrinking_of_a_long_trace() {
     let folder = folder("budget-of-shrink");
-    let line =
-        "simulate contenders-at-high-rate --profile sanlock_3_8_5 --seed 41 --property I-PROG --trace long.trace";
-    assert!(working_at_most(60, &folder, line).1.contains("I-PROG is violated"));
+    // Without a budget, the first takes seconds to shrink, and the second much longer.
+    let (run, property) =
+        depth(("mixed-io-timeouts --seed 32", "I-EX"), ("contenders-at-high-rate --seed 41", "I-PROG"));
+    let line = format!("simulate {run} --profile sanlock_3_8_5 --property {property} --trace long.trace");
+    assert!(working_at_most(60, &folder, &line).1.contains(&format!("{property} is violated")));
     let (status, said) = working_at_most(30, &folder, "shrink long.trace --budget 100ms");
     assert!(status == 0 && said.contains("stopped before the end"), "{said}");
     assert_eq!(working_at_most(30, &folder, "replay long.shrunk.trace").0, 0);
@@ -129,13 +131,16 @@ fn a_long_run_needs_as_little_memory_as_a_short_one() {
     let file = storm(&folder, 3, depth(4_000, 40_000));
     let path = |name: &str| folder.join(name).to_str().expect("UTF-8").to_owned();
     let (trace, page, shown) = (path("storm.trace"), path("storm.html"), path("shown.html"));
-    for arguments in [
+    let anonymous = path("anonymous.html");
+    let commands = [
         &["simulate", &file, "--profile", "hardened", "--seed", "1", "--trace", &trace, "--report", &page][..],
         &["replay", &trace, "--strict"],
         &["replay", &trace, "--from", "100", "--to", "200"],
         &["report", &trace, "-o", &shown],
-        &["report", &trace, "--anonymise", "-o", &path("anonymous.html")],
-    ] {
+        &["report", &trace, "--anonymise", "-o", &anonymous],
+    ];
+    // The last one makes a third page of the same run.
+    for arguments in &commands[..depth(4, 5)] {
         let output = within(200_000, arguments);
         assert_eq!(output.status.code(), Some(0), "{arguments:?}: {}{}", text(&output.stdout), text(&output.stderr));
     }

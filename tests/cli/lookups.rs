@@ -68,6 +68,6 @@ fn explain_knows_each_kind_of_name() {
     }
     let unknown = leaselab("explain own_vot");
     assert!(unknown.status.code() == Some(3) && stdout(&unknown).contains("Nearest: own_vote"));
-    assert_eq!(json("explain i-wd --json")["explanations"][0]["name"], "I-WD");
-    assert_eq!(json("explain i-wd --json")["explanations"][0]["id"], "property-I-WD");
+    let rule = &json("explain i-wd --json")["explanations"][0];
+    assert_eq!([&rule["name"], &rule["id"]], ["I-WD", "property-I-WD"]);
 }

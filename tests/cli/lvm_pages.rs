@@ -29,7 +29,7 @@ fn told(run: &Trace) -> String {
 fn each_page_names_group_volume_and_host_and_no_other_user_of_sanlock() {
     let stories = catalogue().into_iter().filter(|scenario| scenario.name.starts_with("lvm-")).collect::<Vec<_>>();
     assert!(stories.len() >= 8);
-    for scenario in sample(&stories, 4) {
+    for scenario in sample(&stories, 10) {
         let run = run_of(scenario);
         let account = Account::of_run(&run, &|| true).expect("it has its lines");
         let recordings = &[Recording::of(&run, &run.case()).expect("it has its lines")];

@@ -6,7 +6,7 @@ use crate::support::{SANLOCK, is_deep, output, root, unwrapped};
 use std::path::{Path, PathBuf};
 
 /// The pages that the quick tests follow. The deep ones follow all.
-const QUICK_PAGES: [&str; 3] = ["README.md", "docs/start/install.md", "docs/concepts/virtual-machines.md"];
+const QUICK_PAGES: [&str; 2] = ["README.md", "docs/start/install.md"];
 
 /// The beginnings of commands that are not run, with the reason. Their options are still checked.
 const EXCEPTIONS: [(&str, &str); 11] = [

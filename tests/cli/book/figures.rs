@@ -8,6 +8,9 @@ use std::sync::LazyLock;
 static CATALOGUE: LazyLock<Value> =
     LazyLock::new(|| serde_json::from_str(&leaselab(root(), "list --json")).expect("it is JSON"));
 
+static GATE: LazyLock<String> =
+    LazyLock::new(|| leaselab(&scratch("conversations"), "gate check-host-ids-equal --quick --verbose"));
+
 fn listed(kind: &str) -> &'static [Value] {
     CATALOGUE[kind].as_array().expect("it is a list")
 }
@@ -35,9 +38,8 @@ fn check_counts(page: &Page) {
                 "states" => words.iter().copied().filter_map(states).collect(),
                 "failures" => vec![Page::read("docs/reference/catalogue.md").table("Scenarios with VMs").len() as u64],
                 "conversations" => {
-                    let output = leaselab(&scratch("conversations"), "gate adopt-only --verbose");
                     // The gate counts them for each release.
-                    output.split(" conversations").filter_map(|before| number(before.rsplit(' ').next()?)).collect()
+                    GATE.split(" conversations").filter_map(|before| number(before.rsplit(' ').next()?)).collect()
                 }
                 _ => continue,
             };

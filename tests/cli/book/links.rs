@@ -41,6 +41,11 @@ fn check_paths(from: &str, text: &str) -> Vec<PathBuf> {
     paths.map(|path| target(from, &root().join("README.md"), path)).collect()
 }
 
+/// Returns the lines that contain `part`. Splitting all other lines into words would take seconds.
+fn lines_with(text: &str, part: &str) -> String {
+    text.split_inclusive('\n').filter(|line| line.contains(part)).collect()
+}
+
 /// The program, scenario files, scripts and tests name pages by their path from the root of the repository.
 #[test]
 fn paths_to_pages_lead_somewhere() {
@@ -52,6 +57,7 @@ fn paths_to_pages_lead_somewhere() {
     // Files of earlier releases stay as they were written, and this file has wrong paths on purpose.
     naming.retain(|file| !file.starts_with(root().join("tests/released")) && !file.ends_with(file!()));
     let texts = naming.iter().filter_map(|file| Some((file.to_string_lossy(), std::fs::read_to_string(file).ok()?)));
+    let texts = texts.map(|(name, text)| (name, lines_with(&text, "docs/")));
     let paths = texts.map(|(name, text)| check_paths(&name, &text).len()).sum::<usize>();
     assert!(paths > 30, "{paths}");
 }
@@ -128,11 +134,12 @@ fn the_specification_has_what_is_cited() {
     let weak_points = spec("safety-argument.md");
     for file in citing {
         let text = std::fs::read_to_string(&file).expect("it is text");
+        let with_points = lines_with(&text, "W");
+        let text = if text.contains('§') { text } else { String::new() };
         // A citation may go on in the next line of a comment.
         let lines = text.lines().map(|line| line.trim_start().trim_start_matches(['/', '!', '#']).trim());
-        let text = lines.collect::<Vec<_>>().join(" ");
+        let text = lines.collect::<Vec<_>>().join(" ").replace(".md §", " §");
         for name in ["ondisk", "delta-lease", "paxos-lease", "daemon", "rindex", "safety-argument"] {
-            let text = text.replace(".md §", " §");
             for rest in text.split(&format!("{name} §")).skip(1) {
                 let cited = rest.split(|char: char| !char.is_ascii_digit() && !"§.–, ".contains(char)).next();
                 for number in cited.unwrap_or_default().split('§') {
@@ -142,7 +149,7 @@ fn the_specification_has_what_is_cited() {
                 }
             }
         }
-        let words = text.split(|char: char| !char.is_alphanumeric());
+        let words = with_points.split(|char: char| !char.is_alphanumeric());
         let numbers = words.filter_map(|word| word.strip_prefix('W')?.parse::<u8>().ok());
         for number in numbers {
             let is_listed = weak_points.contains(&format!("\n**W{number}: ")) || (28..=31).contains(&number);

@@ -20,7 +20,7 @@ fn simulate(page: &Page, name: &str) -> String {
 
 #[test]
 fn each_finding_shows_its_violation_and_its_conditions() {
-    for finding in sample(findings::ALL, 3) {
+    for finding in sample(findings::ALL, 10) {
         let (name, property) = (finding.scenario, finding.property);
         let profile = Scenario::named(name).expect("it is in the catalogue").sanlock_profile();
         check(
