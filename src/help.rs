@@ -228,7 +228,8 @@ mod tests {
 
     #[test]
     fn each_command_has_examples_that_it_accepts() {
-        let commands = all(&crate::command(), "leaselab");
+        let mut program = crate::command();
+        let commands = all(&program, "leaselab");
         assert_eq!(EXAMPLES.lines().filter(|line| line.starts_with('[')).count(), commands.len());
         for (path, _) in commands {
             assert!(examples(&path).any(|line| line.contains(&path)), "{path} has no example");
@@ -236,7 +237,7 @@ mod tests {
                 assert!(line.len() <= 98, "clap would break {line}");
                 let call = line.split(" | ").find(|part| part.starts_with("leaselab ")).expect(line);
                 let words = call.split(' ').take_while(|word| *word != ">");
-                if let Err(error) = crate::command().try_get_matches_from(words) {
+                if let Err(error) = program.try_get_matches_from_mut(words) {
                     assert!(!error.use_stderr(), "{line}: {error}");
                 }
             }

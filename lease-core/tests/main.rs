@@ -3,6 +3,8 @@
 mod answered_late;
 mod bench;
 mod connections;
+#[path = "../../tests/support/depth.rs"]
+mod depth;
 mod format;
 mod hosts;
 mod sanlock_5;

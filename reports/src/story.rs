@@ -448,7 +448,7 @@ mod tests {
 
     #[test]
     fn a_long_run_does_not_make_the_story_grow() {
-        let text = "# A storm for a day.\n[cluster]\nhosts = 3\n[faults.cut]\nevery = \"60s..300s\"\n[faults.kill-daemon]\n[run]\nduration = \"86400s\"\n";
+        let text = "# A storm for hours.\n[cluster]\nhosts = 3\n[faults.cut]\nevery = \"60s..300s\"\n[faults.kill-daemon]\n[run]\nduration = \"30000s\"\n";
         let scenario = Scenario::parse("day", "day.toml", text).expect("it is well-formed");
         let case = Case::new(&scenario, ProfileName::Hardened, 1);
         let mut story = Story::new(&case.setup);

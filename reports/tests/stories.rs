@@ -1,5 +1,6 @@
 //! Checks that the summaries of the catalogue's runs are short, in order and relevant.
 
+use crate::depth::depth;
 use reports::story::{LINES_MAX, Story};
 use scenarios::{Case, Expected, ProfileName, Scenario, Verdict, catalogue, record_with, replay, simulate};
 
@@ -20,7 +21,7 @@ fn moment(line: &str) -> Option<f64> {
 
 #[test]
 fn a_story_is_short_and_in_order() {
-    for scenario in catalogue().iter().step_by(5) {
+    for scenario in catalogue().iter().step_by(depth(20, 5)) {
         for profile in ProfileName::ENGINES {
             let (verdict, lines) = story_of(scenario, profile, 1);
             let whole = lines.join("\n");
@@ -66,9 +67,8 @@ fn each_expected_violation_is_told_in_few_lines() {
     for scenario in catalogue() {
         for profile in ProfileName::ENGINES {
             let Expected::Violated(_) = scenario.expected(profile) else { continue };
-            let violated = |seed: &u64| !simulate(&scenario, profile, *seed, &mut ()).verdict.holds();
-            let Some(seed) = (1..=5).find(violated) else { continue };
-            let (_, lines) = story_of(&scenario, profile, seed);
+            let mut runs = (1..=depth(1, 5)).map(|seed| (seed, story_of(&scenario, profile, seed)));
+            let Some((seed, (_, lines))) = runs.find(|(_, (verdict, _))| !verdict.holds()) else { continue };
             println!("\n{} ({profile}), seed {seed}\n{}", scenario.name, lines.join("\n"));
             assert!(lines.len() <= 30, "{} lines for {} ({profile}), seed {seed}", lines.len(), scenario.name);
             let last = lines.last().expect("a story has an end");

@@ -1,5 +1,6 @@
 //! Generated scenarios: what they are drawn from, that they find mistakes, and that a find is shrunk.
 
+use crate::depth::is_deep;
 use scenarios::language::{FAULT, Kind, verbs};
 use scenarios::{
     Case, Fault, ProfileName, Scenario, generated, generated_like, generated_named, generated_template,
@@ -49,26 +50,47 @@ fn collect(name: &str, table: &Table, drawn: &mut BTreeSet<String>) {
     }
 }
 
-#[test]
-fn all_of_the_language_is_drawn() {
-    let mut drawn = BTreeSet::new();
-    (0..5_000).for_each(|seed| collect("", &generated(seed).text.parse().unwrap(), &mut drawn));
-    let template = generated_template_5();
-    (0..500).for_each(|seed| collect("", &generated_like(&template, seed).text.parse().unwrap(), &mut drawn));
-
+/// Returns the paths of all keys and words within the fault model.
+fn language() -> BTreeSet<String> {
     let is_beyond = |word: &str| {
         Fault::named(word).is_some_and(Fault::beyond) || verbs().iter().any(|it| it.name == word && it.is_beyond())
     };
-    let mut missing = BTreeSet::new();
+    let mut paths = BTreeSet::new();
     for key in keys() {
         let path = path(key.table, key.verb, key.key);
         let words = if let Kind::Word(words) = key.row.kind { words } else { &[] };
         let all = words.iter().map(|(word, _)| format!("{path}.{word}")).chain([path.clone()]);
-        missing.extend(all.filter(|path| !drawn.contains(path) && !path.split('.').any(is_beyond)));
+        paths.extend(all.filter(|path| !path.split('.').any(is_beyond)));
     }
-    for excused in NEVER_DRAWN.iter().flat_map(|(paths, _)| paths.split(' ')) {
+    paths
+}
+
+/// Seeds that draw rare parts of the language. They only save time: the test goes on with others if a part is missing.
+const RARE_SEEDS: &[u64] = &[205, 208, 305, 331, 337, 377, 418, 450, 479, 485, 732, 907];
+
+#[test]
+fn all_of_the_language_is_drawn() {
+    let never_drawn = || NEVER_DRAWN.iter().flat_map(|(paths, _)| paths.split(' '));
+    let is_within = |path: &str, excused: &str| format!("{path}.").starts_with(&format!("{excused}."));
+    let mut missing = language();
+    let wanted = Vec::from_iter(missing.iter().filter(|path| !never_drawn().any(|excused| is_within(path, excused))));
+
+    let mut drawn = BTreeSet::new();
+    let template = generated_template_5();
+    for seed in RARE_SEEDS.iter().copied().chain(0..5_000) {
+        collect("", &generated(seed).text.parse().unwrap(), &mut drawn);
+        if seed < 500 {
+            collect("", &generated_like(&template, seed).text.parse().unwrap(), &mut drawn);
+        }
+        if !is_deep() && wanted.iter().all(|path| drawn.contains(*path)) {
+            break;
+        }
+    }
+
+    missing.retain(|path| !drawn.contains(path));
+    for excused in never_drawn() {
         let before = missing.len();
-        missing.retain(|path| !format!("{path}.").starts_with(&format!("{excused}.")));
+        missing.retain(|path| !is_within(path, excused));
         assert!(missing.len() < before, "{excused} is drawn, or is not in the language");
     }
     assert!(missing.is_empty(), "draw these in scenarios/src/generate/, or list them with a reason: {missing:#?}");

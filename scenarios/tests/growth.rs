@@ -1,5 +1,6 @@
 //! The shortcuts that keep large clusters and pages cheap. They must save work, and change no verdict.
 
+use crate::depth::{depth, sample};
 use model::history::{Facts, Property, Subject};
 use model::{Event, Instant, Sink};
 use scenarios::{Case, ProfileName, Scenario, catalogue, run_case, verdict_while};
@@ -51,8 +52,8 @@ fn the_check_after_a_release_looks_at_few_resources_and_misses_no_new_claim() {
 #[test]
 fn two_owners_are_found_alike_without_the_other_checks() {
     let mut violations = 0;
-    for scenario in catalogue().iter().filter(|scenario| scenario.check.is_none()) {
-        for seed in 0..2 {
+    for scenario in sample(catalogue().iter().filter(|scenario| scenario.check.is_none()), 3) {
+        for seed in 0..depth(1, 2) {
             let case =
                 Case { wanted: Some(Property::Exclusion), ..Case::new(scenario, scenario.sanlock_profile(), seed) };
             let verdict = run_case(&case, &mut ()).verdict;
@@ -60,5 +61,5 @@ fn two_owners_are_found_alike_without_the_other_checks() {
             assert_eq!(verdict_while(&case, &mut |_| true), Some(verdict), "seed {seed} of {}", scenario.name);
         }
     }
-    assert!(violations >= 10, "{violations}");
+    assert!(violations >= depth(3, 10), "{violations}");
 }

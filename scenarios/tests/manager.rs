@@ -1,9 +1,13 @@
 //! What oVirt's engine and agent do according to their sources, as the actions of a run show it.
 
+use crate::depth::{depth, is_deep};
 use model::{Action, Event, Instant, Sink};
+use scenarios::conversations::{broken_timelines, broken_timelines_in};
 use scenarios::{Case, ProfileName, Scenario, run_case};
 
-const SEEDS: u64 = 30;
+fn seeds() -> u64 {
+    depth(8, 30)
+}
 
 struct Actions(Vec<Action>);
 
@@ -23,7 +27,7 @@ fn counts(name: &str, profile: ProfileName, words: &str) -> Vec<usize> {
         assert!(run_case(&case, &mut actions).verdict.holds(), "{name}, seed {seed}");
         actions.0.iter().filter(|action| action.text(&case.setup).ends_with(words)).count()
     };
-    (0..SEEDS).map(count).collect()
+    (0..seeds()).map(count).collect()
 }
 
 #[test]
@@ -44,7 +48,7 @@ fn the_manager_does_what_ovirt_does() {
         ("vm-fenced-by-hand-twice", "B power-loss", 1),
         ("vm-started-while-no-host-is-ready", "run-cpus", 2),
     ] {
-        assert_eq!(counts(name, ProfileName::Hardened, words), [times; SEEDS as usize], "{name}: {words}");
+        assert_eq!(counts(name, ProfileName::Hardened, words), vec![times; seeds() as usize], "{name}: {words}");
     }
 }
 
@@ -57,6 +61,7 @@ fn a_machine_mostly_stays_stopped_after_an_error_between_two_checks() {
 
 #[test]
 fn the_timelines_hold() {
-    let broken = scenarios::conversations::broken_timelines().iter().map(ToString::to_string).collect::<Vec<_>>();
+    let broken = if is_deep() { broken_timelines() } else { broken_timelines_in(3) };
+    let broken = broken.iter().map(ToString::to_string).collect::<Vec<_>>();
     assert!(broken.is_empty(), "\n{}", broken.join("\n"));
 }

@@ -8,8 +8,11 @@ fn without(behaviour: &str, name: &str) -> Scenario {
     Scenario::parse(name, "without.toml", &text).unwrap()
 }
 
+/// Seeds that show the rarer missteps. They only save time: the search goes on with others.
+const RARE_SEEDS: [u64; 3] = [47, 59, 95];
+
 fn shows(scenario: &Scenario, symptom: Symptom) -> bool {
-    (0..400).any(|seed| {
+    (0..10).chain(RARE_SEEDS).chain(10..400).any(|seed| {
         let case = Case { wanted: Some(symptom.property()), ..Case::new(scenario, ProfileName::Hardened, seed) };
         matches!(run_case(&case, &mut ()).verdict, Verdict::Violated(violation) if violation.symptom == symptom)
     })

@@ -1,6 +1,6 @@
 //! Tests that no name in a scenario changes what happens, or makes a trace unreadable.
 
-use crate::depth::sample;
+use crate::depth::{depth, sample};
 use lease_core::api::Answer;
 use model::setup::Setup;
 use model::{Event, Instant, Sink};
@@ -55,7 +55,8 @@ impl Called {
              storage = {storage}\n[[resource]]\nname = {resource}\nlockspace = {lockspace}\n{vm}\
              [faults.power-loss]\nhosts = [{b}]\n[faults.cut]\n[faults.kill-daemon]\n\
              [[event]]\nat = \"50s\"\nhost = {c}\ndo = \"cut\"\nstorage = {storage}\nlasts = \"90s\"\n\
-             [run]\nduration = \"600s\"\n"
+             [run]\nduration = \"{}s\"\n",
+            depth(300, 600)
         );
         Scenario::parse("x", "x.toml", &text).unwrap_or_else(|error| panic!("{error}\n{text}"))
     }
@@ -89,7 +90,9 @@ impl Sink for Course<'_> {
 fn goes_as_usual(called: &Called) {
     for machine in [false, true] {
         let (usual, wicked) = (Called::usual().scenario(machine), called.scenario(machine));
-        for (profile, seed) in ProfileName::ENGINES.into_iter().flat_map(|profile| [1, 2].map(|seed| (profile, seed))) {
+        for (profile, seed) in
+            ProfileName::ENGINES.into_iter().flat_map(|profile| (1..=depth(1, 2)).map(move |seed| (profile, seed)))
+        {
             let case = Case::new(&usual, profile, seed);
             let course = |case: &Case<'_>, setup| {
                 let mut course = Course { setup, lines: Vec::new() };

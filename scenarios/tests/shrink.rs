@@ -1,5 +1,6 @@
 //! Tests how stored traces and violations of the catalogue are shrunk.
 
+use crate::depth::sample;
 use scenarios::{Case, Claim, ProfileName, Scenario, Shrunk, Trace, is_minimal, record, replay_strictly, shrink};
 use std::path::Path;
 
@@ -40,21 +41,21 @@ fn check(name: &str, trace: &Trace, share: u64) -> Shrunk {
 #[test]
 fn the_kept_traces_become_small() {
     let shares = [
-        ("daemon-crash.trace", 10),
         ("release-meets-an-error.trace", 80),
+        ("daemon-crash.trace", 10),
         ("vote-of-an-earlier-life.trace", 90),
         // This trace stays long: while the daemon kills processes, its main loop runs twice a second, and the violation
         // needs 140 s.
         ("wdmd-stall.trace", 40),
     ];
-    for (name, share) in shares {
+    for (name, share) in sample(shares, 4) {
         check(name, &kept(name), share);
     }
 }
 
 #[test]
 fn violations_of_the_catalogue_become_small() {
-    for (name, share) in [("daemon-crash", 10), ("wdmd-stall", 45)] {
+    for (name, share) in sample([("daemon-crash", 10), ("wdmd-stall", 45)], 2) {
         let scenario = Scenario::named(name).expect("it is in the catalogue");
         let found = (1..100).find_map(|seed| {
             let (_, trace) = record(&Case::new(&scenario, ProfileName::Sanlock385, seed));

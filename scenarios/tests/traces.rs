@@ -23,7 +23,7 @@ fn written(name: &str, profile: ProfileName, seed: u64) -> (Trace, String) {
 #[test]
 fn every_story_is_replayed_to_the_byte() {
     // The scenarios alternate between the profiles. To run both would only take twice as long.
-    for (scenario, profile) in sample(catalogue().iter().zip(ProfileName::ENGINES.into_iter().cycle()), 5) {
+    for (scenario, profile) in sample(catalogue().iter().zip(ProfileName::ENGINES.into_iter().cycle()), 15) {
         let profile = if profile == ProfileName::Hardened { profile } else { scenario.sanlock_profile() };
         let case = Case::new(scenario, profile, 1);
         let (outcome, trace) = record(&case);

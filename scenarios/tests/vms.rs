@@ -1,16 +1,19 @@
 //! Tests virtual machines that need not move, those that cannot, and the behaviours that fix the weak points of their
 //! leases. The scenarios of all other machines state how long these are down, and the gate checks that.
 
+use crate::depth::depth;
 use model::setup::{Host, Process};
 use model::{Event, Instant, Sink};
 use scenarios::{Behaviours, ProfileName, Scenario, Verdict, Wait, simulate};
 
-const SEEDS: u64 = 100;
+fn seeds() -> u64 {
+    depth(15, 100)
+}
 
 /// Returns how long each loss in a scenario lasted, in seconds, for all seeds. `None`: until the end of the run.
 fn downtimes(story: &str, profile: ProfileName) -> Vec<Option<f64>> {
     let story = Scenario::named(story).expect("it is in the catalogue");
-    let losses = (0..SEEDS).flat_map(|seed| {
+    let losses = (0..seeds()).flat_map(|seed| {
         let outcome = simulate(&story, profile, seed, &mut ());
         assert!(outcome.verdict.holds(), "{} {profile} {seed}: {}", story.name, outcome.verdict);
         outcome.losses
@@ -31,7 +34,7 @@ fn a_machine_that_no_one_needs_to_move_runs_on() {
 #[test]
 fn without_a_lease_a_silent_host_may_still_run() {
     let downtimes = downtimes("vm-power-loss", ProfileName::WithoutLeases);
-    assert_eq!(downtimes, vec![None; SEEDS as usize]);
+    assert_eq!(downtimes, vec![None; seeds() as usize]);
 }
 
 #[test]

@@ -411,7 +411,7 @@ fn assert_canonical(platter: &Platter) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 500, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: crate::depth::depth(100, 500), ..ProptestConfig::default() })]
 
     #[test]
     fn both_disks_say_the_same(steps in vec(some_step(), 1..120)) {

@@ -4,7 +4,7 @@
 //! `cargo test --release --test interop -- --ignored --nocapture record`.
 
 use crate::lab::Lab;
-use crate::support::{sample, sanlock_is_installed};
+use crate::support::{depth, sample, sanlock_is_installed};
 use scenarios::ProfileName;
 use scenarios::conversations::{Areas, Conversation, Engines, Line, Step, Subject, conversations};
 use std::fmt::Write as _;
@@ -24,10 +24,11 @@ fn areas(number: usize) -> Areas {
 fn the_real_daemon_answers_as_was_recorded() {
     let mut all = conversations();
     all.retain(|asked| !waits(asked) && !asked.needs_simulated_disk());
-    let mut all = Vec::from_iter(sample(all, 4));
+    let mut all = Vec::from_iter(sample(all, 12));
     // Conversations in which a host leaves the lockspace come last.
     all.sort_by_key(|asked| asked.lines(&Areas::default()).any(|(_, line)| line.text.ends_with(" leave")));
-    ask_in_labs("asked", &(0..LABS).map(|lab| all.iter().skip(lab).step_by(LABS).collect()).collect::<Vec<_>>());
+    let labs = depth(3, LABS);
+    ask_in_labs("asked", &(0..labs).map(|lab| all.iter().skip(lab).step_by(labs).collect()).collect::<Vec<_>>());
 }
 
 /// Each conversation needs three daemons of its own, because hosts die in it.

@@ -11,6 +11,7 @@ use lease_core::profile::Profile;
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 fn data(name: &str) -> PathBuf {
     root().join("tests/data/golden").join(name)
@@ -25,7 +26,13 @@ struct Image {
     expect: Vec<(String, String)>,
 }
 
-fn images() -> Vec<Image> {
+static IMAGES: LazyLock<Vec<Image>> = LazyLock::new(unpack_images);
+
+fn named(name: &str) -> &'static Image {
+    IMAGES.iter().find(|image| image.name == name).expect("is in the manifest")
+}
+
+fn unpack_images() -> Vec<Image> {
     let manifest = std::fs::read_to_string(data("manifest.json")).expect("is there");
     let manifest: serde_json::Value = serde_json::from_str(&manifest).expect("is JSON");
     let images = manifest["images"].as_array().expect("is a list").iter();
@@ -73,7 +80,7 @@ fn kind(first: &[u8], geometry: Geometry, index: u64) -> SectorKind {
 fn every_sector_is_known_and_comes_back() {
     let mut counts = BTreeMap::new();
     let mut opaque = Vec::new();
-    for image in images() {
+    for image in IMAGES.iter() {
         let (sector_size, align) = (image.geometry.sector() as usize, image.geometry.align() as usize);
         for (area_index, area) in image.bytes.chunks(align).enumerate() {
             for (index, bytes) in (0..).zip(area.chunks(sector_size)) {
@@ -139,7 +146,7 @@ const OPAQUE: [&str; 10] = [
 #[test]
 fn show_prints_what_sanlock_printed() {
     let mut compared = 0;
-    for image in images() {
+    for image in IMAGES.iter() {
         for (command, expected) in &image.expect {
             let Some(arguments) = command.strip_prefix("sanlock direct dump ") else { continue };
             let (target, how) = dump_arguments(arguments);
@@ -170,7 +177,7 @@ fn dump_arguments(arguments: &str) -> (Target, Show) {
 /// Offsets and sizes select areas. The rest of the file does not matter.
 #[test]
 fn show_takes_an_offset_and_a_size() {
-    let image = images().into_iter().find(|image| image.name == "s512-32-rindex-deleted").expect("is there");
+    let image = named("s512-32-rindex-deleted");
     let shown = |target: &str| {
         let mut out = Vec::new();
         let target = Target::parse(target).expect("is one");
@@ -308,8 +315,12 @@ fn make_writes_what_sanlock_writes() {
             // The request record in the index's private lease contains four bytes of sanlock's stack as padding.
             let padding = at(5) as usize + sector as usize + 20;
             theirs[padding..padding + 4].fill(0);
-            let differ = ours.iter().zip(&theirs).position(|(ours, theirs)| ours != theirs);
-            assert_eq!((ours.len(), differ), (theirs.len(), None), "{geometry:?}, old content: {old_content}");
+            let differ = ours.chunks(512).zip(theirs.chunks(512)).position(|(ours, theirs)| ours != theirs);
+            assert_eq!(
+                (ours.len(), differ),
+                (theirs.len(), None),
+                "length and first differing sector of {geometry:?}, old content: {old_content}"
+            );
         }
 
         for arguments in ["ours", "ours -f 1", "ours -f 2", &format!("ours:{}M -f 1", at(4) >> 20)] {
@@ -330,8 +341,7 @@ fn show_prints_what_sanlock_prints_of_damage() {
         return;
     }
     let folder = folder("damage");
-    let images = images();
-    let image = |name: &str| &images.iter().find(|image| image.name == name).expect("is there").bytes;
+    let image = |name: &str| &named(name).bytes;
     let (index, shared) = (image("s512-32-rindex-deleted"), image("s512-08-res2-shared-h1-h3"));
     let patched = |image: &Vec<u8>, patches: &[(usize, &[u8])]| {
         let mut bytes = image.clone();
@@ -402,8 +412,6 @@ fn show_prints_what_sanlock_prints_of_damage() {
 #[test]
 fn index_operations_leave_what_the_daemon_left() {
     let folder = folder("golden-index");
-    let images = images();
-    let named = |name: &str| images.iter().find(|image| image.name == name).expect("is in the manifest");
     let create = |text: &str| IndexOperation::Create { name: Name::from_text(text).expect("is short"), num_hosts: 0 };
     let delete = |text: &str| IndexOperation::Delete { name: Name::from_text(text).expect("is short"), offset: 0 };
     let steps = [
@@ -424,7 +432,10 @@ fn index_operations_leave_what_the_daemon_left() {
         let ours = std::fs::read(&path).expect("is there");
         assert_eq!(ours.len(), after.bytes.len());
         let cleared = |at: usize| after.bytes[at / align * align..].starts_with(&magic::CLEARED.to_le_bytes());
-        for at in (align..2 * align).chain(3 * align..ours.len()) {
+        let sectors = (align..2 * align).step_by(sector).chain((3 * align..ours.len()).step_by(sector));
+        let differing =
+            sectors.map(|at| at..at + sector).filter(|range| ours[range.clone()] != after.bytes[range.clone()]);
+        for at in differing.flatten() {
             let within = at % align;
             let by_chance = (sector + 20..sector + 24).contains(&within);
             let by_time = cleared(at) && ((168..172).contains(&within) || (192..200).contains(&within));

@@ -1,7 +1,7 @@
 //! The real sanlock 3.8.5 and `leaselab image index` take turns on resource indices. Each reads what the other one has
 //! written, and both leave the same bytes.
 
-use crate::support::{LEASELAB, SANLOCK, folder, output, sanlock_is_installed};
+use crate::support::{LEASELAB, SANLOCK, depth, folder, is_deep, output, sanlock_is_installed};
 use std::path::Path;
 use std::process::Output;
 
@@ -109,7 +109,10 @@ fn sanlock_and_leaselab_work_on_an_index_in_turn() {
     if !sanlock_is_installed() {
         return;
     }
-    in_turn(&folder("interop-index-512"), "", 1 << 20);
+    // The races below use sectors of 512 bytes at each depth.
+    if is_deep() {
+        in_turn(&folder("interop-index-512"), "", 1 << 20);
+    }
     in_turn(&folder("interop-index-4096"), "-Z 4096 -A 2M", 2 << 20);
 }
 
@@ -122,7 +125,8 @@ fn sanlock_reads_what_races_left() {
     }
     let folder = folder("interop-index-races");
     let (mut named, mut missing) = (0, 0);
-    for seed in 0..4 {
+    let seeds = depth(1, 4);
+    for seed in 0..seeds {
         for profile in ["hardened", "sanlock_3_8_5"] {
             let run = format!("simulate index-races --seed {seed} --profile {profile} --keep-image ours.img");
             let (story, status) = ours(&folder, &run);
@@ -137,7 +141,7 @@ fn sanlock_reads_what_races_left() {
             assert_eq!(act(&folder, "rebuild", place, ""), told_done("rebuild"));
         }
     }
-    assert!(named >= 4 && missing >= 4, "{named} names were found and {missing} were not");
+    assert!(named >= seeds && missing >= seeds, "{named} names were found and {missing} were not");
 }
 
 fn told_done(action: &str) -> (String, Option<i32>) {

@@ -5,7 +5,7 @@
 //! The expected values do not come from the image, nor from any code that wrote it. The test computes them from the
 //! events of the same run: it begins with fresh areas, and copies each byte of a write when that byte lands.
 
-use crate::support::{LEASELAB, SANLOCK, folder, output, sanlock_is_installed};
+use crate::support::{LEASELAB, SANLOCK, depth, folder, output, sanlock_is_installed};
 use lease_core::api::{DiskId, EngineEvent, Request, Task};
 use lease_core::format::{Bitmap, DeltaLease, HostBlock, Leader, Name, RequestRecord, SectorKind};
 use lease_core::numbers::{HostId, Lver, Mbal};
@@ -43,6 +43,15 @@ const RUNS: [(&str, ProfileName, Range<u64>); 21] = [
     ("host-id-handed-on", Sanlock385, 2..3),
     ("events-around-a-byte", Hardened, 0..3),
     ("events-around-a-byte", Sanlock385, 0..2),
+];
+
+/// A few of these runs that together show everything that [`Seen`] counts.
+const QUICK_RUNS: [(&str, ProfileName, Range<u64>); 5] = [
+    ("swarm-4k", Sanlock385, 4..5),
+    ("vote-of-an-earlier-life", Hardened, 0..1),
+    ("vote-of-an-earlier-life", Sanlock385, 2..3),
+    ("host-id-handed-on", Sanlock385, 2..3),
+    ("events-around-a-byte", Hardened, 0..1),
 ];
 
 /// Returns the output of a command, which must succeed.
@@ -463,12 +472,12 @@ fn sanlock_reads_what_happened() {
     }
     let folder = folder("interop");
     let mut seen = Seen::default();
-    for (name, profile, seeds) in RUNS {
+    for (name, profile, seeds) in depth(&QUICK_RUNS[..], &RUNS[..]).iter().cloned() {
         for seed in seeds {
             compare(name, profile, seed, &folder, &mut seen);
         }
     }
-    assert!(seen.runs >= 24 && seen.large_sectors >= 3, "{seen:?}");
+    assert!(seen.runs >= depth(5, 24) && seen.large_sectors >= depth(1, 3), "{seen:?}");
     assert!(seen.cut_off >= 1 && seen.cut_off_and_shown >= 1, "no host died in the middle of a ballot: {seen:?}");
     assert!(seen.calling >= 1 && seen.asked >= 1, "some records call, and some requests stand there: {seen:?}");
     assert!(seen.held >= 1 && seen.free >= 1, "leases are held in some images and free in others: {seen:?}");

@@ -46,12 +46,13 @@ fn a_seed_gives_one_digest_in_any_sandbox_and_thread() {
     }
     let digests = || {
         let external = Some(real::Sanlock::open(Path::new(SANLOCK), None).unwrap().external());
-        ["all-together", "shared", "index-races", "swarm-4k"].map(|name| {
+        let digest = |name: &str| {
             let scenario = Scenario { external: external.clone(), ..Scenario::named(name).unwrap() };
             let outcome = run_case(&Case::new(&scenario, ProfileName::Sanlock385, 1), &mut ());
             assert!(outcome.counts.renewals > 0, "{name}: {}", outcome.verdict);
             outcome.digest
-        })
+        };
+        sample(["all-together", "shared", "index-races", "swarm-4k"], 4).map(digest).collect::<Vec<_>>()
     };
     let other = std::thread::spawn(digests);
     assert_eq!(digests(), other.join().unwrap());
@@ -67,7 +68,10 @@ fn a_violation_is_recorded_replayed_shrunk_and_shown() {
     real("simulate num-hosts-lowered --seed 0 --property I-EX --trace a.trace --json a.json", "Two hosts owned");
     assert!(json(&here.join("a.json"))["results"][0]["sanlock"].is_string());
     real("replay a.trace --strict", "the same text again");
-    real("shrink a.trace --budget 2s", "Again: leaselab replay a.shrunk.trace --sanlock");
+    real(
+        &format!("shrink a.trace --budget {}", depth("200ms", "2s")),
+        "Again: leaselab replay a.shrunk.trace --sanlock",
+    );
     real("replay a.shrunk.trace", "found: violated I-EX");
     real("status a.trace --host A --at 20 -D", "version_str=");
     real("report a.trace --anonymise -o a.html", "Page: a.html");
@@ -92,19 +96,28 @@ fn what_sanlock_cannot_do_is_reported() {
     says(here, "confirm one-worker", 3, "at least 2 workers");
 }
 
-/// To renew the data, see CONTRIBUTING.md.
-#[test]
-fn the_findings_with_classic_leases_are_confirmed_as_recorded() {
+/// Returns the scenarios of the findings in which two hosts own a classic lease.
+fn classic_findings() -> Vec<&'static str> {
     let is_classic = |name: &str| scenarios::Scenario::named(name).is_some_and(|it| !it.needs_sanlock_5());
     let findings = reports::findings::ALL.iter().filter(|it| it.property == model::history::Property::Exclusion);
-    let findings = findings.filter(|finding| is_classic(finding.scenario)).collect::<Vec<_>>();
+    findings.map(|finding| finding.scenario).filter(|name| is_classic(name)).collect()
+}
+
+/// To renew the data, see CONTRIBUTING.md.
+#[test]
+fn the_findings_with_classic_leases_are_recorded_as_confirmed() {
+    let findings = classic_findings();
     assert!(findings.len() > 5);
-    for finding in &findings {
-        let recorded = reports::confirmed::by_releases(finding.scenario, finding.property);
-        assert_eq!(recorded.as_deref(), Some("3.8.5, 3.9.5, 5.1.1 confirmed"), "{}", finding.scenario);
+    for name in findings {
+        let recorded = reports::confirmed::by_releases(name, model::history::Property::Exclusion);
+        assert_eq!(recorded.as_deref(), Some("3.8.5, 3.9.5, 5.1.1 confirmed"), "{name}");
     }
+}
+
+#[test]
+fn the_findings_with_classic_leases_are_confirmed_as_recorded() {
     if sanlock_is_installed() {
-        let names = Vec::from_iter(sample(findings.iter().map(|finding| finding.scenario), 4));
+        let names = depth(vec!["num-hosts-lowered", "daemon-crash"], classic_findings());
         let confirm = format!("confirm --property I-EX {}", names.join(" "));
         says(root(), &confirm, 0, &format!("{} confirmed", names.len()));
         says(root(), "confirm daemon-crash --property I-EX", 0, "This finding needs a kill and restart of sanlock");

@@ -207,7 +207,7 @@ fn check(scenario: &str, profile: ProfileName, seed: u64, shift: Shift) -> u64 {
 
 fn check_all(shift: impl Fn(u64) -> Shift) {
     let mut compared = 0;
-    for seed in 0..depth(3, 12) {
+    for seed in 0..depth(1, 12) {
         for (scenario, profile) in [
             ("swarm", ProfileName::Hardened),
             ("swarm", ProfileName::Sanlock385),
@@ -218,7 +218,7 @@ fn check_all(shift: impl Fn(u64) -> Shift) {
             compared += check(scenario, profile, seed, shift(seed));
         }
     }
-    assert!(compared > depth(250, 1_000), "only {compared} comparisons were made");
+    assert!(compared > depth(83, 1_000), "only {compared} comparisons were made");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Reports take their facts from the fields of a violation. So a name that is a word of our own messages changes
 //! nothing but itself.
 
+use crate::support::depth;
 use model::history::Property;
 use proptest::prelude::*;
 use reports::account::{Account, Observer};
@@ -62,7 +63,7 @@ fn a_lease_named_other_does_not_hide_the_second_host() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(100))]
+    #![proptest_config(ProptestConfig::with_cases(depth(30, 100)))]
 
     #[test]
     fn a_headline_changes_only_in_the_names(

@@ -1,7 +1,7 @@
 //! Compares the simulated daemon with the real one: how long joins, refusals, verdicts and takeovers take.
 //!
 //! The measured values are from sanlock 3.8.5 (Debian's package) without a watchdog. Each daemon had its own clock, and
-//! the client was a command-line tool on the same machine. For each cell of the table, 1,000 random phases are
+//! the client was a command-line tool on the same machine. For each cell of the table, up to 1,000 random phases are
 //! simulated with the profile `sanlock_3_8_5`. The test checks three conditions. Every measured value is between the
 //! simulated minimum and maximum. These two are no further apart than the phases of two hosts can explain. The formula
 //! of the specification is between them, too.
@@ -213,7 +213,7 @@ fn success(joins: &[(f64, Result<(), Refusal>)], index: usize) -> Option<f64> {
 #[test]
 fn times_agree_with_the_real_daemon() {
     let mut table = String::from("cell                                      N   simulated s        measured s\n");
-    let (seeds, mut wrong) = (1_000, Vec::new());
+    let (seeds, mut wrong) = (depth(150, 1_000), Vec::new());
     for io_timeout in depth(&[2][..], &[1, 2, 10]).iter().copied() {
         let mut stories: Vec<(String, Vec<Seen>)> = Vec::new();
         for cell in CELLS {

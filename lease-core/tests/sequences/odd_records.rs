@@ -156,7 +156,7 @@ fn odd() -> impl Strategy<Value = u64> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 200, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: crate::depth::depth(50, 200), ..ProptestConfig::default() })]
 
     #[test]
     fn no_record_ends_the_daemon(

@@ -8,6 +8,9 @@ pub mod availability;
 mod cause;
 mod checks;
 mod conflicts;
+#[cfg(test)]
+#[path = "../../../tests/support/depth.rs"]
+mod depth;
 mod engines;
 mod explorer;
 #[doc(hidden)]

@@ -210,6 +210,7 @@ impl Recording {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
+    use crate::depth::depth;
     use crate::survey::STEPS_MAX;
     use model::Instant;
     use scenarios::{Line, ProfileName, Scenario, Trace, record};
@@ -245,18 +246,18 @@ pub(crate) mod tests {
         assert!(lines.clone().count() > 0 && lines.into_iter().all(|line| (*line as usize) < page.lines.len()));
     }
 
-    /// Records hours of a run with many faults: more steps than a page shows.
+    /// Records over an hour of a run with many faults: more steps than a page shows.
     fn long() -> Trace {
-        let text =
-            "# A storm.\n[cluster]\nhosts = 3\n[faults.cut]\n[faults.power-loss]\n[run]\nduration = \"12000s\"\n";
-        let scenario = Scenario::parse("storm", "storm.toml", text).expect("it is well-formed");
+        let text = "# A storm.\n[cluster]\nhosts = 3\n[faults.cut]\n[faults.power-loss]\n[run]\nduration = ";
+        let text = format!("{text}{:?}\n", depth("4500s", "12000s"));
+        let scenario = Scenario::parse("storm", "storm.toml", &text).expect("it is well-formed");
         record(&Case::new(&scenario, ProfileName::Hardened, 1)).1
     }
 
     #[test]
     fn a_long_run_keeps_what_matters_and_says_what_is_left_out() {
         let trace = long();
-        assert!(trace.actions > 3 * STEPS_MAX, "{} actions", trace.actions);
+        assert!(trace.actions > depth(1, 3) * STEPS_MAX, "{} actions", trace.actions);
         let page = Recording::of(&trace, &trace.case()).expect("it is in memory");
         assert!(page.steps.len() as u64 <= STEPS_MAX && page.actions == trace.actions, "{} steps", page.steps.len());
         let left_out = page.gaps.iter().map(|(_, _, actions)| actions).sum::<u64>();
@@ -291,6 +292,7 @@ pub(crate) mod tests {
             let records = (0..page.records.len()).filter_map(record).collect::<std::collections::BTreeSet<_>>();
             (page.statuses.iter().map(status).collect::<Vec<_>>(), records)
         };
+        assert!(!page.gaps.is_empty());
         let mut more = 0;
         for (step, _, actions) in &page.gaps {
             more += *actions as usize - 1;
@@ -302,14 +304,14 @@ pub(crate) mod tests {
     #[test]
     fn the_moment_at_which_two_long_runs_part_is_shown() {
         let trace = long();
-        let mut other = trace.clone();
+        let (mut other, shared) = (trace.clone(), depth(15_000, 40_000));
         let choice = |(index, line): (usize, &Line)| matches!(line, Line::Choice { .. }).then_some(index);
-        let parts = trace.lines.iter().enumerate().filter_map(choice).nth(40_000).expect("it is long");
+        let parts = trace.lines.iter().enumerate().filter_map(choice).nth(shared).expect("it is long");
         other.lines.truncate(parts);
         let Line::Choice { at, .. } = &trace.lines[parts] else { unreachable!("it is a choice") };
         let both = Recording::of_both([(&trace, &trace.case()), (&other, &other.case())]);
         let ([first, second], parting) = both.expect("they are in memory");
         assert_eq!(parting, Some(at.0));
-        assert_eq!((first.actions, second.actions), (trace.actions, 40_000));
+        assert_eq!((first.actions, second.actions), (trace.actions, shared as u64));
     }
 }

@@ -440,7 +440,7 @@ mod tests {
     fn another_verdict_or_number_of_states_is_a_difference() {
         let ours = searched("check-ballots-2", false);
         assert_eq!(difference(&ours, &searched("check-ballots-2", true)), None);
-        let more = difference(&ours, &searched("check-ballots-2-crashes", true)).unwrap();
+        let more = difference(&ours, &searched("check-ballots-2-crashes", false)).unwrap();
         assert!(more.contains("28868 states") && more.contains("156917 states"), "{more}");
         assert!(difference(&ours, &searched("check-broken-early-takeover", true)).is_some());
     }

@@ -55,7 +55,8 @@ fn leaselab_formats_as_sanlock_5_did_and_doctor_agrees() {
                 place[..sector.len()].copy_from_slice(sector);
             }
         }
-        assert_eq!((own.len(), own.iter().zip(&bytes).position(|(a, b)| a != b)), (bytes.len(), None), "{name}");
+        let differing_sector = own.chunks(size).zip(bytes.chunks(size)).position(|(a, b)| a != b);
+        assert_eq!((own.len(), differing_sector), (bytes.len(), None), "{name}");
         std::fs::write(here.join(&name), bytes).unwrap();
         says(here, &format!("doctor {name}"), 0, "Nothing is wrong");
     }

@@ -1,7 +1,7 @@
 //! Daemons with a deliberate mistake.
 
 use super::says;
-use crate::support::{SANLOCK, depth, folder, json, read, sample, sanlock_is_installed};
+use crate::support::{SANLOCK, depth, folder, json, read, sanlock_is_installed};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
@@ -20,21 +20,33 @@ fn the_gate_catches_each_mistake_and_passes_the_daemon_without_one() {
         return;
     }
     let here = &folder("real-gate");
-    let scenarios = depth("power-loss", "power-loss one-host-id-in-one-second");
-    let gate = |program: &str| format!("gate {scenarios} --sanlock ./{program}");
+    let [loss, join] = ["power-loss", "one-host-id-in-one-second"];
+    // The quick test makes only the run that shows the mistake.
+    let gate = |scenario: &str, program: &str| {
+        let runs = depth(format!("--only {scenario}:1"), format!("{loss} {join}"));
+        format!("gate {runs} --sanlock ./{program}")
+    };
     with_mistake(here, "none");
-    says(here, &gate("none"), 0, "GREEN");
-    says(here, &gate("none --no-checks"), 1, "the self-test failed");
-    for (mistake, property) in sample([("answer", "I-EX"), ("write", "I-AGREE"), ("wait", "I-HOSTID")], 3) {
+    says(here, &gate(join, "none"), 0, "GREEN");
+    says(
+        here,
+        &format!("gate {loss} {} --sanlock ./none --no-checks", depth("--quick", join)),
+        1,
+        "the self-test failed",
+    );
+    for (mistake, scenario, property) in
+        [("answer", loss, "I-EX"), ("write", loss, "I-AGREE"), ("wait", join, "I-HOSTID")]
+    {
         with_mistake(here, mistake);
-        says(here, &gate(&format!("{mistake} --report pages --json gate.json")), 1, "RED");
+        says(here, &gate(scenario, &format!("{mistake} --report pages --json gate.json")), 1, "RED");
         let results = json(&here.join("gate.json"));
         let mut wrong = results["results"].as_array().unwrap().iter().filter(|it| it["standing"] != "expected");
         let finding = wrong.find(|it| it["property"] == property).unwrap_or_else(|| panic!("{mistake}: no {property}"));
         assert!(read(&here.join(finding["page"].as_str().unwrap())).contains("the real sanlock"));
     }
-    says(here, &gate("answer --quick --baseline ./answer --cache cache"), 0, "GREEN");
-    says(here, &gate("answer --fail-fast --baseline ./none --cache cache"), 1, "RED");
+    let mistake = depth("wait", "answer");
+    says(here, &gate(join, &format!("{mistake} --quick --baseline ./{mistake} --cache cache")), 0, "GREEN");
+    says(here, &gate(join, &format!("{mistake} --fail-fast --baseline ./none --cache cache")), 1, "RED");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Copies of the installed sanlock and wdmd in which each line of the log has other words.
 
 use super::says;
-use crate::support::{SANLOCK, folder, sanlock_is_installed};
+use crate::support::{SANLOCK, depth, folder, sample, sanlock_is_installed};
 use scenarios::{Case, ProfileName, Scenario, run_case};
 use std::ops::Range;
 use std::path::Path;
@@ -59,13 +59,15 @@ fn a_build_with_a_reworded_log_is_green_and_has_the_same_runs() {
     let here = &folder("real-reworded");
     copy_reworded("sanlock", here, "phase1 write mbal");
     copy_reworded("wdmd", here, "test_time %");
-    says(here, "gate one-host-id-in-one-second request-kills-the-holder --sanlock ./sanlock --wdmd ./wdmd", 0, "GREEN");
+    let runs = depth("--only request-kills-the-holder:1", "one-host-id-in-one-second request-kills-the-holder");
+    says(here, &format!("gate {runs} --sanlock ./sanlock --wdmd ./wdmd"), 0, "GREEN");
     let digests = |sanlock: &Path| {
         let external = Some(real::Sanlock::open(sanlock, Some(&sanlock.with_file_name("wdmd"))).unwrap().external());
-        ["all-together", "add-and-remove-races", "no-watchdog"].map(|name| {
+        let digest = |name: &str| {
             let scenario = Scenario { external: external.clone(), ..Scenario::named(name).unwrap() };
             run_case(&Case::new(&scenario, ProfileName::Sanlock385, 1), &mut ()).digest
-        })
+        };
+        sample(["all-together", "add-and-remove-races", "no-watchdog"], 3).map(digest).collect::<Vec<_>>()
     };
     assert_eq!(digests(&here.join("sanlock")), digests(Path::new(SANLOCK)));
 }

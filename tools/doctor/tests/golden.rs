@@ -7,6 +7,7 @@ use lease_core::numbers::{Generation, HostId, Lver, Mbal, Stamp};
 use scenarios::{RandomStream, Range};
 use std::io::Read as _;
 use std::path::Path;
+use std::sync::LazyLock;
 
 fn look(bytes: &[u8]) -> Disk {
     let mut read = |offset: u64, size: usize| {
@@ -16,8 +17,10 @@ fn look(bytes: &[u8]) -> Disk {
     examine(bytes.len() as u64, &mut read).expect("memory can be read")
 }
 
-/// Returns the name and the bytes of each image, and the output of `sanlock direct dump` for it.
-fn golden() -> Vec<(String, Vec<u8>, String)> {
+/// The name and the bytes of each image, and the output of `sanlock direct dump` for it.
+static GOLDEN: LazyLock<Vec<(String, Vec<u8>, String)>> = LazyLock::new(unpack_images);
+
+fn unpack_images() -> Vec<(String, Vec<u8>, String)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/data/golden");
     let manifest = std::fs::read_to_string(folder.join("manifest.json")).expect("is there");
     let manifest: serde_json::Value = serde_json::from_str(&manifest).expect("is JSON");
@@ -34,8 +37,8 @@ fn golden() -> Vec<(String, Vec<u8>, String)> {
 #[test]
 fn it_agrees_with_sanlock_on_every_image() {
     let (mut hosts, mut resources) = (0, 0);
-    for (name, bytes, dump) in golden() {
-        let disk = look(&bytes);
+    for (name, bytes, dump) in GOLDEN.iter() {
+        let disk = look(bytes);
         let report = words::report(&disk, findings(&disk));
         // The fields are: offset, lockspace, resource or host name, timestamp, owner, generation. For a resource, the
         // version follows.
@@ -81,9 +84,8 @@ fn it_agrees_with_sanlock_on_every_image() {
 
 #[test]
 fn who_holds_what_is_what_was_done() {
-    let images = golden();
     let states = |wanted: &str| {
-        let (_, bytes, _) = images.iter().find(|(name, ..)| name == wanted).expect("it is there");
+        let (_, bytes, _) = GOLDEN.iter().find(|(name, ..)| name == wanted).expect("it is there");
         let disk = look(bytes);
         words::report(&disk, Vec::new())
             .resources
@@ -114,7 +116,7 @@ fn records_in_use(disk: &Disk) -> Vec<(u64, u64)> {
 
 #[test]
 fn no_damage_to_a_record_in_use_goes_unnamed() {
-    let images = golden().into_iter().map(|(name, bytes, _)| (name, look(&bytes), bytes)).collect::<Vec<_>>();
+    let images = GOLDEN.iter().map(|(name, bytes, _)| (name, look(bytes), bytes)).collect::<Vec<_>>();
     let images = images.iter().filter(|(_, disk, _)| !records_in_use(disk).is_empty()).collect::<Vec<_>>();
     let mut dice = RandomStream::new(17, "damage");
     for round in 0..depth(100, 1_000) {
@@ -122,7 +124,7 @@ fn no_damage_to_a_record_in_use_goes_unnamed() {
         let places = records_in_use(healthy);
         let (offset, length) = places[dice.below(places.len() as u64) as usize];
         let at = (offset + dice.below(length)) as usize;
-        let mut bytes = bytes.clone();
+        let mut bytes = bytes.to_vec();
         bytes[at] ^= 1 << dice.below(8);
         let found = findings(&look(&bytes));
         let named = found.iter().any(|finding| finding.kind.starts_with("damaged") && finding.weight == Weight::Wrong);
@@ -131,7 +133,7 @@ fn no_damage_to_a_record_in_use_goes_unnamed() {
     // The doctor must read a disk to its end, even if many records are damaged.
     for _ in 0..depth(20, 200) {
         let (_, _, bytes) = images[dice.below(images.len() as u64) as usize];
-        let mut bytes = bytes.clone();
+        let mut bytes = bytes.to_vec();
         for _ in 0..dice.within(Range::new(1, 40)) {
             let (at, length) = (dice.below(bytes.len() as u64) as usize, dice.below(700) as usize);
             let end = (at + length).min(bytes.len());

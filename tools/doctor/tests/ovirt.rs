@@ -8,6 +8,7 @@ use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read as _;
 use std::path::Path;
+use std::sync::{LazyLock, OnceLock};
 
 /// The content of a storage domain at one moment.
 #[derive(Deserialize)]
@@ -31,11 +32,17 @@ struct File {
     runs: Vec<(usize, usize, String)>,
     /// The output of `sanlock direct dump`, with and without `-f`.
     dumps: Vec<String>,
+    #[serde(skip)]
+    examined: OnceLock<Disk>,
 }
 
 impl File {
-    /// Examines the disk without keeping its zeros in memory.
     fn look(&self) -> Disk {
+        self.examined.get_or_init(|| self.examine()).clone()
+    }
+
+    /// Examines the disk without keeping its zeros in memory.
+    fn examine(&self) -> Disk {
         let sectors = self.runs.iter().flat_map(|(offset, count, hex)| {
             let digit = |at: usize| u8::from_str_radix(&hex[at..at + 2], 16).expect("hexadecimal");
             let bytes = (0..hex.len()).step_by(2).map(digit).collect::<Vec<_>>();
@@ -57,7 +64,9 @@ impl File {
     }
 }
 
-fn states() -> Vec<State> {
+static STATES: LazyLock<Vec<State>> = LazyLock::new(unpack_states);
+
+fn unpack_states() -> Vec<State> {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/data/ovirt/volumes.json.xz");
     let packed = std::fs::read(file).expect("it is there");
     let mut text = String::new();
@@ -116,9 +125,9 @@ const FOUND: [(&str, &[&str]); 24] = [
 #[test]
 fn each_state_is_told_as_vdsm_and_sanlock_see_it() {
     let (mut leases, mut owners, mut unhealthy) = (0, 0, 0);
-    for state in states() {
-        let State { name, how, .. } = &state;
-        let disk = look(&state);
+    for state in STATES.iter() {
+        let State { name, how, .. } = state;
+        let disk = look(state);
         let report = words::report(&disk, findings(&disk));
         let told = words::leases(&disk);
 
@@ -154,8 +163,8 @@ fn each_state_is_told_as_vdsm_and_sanlock_see_it() {
 #[test]
 fn no_advice_writes_to_a_disk_in_use() {
     let mut seen = 0;
-    for state in states() {
-        let disk = look(&state);
+    for state in STATES.iter() {
+        let disk = look(state);
         for advice in findings(&disk).into_iter().filter_map(|finding| finding.advice) {
             let writes = ["rebuild-xleases", "format-xleases", "direct init", "anew", "clear the"];
             if writes.iter().any(|word| advice.contains(word)) {
@@ -172,7 +181,7 @@ fn no_advice_writes_to_a_disk_in_use() {
 #[test]
 fn what_sanlock_printed_says_the_same_as_the_disk() {
     let (mut leases, mut hosts) = (0, 0);
-    for state in states() {
+    for state in STATES.iter() {
         for (name, file) in &state.files {
             let disk = file.look();
             for printed in &file.dumps {

@@ -94,7 +94,7 @@ fn it_takes_as_long_as_the_real_daemons_took() {
         let text = of_the_incident(false, stated).text;
         for profile in ProfileName::ENGINES {
             let mut most = [0.0_f64; 3];
-            for seed in 0..100 {
+            for seed in 0..depth(15, 100) {
                 let times = times(&text, profile, seed);
                 for ((time, real), most) in times.into_iter().zip(REAL).zip(&mut most) {
                     assert!((time - real).abs() <= 2.0, "{from}, {profile}, seed {seed}: {times:?}");
@@ -259,7 +259,7 @@ fn damage_is_refused_in_one_line_and_never_a_panic() {
     let (mut refused, mut imported) = (0, 0);
     let files = ["incident", "log", "virsh"].into_iter().flat_map(files_in).collect::<Vec<_>>();
     for file in &files {
-        for _ in 0..depth(20, 200) {
+        for _ in 0..depth(10, 200) {
             let mut bytes = file.text.clone().into_bytes();
             for _ in 0..dice.below(4) {
                 let at = dice.below(bytes.len() as u64) as usize;
@@ -292,7 +292,7 @@ fn damage_is_refused_in_one_line_and_never_a_panic() {
             }
         }
     }
-    assert!(refused.min(imported) > depth(50, 500), "{refused} refused, {imported} imported");
+    assert!(refused.min(imported) > depth(25, 500), "{refused} refused, {imported} imported");
 }
 
 #[test]

@@ -1,12 +1,13 @@
 //! Compares the formulas with the engine.
 
+use crate::depth::sample;
 use tune::formulas::Setting;
 use tune::length::Length;
 use tune::simulated::simulated;
 
 #[test]
 fn an_outage_costs_the_lease_as_often_as_the_formula_says() {
-    for io_timeout in [10.0, 15.0, 20.0, 25.0] {
+    for io_timeout in sample([10.0, 15.0, 20.0, 25.0], 4) {
         let setting = Setting::new(io_timeout);
         for part in [-0.2, 0.25, 0.75, 1.1] {
             let length = setting.lost_after() - setting.period() + part * setting.period();

@@ -1,10 +1,12 @@
 //! The complete search.
 
+use crate::depth::is_deep;
 use domain::crashes::Violation::{self, *};
 use domain::crashes::{Planner, search};
-use lease_core::format::Geometry;
+use lease_core::format::{Geometry, Name};
 use model::xleases::Behaviour::{Safe, Vdsm};
-use model::xleases::{Operation, plan};
+use model::xleases::volume::Memory;
+use model::xleases::{Behaviour, Operation, Plan, plan};
 
 /// Returns each violation with the length of the way to it.
 fn violations(sector: u32, planner: Planner<'_>) -> Vec<(Violation, usize)> {
@@ -13,18 +15,28 @@ fn violations(sector: u32, planner: Planner<'_>) -> Vec<(Violation, usize)> {
     searched.violations.into_iter().map(|(violation, way)| (violation, way.len())).collect()
 }
 
+/// Plans an operation. The quick tests neither add nor remove the lease `spared`, which leaves far fewer states.
+fn plan_sparing(spared: &str, volume: &Memory, operation: Operation<'_>, behaviour: Behaviour) -> Plan {
+    let is_spared =
+        matches!(operation, Operation::Add(name, _) | Operation::Remove(name) if Some(name) == Name::from_text(spared));
+    let mut plan = plan(volume, operation, behaviour);
+    if is_spared && !is_deep() {
+        plan.writes.clear();
+    }
+    plan
+}
+
 #[test]
 fn the_safe_behaviour_holds() {
-    for sector in [512, 4096] {
-        assert_eq!(violations(sector, &|volume, operation| plan(volume, operation, Safe)), []);
-    }
+    assert_eq!(violations(512, &|volume, operation| plan_sparing("job", volume, operation, Safe)), []);
+    assert_eq!(violations(4096, &|volume, operation| plan(volume, operation, Safe)), []);
 }
 
 /// The recorded states f512-05, -06, -23, f4k1-04 and f512-07 show all but the first.
 #[test]
 fn the_mistakes_of_vdsm_are_found() {
     let expected = [(SecondStart, 3), (RemovedInUse, 2), (SlotTaken, 3), (Lost, 2), (Damaged, 2), (OldVote, 4)];
-    assert_eq!(violations(4096, &|volume, operation| plan(volume, operation, Vdsm)), expected);
+    assert_eq!(violations(4096, &|volume, operation| plan_sparing("vm9", volume, operation, Vdsm)), expected);
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! Compares with volumes that vdsm has written (`tests/data/README.md`), and searches for crashes.
 
 mod crashes;
+#[path = "../../../../tests/support/depth.rs"]
+mod depth;
 mod recorded;
 mod safe;
 mod vdsm;
