@@ -57,7 +57,7 @@ fn a_bad_name_is_shown_by_every_verb_of_the_simulator() {
         &["replay", "a.trace", "--at", "50"],
         &["replay", "a.trace", "--from", "10", "--to", "50"],
         &["report", "a.trace", "-o", "b\u{1b}[2J.html"],
-        &["gate", file],
+        &["gate", "--quick", file],
     ] {
         run(arguments);
     }

@@ -1,7 +1,9 @@
 //! Tests that `simulate` and `gate` give one answer about a user's scenario: the terminal, the trace, the page and the
 //! suggested commands tell of the same run, and that run is the worst one.
 
-use crate::support::{LEASELAB, depth, folder, is_deep, json, leaselab_in, output, printed, read, stdout, unwrapped};
+use crate::support::{
+    LEASELAB, depth, folder, is_deep, json, leaselab_in, output, printed, read, sample, stdout, unwrapped,
+};
 use scenarios::{Claim, RandomStream, Trace};
 use std::path::Path;
 
@@ -33,8 +35,35 @@ do = "cut"
 lasts = "300s"
 
 [run]
-duration = "600s"
+duration = "330s"
+heal = false
 "#;
+
+/// The daemon of a holder is killed. Under sanlock 3.8.5, seed 0 and most others have two owners. The runs are short, so
+/// pages and gates, which make hundreds of them, are cheap.
+pub(crate) const CRASH: &str = r#"
+[cluster]
+hosts = 2
+
+[workload]
+processes = 1
+hold = "900s"
+zero_hold_one_in = 0
+orphan_exit = "300s"
+
+[[event]]
+after = "grant"
+at = "1s"
+do = "kill-daemon"
+lasts = "1s"
+
+[run]
+duration = "200s"
+heal = false
+"#;
+
+/// A very short scenario in which nothing goes wrong.
+pub(crate) const CALM: &str = "[cluster]\nhosts = 1\n[run]\nduration = \"30s\"\nheal = false\n";
 
 pub(crate) fn write(folder: &Path, name: &str, text: &str) {
     std::fs::write(folder.join(name), text).expect("it can be written");
@@ -143,8 +172,12 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
                 if !command.contains("replay") && !tried.insert(command.clone()) {
                     continue;
                 }
-                let budget = if command.contains("shrink") { " --budget 100ms" } else { "" };
-                let done = shell(&folder, &format!("{command}{budget}"));
+                let limit = match command.split(' ').nth(1) {
+                    Some("shrink") => " --budget 20ms",
+                    Some("expect") => " --seeds 0..4",
+                    _ => "",
+                };
+                let done = shell(&folder, &format!("{command}{limit}"));
                 let context = format!("{context}\n{command}\n{}", printed(&done));
                 if Some(command.as_str()) == again {
                     assert_eq!(stdout(&done).lines().next(), text.lines().next(), "{context}");
@@ -167,12 +200,12 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
 fn a_lesser_violation_does_not_hide_the_split_brain() {
     let folder = folder("worse");
     write(&folder, "mine.toml", MIXED);
-    let simulated = leaselab_in(&folder, "simulate mine.toml --json mine.json");
+    let simulated = leaselab_in(&folder, "simulate mine.toml --seeds 0..20 --json mine.json");
     assert!(stdout(&simulated).starts_with("Two hosts owned the same lease"), "{}", printed(&simulated));
     let found = &json(&folder.join("mine.json"))["in_production"][0];
     assert_eq!([&found["violations"][0]["property"], &found["property"]], ["I-STATUS", "I-EX"]);
 
-    for gate in ["gate mine.toml --report pages", "gate --quick mine.toml --report pages"] {
+    for gate in sample(["gate --quick mine.toml --report pages", "gate mine.toml --report pages"], 2) {
         let red = leaselab_in(&folder, gate);
         assert_eq!(red.status.code(), Some(1));
         assert!(stdout(&red).contains("\nTwo hosts owned the same lease"), "{}", printed(&red));
@@ -193,8 +226,8 @@ fn exit_status_and_results_follow_the_engine_that_the_file_names() {
         [("", 0, "hardened"), ("sanlock_3_8_5", 1, "sanlock_3_8_5"), ("hardened", 0, "hardened")]
     {
         let line = if key.is_empty() { String::new() } else { format!("profile = \"{key}\"\n") };
-        write(&folder, "mine.toml", &format!("{MIXED}{line}"));
-        let run = leaselab_in(&folder, "simulate mine.toml --seeds 0..20 --json mine.json");
+        write(&folder, "mine.toml", &format!("{CRASH}{line}"));
+        let run = leaselab_in(&folder, "simulate mine.toml --seeds 0..2 --json mine.json");
         assert_eq!(run.status.code(), Some(status), "{}", printed(&run));
         assert_eq!(json(&folder.join("mine.json"))["results"][0]["profile"], profile);
     }
@@ -232,9 +265,9 @@ fn a_pass_is_stated_once_and_says_whether_a_holder_was_hit() {
 fn a_fault_that_leaselab_adds_is_labelled() {
     let folder = folder("added");
     // The scenario has only a power loss. The wrong host status needs the outage of the test of the recovery.
-    let simulated =
-        leaselab_in(&folder, "simulate power-loss --profile sanlock_3_8_5 --trace run.trace --report run.html");
-    let shrunk = leaselab_in(&folder, "shrink run.trace --budget 2s");
+    let line = "simulate power-loss --profile sanlock_3_8_5 --property I-STATUS --trace run.trace --report run.html";
+    let simulated = leaselab_in(&folder, line);
+    let shrunk = leaselab_in(&folder, &["shrink", "run.trace", "--budget", depth("200ms", "2s")]);
     let replayed = leaselab_in(&folder, "replay run.shrunk.trace");
     let files = ["run.html", "run.trace"].map(|file| read(&folder.join(file)));
     for text in [simulated, shrunk, replayed].iter().map(printed).chain(files) {

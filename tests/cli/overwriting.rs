@@ -1,5 +1,6 @@
 //! Tests that no command destroys a lease in use or a file of another kind, unless the user insists.
 
+use crate::one_answer::{CALM, CRASH};
 use crate::support::{assert_misuse, folder, leaselab_in, printed, root, sample, shell};
 use lease_core::format::{HostBlock, Leader};
 use lease_core::numbers::{Generation, HostId, Stamp};
@@ -141,18 +142,18 @@ fn other_files_are_not_formatted() {
 
 /// One call for each kind of output. Its file is the last word.
 const OUTPUTS: [&str; 12] = [
-    "simulate power-loss --seed 0 --trace",
-    "simulate power-loss --seed 0 --report",
-    "simulate power-loss --seed 0 --json",
-    "simulate power-loss --seed 0 --junit",
+    "simulate calm.toml --seed 0 --trace",
+    "simulate calm.toml --seed 0 --report",
+    "simulate calm.toml --seed 0 --json",
+    "simulate calm.toml --seed 0 --junit",
     "simulate power-loss --seed 0 --keep-image",
-    "simulate daemon-crash --profile sanlock_3_8_5 --seeds 1 --root-causes -o",
+    "simulate crash.toml --profile sanlock_3_8_5 --seeds 1 --root-causes -o",
     "simulate --generated --profile sanlock_3_8_5 --seed 3 --keep-scenario",
-    "gate world-leases.toml --report",
+    "gate world-leases.toml --quick --report",
     "report shrunk.trace -o page.html --perfetto",
     "tune --outages 12 --length 8s --csv",
     "tune --outages 12 --length 8s --json",
-    "shrink shrunk.trace -o",
+    "shrink shrunk.trace --budget 20ms -o",
 ];
 
 #[test]
@@ -160,6 +161,8 @@ fn an_output_replaces_only_an_earlier_one_of_its_kind() {
     let (folder, stored) = (folder("overwriting-outputs"), root().join("tests/released/stored"));
     write(&folder, "shrunk.trace", bytes(&stored, "traces/shrunk.trace"));
     write(&folder, "world-leases.toml", bytes(&stored, "stories/world-leases.toml"));
+    write(&folder, "calm.toml", CALM);
+    write(&folder, "crash.toml", CRASH);
     succeeds(&folder, "image make leases.img -r LS:R1:0");
     let others = [
         (b"my notes\n".to_vec(), "the text \"my notes\""),

@@ -1,5 +1,6 @@
 //! Tests the gate of a user's own scenarios and traces, and the ways to repeat what it finds.
 
+use crate::one_answer::{CRASH, write};
 use crate::support::{assert_misuse, folder, json, leaselab_in, printed, read, shell, stdout, unwrapped};
 use std::path::{Path, PathBuf};
 
@@ -12,12 +13,14 @@ fn run(folder: &Path, words: &str, status: i32) -> String {
     unwrapped(&printed(&output))
 }
 
-/// Makes a folder with `calm.toml`, and with `bug.toml`, which has two owners, and markup in its title.
+/// Makes a folder with `calm.toml`, and with `crash.toml` and `bug.toml`, which have two owners. The latter has a VM,
+/// and markup in its title.
 fn desk(name: &str) -> PathBuf {
     let folder = folder(name);
     let bug = format!("# </script><!-- &lt; &\n{}", include_str!("../data/out-of-memory.toml"));
     std::fs::write(folder.join("bug.toml"), bug).unwrap();
     std::fs::write(folder.join("calm.toml"), CALM).unwrap();
+    write(&folder, "crash.toml", &format!("{CRASH}profile = \"sanlock_3_8_5\"\n"));
     folder
 }
 
@@ -41,7 +44,7 @@ fn a_trace_makes_the_gate_red_while_its_violation_happens() {
     let folder = desk("own-gate-traces");
     std::fs::create_dir(folder.join("traces")).unwrap();
     assert_misuse(&leaselab_in(&folder, "gate traces"), &["traces", "found none"]);
-    run(&folder, "simulate bug.toml --seed 0 --trace traces/open.trace", 1);
+    run(&folder, "simulate crash.toml --seed 0 --trace traces/open.trace", 1);
     let red = run(&folder, "gate calm.toml traces --quick", 1);
     assert!(red.contains("1 of 2 verdicts") && red.contains("replay traces/open.trace --expect holds"), "{red}");
 
@@ -60,7 +63,7 @@ fn a_trace_makes_the_gate_red_while_its_violation_happens() {
 #[test]
 fn a_failure_in_junit_has_the_steps_and_a_command_that_repeats_it() {
     let folder = desk("own-gate-junit");
-    for words in ["gate bug.toml --quick", "simulate bug.toml", "check check-ballots-2 --without own_vote"] {
+    for words in ["gate crash.toml --quick", "simulate crash.toml", "check check-ballots-2 --without own_vote"] {
         run(&folder, &format!("{words} --junit out.xml"), 1);
         let junit = read(&folder.join("out.xml")).replace("&#10;", "\n");
         assert!(junit.contains("1. ") && !junit.contains("Clopper"), "{junit}");
@@ -88,9 +91,10 @@ fn a_page_or_a_trace_is_enough_to_repeat_its_run() {
 #[test]
 fn the_gate_names_the_harm_that_no_file_forbids() {
     let folder = desk("own-gate-harm");
-    std::fs::write(folder.join("failover.toml"), crate::settings::FAILOVER).unwrap();
+    let outage = CRASH.replace("\"kill-daemon\"\nlasts = \"1s\"", "\"cut\"\nlasts = \"120s\"");
+    write(&folder, "outage.toml", &format!("{outage}profile = \"sanlock_3_8_5\"\n"));
     for (words, status) in
-        [("failover.toml --report pages", 0), ("failover.toml bug.toml", 1), ("vm-storage-loss --set io_timeout=10", 0)]
+        [("outage.toml --report pages", 0), ("outage.toml crash.toml", 1), ("vm-storage-loss --set io_timeout=10", 0)]
     {
         let text = run(&folder, &format!("gate --quick {words}"), status);
         assert!(text.contains("sanlock killed "), "{text}");

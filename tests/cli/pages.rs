@@ -1,8 +1,9 @@
 //! Each property and each outcome has a page whose headline fits its case, and the terminal begins with the same words.
 
+use crate::one_answer::{CALM, CRASH, write};
 use crate::one_verdict::all_agree;
 use crate::support::{
-    LEASELAB, SANLOCK, command, folder, leaselab_in, output, read, root, sample, sanlock_is_installed,
+    LEASELAB, SANLOCK, command, folder, is_deep, leaselab_in, output, read, root, sample, sanlock_is_installed,
 };
 use model::history::Property;
 use page::remedies::Remedies;
@@ -187,7 +188,8 @@ fn an_assertion_is_the_headline() {
 #[test]
 fn a_remedy_is_the_known_one_and_its_count_is_that_of_a_campaign() {
     let folder = folder("pages-remedy");
-    let command = "simulate daemon-crash --profile sanlock_3_8_5";
+    write(&folder, "crash.toml", CRASH);
+    let command = "simulate crash.toml --profile sanlock_3_8_5";
     let (_, page) = run(&folder, &format!("{command} --seed 0 --report page.html"));
     run(&folder, &format!("{command} --seeds 0..100 --count --property I-EX --json counted.json"));
     let json = std::fs::read_to_string(folder.join("counted.json")).expect("it was written");
@@ -252,10 +254,12 @@ fn a_split_brain_shows_the_setting_that_it_blames_and_its_evidence() {
 #[test]
 fn a_page_says_what_its_engines_are() {
     let folder = folder("pages-engines");
+    write(&folder, "calm.toml", CALM);
+    write(&folder, "crash.toml", CRASH);
     for command in [
-        "simulate power-loss --profile hardened --seed 0",
-        "simulate power-loss --profile sanlock_3_8_5 --seeds 0..2 --property I-EX",
-        "simulate daemon-crash --profile sanlock_3_8_5 --seed 0",
+        "simulate calm.toml --profile hardened --seed 0",
+        "simulate calm.toml --profile sanlock_3_8_5 --seeds 0..2 --property I-EX",
+        "simulate crash.toml --profile sanlock_3_8_5 --seed 0",
         "check check-ballots-2",
         "what-if vm-storage-loss --set io_timeout=10 --set io_timeout=20 --seeds 0..2 --profile hardened",
     ] {
@@ -264,7 +268,12 @@ fn a_page_says_what_its_engines_are() {
         assert_eq!(page.contains("It is no daemon that you can install"), page.contains("hardened"), "{command}");
         assert!(page.contains("reimplementation of sanlock 3.8.5") && !page.contains("run of sanlock"), "{command}");
     }
+}
+
+#[test]
+fn a_page_says_that_the_real_sanlock_has_run() {
     if sanlock_is_installed() {
+        let folder = folder("pages-real");
         run(&folder, &format!("simulate daemon-crash --sanlock {SANLOCK} --seed 34 --report page.html"));
         let page = read(&folder.join("page.html"));
         assert!(page.contains("ran unmodified") && !page.contains("reimplementation"));
@@ -290,13 +299,14 @@ fn the_explorer_has_the_whole_overlap_of_its_page_also_for_a_shrunk_trace() {
         assert!(page.contains(&format!("From {from} to {to}, ")), "{from} to {to}: {page}");
         assert!(data["coloured"][0].is_u64() && data["coloured"][0] != data["coloured"][1], "{}", data["coloured"]);
     }
+    // The scenario has three hosts. The one that shrinking has removed has no lane.
+    assert_eq!(read(&folder.join("page.html")).matches("<h3>Host ").count(), 2);
 }
 
 #[test]
 fn the_page_of_a_gate_explains_each_row_and_repeats_the_failing_seed() {
     let folder = folder("pages-gate");
-    let text = include_str!("../../scenarios/catalog/daemon-crash.toml").split("[expect]").next();
-    std::fs::write(folder.join("own.toml"), text.expect("it has a beginning")).expect("it can be written");
+    write(&folder, "own.toml", CRASH);
     run(&folder, "gate own.toml --quick --report gate");
     let whole = read(&folder.join("gate/index.html"));
     let between = |from: &str, to: &str| {
@@ -374,7 +384,10 @@ fn an_incident_is_told_by_the_clock_and_the_lines_of_its_logs() {
     }
     // Logs state whole seconds, so a replay can be off by one.
     assert!([5, 6].iter().any(|second| page.contains(&format!("15:26:0{second} db began to run on node2"))), "{page}");
-    headed(&folder, "simulate incident.toml --seeds 0..3", headline);
+    // The page of an incident takes hundreds of runs, and is the same code in both commands.
+    let simulate = "simulate incident.toml --seeds 0..3";
+    let (terminal, _) = if is_deep() { headed(&folder, simulate, headline) } else { run(&folder, simulate) };
+    assert!(terminal.starts_with(&format!("{headline}.\n")), "{terminal}");
     headed(&folder, &format!("{import} --anonymise"), &headline.replace("node1", "host1"));
     let whole = std::fs::read_to_string(folder.join("page.html")).expect("it was written");
     assert_eq!(["node1", "node2", "HostedEngine", "6f0c1d52"].iter().find(|name| whole.contains(**name)), None);

@@ -1,7 +1,9 @@
 //! Tests `confirm --cluster`, and holds the simulator, the procedures and the findings to the recorded runs of real
 //! hosts in `real/cluster/records`. Only the ignored tests start guests.
 
-use crate::support::{LEASELAB, assert_misuse, command, folder, json, leaselab_in, printed, read, root, stdout};
+use crate::support::{
+    LEASELAB, assert_misuse, command, folder, is_deep, json, leaselab_in, printed, read, root, stdout,
+};
 use cluster::{Comparison, Conclusion, ProcedureRun, Record, Suite, Trial};
 use explain::procedures;
 use model::history::Property;
@@ -47,6 +49,15 @@ fn the_simulator_agrees_with_each_record() {
         let (trial, file) = (trial_of(&record), file.display());
         if trial.digest() != record.trial {
             return Some(format!("{file}: the scenario has changed. Record it again"));
+        }
+        // Further runs cannot undo an agreement, and most records agree with the first run.
+        let mut runs = Vec::new();
+        let agrees = (0..Trial::PREDICTIONS).any(|seed| {
+            runs.push(trial.simulate(seed));
+            Comparison::with_runs(&trial, &record, &runs).conclusion == Conclusion::Agree
+        });
+        if agrees && !is_deep() {
+            return None;
         }
         let Comparison { conclusion, rows, .. } = Comparison::new(&trial, &record);
         let differences: Vec<_> = rows.iter().filter(|row| !row.agrees).collect();
@@ -108,11 +119,13 @@ fn a_finding_names_exactly_the_recorded_runs_of_its_scenario() {
 #[test]
 fn each_kind_of_difference_is_noticed() {
     let original = json(&root().join("real/cluster/records/debian-12/lvm-storage-lost.json"));
+    let trial = trial_of(&serde_json::from_value(original.clone()).expect("it is a record"));
+    let runs: Vec<_> = (0..Trial::PREDICTIONS).map(|seed| trial.simulate(seed)).collect();
     let compare = |pointer: &str, value: Value| {
         let mut changed = original.clone();
         *changed.pointer_mut(pointer).expect("the record has it") = value;
         let record = serde_json::from_value(changed).expect("it is still a record");
-        let Comparison { conclusion, rows, .. } = Comparison::new(&trial_of(&record), &record);
+        let Comparison { conclusion, rows, .. } = Comparison::with_runs(&trial, &record, &runs);
         (conclusion, rows.into_iter().filter(|row| !row.agrees).map(|row| row.question).collect::<Vec<_>>().join(", "))
     };
     let differs = |question: &str| (Conclusion::Differ, question.to_owned());

@@ -1,5 +1,6 @@
 //! Tests where results are written, and how an interrupt or a named witness affects them.
 
+use crate::one_answer::{CALM, write};
 use crate::support::{LEASELAB, folder, leaselab_in, root, stdout};
 use std::process::{Command, Stdio};
 
@@ -23,14 +24,14 @@ fn a_new_name_without_an_extension_is_a_folder_for_reports() {
     let folder = folder("report-folders");
     std::fs::write(folder.join("world.toml"), WORLD).expect("it can be written");
     for (name, file) in [("gate", "gate/gate.txt"), ("deep/er.d/", "deep/er.d/gate.txt"), ("all.txt", "all.txt")] {
-        let gate = leaselab_in(&folder, &format!("gate world.toml --report {name}"));
+        let gate = leaselab_in(&folder, &format!("gate world.toml --quick --report {name}"));
         assert_eq!(gate.status.code(), Some(0), "{}", String::from_utf8_lossy(&gate.stderr));
         assert!(folder.join(file).is_file(), "{name}");
     }
     assert!(folder.join("gate/index.html").is_file());
-    for (name, file) in [("pages", "pages/power-loss-1.html"), ("pages", "pages/index.html"), ("own.html", "own.html")]
-    {
-        let run = leaselab_in(&folder, &format!("simulate power-loss --seed 1 --report {name}"));
+    write(&folder, "calm.toml", CALM);
+    for (name, file) in [("pages", "pages/calm-1.html"), ("pages", "pages/index.html"), ("own.html", "own.html")] {
+        let run = leaselab_in(&folder, &format!("simulate calm.toml --seed 1 --report {name}"));
         assert_eq!(run.status.code(), Some(0), "{}", String::from_utf8_lossy(&run.stderr));
         assert!(folder.join(file).is_file(), "{name}");
     }
@@ -47,6 +48,13 @@ fn handles_sigterm(process: u32) -> bool {
     caught.is_none_or(|mask| u64::from_str_radix(mask.trim(), 16).is_ok_and(|mask| mask >> 14 & 1 == 1))
 }
 
+/// Whether a process has used a second of processor time. False if there is no /proc.
+fn has_worked_a_second(process: u32) -> bool {
+    let stat = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
+    // Field 14 is the time in user mode, in hundredths of a second.
+    stat.split(' ').nth(13).and_then(|ticks| ticks.parse::<u64>().ok()).is_some_and(|ticks| ticks >= 100)
+}
+
 #[test]
 fn an_interrupted_gate_is_undecided() {
     let folder = folder("interrupted-gate");
@@ -61,7 +69,9 @@ fn an_interrupted_gate_is_undecided() {
         std::thread::sleep(std::time::Duration::from_millis(50));
     }
     // By then, the self-test has ended, but the search has not.
-    std::thread::sleep(std::time::Duration::from_secs(4));
+    for _ in (0..200).take_while(|_| !has_worked_a_second(gate.id())) {
+        std::thread::sleep(std::time::Duration::from_millis(50));
+    }
     let killed = Command::new("kill").args(["-TERM", &gate.id().to_string()]).status().expect("there is kill");
     assert!(killed.success());
     let output = gate.wait_with_output().expect("it ends");

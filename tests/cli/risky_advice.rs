@@ -5,7 +5,7 @@
 //! All log lines and settings in this file are model-written.
 
 use crate::operators_explain::answer;
-use crate::support::{folder, leaselab_in, printed, read, root, sample, unwrapped};
+use crate::support::{folder, leaselab_in, printed, read, root, unwrapped};
 use explain::procedures::{self, Names};
 use explain::table::entries;
 use lease_core::format::{DeltaLease, HostBlock, Leader, Name};
@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use std::io::Read as _;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
+use std::sync::LazyLock;
 
 /// The words of advice that writes to a disk.
 const WRITES: &str = "direct init|client init|init_host|set_host|--gl-disable|--gl-enable|--lockopt repair|disable it|enable it|take it out|\
@@ -211,7 +212,8 @@ fn unpacked(file: &str) -> Vec<u8> {
 
 /// Writes a disk of sanlock 3.8.5 on which host id 2 holds the lease at 1 MiB. `evidence`: whether to apply `change`.
 fn disk(folder: &Path, evidence: bool, change: fn(&mut [u8])) -> String {
-    let mut bytes = unpacked("golden/s512-05-res1-held-h2-g1-lver1.img.xz");
+    static HELD: LazyLock<Vec<u8>> = LazyLock::new(|| unpacked("golden/s512-05-res1-held-h2-g1-lver1.img.xz"));
+    let mut bytes = HELD.clone();
     if evidence {
         change(&mut bytes);
     }
@@ -234,9 +236,10 @@ fn make_lock(bytes: &mut [u8], offset: usize, lockspace: &str, lock: &str) {
 
 /// Writes the volumes of the first storage domain whose name begins with `state`, or else of a healthy one.
 fn domain(folder: &Path, evidence: bool, state: &str) -> String {
-    let states = serde_json::from_slice::<Vec<Value>>(&unpacked("ovirt/volumes.json.xz")).expect("it is JSON");
+    static STATES: LazyLock<Vec<Value>> =
+        LazyLock::new(|| serde_json::from_slice(&unpacked("ovirt/volumes.json.xz")).expect("it is JSON"));
     let wanted = if evidence { state } else { "f512-03" };
-    let state = states.iter().find(|it| it["name"].as_str().is_some_and(|name| name.starts_with(wanted)));
+    let state = STATES.iter().find(|it| it["name"].as_str().is_some_and(|name| name.starts_with(wanted)));
     let files = state.expect("it is there")["files"].as_object().expect("it is a table");
     let mut command = "doctor".to_owned();
     for (name, content) in files.iter().filter(|(name, _)| ["ids", "xleases"].contains(&name.as_str())) {
@@ -533,7 +536,8 @@ fn literals(path: &Path, found: &mut Vec<String>) {
     let code = read(path);
 
     let mut rest = code.split("#[cfg(test)]\nmod tests {").next().expect("there is one");
-    while let Some(first) = rest.chars().next() {
+    while let Some(next) = rest.bytes().position(|byte| matches!(byte, b'/' | b'\'' | b'r' | b'"')) {
+        rest = &rest[next..];
         let after = |start: &str, end: &str| Some(rest.strip_prefix(start)?.split_once(end).unwrap_or_default());
         if let Some((_, next)) = after("//", "\n").or(after("'\"", "'")).or(after("'\\\"", "'")) {
             rest = next;
@@ -551,7 +555,7 @@ fn literals(path: &Path, found: &mut Vec<String>) {
             found.push(unwrapped(&inside[..end].replace("\\\n", "").replace("\\n", " ")));
             rest = &inside[end + 1..];
         } else {
-            rest = &rest[first.len_utf8()..];
+            rest = &rest[1..];
         }
     }
 }
@@ -566,7 +570,7 @@ fn doctor_and_tune_give_risky_advice_only_with_its_evidence() {
     assert!(texts.is_empty(), "list these: {texts:#?}");
 
     let mut wrong = Vec::new();
-    for Advice { words, evidence, source, input } in sample(OF_DOCTOR_AND_TUNE, 5) {
+    for Advice { words, evidence, source, input } in OF_DOCTOR_AND_TUNE {
         for has_evidence in [true, false] {
             let folder = folder("risky-advice");
             let output = unwrapped(&printed(&leaselab_in(&folder, &input(&folder, has_evidence))));
@@ -578,8 +582,8 @@ fn doctor_and_tune_give_risky_advice_only_with_its_evidence() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n\n"));
 }
 
-/// Returns the string literals of the crates that give advice, without those of the table of procedures.
-fn program_texts() -> Vec<String> {
+/// The string literals of the crates that give advice, without those of the table of procedures.
+static PROGRAM_TEXTS: LazyLock<Vec<String>> = LazyLock::new(|| {
     let mut texts = Vec::new();
     for path in
         ["src", "reports/src", "reports/page/src", "host-data/explain/src", "tools/doctor/src", "tools/tune/src"]
@@ -587,11 +591,11 @@ fn program_texts() -> Vec<String> {
         literals(&root().join(path), &mut texts);
     }
     texts
-}
+});
 
-/// Returns the texts of the program, the paragraphs and table rows of the manual, and the catalogue's files.
-fn all_texts() -> Vec<String> {
-    let mut texts = program_texts();
+/// The texts of the program, the paragraphs and table rows of the manual, and the catalogue's files.
+static ALL_TEXTS: LazyLock<Vec<String>> = LazyLock::new(|| {
+    let mut texts = PROGRAM_TEXTS.clone();
     texts.extend(entries().map(|entry| entry.advice.to_owned()));
     texts.extend(
         procedures::ALL.map(|procedure| procedure.instructions(&Names::default()).text()).map(|it| unwrapped(&it)),
@@ -599,7 +603,7 @@ fn all_texts() -> Vec<String> {
     texts.extend(scenarios::catalogue().iter().map(|scenario| unwrapped(&scenario.text.replace("\n#", " "))));
     texts.extend(paragraphs("docs"));
     texts
-}
+});
 
 /// Returns the paragraphs and table rows of the README and of the pages in a folder, without their generated parts.
 fn paragraphs(folder: &str) -> Vec<String> {
@@ -637,7 +641,7 @@ const MENTIONS: [&str; 8] = [
 fn only_the_table_of_procedures_has_commands_that_start_or_restart_locks() {
     let mut texts =
         ["docs/start", "docs/concepts", "docs/guides", "docs/findings", "docs/reference"].map(paragraphs).concat();
-    texts.extend(program_texts());
+    texts.extend(PROGRAM_TEXTS.clone());
     for mention in MENTIONS {
         assert!(texts.iter().any(|text| text.contains(mention)), "no text has {mention}");
     }
@@ -661,13 +665,14 @@ fn each_command_prints_the_steps_of_the_table() {
             Names::default(),
         ),
         ("doctor --status status", &procedures::ADOPT_BY_COMMAND, Names::default()),
-        ("tune --lvm --length 88s --verbose", &procedures::NEW_TIMEOUT, Names::default().timeout(15)),
-        ("simulate lvm-storage-lost-dropped", &procedures::REMOVE_AND_DROP, group("vg0")),
+        ("simulate lvm-storage-lost-dropped --seed 0", &procedures::REMOVE_AND_DROP, group("vg0")),
     ];
     for (command, procedure, names) in cases {
         let output = printed(&leaselab_in(&folder, &command.replacen("explain ", "explain -- ", 1)));
         assert!(output.contains(&procedure.instructions(&names).text()), "{command}: {output}");
     }
+    let (tuned, _) = &*crate::shared_lvm::TUNED;
+    assert!(tuned.contains(&procedures::NEW_TIMEOUT.instructions(&Names::default().timeout(13)).text()), "{tuned}");
     // Advice that is withheld for lack of evidence has no steps either.
     assert!(
         answer("lvmlockd lost access to locks in VG a. again").explanations.iter().all(|it| it.procedures.is_empty())
@@ -681,8 +686,7 @@ fn each_procedure_that_a_text_names_exists_and_its_scenario_holds() {
         let scenario = scenarios::Scenario::named(name).expect(name);
         assert!(scenario.expected(scenarios::ProfileName::Hardened).witnesses().is_empty(), "{name}");
     }
-    let texts = program_texts();
-    let named = texts.iter().flat_map(|text| text.split("leaselab explain ").skip(1));
+    let named = PROGRAM_TEXTS.iter().flat_map(|text| text.split("leaselab explain ").skip(1));
     let named = named.filter_map(|rest| rest.split(|char: char| !char.is_ascii_lowercase() && char != '-').next());
     let named = named.filter(|word| word.trim_matches('-').contains('-')).collect::<BTreeSet<_>>();
     assert!(named.len() > 3 && named.iter().all(|name| procedures::named(name).is_some()), "{named:?}");
@@ -705,7 +709,7 @@ fn doctor_reads_the_timeout_that_the_procedure_sets() {
 
 #[test]
 fn adoption_is_named_only_with_the_releases_in_which_it_hangs() {
-    let mut texts = all_texts();
+    let mut texts = ALL_TEXTS.clone();
     texts.retain(|text| text.contains("--adopt 1"));
     assert!(texts.len() > 5, "{texts:#?}");
     texts.retain(|text| !text.contains("2.03.25 to 2.03.40"));
@@ -715,11 +719,11 @@ fn adoption_is_named_only_with_the_releases_in_which_it_hangs() {
 /// LVM's commands must read the group's metadata, so they fail without its disk.
 #[test]
 fn lost_storage_is_never_left_to_the_commands_of_lvm() {
-    let mut texts = all_texts();
+    let mut texts = ALL_TEXTS.clone();
     let deactivates = |text: &str| has(text, "vgchange -an|lvchange -an|vgchange --activate n|deactivate");
     texts.retain(|text| text.contains("--drop") && deactivates(text) && !text.contains("dmsetup remove"));
     assert!(texts.is_empty(), "{texts:#?}");
-    for command in ["explain EVGKILLED", "simulate lvm-storage-lost-dropped"] {
+    for command in ["explain EVGKILLED", "simulate lvm-storage-lost-dropped --seed 0"] {
         let text = unwrapped(&printed(&leaselab_in(&folder("lost-storage"), command)));
         let (_, after) = text.split_once("dmsetup remove").expect(&text);
         assert!(after.contains("lvmlockctl --drop") && !text.contains("change -an"), "{text}");

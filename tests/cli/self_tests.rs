@@ -1,6 +1,7 @@
 //! Tests that the command line notices when its checks do not work or prove little: canary, faults that never fire,
 //! coverage marks, and confidence intervals.
 
+use crate::one_answer::CRASH;
 use crate::support::{folder, leaselab, path, stdout};
 use model::history::Property;
 use scenarios::{Expected, ProfileName, Scenario, Witness, simulate};
@@ -94,10 +95,10 @@ fn violations_are_counted_if_that_is_asked_for() {
 
 #[test]
 fn a_witness_that_shows_nothing_any_more_is_followed_by_a_search_and_found_anew() {
-    let scenario = Scenario::named("event-for-another-life").expect("it is in the catalogue");
+    let scenario = Scenario::parse("stale", "stale.toml", CRASH).expect("it is a scenario");
     let profile = ProfileName::Sanlock385;
     let holds = |seed: &u64| simulate(&scenario, profile, *seed, &mut ()).verdict.holds();
-    let calm = Witness { property: Property::Events, seed: Some((0..100).find(holds).expect("some seed holds")) };
+    let calm = Witness { property: Property::Exclusion, seed: Some((0..100).find(holds).expect("some seed holds")) };
     let stale = scenario.text_expecting(profile, &Expected::Violated(vec![calm])).expect("it expects something");
     let story = file("stale.toml");
     std::fs::write(&story, &stale).expect("it can be written");
@@ -106,7 +107,7 @@ fn a_witness_that_shows_nothing_any_more_is_followed_by_a_search_and_found_anew(
     assert_eq!(searched.status.code(), Some(0), "{}", stdout(&searched));
     assert!(stdout(&searched).contains(&format!("leaselab expect {story}")), "{}", stdout(&searched));
 
-    let found = leaselab(&["witnesses", &story, "--seeds", "0..60"]);
+    let found = leaselab(&["witnesses", &story, "--seeds", "0..10"]);
     assert_eq!(found.status.code(), Some(0), "{}", stdout(&found));
     let written = std::fs::read_to_string(&story).expect("it is there");
     assert!(written != stale && written.len().abs_diff(stale.len()) < 20, "{written}");

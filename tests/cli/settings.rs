@@ -4,12 +4,28 @@ use crate::support::{folder, is_misuse, leaselab_in, printed, read, shell, stdou
 use scenarios::{ProfileName, Scenario};
 
 /// An outage of 75 s, in which sanlock kills VMs with io_timeout 10.
-pub(crate) const FAILOVER: &str = include_str!("../data/failover.toml");
+const FAILOVER: &str = include_str!("../data/failover.toml");
 
-/// Returns [`FAILOVER`] with the demand that a VM never stops.
-fn strict_failover() -> String {
-    FAILOVER.replace("lease = \"pg\"", "lease = \"pg\"\nrestart_within = \"0s\"")
-}
+/// The same outage on a single host without VMs, with the demand that sanlock kills no program.
+const STRICT: &str = r#"
+[cluster]
+hosts = 1
+[workload]
+processes = 1
+hold = "900s"
+zero_hold_one_in = 0
+[[event]]
+after = "grant"
+at = "1s..20s"
+do = "cut"
+lasts = "75s"
+[run]
+profile = "sanlock_3_8_5"
+duration = "160s"
+heal = false
+[expect]
+never = ["kill"]
+"#;
 
 fn parse(text: &str) -> Result<Scenario, String> {
     Scenario::parse("x", "x.toml", text).map_err(|bad| bad.to_string())
@@ -53,7 +69,7 @@ fn a_setting_wins_over_the_file_and_keeps_its_demands() {
 #[test]
 fn the_gate_follows_the_settings_and_each_way_to_repeat_a_run_has_them() {
     let folder = folder("settings");
-    std::fs::write(folder.join("own.toml"), strict_failover()).unwrap();
+    std::fs::write(folder.join("own.toml"), STRICT).unwrap();
     let green = leaselab_in(&folder, "gate own.toml --quick --set io_timeout=15 --set no_path_retry=24");
     assert_eq!(green.status.code(), Some(0), "{}", printed(&green));
     assert!(unwrapped(&stdout(&green)).contains("io_timeout=15,no_path_retry=24"));

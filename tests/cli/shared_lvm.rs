@@ -5,6 +5,7 @@ use crate::support::{folder, leaselab_in, printed, read, stdout};
 use scenarios::Scenario;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 const DB: &str = "k3Jd9a-Q1xZ-7bPe-Lm2c-Vv0T-8sYu-Hn4WqR";
 const WEB: &str = "Zt61pB-aa0C-Xe3d-9KqL-mN5s-Ww2f-Gh7JkU";
@@ -17,12 +18,24 @@ fn run(folder: &Path, command: &str) -> String {
     stdout(&output).to_string()
 }
 
-/// Runs a command that writes `out.json`, and returns that file. Its text must not speak of other products.
+/// Runs a command that writes `out.json`, and returns its output and that file.
+#[track_caller]
+fn text_and_json_of(folder: &Path, command: &str) -> (String, Value) {
+    let text = run(folder, &format!("{command} --json out.json"));
+    (text, serde_json::from_str(&read(&folder.join("out.json"))).expect("it is JSON"))
+}
+
+#[track_caller]
+fn assert_no_other_product(text: &str) {
+    assert!(["oVirt", "vdsm", "VM "].iter().all(|word| !text.replace("LVM", "").contains(word)), "{text}");
+}
+
+/// Returns the JSON of a command, whose text must not speak of other products.
 #[track_caller]
 fn json_of(folder: &Path, command: &str) -> Value {
-    let text = run(folder, &format!("{command} --json out.json"));
-    assert!(["oVirt", "vdsm", "VM "].iter().all(|word| !text.replace("LVM", "").contains(word)), "{text}");
-    serde_json::from_str(&read(&folder.join("out.json"))).expect("it is JSON")
+    let (text, found) = text_and_json_of(folder, command);
+    assert_no_other_product(&text);
+    found
 }
 
 /// Returns a new folder that has these files in its subfolder `in`.
@@ -157,10 +170,18 @@ fn what_if_takes_the_settings_of_lvm() {
     assert!(["lock_args=nowatchdog", "leases=paxos", "takes=5s"].iter().all(|settings| with(settings).is_err()));
 }
 
+/// The output and the JSON of a `tune --lvm` that recommends the timeout 13. Its comparison takes 750 runs. Outages
+/// without a longest one make it run an outage that outlasts the watchdog.
+pub(crate) static TUNED: LazyLock<(String, Value)> = LazyLock::new(|| {
+    text_and_json_of(&folder("lvm-tune"), "tune --lvm --outages 12 --length lognormal:8s:1 --verbose")
+});
+
 #[test]
 fn tune_compares_the_choices_of_setlockargs() {
-    let folder = folder("lvm-tune");
-    let found = json_of(&folder, "tune --lvm");
+    let (text, found) = &*TUNED;
+    // Above the comparison, `--verbose` lists the settings that vdsm documents.
+    assert_no_other_product(text.split_once("Shared LVM with").expect("it has the comparison").1);
+    assert_no_other_product(&run(&folder("lvm-tune-plain"), "tune --lvm --length 88s"));
     let choice = |args: &str, kill_command: bool| {
         let mut all = found["lvm"]["choices"].as_array().expect("a list").iter();
         let choice = all.find(|it| it["lock_args"] == args && it["kill_command"] == kill_command).expect("it was run");

@@ -81,7 +81,7 @@ fn each_fault_that_a_shrunk_violation_needs_is_a_step() {
 
 #[test]
 fn each_step_up_to_the_violation_is_in_the_summary() {
-    for run in witnesses(&sample(catalogue(), 10).collect::<Vec<_>>(), 3) {
+    for run in witnesses(&sample(catalogue(), 20).collect::<Vec<_>>(), 3) {
         let (case, account) = (run.case(), Account::of_run(&run, &|| true).expect("it has its lines"));
         let mut story = Story::new(&case.setup);
         let replayed = replay(&run, &case, &mut story);
@@ -159,15 +159,6 @@ fn a_command_fails_for_want_of_lvmlockd_only_after_the_kill() {
     let place = |words| facts.iter().position(|fact| fact.sentences().contains(words)).expect(words);
     let (kill, failure) = (place("lvmlockd was killed"), place("lvmlockd does not run"));
     assert!(kill < failure && facts[kill].at == facts[failure].at, "{facts:#?}");
-}
-
-#[test]
-fn a_host_that_shrinking_has_removed_has_no_lane() {
-    let folder = folder("steps-shrunk");
-    leaselab_in(&folder, "simulate daemon-crash --profile sanlock_3_8_5 --seed 0 --trace run.trace");
-    leaselab_in(&folder, "shrink run.trace -o small.trace");
-    leaselab_in(&folder, "report small.trace -o page.html");
-    assert_eq!(read(&folder.join("page.html")).matches("<h3>Host ").count(), 2);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Tests `check --stuck-states`: each stuck state of a volume group has a known reason, and the way to it is shown.
 
-use crate::support::{folder, json, leaselab_in, stdout, unwrapped};
+use crate::support::{depth, folder, json, leaselab_in, stdout, unwrapped};
 use std::path::Path;
 
 /// Counts the stuck states of a world. Returns the reason and the number of states of each group, and what was printed.
@@ -36,11 +36,12 @@ fn each_stuck_state_of_the_other_worlds_has_its_reason() {
     let cases: [(&str, &[(&str, u64)]); 5] = [
         ("check-lvm-metadata", &[("volume-kept", 272)]),
         ("check-lvm-fencing-pair", &[("volume-kept", 1078), ("lockspace-lost", 987), ("fencing-failed", 96)]),
-        ("check-lvm-fencing", &[("volume-kept", 9898)]),
         ("check-caw-split-read", &[("requests-used-up", 1746)]),
         ("check-pool", &[("role-kept", 624)]),
+        // The largest world has no further reason.
+        ("check-lvm-fencing", &[("volume-kept", 9898)]),
     ];
-    for (world, expected) in cases {
+    for (world, expected) in cases.into_iter().take(depth(4, 5)) {
         let (groups, text) = stuck(here, world);
         assert!(groups.iter().map(|(reason, states)| (&**reason, *states)).eq(expected.iter().copied()), "{text}");
     }

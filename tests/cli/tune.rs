@@ -4,6 +4,7 @@
 use crate::support::{LEASELAB, folder, is_misuse, json, leaselab_in, read, root, stdout, unwrapped};
 use std::path::Path;
 use std::process::Command;
+use std::sync::LazyLock;
 
 /// Checks the exit status and the beginning of the output. Only a command may be too long for a terminal.
 fn check(folder: &Path, arguments: &[&str], status: i32, begins: &str) -> String {
@@ -121,15 +122,24 @@ fn with_page(name: &str, arguments: &str) -> (Option<i32>, String, String) {
     (output.status.code(), unwrapped(&stdout(&output)), body)
 }
 
+/// Returns the exit status and the output in one line.
+fn without_page(arguments: &str) -> (Option<i32>, String) {
+    let output = leaselab_in(root(), &format!("tune {arguments}"));
+    (output.status.code(), unwrapped(&stdout(&output)))
+}
+
+/// The result of [`with_page`] for [`LOGS`] alone.
+static OF_LOGS: LazyLock<(Option<i32>, String, String)> = LazyLock::new(|| with_page("tune-page", LOGS));
+
 #[test]
 fn the_certainty_fits_the_evidence() {
-    let (_, text, page) = with_page("tune-certainty", LOGS);
+    let (_, text, page) = &*OF_LOGS;
     assert!(text.contains("outages. Consider io_timeout 25, judging by 2 outages in 8.4 minutes."), "{text}");
     assert!(page.contains("<b>Not sure:</b>") && !page.contains("Measured"), "{page}");
     let (_, text, page) = with_page("tune-certainty", &format!("{LOGS} --observed 8760h --accept 2"));
     assert!(text.contains("outages. Set io_timeout to 25 seconds.") && page.contains("<b>Measured</b>"), "{text}");
     // A rate that the user accepts may need less than the outages seen, and the answer says so.
-    let (_, text, _) = with_page("tune-certainty", &format!("{LOGS} --observed 8760h --accept 3"));
+    let (_, text) = without_page(&format!("{LOGS} --observed 8760h --accept 3"));
     assert!(text.contains("It does not survive all that was seen. For that: Consider io_timeout 25."), "{text}");
 }
 
@@ -150,7 +160,7 @@ fn a_dangerous_multipath_setting_is_the_headline() {
         assert!(text.starts_with(headline) && page.contains(&format!("<h1>{headline}</h1>")), "{text}");
     }
     for fitting in ["fail", "19"] {
-        let (status, text, _) = with_page("tune-multipath", &format!("{LOGS} --no-path-retry {fitting}"));
+        let (status, text) = without_page(&format!("{LOGS} --no-path-retry {fitting}"));
         assert!(status == Some(0) && text.contains("outages. Consider io_timeout 25"), "{text}");
     }
     is_misuse("tune --no-path-retry ever", &["expected a number, fail or queue"]);
@@ -158,7 +168,7 @@ fn a_dangerous_multipath_setting_is_the_headline() {
 
 #[test]
 fn the_current_io_timeout_can_be_stated() {
-    let (_, text, _) = with_page("tune-current", "--outages 12 --length lognormal:8s:1 --io-timeout 15");
+    let (_, text) = without_page("--outages 12 --length lognormal:8s:1 --io-timeout 15");
     assert!(text.starts_with("Keep io_timeout at 15 seconds.") && text.contains("io_timeout today: 15."), "{text}");
     is_misuse("tune --io-timeout 0", &["--io-timeout"]);
 }
@@ -211,7 +221,7 @@ fn warnings_of_a_long_io_timeout_reach_short_answers_and_comparisons() {
 
 #[test]
 fn the_page_has_the_settings_first_and_marks_the_outages() {
-    let (_, _, page) = with_page("tune-page", LOGS);
+    let (_, _, page) = &*OF_LOGS;
     let parts = ["Set on every host", "<figure>", "is the longest outage that a host always survives", "<table"];
     assert!(parts.map(|part| page.find(part).unwrap_or_else(|| panic!("{part}"))).is_sorted(), "{page}");
     for part in ["<span>123 to 143 s</span>", "<span>18 to 39 s</span>", "class=reach", "<table class='compact'>"] {

@@ -1,10 +1,13 @@
 //! Tests the way of a user from a new scenario to a regression test in CI.
 
-use crate::one_answer::{MIXED, shell, suggested, write};
+use crate::one_answer::{CALM, CRASH, MIXED, shell, suggested, write};
 use crate::support::{
-    LEASELAB, SANLOCK, all_tools_are_required, assert_misuse, command, folder, leaselab_in, path, printed, read, root,
-    sanlock_is_installed, stdout, unwrapped,
+    LEASELAB, SANLOCK, all_tools_are_required, assert_misuse, command, depth, folder, leaselab_in, path, printed, read,
+    root, sanlock_is_installed, stdout, unwrapped,
 };
+use model::history::Property;
+use reports::account::Account;
+use scenarios::{Case, ProfileName, Scenario, record, shrink};
 use std::path::Path;
 
 /// Runs `leaselab` in a folder, checks its exit status, and returns its output without line breaks.
@@ -50,13 +53,48 @@ fn what_the_templates_propose_leads_to_a_split_brain() {
     run(&folder, "replay vm.shrunk.trace --expect holds --profile sanlock_3_8_5", 0);
 }
 
+/// Returns [`MIXED`] with only two hosts. Its seed 0 has two owners.
+fn mixed_pair() -> String {
+    MIXED.replace("[[host]]\nname = \"node3\"\nstarts = \"40s..90s\"\n", "").replace("40s..90s", "40s")
+}
+
+/// Writes `run.trace` of a seed that has two owners, and shrinks it to `small.trace`. Returns the output of `shrink`.
+fn simulate_and_shrink(folder: &Path, scenario: &str, seed: u64) -> String {
+    write(folder, "mine.toml", scenario);
+    run(folder, &format!("simulate mine.toml --seed {seed} --trace run.trace"), 0);
+    run(folder, "shrink run.trace -o small.trace", 0)
+}
+
+/// Shrinks a violation of I-EX under sanlock 3.8.5, and returns its summary. The quick tests try only 100 candidates.
+fn shrunk_summary(text: &str, seed: u64) -> String {
+    let scenario = Scenario::parse("mine", "mine.toml", text).expect("it is a scenario");
+    let case = Case { wanted: Some(Property::Exclusion), ..Case::new(&scenario, ProfileName::Sanlock385, seed) };
+    let mut tries = 0..depth(100, u64::MAX);
+    let small = shrink(&record(&case).1, &mut || tries.next().is_some()).expect("it has a violation").trace;
+    unwrapped(&Account::of_run(&small, &|| true).expect("it has its lines").text())
+}
+
+#[test]
+fn shrinking_does_not_turn_an_outage_into_a_slow_request() {
+    let shrunk = shrunk_summary(MIXED, 10);
+    assert!(shrunk.contains("node1 lost its storage") && !shrunk.contains("took 4"), "{shrunk}");
+}
+
+#[test]
+fn a_shrunk_trace_is_red_with_the_real_sanlock() {
+    if sanlock_is_installed() {
+        let folder = folder("regression-test-real");
+        simulate_and_shrink(&folder, CRASH, 0);
+        let real = run(&folder, &format!("replay small.trace --expect holds --sanlock {SANLOCK}"), 1);
+        assert!(real.contains("Simulated: the real sanlock"), "{real}");
+    }
+}
+
 #[test]
 fn a_shrunk_trace_keeps_its_cause_and_is_red_until_the_fix() {
     let folder = folder("regression-test");
-    write(&folder, "mine.toml", MIXED);
-    run(&folder, "simulate mine.toml --trace run.trace", 0);
-    let shrunk = run(&folder, "shrink run.trace -o small.trace", 0);
-    assert!(shrunk.contains("node1 lost its storage") && !shrunk.contains("took 4"), "{shrunk}");
+    let shrunk = simulate_and_shrink(&folder, CRASH, 0);
+    assert!(shrunk.contains("sanlock was killed on host B"), "{shrunk}");
     assert!(shrunk.contains("leaselab replay small.trace --expect holds"), "{shrunk}");
     for trace in ["run.trace", "small.trace"] {
         run(&folder, &format!("replay {trace}"), 0);
@@ -65,14 +103,10 @@ fn a_shrunk_trace_keeps_its_cause_and_is_red_until_the_fix() {
         run(&folder, &format!("replay {trace} --expect holds --profile hardened"), 0);
         run(&folder, &format!("replay {trace} --profile hardened"), 1);
     }
-    if sanlock_is_installed() {
-        let real = run(&folder, &format!("replay small.trace --expect holds --sanlock {SANLOCK}"), 1);
-        assert!(real.contains("Simulated: the real sanlock"), "{real}");
-    }
 
     // Another engine is not yet a fixed one: with the fix the test is green, and with any other change still red.
     let trace = read(&folder.join("small.trace"));
-    for (behaviour, status) in [("owner_io_timeout", 0), ("join_confirmation", 1), ("own_vote", 1)] {
+    for (behaviour, status) in [("rejoin", 0), ("join_confirmation", 1), ("own_vote", 1)] {
         let changed = format!("| [behaviours]\n| with = [\"{behaviour}\"]\n| [run]");
         write(&folder, "changed.trace", &trace.replace("| [run]", &changed));
         run(&folder, "replay changed.trace --expect holds", status);
@@ -82,23 +116,19 @@ fn a_shrunk_trace_keeps_its_cause_and_is_red_until_the_fix() {
 
 #[test]
 fn a_late_write_to_the_lease_is_a_step_although_outages_come_before_it() {
-    let folder = folder("late-write");
-    run(&folder, "simulate ROOT/tests/data/late-write-in-an-outage.toml --seed 8 --trace run.trace", 1);
-    let shrunk = run(&folder, "shrink run.trace", 0);
+    let shrunk = shrunk_summary(include_str!("../data/late-write-in-an-outage.toml"), 8);
     assert!(shrunk.contains("A write of tromso to lease pgdata reached the disk"), "{shrunk}");
 }
 
 #[test]
 fn the_suggested_witnesses_make_the_gate_green() {
     let folder = folder("witnesses-of-own");
-    let crash = include_str!("../../scenarios/catalog/daemon-crash.toml");
-    let without = crash.split("[expect]").next().expect("it expects something");
     for expect in ["", "[expect] # known\nhardened = \"holds\"\n"] {
-        write(&folder, "my file.toml", &format!("{without}{expect}"));
+        write(&folder, "my file.toml", &format!("{CRASH}{expect}"));
         let red = stdout(&leaselab_in(&folder, &["gate", "--quick", "my file.toml"]));
         let command = suggested(&red).into_iter().find(|it| it.contains(" expect ")).expect("it is suggested");
         assert!(shell(&folder, &format!("{command} --seeds 0..20")).status.success());
-        assert!(read(&folder.join("my file.toml")).starts_with(without.trim_end()));
+        assert!(read(&folder.join("my file.toml")).starts_with(CRASH.trim_end()));
         let green = leaselab_in(&folder, &["gate", "--quick", "my file.toml"]);
         assert_eq!(green.status.code(), Some(0), "{}", printed(&green));
         assert!(unwrapped(&stdout(&green)).contains("(sanlock_3_8_5): Two hosts can own"), "{}", printed(&green));
@@ -112,8 +142,8 @@ fn the_action_runs_in_another_repository() {
     }
     let folder = folder("action");
     std::fs::create_dir(folder.join("leases")).expect("it can be made");
-    write(&folder, "leases/a,b|c.toml", &format!("{MIXED}profile = \"sanlock_3_8_5\"\n"));
-    write(&folder, "calm.toml", "[run]\nduration = \"60s\"\nheal = false\n");
+    write(&folder, "leases/a,b|c.toml", &format!("{CRASH}profile = \"sanlock_3_8_5\"\n"));
+    write(&folder, "calm.toml", CALM);
     run(&folder, "simulate leases --trace bug.trace", 1);
     let action = |scenarios: &str, traces: &str| {
         let _ = std::fs::remove_file(folder.join("summary.md"));
@@ -153,11 +183,11 @@ fn the_traps_of_a_first_file_are_gone() {
     write(
         &folder,
         "my.toml",
-        &MIXED.replace("of = \"node1\"", "of = \"A\"").replace("host = \"node1\"", "host = \"A\""),
+        &mixed_pair().replace("of = \"node1\"", "of = \"A\"").replace("host = \"node1\"", "host = \"A\""),
     );
-    assert!(run(&folder, "simulate my.toml --seeds 0..20", 0).contains("Host A lost its storage"));
-    write(&folder, "my.toml", MIXED);
-    assert!(run(&folder, "simulate my.toml --seeds 0..20 --trace my.trace", 0).contains("node1 lost its storage"));
+    assert!(run(&folder, "simulate my.toml --seed 0", 0).contains("Host A lost its storage"));
+    write(&folder, "my.toml", &mixed_pair());
+    assert!(run(&folder, "simulate my.toml --seed 0 --trace my.trace", 0).contains("node1 lost its storage"));
     run(&folder, "report my.trace --anonymise -o my.html", 0);
     assert!(!read(&folder.join("my.html")).contains("node1"));
 }

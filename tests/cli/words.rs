@@ -1,6 +1,7 @@
 //! Walks through an operator's commands, and looks for the words of developers in their output and their pages.
 
 use crate::book::desk;
+use crate::one_answer::{CRASH, write};
 use crate::support::{leaselab_in, printed, read};
 
 /// In the singular. A flag such as `--route`, or a path, is another word.
@@ -15,12 +16,12 @@ const WALK: [(&str, i32); 21] = [
     ("list rules", 0),
     ("scenario new vm", 0),
     ("scenario new package-upgrade --hosts 2 -o my.toml", 0),
-    ("simulate my.toml --seeds 2 --report lvm.html", 1),
+    ("simulate my.toml --seeds 2", 1),
     ("gate my.toml --quick --report .", 1),
     ("expect my.toml --seeds 2", 0),
     ("gate my.toml --quick", 0),
     ("simulate power-loss --seeds 2 --report holds.html", 0),
-    ("simulate daemon-crash --profile sanlock_3_8_5 --seed 0 --trace bug.trace --report bug.html", 0),
+    ("simulate crash.toml --profile sanlock_3_8_5 --seed 0 --trace bug.trace --report bug.html", 1),
     ("shrink bug.trace --budget 100ms", 0),
     ("replay bug.trace --expect holds --profile hardened", 0),
     ("gate bug.trace --quick", 1),
@@ -54,6 +55,7 @@ fn visible(page: &str) -> String {
 #[test]
 fn an_operator_meets_no_word_of_developers() {
     let folder = desk("words");
+    write(&folder, "crash.toml", CRASH);
     let helps = "scenario simulate gate expect replay shrink report confirm tune what-if doctor explain list";
     let helps = helps.split(' ').map(|command| (format!("{command} -h"), 0));
     let mut found = Vec::new();
@@ -62,7 +64,7 @@ fn an_operator_meets_no_word_of_developers() {
         assert_eq!(done.status.code(), Some(status), "{call}: {}", printed(&done));
         found.extend(findings(&call, &printed(&done)));
     }
-    for page in ["lvm.html", "index.html", "holds.html", "bug.html", "tune.html", "what-if.html"] {
+    for page in ["my-sanlock_3_8_5-0.html", "index.html", "holds.html", "bug.html", "tune.html", "what-if.html"] {
         let text = visible(&read(&folder.join(page)));
         assert!(text.split_whitespace().count() > 50, "{page}: {text}");
         found.extend(findings(page, &text));

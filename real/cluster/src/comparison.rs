@@ -54,10 +54,20 @@ type Answers = Vec<(String, String)>;
 impl Comparison {
     /// Runs the trial in the simulator, and compares.
     pub fn new(trial: &Trial, record: &Record) -> Comparison {
+        let runs: Vec<_> = (0..Trial::PREDICTIONS).map(|seed| trial.simulate(seed)).collect();
+        Comparison::with_runs(trial, record, &runs)
+    }
+
+    /// Compares with these runs of [`Trial::simulate`]. A record that agrees with some runs also agrees if more are added.
+    ///
+    /// # Panics
+    ///
+    /// Panics if there are no runs.
+    pub fn with_runs(trial: &Trial, record: &Record, runs: &[Observation]) -> Comparison {
+        assert!(!runs.is_empty(), "a comparison needs a run");
         let (real, is_plain) = (&record.observation, trial.scenario.lvm.is_empty());
-        let (harms, predictions) = (harms(record, is_plain), Trial::PREDICTIONS);
-        let runs: Vec<_> = (0..predictions).map(|seed| trial.simulate(seed)).collect();
-        if let Some(reason) = record.undecided.clone().or_else(|| late_beginning(trial, real, &runs)) {
+        let (harms, predictions) = (harms(record, is_plain), runs.len() as u64);
+        if let Some(reason) = record.undecided.clone().or_else(|| late_beginning(trial, real, runs)) {
             return Comparison { conclusion: Conclusion::Undecided(reason), rows: Vec::new(), harms, predictions };
         }
         let outcome = outcome(real, is_plain);

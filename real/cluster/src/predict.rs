@@ -8,10 +8,10 @@ use scenarios::{Case, run_case};
 
 impl Trial {
     /// How many simulated runs make the prediction.
-    pub(crate) const PREDICTIONS: u64 = 100;
+    pub const PREDICTIONS: u64 = 100;
 
     /// Runs the trial in the simulator. No violation ends the run, as none ends that of the cluster.
-    pub(crate) fn simulate(&self, seed: u64) -> Observation {
+    pub fn simulate(&self, seed: u64) -> Observation {
         let case = Case { blind: true, ..Case::new(&self.scenario, self.profile, seed) };
         let mut observer = Observer::new(&case.setup);
         run_case(&case, &mut observer);
