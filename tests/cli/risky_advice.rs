@@ -671,7 +671,7 @@ fn each_command_prints_the_steps_of_the_table() {
         let output = printed(&leaselab_in(&folder, &command.replacen("explain ", "explain -- ", 1)));
         assert!(output.contains(&procedure.instructions(&names).text()), "{command}: {output}");
     }
-    let (tuned, _) = &*crate::shared_lvm::TUNED;
+    let (tuned, ..) = &*crate::shared_lvm::TUNED;
     assert!(tuned.contains(&procedures::NEW_TIMEOUT.instructions(&Names::default().timeout(13)).text()), "{tuned}");
     // Advice that is withheld for lack of evidence has no steps either.
     assert!(

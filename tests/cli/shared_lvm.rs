@@ -170,15 +170,18 @@ fn what_if_takes_the_settings_of_lvm() {
     assert!(["lock_args=nowatchdog", "leases=paxos", "takes=5s"].iter().all(|settings| with(settings).is_err()));
 }
 
-/// The output and the JSON of a `tune --lvm` that recommends the timeout 13. Its comparison takes 750 runs. Outages
-/// without a longest one make it run an outage that outlasts the watchdog.
-pub(crate) static TUNED: LazyLock<(String, Value)> = LazyLock::new(|| {
-    text_and_json_of(&folder("lvm-tune"), "tune --lvm --outages 12 --length lognormal:8s:1 --verbose")
+/// The output, the JSON and the page of a `tune --lvm` that recommends the timeout 13. Its comparison takes 750 runs.
+/// Outages without a longest one make it run an outage that outlasts the watchdog.
+pub(crate) static TUNED: LazyLock<(String, Value, String)> = LazyLock::new(|| {
+    let folder = folder("lvm-tune");
+    let command = "tune --lvm --outages 12 --length lognormal:8s:1 --verbose --page page.html";
+    let (text, found) = text_and_json_of(&folder, command);
+    (text, found, read(&folder.join("page.html")))
 });
 
 #[test]
 fn tune_compares_the_choices_of_setlockargs() {
-    let (text, found) = &*TUNED;
+    let (text, found, _) = &*TUNED;
     // Above the comparison, `--verbose` lists the settings that vdsm documents.
     assert_no_other_product(text.split_once("Shared LVM with").expect("it has the comparison").1);
     assert_no_other_product(&run(&folder("lvm-tune-plain"), "tune --lvm --length 88s"));

@@ -191,7 +191,6 @@ fn warnings_accompany_the_advice() {
         ("--length 178s", 30, &[nfs][..]),
         ("--length 180s", 31, &[ABOVE_30, nfs]),
         ("--length 20s --io-timeout 31", 31, &[ABOVE_30, nfs]),
-        ("--length 180s --lvm", 31, &[incus]),
     ] {
         let folder = folder("tune-warnings");
         let output = leaselab_in(&folder, &format!("tune {arguments} --page page.html --json answer.json"));
@@ -201,6 +200,14 @@ fn warnings_accompany_the_advice() {
             let found = [ABOVE_30, nfs, incus].into_iter().filter(|warning| text.contains(warning));
             assert_eq!(found.collect::<Vec<_>>(), expected, "{arguments}: {text}");
         }
+    }
+
+    // With --lvm, a page or a JSON file takes hundreds of runs, so these are those of another test.
+    let (status, text) = without_page("--length 180s --lvm");
+    assert!(status == Some(0) && text.contains("--sanlock-timeout 31"), "{text}");
+    let (_, answer, page) = &*crate::shared_lvm::TUNED;
+    for text in [&text, page, &answer["warnings"].to_string()] {
+        assert!(text.contains(incus) && !text.contains(ABOVE_30) && !text.contains(nfs), "{text}");
     }
 }
 
