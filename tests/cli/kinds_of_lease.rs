@@ -92,7 +92,7 @@ fn doctor_names_the_weak_points_of_a_release_and_its_leases() {
     // Without the flag, only the weak points of the new leases have a note of their own.
     let found = findings("short", &status("5.1.1", "caw=1 no_timeout=0"), "");
     assert!(found.iter().any(|(kind, _)| kind == "caw_marks"), "{found:?}");
-    assert!(found.iter().all(|(kind, _)| kind != "weak-points" && kind != "num_hosts"), "{found:?}");
+    assert!(found.iter().all(|(kind, _)| kind != "num_hosts"), "{found:?}");
 }
 
 #[test]

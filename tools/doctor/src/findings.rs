@@ -52,12 +52,27 @@ pub struct Finding {
     pub procedures: Vec<&'static str>,
     /// A command that shows possible consequences in the simulator.
     pub simulate: Option<&'static str>,
+    /// Whether the terminal leaves this note out. It keeps a `kind` of an earlier release for other programs.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub json_only: bool,
+    /// The `kind` of the finding that covers this note on the terminal. `None`: there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub part_of: Option<&'static str>,
 }
 
 impl Finding {
     pub(crate) fn wrong(kind: &'static str, place: impl Into<String>, what: impl Into<String>) -> Finding {
-        let (place, what) = (place.into(), what.into());
-        Finding { weight: Weight::Wrong, kind, place, what, advice: None, procedures: Vec::new(), simulate: None }
+        Finding {
+            weight: Weight::Wrong,
+            kind,
+            place: place.into(),
+            what: what.into(),
+            advice: None,
+            procedures: Vec::new(),
+            simulate: None,
+            json_only: false,
+            part_of: None,
+        }
     }
 
     /// Creates a finding about something that could not be read, so that it may be right or wrong.
@@ -83,6 +98,12 @@ impl Finding {
     /// Adds a command that shows the possible consequences in the simulator.
     pub(crate) fn shown_by(self, command: &'static str) -> Finding {
         Finding { simulate: Some(command), ..self }
+    }
+
+    /// Hides the finding from the terminal. It becomes a note, so that it changes neither the exit status nor the
+    /// number of problems.
+    pub(crate) fn only_in_json(self, part_of: Option<&'static str>) -> Finding {
+        Finding { weight: Weight::Note, json_only: true, part_of, ..self }
     }
 }
 

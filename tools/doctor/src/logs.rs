@@ -74,6 +74,30 @@ const WITH_FACTS: [&str; 10] = [
 ];
 /// The messages that a harmless event causes, too. The log cannot tell which it was.
 const AMBIGUOUS: [&str; 2] = ["helper-ended", "daemon-started-again"];
+/// The problems to which 0.3.0 gave a more general id: today's id, the former one, and a part of the lines that had it.
+const FORMER_IDS: [(&str, &str, &str); 21] = [
+    ("exception-no-hosts", "exception", ""),
+    ("io-no-space", "io-error", ""),
+    ("lvm-global-lock-not-started", "lvm-not-started", "Global lock failed"),
+    ("lvm-global-lock-not-started", "lvm-answer-code", " rv "),
+    ("lvm-join-failed", "lvm-sanlock-code", "_san "),
+    ("lvm-killpath-not-set", "killpath", ""),
+    ("lvm-lock-skipped", "lvm-unknown-reason", "skipping global lock"),
+    ("lvm-lockspace-left", "lvm-sanlock-code", "_san "),
+    ("lvm-no-device-node", "lvm-sanlock-code", "_san "),
+    ("message-garbled", "unknown-ending", "recv msg header"),
+    ("release-failed", "step-failed", "release_token open error"),
+    ("release-failed", "step-failed", "release_token shared"),
+    ("release-failed", "step-failed", "release_token erase all"),
+    ("release-unanswered", "release-failed", ""),
+    ("request-incomplete", "formats", "cmd_write_"),
+    ("request-incomplete", "formats", "cmd_format_"),
+    ("requests", "step-failed", ""),
+    ("step-failed", "release-failed", "paxos_caw_release"),
+    ("vdsm-leases-lost", "exception", "'Sanlock "),
+    ("wdmd-not-told", "step-failed", ""),
+    ("wdmd-unreachable", "step-failed", ""),
+];
 
 /// Whether most lines in this beginning of a file are those of a log.
 pub(crate) fn is_log(start: &[u8]) -> bool {
@@ -117,7 +141,7 @@ pub(crate) fn read(source: &Source, news: &mut dyn FnMut(&str)) -> Result<Option
         }
     }
     let is_log =
-        has_heads || messages(explainer.clone()).explanations.iter().any(|it| is_trouble(it) || it.id == "lvm-steps");
+        has_heads || messages(explainer.clone()).0.explanations.iter().any(|it| is_trouble(it) || it.id == "lvm-steps");
     Ok(is_log.then(|| Log { name: shown(&source.name).to_string(), origin: Origin::of(source), explainer, cut }))
 }
 
@@ -141,7 +165,7 @@ impl Log {
     }
 
     /// Explains the log with the io_timeouts of its host, if one status among the `files` is of that host.
-    fn answer(&self, files: &[File]) -> Answer {
+    fn answer(&self, files: &[File]) -> (Answer, Vec<Explanation>) {
         let mut explainer = self.explainer.clone();
         if let Some((_, status)) = self.status(files) {
             for space in &status.lockspaces {
@@ -162,22 +186,23 @@ fn hosts(answer: &Answer) -> BTreeSet<&String> {
     answer.explanations.iter().filter_map(|it| it.host.as_ref()).collect()
 }
 
-/// Returns the answer, in which all but whole messages count as unknown.
-fn messages(explainer: Explainer) -> Answer {
+/// Returns the answer, in which all but whole messages count as unknown, and the explanations that this has removed.
+fn messages(explainer: Explainer) -> (Answer, Vec<Explanation>) {
     let mut answer = explainer.answer();
     // A question, a bare code and the beginning of a message show nothing about a host.
     let is_no_message =
         |it: &mut Explanation| it.source == Program::Question || it.name.is_some() || it.id == "unknown-ending";
-    for explanation in answer.explanations.extract_if(.., is_no_message) {
+    let removed = answer.explanations.extract_if(.., is_no_message).collect::<Vec<_>>();
+    for explanation in &removed {
         answer.unknown.lines += explanation.count;
-        answer.unknown.first.get_or_insert(explanation.line);
+        answer.unknown.first.get_or_insert_with(|| explanation.line.clone());
     }
-    answer
+    (answer, removed)
 }
 
 /// Returns the findings about all logs. An outage that both the sanlock.log and the journal of a host report is one.
 pub(crate) fn findings(logs: &[Log], files: &[File], context: &Context<'_>) -> Vec<Finding> {
-    let answers = logs.iter().map(|log| log.answer(files)).collect::<Vec<_>>();
+    let (answers, removed): (Vec<_>, Vec<_>) = logs.iter().map(|log| log.answer(files)).unzip();
     let mut events = answers.iter().map(events).collect::<Vec<_>>();
     let outage = |events: &[Vec<&Explanation>]| {
         events.iter().position(|it| OF_AN_OUTAGE.contains(&it[0].id) && is_trouble(it[0]))
@@ -190,19 +215,45 @@ pub(crate) fn findings(logs: &[Log], files: &[File], context: &Context<'_>) -> V
             && let Some((here, there)) = outage(&events[own]).zip(outage(&events[journal]))
         {
             let event = [events[own].remove(here), events[journal].remove(there)].concat();
-            let both = finding(&format!("{} and {}", logs[own].name, logs[journal].name), event);
-            found.push(logs[own].beside_status(both, files, context));
+            let names = format!("{} and {}", logs[own].name, logs[journal].name);
+            found.extend(parts(&names, &event));
+            found.push(logs[own].beside_status(finding(&names, event), files, context));
         }
     }
     for ((log, answer), events) in logs.iter().zip(&answers).zip(events) {
         let has_several_hosts = hosts(answer).len() > 1;
-        found.extend(events.into_iter().map(|event| match event[0].host.as_ref().filter(|_| has_several_hosts) {
-            Some(host) => finding(&format!("{}, host {}", log.name, shown(host)), event),
-            None => log.beside_status(finding(&log.name, event), files, context),
-        }));
+        for event in events {
+            let host = event[0].host.as_ref().filter(|_| has_several_hosts);
+            let name = host.map_or_else(|| log.name.clone(), |host| format!("{}, host {}", log.name, shown(host)));
+            found.extend(parts(&name, &event));
+            let whole = finding(&name, event);
+            found.push(if host.is_some() { whole } else { log.beside_status(whole, files, context) });
+        }
         found.extend(unknown(&log.name, answer).into_iter().chain(log.cut.clone()));
     }
+    for (log, removed) in logs.iter().zip(&removed) {
+        let fragments = removed.iter().filter(|it| it.source != Program::Question);
+        found.extend(fragments.map(|it| finding(&log.name, vec![it]).only_in_json(Some("unknown-lines"))));
+    }
     found
+}
+
+/// Returns the notes that keep the kinds of 0.3.0, which had a finding for each message of an event.
+fn parts(name: &str, event: &[&Explanation]) -> Vec<Finding> {
+    let whole = event.iter().min_by_key(|it| rank(it)).expect("an event has a message").id;
+    let mut notes = Vec::new();
+    for message in event {
+        let former = FORMER_IDS.iter().filter(|(id, _, part)| *id == message.id && message.line.contains(part));
+        for kind in former.map(|(_, former, _)| *former).chain([message.id]).filter(|kind| *kind != whole) {
+            notes.push(Finding { kind, ..finding(name, vec![message]) }.only_in_json(Some(whole)));
+        }
+    }
+    notes
+}
+
+/// Returns the position of a message among those of its kind of event. `None`: it is an event of its own.
+fn rank(message: &Explanation) -> Option<usize> {
+    EVENTS.iter().find_map(|ids| ids.iter().position(|id| *id == message.id))
 }
 
 fn is_trouble(explanation: &Explanation) -> bool {
@@ -226,7 +277,7 @@ fn events(answer: &Answer) -> Vec<Vec<&Explanation>> {
 
 /// Returns the finding about the messages of one event.
 fn finding(name: &str, mut event: Vec<&Explanation>) -> Finding {
-    event.sort_by_key(|it| EVENTS.iter().find_map(|ids| ids.iter().position(|id| *id == it.id)));
+    event.sort_by_key(|it| rank(it));
     let (first, others) = event.split_first().expect("an event has a message");
     let place = format!("{name} ({})", counted(event.iter().map(|it| it.count).sum::<u64>(), "line"));
     let mut what = first.means.clone();

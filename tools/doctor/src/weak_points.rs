@@ -17,10 +17,10 @@ use std::collections::{BTreeMap, BTreeSet};
 type Setups = BTreeMap<Setup, BTreeSet<String>>;
 
 /// Returns the notes about weak points. With `each`, every weak point that has advice or can give two owners gets a
-/// note. Otherwise only those of sanlock 5's new leases do.
+/// note. Otherwise only those of sanlock 5's new leases do, and one note in the JSON names the others.
 pub fn findings(disk: &Disk, hosts: &Hosts, each: bool) -> Vec<Finding> {
     let setups = setups(disk, hosts);
-    let mut found = Vec::new();
+    let (mut found, mut others) = (Vec::new(), Vec::new());
     for point in weak_points::all().filter(|point| point.gives_two_owners() || !point.advice.is_empty()) {
         let (certain, possible) =
             [Some(true), None].map(|it| places(&setups, |setup| point.applies_to(setup) == it)).into();
@@ -31,7 +31,7 @@ pub fn findings(disk: &Disk, hosts: &Hosts, each: bool) -> Vec<Finding> {
         let is_new = point.is_of_sanlock_5() && setups.keys().any(|setup| has_its_leases(*setup));
         match (certain, possible) {
             (None, None) => {}
-            _ if !each && !is_new => {}
+            _ if !each && !is_new => others.push(point),
             (Some(place), _) => found.push(note(point, place, "sanlock")),
             (None, Some(place)) => {
                 let place = places(&setups, has_its_leases).unwrap_or(place);
@@ -39,8 +39,8 @@ pub fn findings(disk: &Disk, hosts: &Hosts, each: bool) -> Vec<Finding> {
             }
         }
     }
-    if let Some(place) = places(&setups, |_| each) {
-        found.extend(unknown(&setups, place));
+    if let Some(place) = places(&setups, |_| true) {
+        found.extend(summary(&setups, &others, place).map(|note| if each { note } else { note.only_in_json(None) }));
     }
     found
 }
@@ -53,8 +53,9 @@ fn note(point: WeakPoint, place: String, sanlock: &str) -> Finding {
         .advise(format!("{advice} More: `leaselab explain {}`", point.behaviour))
 }
 
-/// Says what is unknown about the hosts, if anything is.
-fn unknown(setups: &Setups, place: String) -> Option<Finding> {
+/// Says what is unknown about the hosts, and names the `others`: the weak points without a note of their own. `None`:
+/// there is nothing to say.
+fn summary(setups: &Setups, others: &[WeakPoint], place: String) -> Option<Finding> {
     let lacks = |is_unknown: fn(&Setup) -> bool| setups.keys().any(is_unknown);
     let unknown = match (lacks(|it| it.release.is_none()), lacks(|it| it.caw.is_none() || it.timeout.is_none())) {
         (true, true) => Some("the release of sanlock and the kind of lease are unknown"),
@@ -62,8 +63,23 @@ fn unknown(setups: &Setups, place: String) -> Option<Finding> {
         (false, true) => Some("the kind of lease is unknown"),
         (false, false) => None,
     };
-    let advice = "the output of `sanlock client status -D` shows both";
-    Some(Finding::note("weak-points-unknown", place, unknown?).advise(advice))
+    let names = others.iter().map(|point| point.behaviour).collect::<Vec<_>>().join(", ");
+    let each = "--weak-points describes each, with its advice";
+    let (kind, what, advice) = match (unknown, others.len()) {
+        (None, 0) => return None,
+        (None, _) => {
+            ("weak-points", format!("this release and kind of lease have the weak points {names}"), each.to_owned())
+        }
+        (Some(unknown), 0) => (
+            "weak-points-unknown",
+            unknown.to_owned(),
+            "the output of `sanlock client status -D` shows both".to_owned(),
+        ),
+        (Some(unknown), count) => {
+            ("weak-points-unknown", format!("{unknown}; {count} known weak points may apply"), each.to_owned())
+        }
+    };
+    Some(Finding::note(kind, place, what).advise(advice))
 }
 
 /// Names the places whose setup is `wanted`. `None`: there is none.

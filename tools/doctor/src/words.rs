@@ -89,8 +89,10 @@ pub struct VmLease {
     pub offset: u64,
 }
 
-/// Puts the content of a disk and the findings about it together for other programs.
-pub fn report(disk: &Disk, findings: Vec<Finding>) -> Report {
+/// Puts the content of a disk and the findings about it together for other programs. The notes that only they get come
+/// last.
+pub fn report(disk: &Disk, mut findings: Vec<Finding>) -> Report {
+    findings.sort_by_key(|finding| finding.json_only);
     let hosts = disk.lockspaces.iter().flat_map(|space| {
         space.hosts.iter().map(|(id, lease)| Host {
             lockspace: space.name.to_string(),
@@ -267,6 +269,7 @@ pub fn list(findings: &[Finding]) -> String {
 
 /// Does the same as [`list`], but begins with `all_clear` if there are only notes.
 pub fn list_or(findings: &[Finding], all_clear: &str) -> String {
+    let findings = findings.iter().filter(|finding| !finding.json_only).collect::<Vec<_>>();
     let count = |weight| findings.iter().filter(|finding| finding.weight == weight).count();
     let mut text = match (count(Weight::Wrong), count(Weight::Open)) {
         (0, 0) => all_clear.to_owned(),
@@ -275,7 +278,7 @@ pub fn list_or(findings: &[Finding], all_clear: &str) -> String {
         (wrong, _) => format!("{wrong} things are wrong:\n"),
     };
     let (mut weight, mut kind, mut same_kind_count) = (Weight::Wrong, "", 0);
-    for (number, finding) in (1..).zip(findings) {
+    for (number, finding) in (1..).zip(&findings) {
         if finding.weight != weight {
             text += match finding.weight {
                 Weight::Open => "It cannot be told whether all is well:\n",
