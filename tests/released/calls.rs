@@ -1,9 +1,10 @@
 //! Runs the program in separate folders, with copies of the stored files that a call names.
 
-use crate::support::{leaselab_in, root, sanlock_is_installed};
+use crate::support::{leaselab_in, root};
 use std::collections::BTreeMap;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
+use std::sync::{LazyLock, OnceLock};
 
 /// The result of a call.
 pub(crate) struct Done {
@@ -41,48 +42,65 @@ pub(crate) fn table(name: &str) -> Vec<Vec<String>> {
     text.lines().skip(1).map(|line| line.split('\t').map(str::to_owned).collect()).collect()
 }
 
-/// Whether a call can be made on this machine. Some need the real sanlock.
-pub(crate) fn is_possible(words: &str) -> bool {
-    let is_real = words.starts_with("confirm") || words.starts_with("compare") || words.contains("--sanlock");
-    !is_real || sanlock_is_installed()
+/// Whether a call needs the real sanlock. Only tests whose names end in `_with_sanlock` make such calls.
+pub(crate) fn needs_sanlock(words: &str) -> bool {
+    words.starts_with("confirm") || words.starts_with("compare") || words.split(' ').any(|word| word == "--sanlock")
 }
 
-/// The files that users stored with earlier releases, unpacked. A file of a stored folder has its path as its name.
-pub(crate) struct Stored(pub(crate) BTreeMap<String, Vec<u8>>);
+/// The files that users stored with earlier releases. A file of a stored folder has its path as its name, and a packed
+/// one lacks the `.gz`.
+pub(crate) static STORED: LazyLock<Stored> = LazyLock::new(|| {
+    let mut stored = Stored(BTreeMap::new());
+    for kind in std::fs::read_dir(kept().join("stored")).expect("it is there") {
+        stored.add(&kind.expect("it can be listed").path(), "");
+    }
+    stored
+});
+
+/// The path of each file, and its content once a test has needed it.
+pub(crate) struct Stored(BTreeMap<String, (PathBuf, OnceLock<Vec<u8>>)>);
 
 impl Stored {
-    pub(crate) fn read() -> Stored {
-        let mut stored = Stored(BTreeMap::new());
-        for kind in ["estimates", "gate", "images", "logs", "parts", "stories", "traces"] {
-            stored.add(&kept().join("stored").join(kind), "");
-        }
-        stored
-    }
-
     fn add(&mut self, folder: &Path, prefix: &str) {
         for entry in std::fs::read_dir(folder).expect("it is there") {
             let path = entry.expect("it can be listed").path();
             let name = format!("{prefix}{}", path.file_name().expect("it has a name").display());
             if path.is_dir() {
                 self.add(&path, &format!("{name}/"));
-                continue;
+            } else {
+                let other = self.0.insert(name.trim_end_matches(".gz").to_owned(), (path, OnceLock::new()));
+                assert!(other.is_none(), "two stored files have the name {name}");
             }
-            let mut bytes = std::fs::read(&path).expect("it can be read");
-            if name.ends_with(".gz") {
-                let packed = std::mem::take(&mut bytes);
-                flate2::read::GzDecoder::new(&packed[..]).read_to_end(&mut bytes).expect("it is packed");
-            }
-            self.0.insert(name.trim_end_matches(".gz").to_owned(), bytes);
         }
     }
 
-    /// Copies the files and folders that a call names into a folder.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.keys().map(String::as_str)
+    }
+
+    /// Returns the content of a file, unpacked.
+    pub(crate) fn bytes(&self, name: &str) -> &[u8] {
+        let (path, content) = &self.0[name];
+        content.get_or_init(|| {
+            let mut bytes = std::fs::read(path).expect("it can be read");
+            if path.extension().is_some_and(|it| it == "gz") {
+                let packed = std::mem::take(&mut bytes);
+                flate2::read::GzDecoder::new(&packed[..]).read_to_end(&mut bytes).expect("it is packed");
+            }
+            bytes
+        })
+    }
+
+    /// Copies the files and folders that a call names into a folder, which need not exist.
     pub(crate) fn give(&self, words: &str, folder: &Path) {
+        std::fs::create_dir_all(folder).expect("it can be made");
         let named = words.split([' ', '=', ':']).filter(|word| !word.is_empty()).collect::<Vec<_>>();
-        for (name, bytes) in self.0.iter().filter(|(name, _)| named.iter().any(|it| Path::new(name).starts_with(it))) {
+        // Most names fail the first test, which is much quicker.
+        let is_named = |name: &&str| named.iter().any(|it| name.starts_with(it) && Path::new(name).starts_with(it));
+        for name in self.names().filter(is_named) {
             let path = folder.join(name);
             std::fs::create_dir_all(path.parent().expect("it is in a folder")).expect("it can be made");
-            std::fs::write(path, bytes).expect("it can be written");
+            std::fs::write(path, self.bytes(name)).expect("it can be written");
         }
     }
 }

@@ -1,8 +1,8 @@
 //! A command over the whole catalogue, or over a folder, still works when scenarios are added that its engine cannot run.
 //! It skips them, says so, and has no result for them.
 
-use super::calls::{Stored, call, is_possible};
-use crate::support::{assert_misuse, folder, json, leaselab_in};
+use super::calls::{STORED, call};
+use crate::support::{assert_misuse, folder, is_deep, json, leaselab_in, sample, sanlock_is_installed};
 use scenarios::{ProfileName, Scenario, catalogue, worlds};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -36,7 +36,7 @@ fn skips(words: &str, status: i32, skipped: &BTreeSet<String>, here: &Path) -> B
 fn simulate_skips_what_needs_sanlock_5() {
     let here = &folder("released-catalogue");
     let (new, old) = (named(catalogue(), Scenario::needs_sanlock_5), named(catalogue(), |it| !it.needs_sanlock_5()));
-    for more in ["", "ROOT/scenarios/catalog", "--property I-EX", "--count --each-seed", "--shard 1/2"] {
+    for more in sample(["", "ROOT/scenarios/catalog", "--property I-EX", "--count --each-seed", "--shard 1/2"], 5) {
         let words = format!("simulate --profile sanlock_3_8_5 --seeds 1..1000 --budget 1ms {more}");
         assert_eq!(skips(&words, 3, &new, here), old);
     }
@@ -46,9 +46,9 @@ fn simulate_skips_what_needs_sanlock_5() {
 
 #[test]
 fn a_skipped_scenario_changes_no_verdict_and_a_named_one_is_an_error() {
-    let (stored, here) = (Stored::read(), &folder("released-folder"));
+    let here = &folder("released-folder");
     for (folder, files) in [("both", "few-hosts.toml caw.toml"), ("new", "caw.toml")] {
-        stored.give(files, &here.join(folder));
+        STORED.give(files, &here.join(folder));
     }
     let (simulate, skipped) = ("simulate --profile sanlock_3_8_5 --seeds 2", BTreeSet::from(["caw".to_owned()]));
     skips(&format!("{simulate} both"), 0, &skipped, here);
@@ -64,19 +64,21 @@ fn a_skipped_scenario_changes_no_verdict_and_a_named_one_is_an_error() {
 #[test]
 fn check_skips_the_worlds_of_other_profiles() {
     let here = &folder("released-worlds");
-    for profile in [ProfileName::Sanlock385, ProfileName::WithoutLeases] {
+    for profile in sample([ProfileName::WithoutLeases, ProfileName::Sanlock385], 2) {
         let is_short = |world: &Scenario| world.check.as_ref().is_some_and(|check| !check.long);
         let skipped = named(worlds(), |world| is_short(world) && !world.can_run_under(profile));
         skips(&format!("check --profile {profile} --budget 1ms"), 3, &skipped, here);
     }
-    let skipped = named(worlds(), |world| !world.can_run_under(ProfileName::Sanlock385));
-    skips("check ROOT/scenarios/catalog --profile sanlock_3_8_5 --budget 1ms", 3, &skipped, here);
+    if is_deep() {
+        let skipped = named(worlds(), |world| !world.can_run_under(ProfileName::Sanlock385));
+        skips("check ROOT/scenarios/catalog --profile sanlock_3_8_5 --budget 1ms", 3, &skipped, here);
+    }
 }
 
 #[test]
-fn the_real_sanlock_3_skips_what_needs_sanlock_5() {
+fn what_needs_sanlock_5_is_skipped_with_sanlock() {
     let here = &folder("released-real");
-    if !is_possible("confirm") {
+    if !sanlock_is_installed() {
         return;
     }
     let both = here.join("both");

@@ -1,9 +1,13 @@
 //! Every command and flag of each release still works, with the same exit status. `flags.tsv` contains a call for
 //! each.
 
-use super::calls::{Stored, breaks, call, is_possible, table};
-use crate::support::{folder, sample};
+use super::calls::{STORED, breaks, call, needs_sanlock, table};
+use crate::support::{folder, is_deep, sample, sanlock_is_installed};
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+/// How the calls begin that take seconds. Only the deep tests make them.
+const SLOW: [&str; 3] = ["image crashes --as-vdsm", "scenario import node1.sanlock.log", "gate few-hosts.toml"];
 
 /// Returns the default that a help text states for a flag.
 fn default(help: &str, flag: &str) -> Option<String> {
@@ -19,20 +23,29 @@ fn default(help: &str, flag: &str) -> Option<String> {
 
 #[test]
 fn every_call_still_works() {
-    let (mut rows, stored, all) = (table("flags.tsv"), Stored::read(), folder("released-flags"));
+    check_calls(false, &folder("released-flags"));
+}
+
+#[test]
+fn every_call_still_works_with_sanlock() {
+    if sanlock_is_installed() {
+        check_calls(true, &folder("released-flags-real"));
+    }
+}
+
+/// Makes either the calls that need sanlock, or all others.
+fn check_calls(with_sanlock: bool, all: &Path) {
+    let mut rows = table("flags.tsv");
     assert!(rows.len() > 300);
     // Several flags share one call if that is slow.
     let mut calls = BTreeSet::new();
-    rows.retain(|row| calls.insert(row[5..].to_vec()));
-    let rows = Vec::from_iter(sample(rows, 4));
+    rows.retain(|row| needs_sanlock(&row[6]) == with_sanlock && calls.insert(row[5..].to_vec()));
+    rows.retain(|row| is_deep() || !SLOW.iter().any(|slow| row[6].starts_with(slow)));
+    let rows = Vec::from_iter(sample(rows, 16));
     let broken = breaks(&rows, |index, row| {
         let [verb, flag, _, _, _, expected, words] = &row[..] else { panic!("expected seven columns, found {row:?}") };
-        if !is_possible(words) {
-            return Vec::new();
-        }
         let own = all.join(index.to_string());
-        std::fs::create_dir(&own).expect("it can be made");
-        stored.give(words, &own);
+        STORED.give(words, &own);
         let done = call(words, &own);
         let (status, said) = expected.split_once(" misuse: ").unwrap_or((expected, ""));
         if done.status.to_string() == status && done.err.contains(said) {

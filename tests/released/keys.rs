@@ -1,19 +1,21 @@
 //! Tests the output that programs read: every key of each release is still written, with a value of the same type, and
 //! every name is still known.
 
-use super::calls::{Stored, breaks, call, is_possible, kept, table};
-use crate::support::folder;
+use super::calls::{STORED, breaks, call, kept, needs_sanlock, table};
+use crate::support::{folder, is_deep, sanlock_is_installed};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// The types of the values at each path of an output.
-type Found = BTreeMap<String, BTreeSet<String>>;
+pub(crate) type Found = BTreeMap<String, BTreeSet<String>>;
 
 /// Tables whose keys are data: names of faults and marks, durations, and sentences.
 const DATA: [&str; 6] = ["fired", "enabled", "coverage", "after_seconds", "not_within_seconds", "reached"];
 /// Programs recognise the format by these keys, so their values must not change.
 const EXACT: [&str; 2] = ["format", "version"];
+/// The kinds of output whose calls take most of the time. Only the deep tests make them.
+const SLOW: [&str; 6] = ["tune-leases", "gate", "search", "estimate", "explain", "compare"];
 
 fn kind(value: &Value) -> &'static str {
     match value {
@@ -25,6 +27,12 @@ fn kind(value: &Value) -> &'static str {
         Value::Array(_) => "list",
         Value::Object(_) => "table",
     }
+}
+
+pub(crate) fn keys_of<'a>(values: impl IntoIterator<Item = &'a Value>) -> Found {
+    let mut found = Found::new();
+    values.into_iter().for_each(|value| walk(value, "", &mut found));
+    found
 }
 
 fn walk(value: &Value, path: &str, found: &mut Found) {
@@ -99,18 +107,24 @@ fn is_seen(path: &str, now: &Found) -> bool {
     !path.ends_with("[]") && now.get(&path[..around]).is_some_and(|types| !is_null(types))
 }
 
-/// Makes the calls of `outputs.tsv` in a folder. Returns the keys of each kind of output.
-fn written_keys(all: &Path) -> BTreeMap<String, Found> {
-    let (outputs, stored) = (table("keys/outputs.tsv"), Stored::read());
+/// Returns either the rows of `outputs.tsv` that need sanlock, or all others. The two have no kind of output in common.
+/// Otherwise a key that only sanlock causes would count as gone on a computer without it.
+fn outputs(with_sanlock: bool) -> Vec<Vec<String>> {
+    let (mut own, others): (Vec<_>, Vec<_>) =
+        table("keys/outputs.tsv").into_iter().partition(|row| needs_sanlock(&row[3]) == with_sanlock);
+    let mixed = own.iter().find(|row| others.iter().any(|other| other[0] == row[0]));
+    assert_eq!(mixed, None, "the calls that need sanlock need a kind of their own");
+    own.retain(|row| is_deep() || !SLOW.contains(&row[0].as_str()));
+    own
+}
+
+/// Makes the calls of these rows in a folder. Returns the keys of each kind of output.
+fn written_keys(outputs: &[Vec<String>], all: &Path) -> BTreeMap<String, Found> {
     let mut kinds = BTreeMap::<String, Found>::new();
     for (index, row) in outputs.iter().enumerate() {
         let [name, form, file, words] = &row[..] else { panic!("expected four columns, found {row:?}") };
-        if !is_possible(words) {
-            continue;
-        }
         let own = all.join(index.to_string());
-        std::fs::create_dir(&own).expect("it can be made");
-        stored.give(words, &own);
+        STORED.give(words, &own);
         let done = call(words, &own);
         let text = if file == "-" { Some(done.out.clone()) } else { std::fs::read_to_string(own.join(file)).ok() };
         let text = text.unwrap_or_else(|| panic!("leaselab {words}: it wrote no {file}: {}", done.last_word()));
@@ -131,8 +145,9 @@ fn released_keys(kind: &str) -> Found {
 #[test]
 #[ignore = "at a release: cargo test --test released -- --ignored record"]
 fn record_keys_and_names() {
+    assert!(sanlock_is_installed(), "some outputs need sanlock");
     let all = folder("released-record");
-    for (kind, now) in written_keys(&all) {
+    for (kind, now) in written_keys(&table("keys/outputs.tsv"), &all) {
         let mut keys = released_keys(&kind);
         for (path, types) in now {
             keys.entry(path).or_default().extend(types);
@@ -155,35 +170,54 @@ fn record_keys_and_names() {
 
 #[test]
 fn every_key_is_written() {
-    let (kinds, mut broken) = (written_keys(&folder("released-keys")), Vec::new());
-    for (name, now) in &kinds {
+    let outputs = outputs(false);
+    assert!(outputs.len() > 30);
+    check_keys(&outputs, &folder("released-keys"));
+}
+
+#[test]
+fn every_key_is_written_with_sanlock() {
+    if sanlock_is_installed() {
+        check_keys(&outputs(true), &folder("released-keys-real"));
+    }
+}
+
+fn check_keys(outputs: &[Vec<String>], all: &Path) {
+    let mut broken = Vec::new();
+    for (name, now) in &written_keys(outputs, all) {
         let released = released_keys(name);
         assert!(!released.is_empty(), "keys/{name}.keys is missing");
-        for (path, before) in &released {
-            match now.get(path) {
-                // If the value was null, its other types are not known.
-                Some(_) if before.iter().all(|what| what == "null") => {}
-                Some(types) => {
-                    let fits =
-                        |what: &&String| !before.contains(*what) && (*what != "integer" || !before.contains("number"));
-                    let new = types.iter().filter(fits).collect::<Vec<_>>();
-                    if !new.is_empty() {
-                        broken.push(format!("{name}: {path}: expected {before:?}, found {new:?}"));
-                    }
+        broken.extend(changes(&released, now).iter().map(|change| format!("{name}: {change}")));
+    }
+    assert!(broken.is_empty(), "{}", broken.join("\n"));
+}
+
+/// Describes each released key that is gone, or has a value of another type.
+pub(crate) fn changes(released: &Found, now: &Found) -> Vec<String> {
+    let mut changes = Vec::new();
+    for (path, before) in released {
+        match now.get(path) {
+            // If the value was null, its other types are not known.
+            Some(_) if before.iter().all(|what| what == "null") => {}
+            Some(types) => {
+                let fits =
+                    |what: &&String| !before.contains(*what) && (*what != "integer" || !before.contains("number"));
+                let new = types.iter().filter(fits).collect::<Vec<_>>();
+                if !new.is_empty() {
+                    changes.push(format!("{path}: expected {before:?}, found {new:?}"));
                 }
-                None if is_seen(path, now) => broken.push(format!("{name}: {path} is gone")),
-                None => {}
             }
+            None if is_seen(path, now) => changes.push(format!("{path} is gone")),
+            None => {}
         }
     }
-    assert!(kinds.len() > 8);
-    assert!(broken.is_empty(), "{}", broken.join("\n"));
+    changes
 }
 
 /// Users give names as arguments. A name that is no longer listed must still be understood.
 #[test]
 fn every_name_is_known() {
-    let (stored, all) = (Stored::read(), folder("released-names"));
+    let all = folder("released-names");
     let listed = serde_json::from_str::<Value>(&call("list --json", &all).out).expect("it is JSON");
     let is_listed = |what: &str, name: &str| {
         listed[what].as_array().is_some_and(|items| items.iter().any(|item| item["name"] == name))
@@ -200,12 +234,11 @@ fn every_name_is_known() {
             "behaviours" => format!("check world-leases.toml --profile sanlock_3_8_5 --with {name}"),
             _ => return false,
         };
-        stored.give(&words, folder);
+        STORED.give(&words, folder);
         call(&words, folder).status != 2
     };
     let broken = breaks(&rest, |index, (what, name)| {
         let own = all.join(index.to_string());
-        std::fs::create_dir(&own).expect("it can be made");
         let known = is_understood(&own, what, name);
         if known { Vec::new() } else { vec![format!("{what}: {name} is not known any more")] }
     });

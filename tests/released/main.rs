@@ -1,7 +1,8 @@
 //! Tests two promises of every release: programs that were written for an older release still work, and files that were
-//! stored with an older release can still be opened. This folder contains calls, keys, files and a program of the
-//! earlier versions.
+//! stored with an older release can still be opened. This folder contains calls, keys, values, files and a program of
+//! the earlier versions.
 
+mod baseline;
 mod calls;
 mod catalogue_runs;
 mod embedder;
@@ -14,12 +15,16 @@ mod items_0_2_0;
 #[rustfmt::skip]
 #[path = "items/0.3.0.rs"]
 mod items_0_3_0;
+#[rustfmt::skip]
+#[path = "items/0.4.0.rs"]
+mod items_0_4_0;
 mod keys;
 #[allow(deprecated)]
 mod library;
 mod stored;
 #[path = "../support/mod.rs"]
 mod support;
+mod values;
 mod versions;
 
 // The program in `library` expects these names at the root of its crate.

@@ -1,13 +1,15 @@
 //! Tests that files from earlier releases can still be opened, and have the same results: scenarios, state spaces,
-//! traces, parts of campaigns, estimates, and images of lease disks. `flags.tsv` has a call with the files of a gate.
+//! traces, pages, parts of campaigns, estimates, records of real hosts, and images of lease disks. `flags.tsv` has a
+//! call with the files of a gate.
 
-use super::calls::{Stored, breaks, call, is_possible, kept};
-use crate::support::{SANLOCK, folder, sample, unwrapped};
+use super::calls::{STORED, breaks, call, kept};
+use super::keys::{changes, keys_of};
+use crate::support::{SANLOCK, folder, sample, sanlock_is_installed, unwrapped};
 use serde_json::Value;
 use std::path::Path;
 
 /// For each scenario, the command, its exit status, and the result.
-const STORIES: [(&str, i32, &str); 31] = [
+const STORIES: [(&str, i32, &str); 43] = [
     ("simulate every-key.toml --seed 1", 3, "not exercised"),
     ("simulate daemon-killed.toml", 0, "holds"),
     ("simulate daemon-killed.toml --profile sanlock_3_8_5", 0, "violated I-EX"),
@@ -39,6 +41,18 @@ const STORIES: [(&str, i32, &str); 31] = [
     ("simulate drawn-5.toml --seeds 2", 3, "not exercised"),
     ("simulate drawn-shrunk.toml", 0, "violated I-EX"),
     ("check world-lvm.toml", 0, "holds"),
+    ("simulate advised.toml --seed 0", 0, "holds"),
+    ("simulate lvm-release.toml --seed 0", 0, "holds"),
+    ("simulate recipe-controller-failover.toml --seed 0", 1, "violated I-UP"),
+    ("simulate recipe-endless-queue.toml --seed 0", 1, "violated I-UP"),
+    ("simulate recipe-host-dies.toml --seed 0", 1, "violated I-UP"),
+    ("simulate recipe-lvm-controller-failover.toml --seed 0", 1, "violated I-UP"),
+    ("simulate recipe-lvm-paths-lost.toml --seed 0", 1, "violated I-UP"),
+    ("simulate recipe-lvm-watchdog-off.toml --seed 0", 1, "violated I-EX"),
+    ("simulate recipe-management-network-lost.toml --seed 0", 1, "violated I-UP"),
+    ("simulate recipe-migration-in-outage.toml --seed 0", 1, "violated I-UP"),
+    ("simulate recipe-package-upgrade.toml --seed 0", 1, "violated I-LV"),
+    ("simulate recipe-wrong-confirmation.toml --seed 0", 1, "violated I-ONE"),
 ];
 
 fn json(path: &Path) -> Value {
@@ -47,11 +61,10 @@ fn json(path: &Path) -> Value {
 
 #[test]
 fn stories_come_to_the_same() {
-    let (stored, all) = (Stored::read(), folder("released-stories"));
-    let broken = breaks(&Vec::from_iter(sample(STORIES, 3)), |index, (words, status, verdict)| {
+    let all = folder("released-stories");
+    let broken = breaks(&Vec::from_iter(sample(STORIES, 6)), |index, (words, status, verdict)| {
         let own = all.join(index.to_string());
-        std::fs::create_dir(&own).expect("it can be made");
-        stored.give(words, &own);
+        STORED.give(words, &own);
         let done = call(&format!("{words} --json result.json"), &own);
         if done.status == 2 {
             return vec![format!("{words}: {}", done.last_word())];
@@ -69,32 +82,65 @@ fn stories_come_to_the_same() {
     assert!(broken.is_empty(), "{}", broken.join("\n"));
 }
 
+/// The only stored trace of the real sanlock.
+const OF_REAL_DAEMON: &str = "real-daemon.trace";
+
+/// Gives a trace, or a page that contains one, to each command that reads traces. Returns the failures.
+fn open_trace(name: &str, options: &str, folder: &Path) -> Vec<String> {
+    STORED.give(name, folder);
+    let verdict = if name == "other-verdict.trace" { [1, 1] } else { [0, 0] };
+    let calls = [
+        (format!("replay {name} {options}"), verdict),
+        // A changed engine may do the same in another order. A strict replay reports that.
+        (format!("replay {name} --strict {options}"), [0, 1]),
+        (format!("replay {name} --at 0 {options}"), [0, 1]),
+        (format!("status {name} --host {} --at 0 {options}", if name == "harm.trace" { "node1" } else { "A" }), [0, 1]),
+        (format!("report {name} -o {name}.html {options}"), [0, 1]),
+    ];
+    let failed = calls.into_iter().filter_map(|(words, statuses)| {
+        let done = call(&words, folder);
+        let told = || format!("{words}: exit status {}: {}", done.status, done.last_word());
+        (!statuses.contains(&done.status)).then(told)
+    });
+    failed.collect()
+}
+
 #[test]
 fn traces_replay() {
-    let (stored, all) = (Stored::read(), folder("released-traces"));
-    let traces = stored.0.keys().filter(|name| name.ends_with(".trace")).collect::<Vec<_>>();
-    let broken = breaks(&Vec::from_iter(sample(traces.clone(), 4)), |_, name| {
-        stored.give(name, &all);
-        let verdict = if *name == "other-verdict.trace" { [1, 1] } else { [0, 0] };
-        let calls = [
-            (format!("replay {name}"), verdict),
-            // A changed engine may do the same in another order. A strict replay reports that.
-            (format!("replay {name} --strict"), [0, 1]),
-            (format!("replay {name} --at 0"), [0, 1]),
-            (format!("status {name} --host A --at 0"), [0, 1]),
-            (format!("report {name} -o {name}.html"), [0, 1]),
-        ];
-        let real = if *name == "real-daemon.trace" { format!(" --sanlock {SANLOCK}") } else { String::new() };
-        let calls = calls.into_iter().map(|(words, statuses)| (words + &real, statuses));
-        let failed = calls.filter(|(words, _)| is_possible(words)).filter_map(|(words, statuses)| {
-            let done = call(&words, &all);
-            let told = || format!("{words}: exit status {}: {}", done.status, done.last_word());
-            (!statuses.contains(&done.status)).then(told)
-        });
-        failed.collect()
-    });
+    let all = folder("released-traces");
+    let traces = STORED.names().filter(|name| name.ends_with(".trace") && *name != OF_REAL_DAEMON).collect::<Vec<_>>();
     assert!(traces.len() > 8);
+    let broken = breaks(&Vec::from_iter(sample(traces, 10)), |_, name| open_trace(name, "", &all));
     assert!(broken.is_empty(), "{}", broken.join("\n"));
+}
+
+#[test]
+fn a_trace_replays_with_sanlock() {
+    if sanlock_is_installed() {
+        let broken = open_trace(OF_REAL_DAEMON, &format!("--sanlock {SANLOCK}"), &folder("released-traces-real"));
+        assert!(broken.is_empty(), "{}", broken.join("\n"));
+    }
+}
+
+#[test]
+fn a_page_gives_its_trace_and_its_scenario() {
+    let (here, page) = (&folder("released-page"), "few-hosts.html");
+    let broken = open_trace(page, "", here);
+    assert!(broken.is_empty(), "{}", broken.join("\n"));
+    assert_eq!(call(&format!("scenario show {page}"), here).out.as_bytes(), STORED.bytes("few-hosts.toml"));
+}
+
+/// Only QEMU could write a new record, so this test reads stored ones, and writes them again.
+#[test]
+fn records_of_real_hosts_keep_their_keys_and_values() {
+    for name in ["adoption-by-option.json", "daemon-crash.19.json", "lvm-changes-at-once.json"] {
+        let stored: Value = serde_json::from_slice(STORED.bytes(name)).expect("it is JSON");
+        let record: cluster::Record = serde_json::from_value(stored.clone()).expect(name);
+        let written = serde_json::to_value(record).expect("it has only texts and numbers");
+        let mut found = changes(&keys_of([&stored]), &keys_of([&written]));
+        differences(&stored, &written, "", &mut found);
+        assert!(found.is_empty(), "{name}:\n{}", found.join("\n"));
+    }
 }
 
 /// Collects the differences between two values. Sentences may have changed, and another test checks which keys are
@@ -120,14 +166,14 @@ fn differences(before: &Value, now: &Value, path: &str, found: &mut Vec<String>)
 
 #[test]
 fn parts_of_campaigns_are_merged_to_the_same_sums() {
-    let (stored, all) = (Stored::read(), folder("released-parts"));
-    for kind in ["", "storm-", "pool-", "generated-", "guided-", "lvm-"] {
+    let all = folder("released-parts");
+    for kind in ["", "storm-", "pool-", "generated-", "guided-", "lvm-", "timed-"] {
         let words = format!("merge {kind}part1.json {kind}part2.json --json result.json");
-        stored.give(&words, &all);
+        STORED.give(&words, &all);
         let done = call(&words, &all);
         assert_ne!(done.status, 2, "{words}: {}", done.last_word());
         let whole = format!("{kind}merged.json");
-        stored.give(&whole, &all);
+        STORED.give(&whole, &all);
         let mut found = Vec::new();
         differences(&json(&all.join(&whole)), &json(&all.join("result.json")), "", &mut found);
         assert!(found.is_empty(), "{words}:\n{}", found.join("\n"));
@@ -136,8 +182,8 @@ fn parts_of_campaigns_are_merged_to_the_same_sums() {
 
 #[test]
 fn stored_commands_lead_to_their_violations() {
-    let (stored, all) = (Stored::read(), folder("released-again"));
-    stored.give("estimate.json guided-part1.json guided-part2.json", &all);
+    let all = folder("released-again");
+    STORED.give("estimate.json guided-part1.json guided-part2.json", &all);
     let estimate = json(&all.join("estimate.json"));
     let merged = call("merge guided-part1.json guided-part2.json", &all).out;
     for again in [estimate["estimates"][0]["again"].as_str(), merged.lines().find_map(|it| it.strip_prefix("Again: "))]
@@ -151,13 +197,13 @@ fn stored_commands_lead_to_their_violations() {
 
 #[test]
 fn images_show_the_same_leases() {
-    let (stored, all) = (Stored::read(), folder("released-images"));
+    let all = folder("released-images");
     let shown = std::fs::read_to_string(kept().join("stored/images/shown.txt")).expect("it is there");
     let blocks = shown.strip_prefix("$ ").expect("it begins with a command").split("\n$ ").collect::<Vec<_>>();
     assert!(blocks.len() > 3);
     for block in blocks {
         let (words, expected) = block.split_once('\n').expect("something was shown");
-        stored.give(words, &all);
+        STORED.give(words, &all);
         assert_eq!(call(words, &all).out.trim_end(), expected.trim_end(), "{words}");
     }
     for (words, status) in [
@@ -170,7 +216,7 @@ fn images_show_the_same_leases() {
         ("doctor damaged.img", 1),
         ("scenario import --from-image used.img", 0),
     ] {
-        stored.give(words, &all);
+        STORED.give(words, &all);
         let done = call(words, &all);
         assert_eq!(done.status, status, "{words}: {}", done.last_word());
     }
@@ -180,7 +226,7 @@ fn images_show_the_same_leases() {
 fn merged_parts_without_their_options_say_what_is_unknown() {
     let (own, merge) = (folder("released-unknown-options"), "merge part1.json part2.json");
     let is_warned = || unwrapped(&call(merge, &own).out).contains("do not record --property");
-    Stored::read().give(merge, &own);
+    STORED.give(merge, &own);
     assert!(is_warned());
     assert!(!call(&format!("{merge} --json merged.json"), &own).out.contains("No rule was broken"));
     assert_eq!(json(&own.join("merged.json"))["options_unknown"], true);

@@ -2,17 +2,28 @@
 //! state.
 
 use super::calls::{breaks, call, kept, table};
-use crate::support::folder;
+use crate::support::{folder, sample};
 use std::collections::BTreeSet;
 use std::io::Read as _;
-use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 /// The commits that count as releases.
-const VERSIONS: [&str; 4] = ["e72b336", "bed21dc", "58a7f08", "4e482ce"];
+const VERSIONS: [&str; 5] = ["e72b336", "bed21dc", "58a7f08", "4e482ce", "cf9850f"];
 
-/// Unpacks an archive as `git archive` writes it. It consists of blocks of 512 bytes: for each file a header, then the
+/// A file in the archive of a release.
+struct File {
+    version: &'static str,
+    /// Its path in the repository.
+    name: String,
+    text: String,
+}
+
+/// The files of all releases, the oldest release first.
+static FILES: LazyLock<Vec<File>> = LazyLock::new(|| VERSIONS.into_iter().flat_map(unpack).collect());
+
+/// Reads an archive as `git archive` writes it. It consists of blocks of 512 bytes: for each file a header, then the
 /// content.
-fn unpack(version: &str, into: &Path) -> Vec<PathBuf> {
+fn unpack(version: &'static str) -> Vec<File> {
     let packed = std::fs::read(kept().join(format!("{version}.tar.xz"))).expect("it is there");
     let mut archive = Vec::new();
     lzma_rust2::XzReader::new(&packed[..], true).read_to_end(&mut archive).expect("it is packed");
@@ -27,58 +38,49 @@ fn unpack(version: &str, into: &Path) -> Vec<PathBuf> {
         let bytes = &archive[at + 512..at + 512 + size];
         at += 512 + size.div_ceil(512) * 512;
         if kind == b'0' {
-            let path = into.join(&name);
-            std::fs::create_dir_all(path.parent().expect("it is in a folder")).expect("it can be made");
-            std::fs::write(&path, bytes).expect("it can be written");
-            files.push(path);
+            files.push(File { version, name, text: String::from_utf8(bytes.to_vec()).expect("it is UTF-8") });
         }
     }
     assert!(files.len() > 200, "{version}: {}", files.len());
     files
 }
 
+/// Returns the files whose names end so. Of several with the same text, returns only the oldest.
+fn distinct(ending: &str) -> Vec<&'static File> {
+    let mut texts = BTreeSet::new();
+    FILES.iter().filter(|file| file.name.ends_with(ending) && texts.insert(&file.text)).collect()
+}
+
 /// Traces of mutants from the first release that do not come to the verdict that they state. The engine around these
 /// deliberate bugs has changed, and the second release has other traces of them.
-const OUTDATED: [&str; 3] = ["B26g", "B29a", "B69a"];
-
-fn of_kind(files: &[PathBuf], extension: &str) -> Vec<PathBuf> {
-    files.iter().filter(|file| file.extension().is_some_and(|own| own == extension)).cloned().collect()
-}
+const OUTDATED: [&str; 3] = ["/B26g.trace", "/B29a.trace", "/B69a.trace"];
 
 #[test]
 fn every_scenario_opens() {
-    for version in VERSIONS {
-        let files = of_kind(&unpack(version, &folder(&format!("scenarios-{version}"))), "toml");
-        let open = |file: &PathBuf| {
-            let text = std::fs::read_to_string(file).expect("it is UTF-8");
-            scenarios::Scenario::parse("released", &file.display().to_string(), &text).err()
-        };
-        let broken = files.iter().filter_map(open).collect::<Vec<_>>();
-        let told = broken.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
-        assert!(broken.is_empty(), "{version}: {} of {} do not open:\n{told}", broken.len(), files.len());
-    }
+    let files = distinct(".toml");
+    let broken = breaks(&files, |_, File { version, name, text }| {
+        Vec::from_iter(scenarios::Scenario::parse("released", name, text).err().map(|why| format!("{version}: {why}")))
+    });
+    assert!(files.len() > 600);
+    assert!(broken.is_empty(), "{} of {} do not open:\n{}", broken.len(), files.len(), broken.join("\n"));
 }
 
 #[test]
 fn every_trace_comes_to_its_verdict() {
-    for version in VERSIONS {
-        let all = folder(&format!("traces-{version}"));
-        let files = of_kind(&unpack(version, &all), "trace");
-        let broken = breaks(&files, |_, file| {
-            let text = std::fs::read_to_string(file).expect("it is UTF-8");
-            // The trace of an engine with a deliberate bug needs a program that was built with mutants.
-            if !cfg!(feature = "mutants") && text.lines().any(|line| line.starts_with("mutant ")) {
-                return Vec::new();
-            }
-            let done = call(&format!("replay {}", file.display()), &all);
-            let is_outdated = OUTDATED.iter().any(|name| file.file_stem().is_some_and(|stem| stem == *name));
-            // `mended` has violations of an engine that was corrected since.
-            let is_mended = file.parent().is_some_and(|folder| folder.ends_with("mended"));
-            let expected = i32::from(is_mended || version == VERSIONS[0] && is_outdated);
-            if done.status == expected { Vec::new() } else { vec![format!("{}: {}", file.display(), done.last_word())] }
-        });
-        assert!(broken.is_empty(), "{version}: {} of {} traces:\n{}", broken.len(), files.len(), broken.join("\n"));
-    }
+    let (mut files, all) = (distinct(".trace"), folder("released-archived-traces"));
+    // The trace of an engine with a deliberate bug needs a program that was built with mutants.
+    files.retain(|file| cfg!(feature = "mutants") || !file.text.contains("\nmutant "));
+    assert!(files.len() > 100);
+    let files = Vec::from_iter(sample(files, 8));
+    let broken = breaks(&files, |index, File { version, name, text }| {
+        std::fs::write(all.join(format!("{index}.trace")), text).expect("it can be written");
+        let done = call(&format!("replay {index}.trace"), &all);
+        let is_outdated = *version == VERSIONS[0] && OUTDATED.iter().any(|outdated| name.ends_with(outdated));
+        // `mended` has violations of an engine that was corrected since.
+        let expected = i32::from(is_outdated || name.contains("/mended/"));
+        if done.status == expected { Vec::new() } else { vec![format!("{version} {name}: {}", done.last_word())] }
+    });
+    assert!(broken.is_empty(), "{} of {} traces:\n{}", broken.len(), files.len(), broken.join("\n"));
 }
 
 /// `corrected.tsv` lists the exceptions: a property that has become stricter, a world whose states have changed with
@@ -88,10 +90,11 @@ fn every_trace_comes_to_its_verdict() {
 fn every_scenario_comes_to_its_verdict() {
     for version in VERSIONS {
         let all = folder(&format!("gate-{version}"));
-        for file in of_kind(&unpack(version, &all), "toml") {
-            if std::fs::read_to_string(&file).expect("it is UTF-8").contains("\nlong = true") {
-                std::fs::remove_file(file).expect("it is ours");
-            }
+        let own = FILES.iter().filter(|file| file.version == version && file.name.ends_with(".toml"));
+        for file in own.filter(|file| !file.text.contains("\nlong = true")) {
+            let path = all.join(&file.name);
+            std::fs::create_dir_all(path.parent().expect("it is in a folder")).expect("it can be made");
+            std::fs::write(path, &file.text).expect("it can be written");
         }
         call("gate scenarios/catalog --json gate.json", &all);
         let json = std::fs::read(all.join("gate.json")).expect("it was written");
