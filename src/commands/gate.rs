@@ -247,8 +247,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         },
     })?;
     screen.prose(&notes)?;
-    if real.is_none() && given.only.is_empty() && !is_red && !interrupted && (is_catalogue || arguments.detail.verbose)
-    {
+    let has_conversed = selection.is_about_leaselab() && given.only.is_empty() && !is_red && !interrupted;
+    if has_conversed && (is_catalogue || arguments.detail.verbose) {
         screen.prose(&report::agreement())?;
     }
     if let Some(real) = &real {

@@ -192,6 +192,12 @@ impl Selection {
         }
     }
 
+    /// Whether the gate also tests leaselab itself, against recorded answers. Their result does not depend on a user's
+    /// files or settings, so a gate of only those leaves them out.
+    pub(super) fn is_about_leaselab(&self) -> bool {
+        !self.scenarios.iter().chain(&self.large).all(is_of_user)
+    }
+
     /// Takes the scenarios that the user has named. The deep gate searches their worlds to the end, however large.
     pub(super) fn named(scenarios: Vec<Scenario>, depth: Depth) -> Selection {
         let is_judged =
@@ -277,8 +283,10 @@ impl<'a> Steps<'a> {
                 .map(move |generated| Step::Generated(generated, depth))
         };
         early.extend(generated(Depth::Quick));
-        early.push(Step::Conversations);
-        early.extend(selection.scenarios.iter().any(|it| !it.vms.is_empty()).then_some(Step::Ovirt));
+        if selection.is_about_leaselab() {
+            early.push(Step::Conversations);
+            early.extend(selection.scenarios.iter().any(|it| !it.vms.is_empty()).then_some(Step::Ovirt));
+        }
         early.extend(with_witnesses.into_iter().map(Step::Witnesses));
         early.extend(first_searches.into_iter().map(Step::World));
         early.extend(other_profiles.iter().copied().map(Step::FirstSeeds));
