@@ -552,7 +552,7 @@ const VERBS: &[Verb] = verbs! {
         /// The host ends the users of the volume, and runs `dmsetup remove`. That waits for their writes, and works
         /// without the storage. lvmlockd keeps the lock.
         "unmap-volume": OrAll [VOLUME] {}
-        /// A live migration, as Incus does it: the host converts to shared, the target activates shared, after `lasts`
+        /// A live migration: the host converts to shared, the target activates shared, after `lasts`
         /// the host deactivates, and the target converts to exclusive. If the target cannot activate the volume, the
         /// host converts back.
         "migrate-volume": Needed [VOLUME] {
