@@ -4,13 +4,13 @@
 use crate::instant::Instant;
 use crate::setup::{Host, Setup};
 
-/// Whether a step at this time asserts that the kept deadlines are those of all hosts. A build with assertions does so
+/// Whether a step at this time asserts that the kept deadlines are those of all hosts. The `dev` build does so
 /// at each step of a small cluster. A large cluster takes one step in as many as it has hosts, so that the cost of a
 /// step does not grow with it.
 #[inline(always)]
 pub(crate) fn checks_caches(setup: &Setup, at: Instant) -> bool {
     const SMALL: usize = 32;
-    cfg!(debug_assertions) && (setup.hosts.len() <= SMALL || at.0.is_multiple_of(setup.hosts.len() as u64))
+    cfg!(checks_itself) && (setup.hosts.len() <= SMALL || at.0.is_multiple_of(setup.hosts.len() as u64))
 }
 
 /// One deadline for each host.

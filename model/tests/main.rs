@@ -1,6 +1,7 @@
 //! Tests the searches of the model checker through the public items of the crate.
-#![cfg(feature = "checker")]
 
+#[path = "../../tests/support/depth.rs"]
+mod depth;
 mod explorer;
 mod old_names;
 mod search;

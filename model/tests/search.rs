@@ -1,6 +1,7 @@
 //! Runs our own search and stateright's on toy spaces. Both must visit the same states, and report if they are
 //! incomplete.
 
+use crate::depth::{depth, sample};
 use crate::toy::{Locks, Puzzle, Rows, Toy, Wheel};
 use model::checker::search::{Options, Order, Outcome, Path, Stop, Stuck, explore, explore_nearest_first, stuck};
 use model::checker::{Finding, Space, stateright};
@@ -13,7 +14,7 @@ const EXCLUSION: Finding = Finding::Violated(Property::Exclusion);
 fn every_way() -> Vec<Options> {
     let orders = [Order::DepthFirst, Order::BreadthFirst];
     let ways = orders.into_iter().flat_map(|order| [1, 2, 3].map(|threads| (order, threads)));
-    ways.map(|(order, threads)| Options { threads, order, ..Options::default() }).collect()
+    sample(ways, 2).map(|(order, threads)| Options { threads, order, ..Options::default() }).collect()
 }
 
 fn search<S: Space>(space: &S, options: &Options) -> Outcome<S> {
@@ -99,7 +100,7 @@ fn a_panic_of_the_engine_is_a_finding_like_others() {
 
 #[test]
 fn rows_are_seen_to_the_last_one_by_any_number_of_threads() {
-    let rows = Rows { turns: [12, 11, 10, 9, 8], bad: None };
+    let rows = Rows { turns: depth([12, 11, 4, 3, 2], [12, 11, 10, 9, 8]), bad: None };
     let (size, transitions) = (rows.size(), rows.transitions());
     let outcome = agreed(rows);
     assert_eq!((outcome.unique, outcome.generated), (size, 1 + transitions));
@@ -108,14 +109,15 @@ fn rows_are_seen_to_the_last_one_by_any_number_of_threads() {
 }
 
 #[test]
-fn a_million_deep_cycle_costs_no_more_than_a_shallow_world() {
-    let wheel = Toy(Wheel(1_000_000));
+fn a_deep_cycle_costs_no_more_than_a_shallow_world() {
+    let length = depth(100_000, 1_000_000);
+    let wheel = Toy(Wheel(length));
     for options in every_way() {
         let outcome = search(&wheel, &options);
         assert!(outcome.is_complete());
-        assert_eq!((outcome.unique, outcome.generated), (1_000_000, 2_000_001));
+        assert_eq!((outcome.unique, outcome.generated), (u64::from(length), 2 * u64::from(length) + 1));
         assert!(outcome.bytes_per_state() < 30.0, "{} bytes a state", outcome.bytes_per_state());
-        let deepest = (options.order == Order::BreadthFirst).then_some(500_000);
+        let deepest = (options.order == Order::BreadthFirst).then_some((length / 2).into());
         assert_eq!(outcome.deepest, deepest);
     }
 }
@@ -142,10 +144,11 @@ fn budgets_cut_and_are_said() {
 
 #[test]
 fn a_search_that_turns_depth_first_still_sees_every_state() {
-    let space = Toy(Rows { turns: [12, 11, 10, 9, 8], bad: None });
+    let (turns, deepest) = depth(([12, 11, 4, 3, 2], 27), ([12, 11, 10, 9, 8], 45));
+    let space = Toy(Rows { turns, bad: None });
     for options in every_way() {
         let outcome = explore_nearest_first(&space, &options, &|_| (), &AtomicBool::new(false));
-        assert_eq!((outcome.stopped, outcome.unique, outcome.deepest), (None, space.0.size(), Some(45)));
+        assert_eq!((outcome.stopped, outcome.unique, outcome.deepest), (None, space.0.size(), Some(deepest)));
     }
     // The level after two steps takes more than a quarter of the memory.
     let outcome = |max_bytes, threads| {
@@ -338,11 +341,12 @@ impl Puzzle for Stairs {
 
 #[test]
 fn ways_to_a_grant_are_found_over_any_number_of_steps_back() {
-    let none = count_stuck(&Toy(Stairs { steps: 30_000, hole: u32::MAX }));
-    assert_eq!((none.unique, none.states), (30_001, Some(0)));
-    let some = count_stuck(&Toy(Stairs { steps: 30_000, hole: 20_000 }));
-    assert_eq!((some.unique, some.states), (30_001, Some(10_000)));
-    assert_eq!(some.example.expect("there are some").actions, vec![0; 20_000]);
+    let (steps, hole) = depth((1_500, 1_000), (30_000, 20_000));
+    let none = count_stuck(&Toy(Stairs { steps, hole: u32::MAX }));
+    assert_eq!((none.unique, none.states), (u64::from(steps) + 1, Some(0)));
+    let some = count_stuck(&Toy(Stairs { steps, hole }));
+    assert_eq!((some.unique, some.states), (u64::from(steps) + 1, Some(u64::from(steps - hole))));
+    assert_eq!(some.example.expect("there are some").actions, vec![0; hole as usize]);
     let raised = AtomicBool::new(true);
     let cut = stuck(&Toy(Stairs { steps: 30_000, hole: 20_000 }), &Options::default(), &|_| (), &raised);
     assert_eq!((cut.stopped, cut.states), (Some(Stop::Interrupted), None));

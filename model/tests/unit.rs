@@ -11,6 +11,8 @@ use model::*;
 
 #[path = "../src/checker/mod.rs"]
 mod checker;
+#[path = "../../tests/support/depth.rs"]
+mod depth;
 #[path = "../src/few.rs"]
 mod few;
 

@@ -31,7 +31,9 @@ impl Excused {
     /// Counts a use of an excuse by the check of a property. Returns true, so that it can end a condition.
     #[cold]
     pub(super) fn count(&mut self, excuse: Excuse, property: Property) -> bool {
-        debug_assert!(excuse.properties().contains(&property.id()), "the row of {excuse:?} lacks {property}");
+        if cfg!(checks_itself) {
+            assert!(excuse.properties().contains(&property.id()), "the row of {excuse:?} lacks {property}");
+        }
         *self.uses.entry((excuse, property.id())).or_default() += 1;
         true
     }

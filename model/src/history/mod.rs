@@ -202,7 +202,7 @@ impl History {
 
     #[inline(always)]
     fn is_verifying(&self) -> bool {
-        cfg!(debug_assertions) && self.verifies_shortcuts
+        cfg!(checks_itself) && self.verifies_shortcuts
     }
 
     /// Stops counting, and checking anything but I-EX. That saves time if only this verdict is wanted.

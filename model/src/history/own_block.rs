@@ -261,7 +261,7 @@ pub(super) fn check_released(
     if !retries_release(profile) {
         return Ok(());
     }
-    let is_verified = facts.setup.resources.len() <= VERIFIED_MAX;
+    let is_verified = cfg!(checks_itself) && facts.setup.resources.len() <= VERIFIED_MAX;
     let joined = || ledger.host(host).instances.iter().filter(|instance| instance.phase == Phase::Joined);
     for instance in joined().filter(|instance| instance.leaves.is_none()) {
         // `unclaimed` knows hosts, not instances, and a faulty daemon may have joined a lockspace twice.
@@ -274,7 +274,7 @@ pub(super) fn check_released(
                 continue;
             }
             if unclaimed.contains(resource, host) {
-                debug_assert!(
+                assert!(
                     !is_verified || area.lockspace != instance.lockspace || find_claim(resource).is_none(),
                     "unclaimed::EVENTS lacks an event"
                 );

@@ -114,7 +114,9 @@ fn canonical_states_stand_for_all_others() {
         world(2, Profile::SANLOCK_5_1, BallotPlan { residue: false, ..EVERYTHING }),
         world(2, Profile::HARDENED, BallotPlan { reductions: unfused, ..EVERYTHING }),
     ];
-    for (space, seed) in spaces.iter().flat_map(|space| (1..=6).map(move |seed| (space, seed * 7_919))) {
+    for (space, seed) in
+        spaces.iter().flat_map(|space| (1..=crate::depth::depth(2, 6)).map(move |seed| (space, seed * 7_919)))
+    {
         space.walk_and_compare(seed, 400).unwrap_or_else(|why| panic!("seed {seed}: {why}"));
     }
 }

@@ -6,6 +6,7 @@ use super::canonical::RandomStream;
 use super::{CALM, EVERYTHING, setup, world};
 use crate::checker::Space;
 use crate::checker::plan::{BallotPlan, Reductions};
+use crate::depth::depth;
 use crate::limits::Limits;
 use crate::setup::{Host, Process};
 use crate::world::World;
@@ -13,7 +14,7 @@ use lease_core::profile::Profile;
 use proptest::prelude::*;
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 24, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: depth(6, 24), ..ProptestConfig::default() })]
 
     #[test]
     fn canonical_states_of_two_hosts_stand_for_all_others(seed in any::<u64>()) {
@@ -92,7 +93,7 @@ fn compare_with_the_world(hosts: u8, plan: BallotPlan, seed: u64, far: usize) ->
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 24, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: depth(6, 24), ..ProptestConfig::default() })]
 
     #[test]
     fn the_world_goes_wherever_two_hosts_go(seed in any::<u64>(), far in 1..60_usize) {

@@ -5,13 +5,13 @@
 //! class, first by its visible content, then again and again by the classes to which its actions lead, until no class
 //! is split any more. The two spaces are equivalent if they have the same classes.
 
-use super::depth::{depth, is_deep};
 use super::machines::{SAFE, machines};
 use super::{JITTER, PAIR, ROLE, impatient, setup};
 use crate::checker::Space;
 use crate::checker::intern::{content_hash, mix};
 use crate::checker::plan::{Reductions, TimedPlan};
 use crate::checker::timed::{Action, State, Timed};
+use crate::depth::{depth, is_deep};
 use crate::setup::{Device, Setup, WdmdProfile};
 use lease_core::profile::Profile;
 use std::collections::BTreeMap;
@@ -120,7 +120,7 @@ fn a_pair_forgets_nothing_that_matters() {
     for host in &mut late.hosts {
         host.device = Device::Late { percent: 150 };
     }
-    alike_for_ever(late, PAIR);
+    alike_for_ever(late, depth(ROLE, PAIR));
 }
 
 #[test]

@@ -5,7 +5,6 @@
 //! *Re-concretisation*: a canonical state represents many raw ones. The test draws one of them, and all its actions
 //! must lead where the space says. Each test finds mistakes that the other cannot see.
 
-use super::depth::depth;
 use super::machines::{SAFE, machines};
 use super::{ROLE, setup};
 use crate::checker::Space;
@@ -17,6 +16,7 @@ use crate::checker::timed::host::{HostState, Io, IoKind};
 use crate::checker::timed::machine::{Machine, situations};
 use crate::checker::timed::setting::HOSTS;
 use crate::checker::timed::{ALL_HOSTS, Action, HostStep, Looks, State, Timed, ViolationKind, canon};
+use crate::depth::depth;
 use crate::setup::WdmdProfile;
 use lease_core::api::Slot;
 use lease_core::format::{Sector, SectorKind};

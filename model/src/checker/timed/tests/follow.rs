@@ -1,7 +1,6 @@
 //! Checks that the simulator's world can follow these spaces everywhere, with the same result: the same grants, the
 //! same owners at the end, and the same records on disk.
 
-use super::depth::sample;
 use super::machines::{SAFE, machines};
 use super::{ROLE, setup};
 use crate::Limits;
@@ -10,6 +9,7 @@ use crate::checker::plan::{Libvirt, TimedPlan};
 use crate::checker::search::other_paths;
 use crate::checker::timed::{Action, HostStep, State, Timed};
 use crate::checker::{Finding, Space};
+use crate::depth::{depth, sample};
 use crate::event::{Event, Sink};
 use crate::history::{Property, Violation};
 use crate::instant::Instant;
@@ -161,7 +161,7 @@ fn compare(name: &str, space: &Timed, limits: Limits, seed: u64, far: u64) -> Re
 /// no other reason.
 fn lost(name: &str, space: &Timed, limits: Limits) -> u64 {
     sample(0..SEEDS, 8)
-        .filter(|seed| match compare(name, space, limits, *seed, 10 + seed * FAR / SEEDS) {
+        .filter(|seed| match compare(name, space, limits, *seed, 10 + seed * depth(FAR / 2, FAR) / SEEDS) {
             Ok(()) => false,
             Err(lost) if lost.contains("would have to change places") => true,
             Err(lost) => panic!("{name}, seed {seed}: {lost}"),
@@ -269,7 +269,8 @@ fn what_breaks_a_world_breaks_the_simulators_world() {
     same("lost ticks", with(&|_| ()), TimedPlan { lost_ticks: 1, ..jitter }, Property::Exclusion);
     let frozen = with(&|setup| setup.hosts[0].device = Device::FrozenWithHost);
     same("frozen host", frozen, TimedPlan { pauses_with_clock: true, ..ROLE }, Property::Exclusion);
-    let old = with(&|setup| setup.hosts[0].wdmd = WdmdProfile::SANLOCK_3_8_5);
+    let mut old = setup(2, depth((1, 4, 2), (2, 8, 6)));
+    old.hosts[0].wdmd = WdmdProfile::SANLOCK_3_8_5;
     same("late close", old, TimedPlan { stalls: true, ..ROLE }, Property::Deadline);
     let by_name = with(&|setup| setup.hosts[0].config.profile = Profile::HARDENED.without("rejoin").expect("known"));
     same("rejoin by name", by_name, TimedPlan { daemon_kills: true, ..ROLE }, Property::Exclusion);

@@ -46,7 +46,8 @@ fn the_other_host_does_the_same_and_the_state_is_the_same() {
 
 #[test]
 fn verdicts_are_the_same_without_it_and_the_states_half_as_many() {
-    let hosts = || Arc::new(setup(2, (1, 3, 2)));
+    let timeouts = (1, 3, crate::depth::depth(1, 2));
+    let hosts = || Arc::new(setup(2, timeouts));
     let (orbits, _) = complete(&Timed::leases(hosts(), PAIR));
     let (states, _) = complete(&Timed::leases(hosts(), without(PAIR)));
     assert!((states / 2..states * 11 / 20).contains(&orbits), "{orbits} orbits of {states} states");
