@@ -3,6 +3,9 @@
 //! The test first enters namespaces of its own, and makes the sockets and the device there. So it does not touch those
 //! of the machine, even if it fails.
 
+#[path = "../../tests/support/optional.rs"]
+mod optional;
+
 use crate::system::programs::{self, Program};
 use crate::system::sandbox::Sandbox;
 use std::io::read_to_string;
@@ -19,8 +22,8 @@ fn programs_without_the_library_reach_nothing() {
     if std::env::var_os(INSIDE).is_some() {
         return check_inside_namespaces();
     }
-    if !Path::new(SANLOCK).exists() {
-        return assert!(std::env::var_os("LEASELAB_REQUIRE_SANLOCK").is_none(), "{SANLOCK} is missing");
+    if !optional::has(SANLOCK, Path::new(SANLOCK).exists()) {
+        return;
     }
     let script = "for it in /run /var/log /dev; do mount -n -t tmpfs none $it; done
         mkdir /run/wdmd /run/sanlock /dev/shm; touch /dev/watchdog; exec \"$0\" programs_without_the_library";

@@ -139,7 +139,16 @@ fn the_recorded_runs_are_judged_by_their_end() {
     assert!(names.len() > 70, "{list}");
     for name in sample(&names, 5) {
         let (here, mut hosts) = (folder("claims-records"), Hosts::default());
-        shell(&here, &format!("tar xf '{}/{name}.tar.xz' --exclude '*.txt' --exclude '*.journal'", records.display()));
+        // A minimal Debian has no xz.
+        let packed = std::fs::File::open(records.join(format!("{name}.tar.xz"))).expect("it was listed");
+        let mut archive = std::fs::File::create(here.join("outputs.tar")).expect("it can be written");
+        std::io::copy(&mut lzma_rust2::XzReader::new(std::io::BufReader::new(packed), true), &mut archive)
+            .expect("it is packed");
+        assert!(
+            shell(&here, "tar xf outputs.tar --exclude '*.txt' --exclude '*.journal' && rm outputs.tar")
+                .status
+                .success()
+        );
         assert!(hosts.recognise(&here, &[], &mut |_| {}).expect("it can be read"), "{name}");
         let (record, alarms) = (json(&records.join(format!("{name}.json"))), alarms(&hosts));
         let list = |value: &serde_json::Value| value.as_array().expect("a list").clone();

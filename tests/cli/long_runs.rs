@@ -38,8 +38,7 @@ pub(crate) fn interrupted(arguments: &[&str], signal: &str) -> Output {
     while !works(&child) {
         std::thread::yield_now();
     }
-    let sent = Command::new("kill").args([signal, &child.id().to_string()]).status().expect("there is a kill");
-    assert!(sent.success());
+    crate::support::send_signal(signal, child.id());
     child.wait_with_output().expect("it ends")
 }
 

@@ -200,7 +200,7 @@ fn real_hosts_repeat_two_records_and_end_with_the_command() {
             (0..3000).any(is_so)
         };
         assert!(becomes(3));
-        assert!(command("kill", &format!("{signal} {}", leaselab.id())).status().expect("it starts").success());
+        crate::support::send_signal(signal, leaselab.id());
         let output = leaselab.wait_with_output().expect("it ends");
         assert!(signal == "-KILL" || output.status.code() == Some(3) && stdout(&output).starts_with("Undecided"));
         assert!(becomes(0));

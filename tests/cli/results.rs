@@ -72,8 +72,7 @@ fn an_interrupted_gate_is_undecided() {
     for _ in (0..200).take_while(|_| !has_worked_a_second(gate.id())) {
         std::thread::sleep(std::time::Duration::from_millis(50));
     }
-    let killed = Command::new("kill").args(["-TERM", &gate.id().to_string()]).status().expect("there is kill");
-    assert!(killed.success());
+    crate::support::send_signal("-TERM", gate.id());
     let output = gate.wait_with_output().expect("it ends");
     let told = stdout(&output);
     assert_eq!(output.status.code(), Some(3), "{told}");

@@ -2,8 +2,8 @@
 
 use crate::one_answer::{CALM, CRASH, MIXED, shell, suggested, write};
 use crate::support::{
-    LEASELAB, SANLOCK, all_tools_are_required, assert_misuse, command, depth, folder, leaselab_in, path, printed, read,
-    root, sanlock_is_installed, stdout, unwrapped,
+    LEASELAB, SANLOCK, assert_misuse, command, depth, folder, is_installed, leaselab_in, path, printed, read, root,
+    sanlock_is_installed, stdout, unwrapped,
 };
 use model::history::Property;
 use reports::account::Account;
@@ -137,7 +137,7 @@ fn the_suggested_witnesses_make_the_gate_green() {
 
 #[test]
 fn the_action_runs_in_another_repository() {
-    if command("jq", "--version").output().is_err() && !all_tools_are_required() {
+    if !is_installed("jq") {
         return;
     }
     let folder = folder("action");

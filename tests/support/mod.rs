@@ -4,11 +4,13 @@
 #![allow(dead_code)]
 
 mod depth;
+mod optional;
 
 #[allow(unused_imports)]
 pub(crate) use depth::{depth, is_deep, sample};
 
 use expect_test::Expect;
+use optional::{has, say_skipped};
 use serde_json::Value;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -111,6 +113,11 @@ pub(crate) fn leaselab_reading(input: &[u8], arguments: &(impl Arguments + ?Size
     child.wait_with_output().expect("leaselab ends")
 }
 
+/// Sends a signal, such as `-INT`, to a process. A minimal Debian has `kill` only in its shell.
+pub(crate) fn send_signal(signal: &str, process: u32) {
+    assert!(output("sh", root(), &["-c", &format!("kill {signal} {process}")]).status.success());
+}
+
 pub(crate) fn stdout(output: &Output) -> String {
     String::from_utf8(output.stdout.clone()).expect("standard output is UTF-8")
 }
@@ -157,9 +164,15 @@ pub(crate) fn check(arguments: &(impl Arguments + ?Sized), expected: Expect) {
     expected.assert_eq(&transcript(&leaselab(arguments)));
 }
 
-/// Whether a test may need programs that a developer's machine can lack. `.ci/run` sets `LEASELAB_REQUIRE_SANLOCK=1`.
-pub(crate) fn all_tools_are_required() -> bool {
-    std::env::var_os("LEASELAB_REQUIRE_SANLOCK").is_some_and(|value| value == "1")
+/// Whether a program of this name is on the PATH. See [`has`].
+pub(crate) fn is_installed(program: &str) -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    has(program, std::env::split_paths(&path).any(|folder| folder.join(program).is_file()))
+}
+
+/// Whether the real sanlock is installed. See [`has`].
+pub(crate) fn sanlock_is_installed() -> bool {
+    has(SANLOCK, Path::new(SANLOCK).exists())
 }
 
 /// Returns the path of the sanlock 5 that `.ci/sanlock-5` has unpacked. `None`: it is not there. No test requires it,
@@ -167,18 +180,8 @@ pub(crate) fn all_tools_are_required() -> bool {
 pub(crate) fn sanlock_5() -> Option<String> {
     let program = root().join("target/sanlock-5/usr/sbin/sanlock");
     if !program.exists() {
-        let _ = writeln!(std::io::stderr(), "skipped: sanlock 5 is not in target/; .ci/sanlock-5 fetches it");
+        say_skipped("sanlock 5, which .ci/sanlock-5 fetches");
+        return None;
     }
-    program.exists().then(|| program.to_string_lossy().into_owned())
-}
-
-/// Whether the real sanlock is installed. Fails if it is missing although [`all_tools_are_required`].
-pub(crate) fn sanlock_is_installed() -> bool {
-    let installed = Path::new(SANLOCK).exists();
-    if !installed {
-        assert!(!all_tools_are_required(), "{SANLOCK} is missing, and LEASELAB_REQUIRE_SANLOCK=1 asks for it");
-        // The test harness would hide the output of `println!`.
-        let _ = writeln!(std::io::stderr(), "skipped: the Debian package sanlock is not installed");
-    }
-    installed
+    Some(program.to_string_lossy().into_owned())
 }
