@@ -3,6 +3,7 @@
 mod qemu;
 mod recorded;
 
+use crate::support::{LEASELAB, SANLOCK, folder, output, sanlock_is_installed};
 use std::path::Path;
 
 fn leaselab(folder: &Path, arguments: &str, status: i32) -> String {

@@ -2,6 +2,7 @@
 //! program are skipped if it is not installed.
 
 mod conversations;
+mod domain;
 mod golden;
 mod index;
 mod kept_images;

@@ -1,8 +1,8 @@
 //! libvirt and QEMU take a lease of a domain that was made here. Two private daemons of sanlock stand for two hosts, and
 //! `virsh` has libvirt's driver in its own process.
 
-use crate::support::{SANLOCK};
-use super::{leaselab};
+use super::leaselab;
+use crate::support::SANLOCK;
 use std::os::unix::fs::MetadataExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};

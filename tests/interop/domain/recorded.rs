@@ -1,7 +1,7 @@
 //! Whole domains that oVirt has written: see `tests/data/README.md`.
 
-use crate::support::{folder};
-use super::{leaselab};
+use super::leaselab;
+use crate::support::folder;
 use serde_json::{Value, json};
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
