@@ -16,6 +16,7 @@ pub(crate) fn has(program: &str, is_there: bool) -> bool {
 }
 
 /// Call this in the test's own thread, which has the name of the test.
+#[allow(clippy::disallowed_methods)]
 pub(crate) fn say_skipped(program: &str) {
     let line = format!("skipped: {} needs {program}\n", std::thread::current().name().unwrap_or_default());
     // The test harness would hide the output of `eprintln!`. One write keeps the line whole.

@@ -189,7 +189,7 @@ fn a_daemon_restarted_under_its_name_loses_its_clients_to_others() {
 #[test]
 fn a_watchdog_daemon_that_closes_late_lets_its_host_live_on() {
     let plan = TimedPlan { stalls: true, ..JITTER };
-    let mut setup = setup(2, crate::depth::depth((1, 4, 2), (2, 8, 6)));
+    let mut setup = setup(2, (2, 8, 6));
     setup.hosts[0].wdmd = WdmdProfile::SANLOCK_3_8_5;
     let (finding, _) = found(&Timed::leases(Arc::new(setup), plan));
     assert_eq!(finding, Finding::Violated(Property::Deadline));

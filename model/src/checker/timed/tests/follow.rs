@@ -9,7 +9,7 @@ use crate::checker::plan::{Libvirt, TimedPlan};
 use crate::checker::search::other_paths;
 use crate::checker::timed::{Action, HostStep, State, Timed};
 use crate::checker::{Finding, Space};
-use crate::depth::{depth, sample};
+use crate::depth::{depth, is_deep, sample};
 use crate::event::{Event, Sink};
 use crate::history::{Property, Violation};
 use crate::instant::Instant;
@@ -269,9 +269,11 @@ fn what_breaks_a_world_breaks_the_simulators_world() {
     same("lost ticks", with(&|_| ()), TimedPlan { lost_ticks: 1, ..jitter }, Property::Exclusion);
     let frozen = with(&|setup| setup.hosts[0].device = Device::FrozenWithHost);
     same("frozen host", frozen, TimedPlan { pauses_with_clock: true, ..ROLE }, Property::Exclusion);
-    let mut old = setup(2, depth((1, 4, 2), (2, 8, 6)));
-    old.hosts[0].wdmd = WdmdProfile::SANLOCK_3_8_5;
-    same("late close", old, TimedPlan { stalls: true, ..ROLE }, Property::Deadline);
+    // This search takes as long as all others together.
+    if is_deep() {
+        let old = with(&|setup| setup.hosts[0].wdmd = WdmdProfile::SANLOCK_3_8_5);
+        same("late close", old, TimedPlan { stalls: true, ..ROLE }, Property::Deadline);
+    }
     let by_name = with(&|setup| setup.hosts[0].config.profile = Profile::HARDENED.without("rejoin").expect("known"));
     same("rejoin by name", by_name, TimedPlan { daemon_kills: true, ..ROLE }, Property::Exclusion);
 }

@@ -60,7 +60,7 @@ fn verdicts_are_the_same_without_it_and_the_states_half_as_many() {
     assert_eq!(found(&Timed::leases(late.clone(), PAIR)), found(&Timed::leases(late, without(PAIR))));
 
     let stopped = TimedPlan { lost_ticks: 1, ..PAIR };
-    let verdict = |plan| found(&Timed::leases(hosts(), plan));
+    let verdict = |plan| found(&Timed::leases(Arc::new(setup(2, (1, 3, 2))), plan));
     assert_eq!(verdict(stopped).0, Finding::Violated(Property::Exclusion));
     assert_eq!(verdict(stopped), verdict(without(stopped)));
 }
