@@ -16,14 +16,13 @@ use crate::progress::Progress;
 use crate::stopwatch::Stopwatch;
 use lease_core::mutants::Mutant;
 use model::excuse::Excused;
-use model::harm::RunHarm;
 use model::history::Property;
 use model::{Instant, Sink};
 use reports::harm::HarmIn;
 use reports::results::{CampaignEvidence, CheckResult, Counts, Extent, Guided, OneSeed, ViolatedProperty};
 use scenarios::{
-    Campaign, Case, Expected, Outcome, ProfileName, Route, SEARCHED, Scenario, Summary, Unrepeatable, Witness,
-    run_campaign_with_excuses, run_first_seed_with_harm,
+    Campaign, Case, Expected, Outcome, ProfileName, Route, RunReport, SEARCHED, Scenario, Study, Summary, Unrepeatable,
+    Witness,
 };
 use std::collections::BTreeSet;
 use std::fmt;
@@ -227,9 +226,7 @@ pub(crate) fn run_with(subjects: &[Subject<'_>], options: &CampaignOptions, prog
     let mut series = subjects.iter().map(|subject| Series::new(*subject, seeds.start, budget)).collect::<Vec<_>>();
     if let Seeds::One(_) = options.seeds {
         for series in series.iter_mut().take_while(|_| keep_going()) {
-            let mut excused = Excused::default();
-            series.run_next(options, &mut excused, progress);
-            series.excused = excused;
+            series.run_next(options, &mut (), progress);
             progress.add(1);
         }
         return series.into_iter().map(|series| series.judge(options)).collect();
@@ -270,7 +267,6 @@ pub(crate) fn run_one(subject: Subject<'_>, options: &CampaignOptions) -> (Judge
     options.prepare(&mut case);
     let mut listener = Listener::new(&case);
     let outcome = series.run_next(options, &mut listener, &Progress::new("seeds", Some(1)));
-    series.excused.clone_from(&listener.excused);
     (series.judge(options), DescribedRun::new(&case, &outcome, listener))
 }
 
@@ -470,15 +466,14 @@ impl<'a> Series<'a> {
         let (watch, budget) = (Stopwatch::start(), self.budget.rest());
         let go_on = |seed, at| subject.report_and_continue(seed, at, budget, progress);
         let keep_going = &|| keep_going() && budget.may_go_on();
-        let kind = (options.generated, options.guided);
-        let (summary, excused) =
-            run_campaign_with_excuses(&campaign, kind, keep_going, &go_on, &mut |outcome, harm| {
-                progress.add(1);
-                self.add_outcome(outcome, harm, options);
-            });
+        let study = Study::of(&campaign).generated(options.generated).guided(options.guided);
+        let done = study.may_begin(keep_going).go_on(&go_on).run(&mut |report| {
+            progress.add(1);
+            self.add_run(report, options);
+        });
         self.seconds += watch.elapsed().as_secs_f64();
-        self.excused.add(&excused);
-        self.add_summary(summary);
+        self.excused.add(&done.excused);
+        self.add_summary(done.summary);
     }
 
     /// Runs only the next seed, and returns its outcome. Adds its result to the series; of an interrupted seed, only
@@ -487,21 +482,22 @@ impl<'a> Series<'a> {
         let (subject, prepare) = (self.subject, |case: &mut Case<'_>| options.prepare(case));
         let campaign = subject.campaign(self.next..self.next.saturating_add(1), options, &prepare);
         let (watch, budget) = (Stopwatch::start(), self.budget);
-        let ((outcome, summary), harm) = run_first_seed_with_harm(&campaign, options.generated, sink, &|seed, at| {
-            subject.report_and_continue(seed, at, budget, progress)
-        });
+        let go_on = |seed, at| subject.report_and_continue(seed, at, budget, progress);
+        let (report, summary) = Study::of(&campaign).generated(options.generated).go_on(&go_on).first_seed(sink);
         self.seconds += watch.elapsed().as_secs_f64();
-        if !outcome.stopped {
-            self.add_outcome(&outcome, harm.as_ref(), options);
+        if report.is_whole_run() {
+            self.add_run(&report, options);
         }
+        self.excused.add(&report.excused);
         self.add_summary(summary);
-        outcome
+        report.outcome
     }
 
     /// Remembers the digest of a finished seed, whether it ends the campaign, and its single result if the user has asked for that.
-    fn add_outcome(&mut self, outcome: &Outcome, harm: Option<&RunHarm>, options: &CampaignOptions) {
-        if let Some(harm) = harm {
-            self.harm.add(harm);
+    fn add_run(&mut self, report: &RunReport, options: &CampaignOptions) {
+        let outcome = &report.outcome;
+        if report.is_whole_run() {
+            self.harm.add(&report.harm);
         }
         if let Some(on_run) = options.on_run {
             on_run(self.subject, options, outcome);

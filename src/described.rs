@@ -9,7 +9,6 @@ use crate::selection::is_own;
 use crate::worse::is_split_brain;
 use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
-use model::excuse::Excused;
 use model::history::Property;
 use model::{Event, Instant, Sink};
 use page::remedies::Remedies;
@@ -17,7 +16,7 @@ use reports::account::{Account, Observer};
 use reports::outcome;
 use reports::results::CheckResult;
 use reports::story::Story;
-use scenarios::{Case, Outcome, ProfileName, Rerun, Run, Scenario, Trace, Verdict, run_while};
+use scenarios::{Case, Outcome, ProfileName, Rerun, Run, RunRequest, Scenario, Trace, Verdict};
 
 /// Receives the events of a run for both descriptions.
 pub(crate) struct Listener<'a> {
@@ -25,12 +24,11 @@ pub(crate) struct Listener<'a> {
     pub(crate) story: Story,
     /// Collects what the account needs.
     pub(crate) observer: Observer<'a>,
-    pub(crate) excused: Excused,
 }
 
 impl<'a> Listener<'a> {
     pub(crate) fn new(case: &'a Case<'_>) -> Listener<'a> {
-        Listener { story: Story::new(&case.setup), observer: Observer::new(case), excused: Excused::default() }
+        Listener { story: Story::new(&case.setup), observer: Observer::new(case) }
     }
 }
 
@@ -40,14 +38,9 @@ impl Sink for Listener<'_> {
         self.observer.event(at, event);
     }
 
-    fn healing(&mut self, at: Instant) {
-        self.story.healing(at);
-        self.observer.healing(at);
-    }
-
-    fn excused(&mut self, excused: &Excused) {
-        self.observer.excused(excused);
-        self.excused.clone_from(excused);
+    fn remark(&mut self, remark: model::Remark<'_>) {
+        self.story.remark(remark);
+        self.observer.remark(remark);
     }
 }
 
@@ -75,7 +68,7 @@ impl DescribedRun {
     /// Runs a case and describes it. Returns `None` if the user interrupts the run.
     pub(crate) fn run(case: &Case<'_>) -> Option<DescribedRun> {
         let mut listener = Listener::new(case);
-        let outcome = run_while(case, &mut listener, &mut |_| may_go_on());
+        let outcome = RunRequest::of(case).sink(&mut listener).go_on(|_| may_go_on()).run().outcome;
         (!outcome.stopped).then(|| DescribedRun::new(case, &outcome, listener))
     }
 }

@@ -3,7 +3,7 @@
 use crate::campaigns::Subject;
 use crate::interrupt;
 use reports::results::CheckResult;
-use scenarios::{Case, hits_a_holder, map_in_parallel};
+use scenarios::{Case, RunRequest, map_in_parallel};
 use text::number::{grouped, length};
 
 /// At most this many seeds are run again, with at most about this many actions.
@@ -26,12 +26,17 @@ pub(crate) fn describe(subject: Subject<'_>, judged: &CheckResult, first_seed: u
         };
     }
     let runs = judged.counts.seeds.min(SEEDS_MAX).min(subject.runs_within(ACTIONS_MAX, judged));
-    let is_hit = |index| hits_a_holder(&Case::new(scenario, profile, first_seed + index), &interrupt::may_go_on);
+    let is_hit = |index| {
+        RunRequest::of(&Case::new(scenario, profile, first_seed + index))
+            .go_on(|_| interrupt::may_go_on())
+            .run()
+            .has_hit_holder
+    };
     let answers = map_in_parallel(0..runs, jobs, &interrupt::may_begin, is_hit);
     if runs == 0 || interrupt::interrupted() {
         return String::new();
     }
-    let hits = answers.into_iter().filter(|answer| *answer == Some(true)).count() as u64;
+    let hits = answers.into_iter().filter(|answer| *answer).count() as u64;
     let first = if runs < judged.counts.seeds { "the first " } else { "" };
     let (holder, untested, tie) = match scenario.vms.is_empty() {
         true if !scenario.lvm.is_empty() => ("held a lock", "takeover", "the host of an active volume in `host`"),

@@ -10,7 +10,7 @@ use crate::progress::Progress;
 use model::history::Property;
 use reports::account::rule;
 use reports::results::{CheckResult, Expectation, ViolatedProperty};
-use scenarios::{Case, Outcome, run_campaign_while, run_while};
+use scenarios::{Case, RunReport, RunRequest, Study};
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -53,19 +53,19 @@ pub(crate) fn search(
         let mut case = Case::new(subject.scenario, subject.profile, seed);
         wanting(property).prepare(&mut case);
         let budget = budget.rest();
-        Some(run_while(&case, &mut (), &mut |_| budget.may_go_on())).filter(|outcome| !outcome.stopped)
+        Some(RunRequest::of(&case).go_on(|_| budget.may_go_on()).run()).filter(RunReport::is_whole_run)
     };
 
     // Of equally harmful violations the first one stays, so the number of threads does not matter.
     let mut rank = judged.violations.iter().map(ViolatedProperty::rank).min()?;
     let (mut worst, mut own_failure) = (None, None);
     let is_over = AtomicBool::new(false);
-    let mut note = |outcome: &Outcome| {
+    let mut note = |report: &RunReport| {
+        let outcome = &report.outcome;
         if outcome.verdict.is_own_failure() {
             own_failure.get_or_insert_with(|| violated_property(outcome, 1));
         }
-        let last = outcome.verdict.property().and_then(Property::from_id);
-        let found = outcome.passed.iter().copied().chain(last).min_by_key(|property| rule(*property).rank);
+        let found = report.worst_violation();
         if let Some(property) = found.filter(|property| rule(*property).rank < rank && !is_split_brain(rank)) {
             (rank, worst) = (rule(property).rank, Some((outcome.seed, property)));
             is_over.store(is_split_brain(rank), Ordering::Relaxed);
@@ -77,17 +77,18 @@ pub(crate) fn search(
     let prepare = |case: &mut Case<'_>| options.prepare(case);
     let campaign = subject.campaign(seeds, &options, &prepare);
     let may_begin = || !is_over.load(Ordering::Relaxed) && budget.may_begin();
-    let mut each = |outcome: &Outcome| {
+    let mut each = |report: &RunReport| {
         progress.add(1);
-        note(outcome);
+        note(report);
     };
-    let searched = run_campaign_while(&campaign, &may_begin, &|_, _| budget.may_go_on(), &mut each).seeds;
+    let searched =
+        Study::of(&campaign).may_begin(&may_begin).go_on(&|_, _| budget.may_go_on()).run(&mut each).summary.seeds;
     own_failure
         .into_iter()
         .for_each(|failure| judged.add_violation(failure, subject.scenario.expected(subject.profile)));
 
     // Run that seed once more, so that it ends at this violation.
-    let outcome = worst.and_then(|(seed, property)| run_seed(seed, property));
+    let outcome = worst.and_then(|(seed, property)| run_seed(seed, property)).map(|report| report.outcome);
     if let Some(outcome) = outcome.filter(|outcome| !outcome.verdict.holds()) {
         let (found, expected) = (violated_property(&outcome, 1), subject.scenario.expected(subject.profile));
         if subject.scenario.profile.is_some() && !expected.names(found.first_property()) {

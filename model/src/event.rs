@@ -346,21 +346,43 @@ pub trait Sink {
     fn happening(&mut self, _at: Instant, _event: &Event) {}
 
     /// Called between the events when something becomes due, or when its time changes. The default ignores the notice:
-    /// only an explorer that schedules actions by their time needs it.
+    /// only an explorer that schedules actions by their time needs it. The simulator is one, and keeps its notices.
     fn notice(&mut self, _notice: Notice) {}
 
     /// Called when the faults of the scenario end, and the test of the recovery begins. The repairs and faults that
     /// follow at this very moment are the simulator's, not the scenario's. This is no event, so no digest contains it.
     fn healing(&mut self, _at: Instant) {}
 
-    /// Called when a person shuts a VM down or suspends it. Its events are those of a crash or a pause, so a replay of
-    /// actions does not call this.
+    /// Receives a fact about the run that no event has. A sink that wraps another passes on [`Sink::event`] and this.
+    /// The default calls the methods that earlier releases have for their remarks. A new remark gets no such method.
+    #[doc(hidden)]
+    fn remark(&mut self, remark: Remark<'_>) {
+        match remark {
+            Remark::Healing(at) => self.healing(at),
+            Remark::StoppedOnPurpose(at, vm) => self.stopped_on_purpose(at, vm),
+            Remark::Excused(excused) => self.excused(excused),
+        }
+    }
+
     #[doc(hidden)]
     fn stopped_on_purpose(&mut self, _at: Instant, _vm: Process) {}
 
-    /// Called at the end of a run or a replay, with what its checks have not judged.
     #[doc(hidden)]
     fn excused(&mut self, _excused: &Excused) {}
+}
+
+/// A fact about a run that is no event, so no digest contains it.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum Remark<'a> {
+    /// See [`Sink::healing`].
+    Healing(Instant),
+    /// A person shuts a VM down or suspends it. Its events are those of a crash or a pause, so a replay of actions
+    /// lacks this remark.
+    StoppedOnPurpose(Instant, Process),
+    /// What the checks have not judged, at the end of a run or a replay.
+    Excused(&'a Excused),
 }
 
 /// Lets code that seldom runs take a `dyn` sink, so that it is not compiled once more for each type of sink.
@@ -374,15 +396,19 @@ impl Sink for &mut dyn Sink {
     }
 
     fn healing(&mut self, at: Instant) {
-        (**self).healing(at);
+        self.remark(Remark::Healing(at));
     }
 
     fn stopped_on_purpose(&mut self, at: Instant, vm: Process) {
-        (**self).stopped_on_purpose(at, vm);
+        self.remark(Remark::StoppedOnPurpose(at, vm));
     }
 
     fn excused(&mut self, excused: &Excused) {
-        (**self).excused(excused);
+        self.remark(Remark::Excused(excused));
+    }
+
+    fn remark(&mut self, remark: Remark<'_>) {
+        (**self).remark(remark);
     }
 }
 

@@ -75,6 +75,8 @@ pub mod xleases;
 
 pub use action::Action;
 pub use clock::HostClock;
+#[doc(hidden)]
+pub use event::Remark;
 pub use event::{Event, Sink};
 pub use illegal::{Due, Illegal};
 pub use instant::Instant;

@@ -2,7 +2,7 @@
 //! known bug or a capability. Only the times of VMs come from runs; the rest is derived from the scenario files.
 
 use crate::markdown::{code, heading, row, text as plain};
-use scenarios::{Campaign, Capability, Expected, KNOWN_BUGS, ProfileName, Scenario, run_campaign};
+use scenarios::{Campaign, Capability, Expected, KNOWN_BUGS, ProfileName, Scenario, Study};
 
 /// For each capability, the table names so many scenarios. It only counts the remaining scenarios.
 const NAMED: usize = 6;
@@ -127,7 +127,7 @@ fn downtime_cell(scenario: &Scenario, profile: ProfileName) -> String {
         return format!("**{}**", named.join(", "));
     }
     let campaign = Campaign { scenario, profile, seeds: 0..SEEDS, jobs: 2, stop_at_violation: true, prepare: None };
-    let summary = run_campaign(&campaign, &|| true, &mut |_| {});
+    let summary = Study::of(&campaign).run(&mut |_| {}).summary;
     if let Some(property) = summary.violating.keys().next() {
         return format!("**{property}**");
     }

@@ -4,6 +4,8 @@
 
 #![allow(deprecated, missing_docs)]
 
+pub(crate) mod runs;
+
 use crate::{Case, Fault, Outcome, Scenario};
 
 #[deprecated(since = "0.2.0", note = "use `IoOutcome`")]

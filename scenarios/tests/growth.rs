@@ -3,7 +3,7 @@
 use crate::depth::{depth, sample};
 use model::history::{Facts, Property, Subject};
 use model::{Event, Instant, Sink};
-use scenarios::{Case, ProfileName, Scenario, catalogue, run_case, verdict_while};
+use scenarios::{Case, ProfileName, RunRequest, Scenario, catalogue, run_case};
 use std::cell::Cell;
 
 /// Keeps the events of a run.
@@ -58,7 +58,7 @@ fn two_owners_are_found_alike_without_the_other_checks() {
                 Case { wanted: Some(Property::Exclusion), ..Case::new(scenario, scenario.sanlock_profile(), seed) };
             let verdict = run_case(&case, &mut ()).verdict;
             violations += u32::from(!verdict.holds());
-            assert_eq!(verdict_while(&case, &mut |_| true), Some(verdict), "seed {seed} of {}", scenario.name);
+            assert_eq!(RunRequest::of(&case).verdict(), Some(verdict), "seed {seed} of {}", scenario.name);
         }
     }
     assert!(violations >= depth(3, 10), "{violations}");

@@ -27,7 +27,7 @@ mod file {
 
 #[path = "../src/run"]
 mod run {
-    pub use scenarios::{self as case, self as simulate};
+    pub use scenarios::{self as case, self as request};
 
     mod messages;
     mod panics;

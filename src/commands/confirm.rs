@@ -23,7 +23,7 @@ use model::history::Property;
 use real::Sanlock;
 use reports::scope::Skipped;
 use scenarios::{
-    Case, Claim, Conclusion, Confirmation, SEARCHED, Scenario, SideBySide, Trace, confirm, record, run_case,
+    Case, Claim, Conclusion, Confirmation, RunRequest, SEARCHED, Scenario, SideBySide, Trace, confirm, record,
 };
 use std::path::{Path, PathBuf};
 
@@ -257,7 +257,7 @@ fn violating_run(scenario: &Scenario, property: Option<Property>, seed: Option<u
     // Try the scenario's witness first.
     let mut cases =
         expected.and_then(|witness| witness.seed).into_iter().chain(SEARCHED).map(|seed| case(seed, Some(wanted)));
-    let found = cases.find(|case| Claim::of(&run_case(case, &mut ()).verdict) == Claim::Violated(wanted));
+    let found = cases.find(|case| Claim::of(&RunRequest::of(case).run().outcome.verdict) == Claim::Violated(wanted));
     found.map(|case| record(&case).1).ok_or_else(|| {
         let (file, seeds) = (&scenario.file, SEARCHED.end);
         Misuse::new(format_args!(

@@ -7,7 +7,7 @@ use crate::support::{
     assert_misuse, depth, folder, is_deep, json, leaselab_in, printed, read, root, stdout, unwrapped,
 };
 use model::history::Symptom;
-use scenarios::{Case, ProfileName, Scenario, Verdict, generated, run_with_harm, simulate};
+use scenarios::{Case, ProfileName, RunRequest, Scenario, Verdict, generated, simulate};
 use std::path::{Path, PathBuf};
 use text::number::counted;
 
@@ -49,7 +49,7 @@ fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
     for seed in 0..seeds {
         let scenario = generated(seed);
         let case = Case::new(&scenario, ProfileName::Hardened, seed);
-        let (raw, (_, harm)) = (raw::figures(&case), run_with_harm(&case, &mut (), &mut |_| true));
+        let (raw, harm) = (raw::figures(&case), RunRequest::of(&case).run().harm);
         let kind = if scenario.vms.is_empty() { 1 + usize::from(scenario.lvm.is_empty()) } else { 0 };
         resets += raw.resets;
         kills[kind] += raw.kills;

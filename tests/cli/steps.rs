@@ -5,7 +5,7 @@ use crate::support::{depth, folder, leaselab, leaselab_in, read, sample, stdout,
 use model::Action;
 use reports::account::{Account, Fact};
 use reports::story::Story;
-use scenarios::{Case, Line, ProfileName, Scenario, Trace, catalogue, record, replay, shrink, verdict_while};
+use scenarios::{Case, Line, ProfileName, RunRequest, Scenario, Trace, catalogue, record, replay, shrink};
 
 const OUT_OF_MEMORY: &str = "simulate ROOT/tests/data/new-user/ovirt-oom.toml";
 
@@ -19,7 +19,7 @@ fn witnesses(scenarios: &[Scenario], thousands: u32) -> impl Iterator<Item = Tra
     });
     let is_short = move |case: &Case<'_>| {
         let mut slices = 0..thousands;
-        verdict_while(case, &mut |_| slices.next().is_some()).is_some_and(|verdict| !verdict.holds())
+        RunRequest::of(case).go_on(|_| slices.next().is_some()).verdict().is_some_and(|verdict| !verdict.holds())
     };
     cases.filter(is_short).map(|case| record(&case).1)
 }

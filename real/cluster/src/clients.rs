@@ -9,7 +9,7 @@ use lease_core::api::Request;
 use model::history::Property;
 use model::setup::{Host, Process};
 use model::{Action, Event, Instant, Setup, Sink};
-use scenarios::{Anchor, Case, Command, ProfileName, Range, Scenario, ScriptedEvent, run_case};
+use scenarios::{Anchor, Case, Command, ProfileName, Range, RunRequest, Scenario, ScriptedEvent};
 use sim_disk::PathState;
 use std::collections::BTreeMap;
 
@@ -52,7 +52,7 @@ pub(crate) fn write_out(scenario: &mut Scenario, profile: ProfileName, seed: u64
         refused: BTreeMap::new(),
         down: BTreeMap::new(),
     };
-    run_case(&case, &mut writer);
+    RunRequest::of(&case).sink(&mut writer).run();
     let observation: Observation = writer.observer.follower.end();
     let end = scenario.run.duration.low.min(observation.first_two_owners().map_or(u64::MAX, |at| at + AFTERMATH));
     let script = writer.script.into_iter().flatten().filter(|event| event.at.low < end).collect();

@@ -4,7 +4,7 @@ use crate::observation::{Follower, Observation};
 use crate::trial::Trial;
 use model::lvm::{LvmStep, Outcome, WriteStage};
 use model::{Event, Instant, Setup, Sink};
-use scenarios::{Case, run_case};
+use scenarios::{Case, RunRequest};
 
 impl Trial {
     /// How many simulated runs make the prediction.
@@ -14,7 +14,7 @@ impl Trial {
     pub fn simulate(&self, seed: u64) -> Observation {
         let case = Case { blind: true, ..Case::new(&self.scenario, self.profile, seed) };
         let mut observer = Observer::new(&case.setup);
-        run_case(&case, &mut observer);
+        RunRequest::of(&case).sink(&mut observer).run();
         observer.follower.at(self.duration());
         observer.follower.end()
     }

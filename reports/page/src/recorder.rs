@@ -276,8 +276,8 @@ fn host_of(event: &Event) -> Option<Host> {
 }
 
 impl Sink for Recorder<'_> {
-    fn healing(&mut self, at: Instant) {
-        self.story.healing(at);
+    fn remark(&mut self, remark: model::Remark<'_>) {
+        self.story.remark(remark);
     }
 
     /// Adds an event as a line to its step, unless that is in a gap, and passes it to the summary, the disk records and

@@ -163,13 +163,9 @@ impl<'a> Survey<'a> {
 }
 
 impl Sink for Survey<'_> {
-    fn healing(&mut self, at: Instant) {
-        self.story.healing(at);
-        self.observer.healing(at);
-    }
-
-    fn excused(&mut self, excused: &model::excuse::Excused) {
-        self.observer.excused(excused);
+    fn remark(&mut self, remark: model::Remark<'_>) {
+        self.story.remark(remark);
+        self.observer.remark(remark);
     }
 
     /// Passes an event to the digest, the account, the summary and the conflicts. Counts the steps, and keeps the digest

@@ -1,7 +1,7 @@
 //! The *aftermath* of a violation that lasts, such as two owners: how the run goes on, until the violation ends.
 
 use model::{Event, Instant, Sink};
-use scenarios::{Case, Line, Replayed, Run, run_past_trace, run_past_violation};
+use scenarios::{Case, Line, Replayed, Run, RunRequest, run_past_trace};
 
 /// A run that has ended at its violation.
 #[derive(Clone, Copy)]
@@ -37,7 +37,9 @@ impl Violated<'_> {
             return None;
         }
         let (mut sink, mut goes_on) = (new_sink(), |now| now < until && go_on());
-        if let Some(end) = run_past_violation(case, self.actions, self.digest, &mut sink, &mut goes_on) {
+        if let Some(end) =
+            RunRequest::of(case).sink(&mut sink).go_on(&mut goes_on).past_violation(self.actions, self.digest)
+        {
             return Some(Followed { sink, end, is_added: false });
         }
         let mut sink = new_sink();

@@ -9,7 +9,7 @@ use model::history::Volumes;
 use model::holders::Protected;
 use model::setup::ResourceIx;
 use model::{Event, Instant, Sink};
-use scenarios::{Case, Verdict, Wait, run_with_harm};
+use scenarios::{Case, RunReport, RunRequest, Verdict, Wait};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The harm of one run.
@@ -47,7 +47,7 @@ pub fn harm(case: Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
     let case = Case { blind: true, ..case };
     let (names, spans, volumes) = (Names(&case.setup), Spans::default(), Volumes::default());
     let mut tally = Tally { names, spans, volumes, written: BTreeSet::new() };
-    let (outcome, details) = run_with_harm(&case, &mut tally, &mut |_| go_on());
+    let RunReport { outcome, harm: details, .. } = RunRequest::of(&case).sink(&mut tally).go_on(|_| go_on()).run();
     let (spans, has_volumes) = (tally.spans.finish(), !case.setup.lvm.is_empty());
     let restarts = downtimes(&spans).into_values().flatten().filter(|(_, to)| *to != Instant::NEVER);
     let is_volume = |it| matches!(it, Subject::Lease(lock) if Protected::Volume(lock).is_measured(&case.setup));

@@ -11,7 +11,7 @@ use crate::file::profile::ProfileName;
 use crate::file::scenario::Scenario;
 use crate::file::timers::SECOND;
 use crate::run::case::Case;
-use crate::run::simulate::run_case;
+use crate::run::request::RunRequest;
 use model::external::External;
 use model::history::Property;
 use model::{Action, Event, Instant, Sink};
@@ -92,7 +92,7 @@ fn check_timeline(
         let wanted = scenario.expected(profile).witnesses().first().map(|_| Property::Index);
         let case = Case { wanted, ..Case::new(scenario, profile, seed) };
         let mut recorder = Recorder { case: &case, lines: Vec::new() };
-        let verdict = run_case(&case, &mut recorder).verdict;
+        let verdict = RunRequest::of(&case).sink(&mut recorder).run().outcome.verdict;
         if verdict.holds() { Ok(recorder.lines) } else { Err(format!("with seed {seed}: {verdict}")) }
     };
     let (line, command, expected, found) = match first_broken_rule(rules.collect(), seeds, run) {

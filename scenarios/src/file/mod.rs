@@ -11,6 +11,7 @@ pub(crate) mod check;
 pub(crate) mod cluster;
 pub(crate) mod commands;
 pub(crate) mod durations;
+pub(crate) mod extras;
 pub(crate) mod faults;
 pub(crate) mod forbidden;
 pub(crate) mod formula;

@@ -47,6 +47,7 @@ mod script;
 use crate::file::behaviours::Behaviours;
 use crate::file::check::CheckPlan;
 use crate::file::cluster::HostPlan;
+use crate::file::extras::Extras;
 use crate::file::faults::{Fault, FaultWish, Mix, PerFault, Trigger, current_name};
 use crate::file::forbidden::Forbidden;
 use crate::file::incident::{IncidentClock, LoggedOutage};
@@ -140,7 +141,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
 
     // The state space comes next, because it also changes what other tables may contain.
     let mut manager = reader.table("manager", vms::read_manager)?;
-    manager.settings.forbidden = expect.forbidden;
+    let mut extras = Extras { forbidden: expect.forbidden, ..Extras::default() };
     let mut check = match has_check {
         true => Some(reader.table("check", |table| Ok((table.at(), CheckPlan::read(table, beyond, &manager)?)))?),
         false => None,
@@ -186,9 +187,10 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     // What happens at random.
     let workload = reader.table("workload", |table| {
         let connection = table.word("connection", &[("second", false), ("registered", true)])?;
-        manager.settings.asks_on_registered = connection.map_or(!lvm.is_empty(), |found| found.value);
+        extras.asks_on_registered = connection.map_or(!lvm.is_empty(), |found| found.value);
         read_workload(table, has_vms, !lvm.is_empty())
     })?;
+    extras.store(&mut manager);
     let (latency, mix, faults) = reader.table("faults", |table| read_faults(table, beyond, &hosts, has_vms, &lvm))?;
 
     // The hosted engine and the pool. The pool moves the leases of machines into its `xleases` volume.

@@ -525,11 +525,6 @@ impl Scenario {
         if is_new { ProfileName::Sanlock51 } else { ProfileName::Sanlock385 }
     }
 
-    /// Whether processes send their requests about leases on their registered connections, and not on second ones.
-    pub(crate) fn asks_on_registered(&self) -> bool {
-        self.manager.settings.asks_on_registered
-    }
-
     /// Whether a volume group leaves its kind of lease to sanlock, and so has compare-and-write leases under this
     /// profile. That is the default of sanlock 5, with which a host with 3.8.5 could not use the group.
     pub(crate) fn has_caw_by_default(&self, profile: ProfileName) -> bool {

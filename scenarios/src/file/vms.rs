@@ -20,8 +20,8 @@
 
 use crate::file::cluster::HostPlan;
 use crate::file::durations::{DurationError, parse_duration};
+use crate::file::extras::Extras;
 use crate::file::faults::Fault;
-use crate::file::forbidden::Forbidden;
 use crate::file::formula::Formula;
 use crate::file::language;
 use crate::file::random::Range;
@@ -59,18 +59,14 @@ macro_rules! settings {
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
         pub struct Settings {
             $( $(#[$doc])* pub $field: u64, )*
-            /// `connection` of `[workload]`. It is kept here because `Scenario` and `Workload` can get no new field.
-            pub(crate) asks_on_registered: bool,
-            /// From `[expect]`, and kept here for the same reason.
-            pub(crate) forbidden: Forbidden,
+            pub(super) extras: Extras,
         }
 
         /// Reads each setting from `[manager]`, and converts durations to microseconds.
         fn read_settings(table: &mut Reader<'_>) -> Read<Settings> {
             Ok(Settings {
                 $( $field: table.number_or_default($name)? * $unit, )*
-                asks_on_registered: false,
-                forbidden: Forbidden::default(),
+                extras: Extras::default(),
             })
         }
     };

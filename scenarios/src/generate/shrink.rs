@@ -16,7 +16,8 @@ use crate::file::released::translated;
 use crate::file::route::Route;
 use crate::file::scenario::Scenario;
 use crate::run::case::Case;
-use crate::run::simulate::{Outcome, Verdict, run_while};
+use crate::run::request::RunRequest;
+use crate::run::simulate::{Outcome, Verdict};
 
 /// The shrinker ends after about so many actions, which take a few seconds.
 const ACTIONS: u64 = 3_000_000;
@@ -59,7 +60,8 @@ fn case_like<'a>(large: &Case<'_>, scenario: &'a Scenario, seed: u64, route: &Ro
 /// Shrinks the scenario of a case while a run under the case's profile and mutant has the same violation. Once `go_on`
 /// returns false, the result so far is returned. `None`: the case has no violation, or was stopped before it.
 pub fn shrink_scenario(case: &Case<'_>, go_on: &dyn Fn() -> bool) -> Option<SmallScenario> {
-    let outcome = Some(run_while(case, &mut (), &mut |_| go_on())).filter(|outcome| !outcome.verdict.holds())?;
+    let outcome =
+        Some(RunRequest::of(case).go_on(|_| go_on()).run().outcome).filter(|outcome| !outcome.verdict.holds())?;
     let mut draft = Draft::of(&translated(&case.scenario.text).0);
     // What the large scenario expects says nothing about the small one.
     draft.0.retain(|table| table.header != "[expect]");
@@ -229,7 +231,7 @@ impl Shrinker<'_> {
 
     /// Runs a case, and counts its work.
     fn run(&mut self, case: &Case<'_>) -> Outcome {
-        let outcome = run_while(case, &mut (), &mut |_| (self.go_on)());
+        let outcome = RunRequest::of(case).go_on(|_| (self.go_on)()).run().outcome;
         let factor = if case.scenario.external.is_some() { REAL_IS_SLOWER } else { 1 };
         self.tried += 1;
         self.actions += factor * (SETUP_ACTIONS + outcome.actions);

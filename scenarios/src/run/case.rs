@@ -94,7 +94,7 @@ impl<'a> Case<'a> {
     /// Returns the world before the first action.
     pub fn world(&self) -> World {
         World::new(Arc::new(self.setup.clone()), self.limits)
-            .with_registered_requests(self.scenario.asks_on_registered())
+            .with_registered_requests(self.scenario.extras().asks_on_registered)
             .with_external(self.external())
     }
 

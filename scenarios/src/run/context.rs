@@ -151,7 +151,7 @@ impl<'a, A: Actors> Context<'a, A> {
         Context {
             case,
             world: case.world(),
-            run_sink: RunSink::new(&case.setup, observer),
+            run_sink: RunSink::new(case, observer),
             hosts: (0..case.setup.hosts.len()).map(|host| HostState::new(Host(host as u8), &mut queue)).collect(),
             actors: actors(case, &mut queue, &mut dice),
             queue,

@@ -12,7 +12,7 @@ use model::{Instant, Setup};
 /// Ends the run if it has done forbidden harm. `is_last`: whether the scenario ends now.
 #[inline]
 pub(crate) fn audit(cx: &mut Simulation<'_>, is_last: bool) {
-    let forbidden = cx.case.scenario.manager.settings.forbidden;
+    let forbidden = cx.case.scenario.extras().forbidden;
     let is_wanted =
         || !cx.actors.past_violations && !cx.case.blind && cx.case.wanted.is_none_or(|it| it == Property::Up);
     if forbidden == Forbidden::default() || !is_wanted() {

@@ -16,7 +16,7 @@ use crate::run::steps::QueuedStep;
 use crate::run::{absence, fencing, injection, io_outcomes, lvm};
 use model::history::Property;
 use model::setup::{Host, ResourceIx};
-use model::{Action, Instant};
+use model::{Action, Instant, Remark};
 
 /// A client acquires a lease, holds it for up to 2 s, releases it and rests within this time, in microseconds.
 const ROUND: u64 = 20_000_000;
@@ -32,9 +32,10 @@ pub(crate) fn heal(cx: &mut Simulation<'_>) {
     cx.phase = Phase::Liveness;
     cx.actors.healed_at = cx.now;
     cx.run_sink.meter.close(cx.now);
+    cx.run_sink.exposure.close();
     cx.mark(Mark::Heal);
     if let Some(sink) = &mut cx.run_sink.observer.0 {
-        sink.healing(cx.now);
+        sink.remark(Remark::Healing(cx.now));
     }
 
     // End all faults, and let no new ones happen.

@@ -25,6 +25,17 @@ pub const AUDITED: [Symptom; 6] = [
 const IN_WORLD: &str = "leaselab's own checker failed: ";
 const IN_SIMULATOR: &str = "leaselab's own simulator failed: ";
 
+/// The code whose assertion has ended a run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Culprit {
+    /// The engine, or a real program.
+    Daemon,
+    /// leaselab's world or its checks.
+    Checker,
+    Simulator,
+}
+
 /// The result of a run.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Verdict {
@@ -59,20 +70,27 @@ impl Verdict {
         Verdict::Asserted { at, what: format!("{IN_SIMULATOR}{what}") }
     }
 
-    /// Whether leaselab itself has failed: its checks, its world or its simulator. The run then says nothing about the
-    /// engine.
+    /// Returns whose assertion has failed. `None`: none has.
+    #[doc(hidden)]
+    pub fn culprit(&self) -> Option<Culprit> {
+        match self {
+            Verdict::Asserted { what, .. } if what.starts_with(IN_WORLD) => Some(Culprit::Checker),
+            Verdict::Asserted { what, .. } if what.starts_with(IN_SIMULATOR) => Some(Culprit::Simulator),
+            Verdict::Asserted { .. } => Some(Culprit::Daemon),
+            Verdict::Holds | Verdict::Violated(_) => None,
+        }
+    }
+
+    /// Whether leaselab itself has failed. The run then says nothing about the engine.
     #[doc(hidden)]
     pub fn is_own_failure(&self) -> bool {
-        matches!(self, Verdict::Asserted { what, .. } if what.starts_with(IN_WORLD) || what.starts_with(IN_SIMULATOR))
+        self.culprit().is_some_and(|culprit| culprit != Culprit::Daemon)
     }
 
     /// Whether the verdict arises between the steps of the world, so that the actions of its run do not lead to it.
     pub(crate) fn needs_seed(&self) -> bool {
-        match self {
-            Verdict::Holds => false,
-            Verdict::Violated(violation) => AUDITED.contains(&violation.symptom),
-            Verdict::Asserted { what, .. } => what.starts_with(IN_SIMULATOR),
-        }
+        let is_audited = matches!(self, Verdict::Violated(violation) if AUDITED.contains(&violation.symptom));
+        is_audited || self.culprit() == Some(Culprit::Simulator)
     }
 
     /// Returns the text of the verdict without its digits, so that failures compare equal whatever their numbers.

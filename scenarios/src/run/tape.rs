@@ -4,13 +4,15 @@
 //! measures the losses.
 
 use crate::file::scenario::Moment;
+use crate::run::case::Case;
 use crate::run::digest::Digest;
+use crate::run::exposure::Exposure;
 use crate::run::guided::situation::Situation;
 use crate::run::losses::Losses;
 use lease_core::api::{Coverage, DiskId, EngineEvent};
 use model::harm::HarmMeter;
 use model::setup::{Host, Process, Setup};
-use model::{Event, Instant, Notice, Sink};
+use model::{Event, Instant, Notice, Remark, Sink};
 use sim_disk::IoId;
 
 /// An event or notice to which the simulator reacts.
@@ -79,6 +81,7 @@ pub(crate) struct RunSink<'a> {
     pub(super) tested: Option<Host>,
     setup: &'a Setup,
     pub(super) meter: HarmMeter,
+    pub(super) exposure: Exposure,
     pub(super) losses: Losses,
     /// How often the engines have reached each coverage mark.
     pub(super) coverage: [u64; Coverage::ALL.len()],
@@ -86,7 +89,8 @@ pub(crate) struct RunSink<'a> {
 
 impl<'a> RunSink<'a> {
     /// Creates the sink of a run that has not begun. It passes all events on to `observer`.
-    pub(super) fn new(setup: &'a Setup, observer: Observer<'a>) -> RunSink<'a> {
+    pub(super) fn new(case: &'a Case<'_>, observer: Observer<'a>) -> RunSink<'a> {
+        let setup = &case.setup;
         RunSink {
             digest: Digest::default(),
             observer,
@@ -100,6 +104,7 @@ impl<'a> RunSink<'a> {
             tested: None,
             setup,
             meter: HarmMeter::default(),
+            exposure: Exposure::new(case.scenario.latency.high),
             losses: Losses::default(),
             coverage: [0; Coverage::ALL.len()],
         }
@@ -113,7 +118,7 @@ impl<'a> RunSink<'a> {
     /// Notes that a virtual machine was stopped on purpose, so its end does not count as a loss.
     pub(crate) fn note_stop_on_purpose(&mut self, at: Instant, vm: Process) {
         if let Some(sink) = &mut self.observer.0 {
-            sink.stopped_on_purpose(at, vm);
+            sink.remark(Remark::StoppedOnPurpose(at, vm));
         }
         self.meter.stopped_on_purpose(at, vm);
         self.losses.stopped_on_purpose(vm);
@@ -136,6 +141,7 @@ impl Sink for RunSink<'_> {
             }
             _ => self.on_rare_event(at, event),
         }
+        self.exposure.follow(event, self.meter.holders());
         if let Some(situation) = &mut self.situation {
             situation.on_event(at, event);
         }

@@ -1,26 +1,17 @@
-//! Campaigns: many seeds of one scenario, run on several threads. The results are merged in the order of the seeds.
-//!
-//! The result of a campaign does not depend on the number of threads. The threads begin the seeds in order and finish
-//! each seed that they have begun. So when a campaign ends, it has run all seeds from the first one to some last one.
-//! Only a caller that cannot wait ([`run_campaign_while`]) stops seeds before their end. A campaign that counts
-//! violations then leaves out all later seeds, too.
+//! Campaigns: many seeds of one scenario, and the sum of their results.
 
 use crate::file::faults::{Fired, PerFault};
 use crate::file::profile::ProfileName;
 use crate::file::scenario::Scenario;
 use crate::run::case::Case;
-use crate::run::simulate::{Outcome, run_case, run_while, run_with_harm};
+use crate::run::simulate::Outcome;
 use crate::study::waits::Waits;
-use crate::trace::bisect::{Divergence, first_divergence};
+use crate::trace::bisect::Divergence;
 use lease_core::api::Coverage;
-use model::excuse::Excused;
-use model::harm::RunHarm;
+use model::Instant;
 use model::history::Counts;
-use model::{Instant, Sink};
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::mpsc;
 
 /// The seeds to run, and how.
 #[derive(Clone)]
@@ -130,156 +121,20 @@ impl Summary {
     }
 }
 
-/// Runs a campaign until all seeds are run or `keep_going` returns false. `keep_going` is called before each seed.
-/// `each` receives every outcome, in the order of the seeds.
-pub fn run_campaign(
-    campaign: &Campaign<'_>,
-    keep_going: &(dyn Fn() -> bool + Sync),
-    each: &mut dyn FnMut(&Outcome),
-) -> Summary {
-    // A seed that has begun may always continue.
-    run_campaign_while(campaign, keep_going, &|_, _| true, each)
-}
-
-/// Returns whether a running seed may continue. The arguments are the seed and the simulated time that it has reached.
-pub type GoOn<'a> = &'a (dyn Fn(u64, Instant) -> bool + Sync);
-
-/// Runs a campaign like [`run_campaign`], for callers that cannot wait until a seed ends. `go_on` is called repeatedly
-/// during each seed.
-pub fn run_campaign_while(
-    campaign: &Campaign<'_>,
-    keep_going: &(dyn Fn() -> bool + Sync),
-    go_on: GoOn<'_>,
-    each: &mut dyn FnMut(&Outcome),
-) -> Summary {
-    run_each(campaign, keep_going, &|seed, excused| run_seed(campaign, seed, excused, go_on), &mut |outcome, _| {
-        each(outcome)
-    })
-    .0
-}
-
-/// The outcome of a seed, how a second run of it differed, and its harm. An expedition has only an outcome.
-pub(super) type SeedResult = (Outcome, Option<Unrepeatable>, Option<RunHarm>);
-
-/// Runs a seed as [`run_seed`] does, and adds its excuses to the second argument.
-type RunSeed<'a> = &'a (dyn Fn(u64, &mut Excused) -> SeedResult + Sync);
-
-/// Calls `run` for the seeds of a campaign on its threads, and sums up the outcomes and the excuses in order.
-pub(super) fn run_each(
-    campaign: &Campaign<'_>,
-    keep_going: &(dyn Fn() -> bool + Sync),
-    run: RunSeed<'_>,
-    each: &mut dyn FnMut(&Outcome, Option<&RunHarm>),
-) -> (Summary, Excused) {
-    let run = |seed| {
-        let mut excused = Excused::default();
-        (run(seed, &mut excused), excused)
-    };
-    let mut all_excused = Excused::default();
-    let next_seed = AtomicU64::new(campaign.seeds.start);
-    let enough = AtomicBool::new(false);
-    let jobs = campaign.jobs.max(1);
-    let mut builder = SummaryBuilder::new(campaign);
-    let work = |sender: mpsc::SyncSender<_>| {
-        while !enough.load(Ordering::Relaxed) && keep_going() {
-            // The threads take the seeds in order, and each thread finishes the seed that it has taken.
-            let take = |seed| (seed < campaign.seeds.end).then(|| seed + 1);
-            let Ok(seed) = next_seed.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take) else { break };
-            if sender.send((seed, run(seed))).is_err() {
-                break;
-            }
-        }
-    };
-    std::thread::scope(|scope| {
-        // The channel has a limit, so that the threads cannot get far ahead of a slow `each`.
-        let (sender, receiver) = mpsc::sync_channel(4 * jobs);
-        for _ in 0..jobs {
-            let sender = sender.clone();
-            scope.spawn(|| work(sender));
-        }
-        // The loop below ends when the last sender is gone.
-        drop(sender);
-
-        // Outcomes arrive in any order. Each waits until all earlier seeds are merged.
-        let mut waiting = BTreeMap::new();
-        let mut seed_to_merge = campaign.seeds.start;
-        for (seed, result) in receiver {
-            waiting.insert(seed, result);
-            while let Some(((outcome, unrepeatable, harm), excused)) = waiting.remove(&seed_to_merge) {
-                seed_to_merge += 1;
-                // Seeds after the one that has ended the campaign are dropped, so that the number of threads does not
-                // matter.
-                if builder.is_over {
-                    continue;
-                }
-                // Counts end before the first stopped seed, so that the parts of a campaign add up.
-                if !campaign.stop_at_violation && (outcome.stopped || builder.summary.stopped.is_some()) {
-                    builder.summary.stopped.get_or_insert((seed_to_merge - 1, Instant(outcome.micros)));
-                    continue;
-                }
-                // The finished runs of an expedition count even if it was stopped.
-                if !outcome.stopped || outcome.guidance.is_some() {
-                    each(&outcome, harm.as_ref());
-                }
-                all_excused.add(&excused);
-                builder.add(seed_to_merge - 1, outcome, unrepeatable);
-                if builder.is_over {
-                    enough.store(true, Ordering::Relaxed);
-                }
-            }
-        }
-    });
-    (builder.finish(), all_excused)
-}
-
-/// Runs only the first seed of a campaign, and returns its outcome and a summary of that one run. `sink` receives all
-/// its events.
-pub fn run_first_seed(campaign: &Campaign<'_>, sink: &mut dyn Sink, go_on: GoOn<'_>) -> (Outcome, Summary) {
-    with_summary(campaign, run_seed(campaign, campaign.seeds.start, sink, go_on))
-}
-
-/// Returns the outcome of a campaign's only run, and its summary.
-pub(super) fn with_summary(campaign: &Campaign<'_>, (outcome, unrepeatable, _): SeedResult) -> (Outcome, Summary) {
-    let mut builder = SummaryBuilder::new(campaign);
-    builder.add(outcome.seed, outcome.clone(), unrepeatable);
-    (outcome, builder.finish())
-}
-
-/// Runs one seed. One seed in [`SAMPLED_ONE_IN`] is run a second time, to check that runs are repeatable.
-pub(super) fn run_seed(campaign: &Campaign<'_>, seed: u64, sink: &mut dyn Sink, go_on: GoOn<'_>) -> SeedResult {
-    // Each run makes its case again. So the comparison also finds a `prepare` that does not always make the same
-    // change.
-    let make_case = || campaign.case(campaign.scenario, seed);
-    let mut go_on = |at| go_on(seed, at);
-    let (outcome, harm) = run_with_harm(&make_case(), sink, &mut go_on);
-    // A run that was stopped cannot be compared, and counts as agreeing.
-    let agrees = !seed.is_multiple_of(SAMPLED_ONE_IN) || outcome.stopped || {
-        let again = run_while(&make_case(), &mut (), &mut go_on);
-        again.stopped || again.digest == outcome.digest
-    };
-    let unrepeatable = (!agrees).then(|| {
-        let first_divergence = first_divergence(&make_case().setup, &mut |_, watch| {
-            run_case(&make_case(), watch);
-        });
-        Unrepeatable { seed, first_divergence }
-    });
-    (outcome, unrepeatable, Some(harm))
-}
-
 /// A summary to which more outcomes can be added.
-struct SummaryBuilder {
-    summary: Summary,
+pub(super) struct SummaryBuilder {
+    pub(super) summary: Summary,
     /// Whether the first violation ends the campaign.
     stop_at_violation: bool,
     /// Whether a violation has ended it.
-    is_over: bool,
+    pub(super) is_over: bool,
     /// How many seeds the campaign was asked to run.
     wanted: u64,
 }
 
 impl SummaryBuilder {
     /// Begins the summary of a campaign in which no seed has run yet.
-    fn new(campaign: &Campaign<'_>) -> SummaryBuilder {
+    pub(super) fn new(campaign: &Campaign<'_>) -> SummaryBuilder {
         SummaryBuilder {
             summary: Summary {
                 scenario: campaign.scenario.name.clone(),
@@ -312,7 +167,7 @@ impl SummaryBuilder {
 
     /// Adds the outcome of the next seed to the summary. `unrepeatable`: how a second run of that seed differed, if it
     /// did. A seed that was stopped adds only to the sums of actions, times and events.
-    fn add(&mut self, seed: u64, outcome: Outcome, unrepeatable: Option<Unrepeatable>) {
+    pub(super) fn add(&mut self, seed: u64, outcome: Outcome, unrepeatable: Option<Unrepeatable>) {
         let summary = &mut self.summary;
         summary.actions += outcome.actions;
         summary.micros += outcome.micros;
@@ -354,7 +209,7 @@ impl SummaryBuilder {
         }
     }
 
-    fn finish(mut self) -> Summary {
+    pub(super) fn finish(mut self) -> Summary {
         self.summary.complete = self.is_over || self.summary.seeds == self.wanted;
         self.summary
     }

@@ -3,7 +3,8 @@
 
 use crate::conversations::{answer_in_words, sector_text};
 use crate::run::case::Case;
-use crate::run::simulate::{Verdict, run_while};
+use crate::run::request::RunRequest;
+use crate::run::simulate::Verdict;
 use crate::trace::record::record;
 use crate::trace::replay::{Player, replay};
 use crate::trace::transfer::transfer;
@@ -84,7 +85,7 @@ pub fn confirm(trace: &Trace, real: &External, seeds: u64, go_on: &dyn Fn() -> b
     // Repeat other runs in which the engine shows this violation.
     let case = |scenario, seed| Case { wanted: Some(property), ..Case::new(scenario, trace.profile, seed) };
     let shows_violation =
-        |case: &Case<'_>| Claim::of(&run_while(case, &mut (), &mut |_| go_on()).verdict) == trace.verdict;
+        |case: &Case<'_>| Claim::of(&RunRequest::of(case).go_on(|_| go_on()).run().outcome.verdict) == trace.verdict;
     // A scenario with a `[check]` part describes a state space, and its seeds do nothing.
     let may_search = || trace.scenario.check.is_none() && go_on();
     let others =

@@ -16,7 +16,7 @@ use crate::run::case::Case;
 use crate::run::context::Phase;
 use crate::run::guided::situation::{DANGER_MAX, mix};
 use crate::run::outcome::{Guidance, Outcome, Verdict};
-use crate::study::campaign::{Campaign, GoOn, Summary, run_each};
+use crate::study::campaign::Campaign;
 use model::Instant;
 use model::excuse::Excused;
 use std::borrow::Cow;
@@ -81,26 +81,6 @@ struct Expedition<'a> {
     runs: u64,
     /// The actions of all runs, with those that were repeated.
     work: u64,
-}
-
-/// Runs a guided search like [`run_campaign_while`](crate::run_campaign_while). Each of the campaign's seeds stands for
-/// one expedition, whose outcome has a [`Guidance`].
-///
-/// A violation that the scenario expects does not end the search, unless the cases want that property.
-pub fn run_guided_campaign(
-    campaign: &Campaign<'_>,
-    keep_going: &(dyn Fn() -> bool + Sync),
-    go_on: GoOn<'_>,
-    each: &mut dyn FnMut(&Outcome),
-) -> Summary {
-    let scenario_of = |_| Cow::Borrowed(campaign.scenario);
-    run_each(
-        campaign,
-        keep_going,
-        &|number, excused| (run_expedition(campaign, number, &scenario_of, excused, go_on), None, None),
-        &mut |outcome, _| each(outcome),
-    )
-    .0
 }
 
 /// Runs the expedition with this number. `scenario_of` returns the scenario of a seed.

@@ -4,13 +4,12 @@ pub(crate) mod campaign;
 pub(crate) mod check;
 pub(crate) mod confirm;
 pub(crate) mod estimate;
-pub(crate) mod exposure;
-pub(crate) mod generated;
 pub(crate) mod guided;
 pub(crate) mod likelihood;
 #[cfg(feature = "mutants")]
 pub(crate) mod mutants;
 pub(crate) mod parallel;
+pub(crate) mod request;
 pub(crate) mod retest;
 mod root_causes;
 pub(crate) mod seed_causes;

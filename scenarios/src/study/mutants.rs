@@ -9,7 +9,7 @@
 use crate::file::profile::ProfileName;
 use crate::file::scenario::{Expected, Scenario};
 use crate::run::case::Case;
-use crate::run::simulate::run_while;
+use crate::run::request::RunRequest;
 use lease_core::mutants::Mutant;
 
 /// The number of seeds in a campaign. The next campaign begins with the seed after them.
@@ -56,8 +56,10 @@ impl MutantTargets {
         let mut by_actions = Vec::new();
         for story in stories.into_iter().filter(holds) {
             let mut slices = 0..MEASURED_SLICES;
-            let outcome =
-                run_while(&Case::new(&story, ProfileName::Hardened, 0), &mut (), &mut |_| slices.next().is_some());
+            let outcome = RunRequest::of(&Case::new(&story, ProfileName::Hardened, 0))
+                .go_on(|_| slices.next().is_some())
+                .run()
+                .outcome;
             by_actions.push((outcome.actions, story));
         }
         by_actions.sort_by_key(|(actions, _)| *actions);
@@ -112,7 +114,7 @@ impl MutantSearch {
                 }
                 let case = Case::new(story, ProfileName::Hardened, self.base + seed).with(Some(self.mutant));
                 self.seeds += 1;
-                let outcome = run_while(&case, &mut (), &mut |_| go_on());
+                let outcome = RunRequest::of(&case).go_on(|_| go_on()).run().outcome;
                 let Some(property) = outcome.verdict.property().map(str::to_owned) else { continue };
                 return Some(Caught { property, story: story.name.clone(), seed: self.base + seed });
             }

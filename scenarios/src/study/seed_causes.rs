@@ -14,8 +14,10 @@ use crate::file::profile::ProfileName;
 use crate::file::scenario::Scenario;
 use crate::run::case::Case;
 use crate::run::panics::all_quietly;
-use crate::run::simulate::{Outcome, run_case};
-use crate::study::campaign::{Campaign, Summary, run_campaign_while};
+use crate::run::request::RunRequest;
+use crate::run::simulate::Outcome;
+use crate::study::campaign::{Campaign, Summary};
+use crate::study::request::Study;
 use crate::study::root_causes::{Evidence, Fix, Names, Round, analyse, minimal_fixing_set};
 use crate::trace::record::record;
 use crate::trace::replay::replay;
@@ -261,7 +263,7 @@ impl CauseSearch<'_> {
         }
         let trace = trace.with_scenario(self.scenario_with(enabled_behaviours)?);
         if trace.verdict == Claim::Violated(Property::Progress) {
-            let outcome = run_case(&Case::new(&trace.scenario, trace.profile, trace.seed), &mut ());
+            let outcome = RunRequest::of(&Case::new(&trace.scenario, trace.profile, trace.seed)).run().outcome;
             return Ok(Claim::of(&outcome.verdict) == trace.verdict);
         }
         let replayed = replay(&trace, &trace.case(), &mut ());
@@ -280,7 +282,7 @@ impl CauseSearch<'_> {
         let campaign =
             Campaign { scenario, profile, seeds, jobs: self.bounds.jobs, stop_at_violation: first_only, prepare: None };
         let go_on = self.bounds.go_on;
-        run_campaign_while(&campaign, go_on, &|_, _| go_on(), &mut |_| {})
+        Study::of(&campaign).may_begin(go_on).go_on(&|_, _| go_on()).run(&mut |_| {}).summary
     }
 
     /// Counts the seeds that violate each invariant. Also returns whether all seeds were run.

@@ -11,8 +11,10 @@ use crate::file::reader::BadScenario;
 use crate::file::reader::MistakeKind;
 use crate::file::scenario::{Expected, Scenario, Witness};
 use crate::run::case::Case;
-use crate::run::simulate::{Outcome, run_while};
-use crate::study::campaign::{Campaign, run_campaign_while};
+use crate::run::request::RunRequest;
+use crate::run::simulate::Outcome;
+use crate::study::campaign::Campaign;
+use crate::study::request::Study;
 use model::history::Property;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -60,14 +62,18 @@ pub fn find_witnesses(
             None => {}
         }
     };
-    let summary = run_campaign_while(&campaign, keep_going, &|_, _| keep_going(), &mut note_outcome);
+    let summary = Study::of(&campaign)
+        .may_begin(keep_going)
+        .go_on(&|_, _| keep_going())
+        .run(&mut |report| note_outcome(&report.outcome))
+        .summary;
 
     // Run the witnesses of the file that are outside these seeds.
     let known = scenario.expected(profile).witnesses().iter().filter_map(|witness| witness.seed);
     let elsewhere = known.filter(|seed| !campaign.seeds.contains(seed));
     let mut complete = summary.complete;
     for seed in elsewhere {
-        let outcome = run_while(&Case::new(scenario, profile, seed), &mut (), &mut |_| keep_going());
+        let outcome = RunRequest::of(&Case::new(scenario, profile, seed)).go_on(|_| keep_going()).run().outcome;
         complete &= !outcome.stopped;
         note_outcome(&outcome);
     }

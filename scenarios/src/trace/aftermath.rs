@@ -212,7 +212,7 @@ impl Sink for Plans<'_> {
         self.sink.event(at, event);
     }
 
-    fn healing(&mut self, at: Instant) {
-        self.sink.healing(at);
+    fn remark(&mut self, remark: model::Remark<'_>) {
+        self.sink.remark(remark);
     }
 }

@@ -179,12 +179,8 @@ impl Sink for Recorder<'_> {
         self.sink.event(at, event);
     }
 
-    fn healing(&mut self, at: Instant) {
-        self.sink.healing(at);
-    }
-
-    fn excused(&mut self, excused: &model::excuse::Excused) {
-        self.sink.excused(excused);
+    fn remark(&mut self, remark: model::Remark<'_>) {
+        self.sink.remark(remark);
     }
 }
 

@@ -20,7 +20,8 @@ use crate::run::digest::Digest;
 use crate::run::marks::{Mark, PlacedMark, late_recovery};
 use crate::run::outcome::wanted_violation;
 use crate::run::panics;
-use crate::run::simulate::{Outcome, Verdict, run_case};
+use crate::run::request::RunRequest;
+use crate::run::simulate::{Outcome, Verdict};
 use crate::trace::read::{Reader, TraceFile, lines_of};
 use crate::trace::record::{Detail, MarkInserter, Recorder, record_with, stream_lines};
 use crate::trace::run::Run;
@@ -30,7 +31,7 @@ use model::history::{Property, Violation};
 use model::illegal::{Due, Illegal};
 use model::setup::{ResourceIx, Setup};
 use model::world::World;
-use model::{Action, Event, Instant, Sink};
+use model::{Action, Event, Instant, Remark, Sink};
 use std::collections::VecDeque;
 use std::fmt;
 use std::sync::Arc;
@@ -114,7 +115,7 @@ pub fn replay(trace: &Trace, case: &Case<'_>, sink: &mut dyn Sink) -> Replayed {
 /// If the lines cannot be read.
 pub fn replay_run(run: &dyn Run, case: &Case<'_>, mut sink: &mut dyn Sink) -> Result<Replayed, BadTrace> {
     if let Some(case) = case_of_seed(run.head(), case) {
-        return Ok(Replayed::of_seed(run_case(&case, sink)));
+        return Ok(Replayed::of_seed(RunRequest::of(&case).sink(sink).run().outcome));
     }
     let mut player = Player::of_trace(run.head(), case, &mut sink);
     player.play(run, Instant::NEVER)?;
@@ -494,7 +495,7 @@ impl<'a, S: Sink> Player<'a, S> {
     /// Ends the replay, and returns its result and the marks that it has kept. A replay without a failure holds.
     pub(crate) fn finish(mut self) -> (Replayed, Vec<PlacedMark>) {
         self.trust_stated_deadline();
-        self.replay_sink.sink.excused(self.world.history().excused());
+        self.replay_sink.sink.remark(Remark::Excused(self.world.history().excused()));
         let replayed = Replayed {
             verdict: self.verdict.unwrap_or(Verdict::Holds),
             digest: self.replay_sink.digest.value(),
@@ -570,7 +571,7 @@ impl<'a, S: Sink> Player<'a, S> {
             Mark::Heal => {
                 self.healed_at = at;
                 self.replay_sink.granted.fill(false);
-                self.replay_sink.sink.healing(at);
+                self.replay_sink.sink.remark(Remark::Healing(at));
             }
             // The original run missed a deadline here. The replay fails only if it misses that, too.
             Mark::Late(resource) => {

@@ -5,7 +5,7 @@
 //! marks (points at which a phase begins or the world is checked), and notes for people.
 
 use crate::run::case::Case;
-use crate::run::simulate::run_case_dyn;
+use crate::run::request::RunRequest;
 use crate::trace::record::{Detail, stream_lines};
 use crate::trace::{BadTrace, Head, Line, Trace};
 use std::io::{self, Write};
@@ -62,7 +62,7 @@ impl Rerun {
 
     /// Simulates a case once, and keeps only the head of its trace, with the result. The head has no summary yet.
     pub fn of(case: &Case<'_>) -> Rerun {
-        let outcome = run_case_dyn(case, &mut ());
+        let outcome = RunRequest::of(case).run().outcome;
         Rerun::new(Trace::head(case, &outcome.verdict, outcome.digest, outcome.actions))
     }
 

@@ -255,8 +255,8 @@ struct HostLogs<'a> {
 }
 
 impl Sink for HostLogs<'_> {
-    fn healing(&mut self, at: Instant) {
-        self.listener.healing(at);
+    fn remark(&mut self, remark: model::Remark<'_>) {
+        self.listener.remark(remark);
     }
 
     fn event(&mut self, at: Instant, event: &Event) {

@@ -5,7 +5,7 @@ use crate::interrupt::may_go_on;
 use lease_core::api::{EngineEvent, Request, Task};
 use lease_core::printable::shown;
 use model::{Event, Instant, Sink};
-use scenarios::{Case, Verdict, run_while};
+use scenarios::{Case, RunRequest, Verdict};
 use sim_disk::Completion;
 use std::collections::VecDeque;
 
@@ -46,7 +46,9 @@ fn is_of_renewal(event: &Event) -> bool {
 /// Runs a case, and describes the violation that ends it. Empty if it has none that a single host has caused.
 pub(super) fn describe(case: &Case<'_>) -> String {
     let mut steps = Steps::default();
-    let Verdict::Violated(violation) = run_while(case, &mut steps, &mut |_| may_go_on()).verdict else {
+    let Verdict::Violated(violation) =
+        RunRequest::of(case).sink(&mut steps).go_on(|_| may_go_on()).run().outcome.verdict
+    else {
         return String::new();
     };
     let Some(host) = violation.actor else { return String::new() };

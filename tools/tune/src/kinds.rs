@@ -10,7 +10,7 @@ use crate::words::longest_known_length;
 use lease_core::format::LeaseFormat;
 use model::harm::RunHarm;
 use model::{Event, Instant, Sink};
-use scenarios::{BadScenario, Case, Loss, ProfileName, Scenario, Wait, run_with_harm};
+use scenarios::{BadScenario, Case, Loss, ProfileName, RunReport, RunRequest, Scenario, Wait};
 use serde::Serialize;
 
 /// The number of seeds for each kind and scenario.
@@ -144,7 +144,7 @@ impl Observed {
         scenarios::map_in_parallel(0..RUNS, jobs, &|| true, |seed| {
             let mut observed = Observed::default();
             let case = Case { blind: true, ..Case::new(scenario, ProfileName::Sanlock51, seed) };
-            let (outcome, harm) = run_with_harm(&case, &mut observed, &mut |_| true);
+            let RunReport { outcome, harm, .. } = RunRequest::of(&case).sink(&mut observed).run();
             Observed { losses: outcome.losses, harm, ..observed }
         })
     }

@@ -7,7 +7,7 @@
 use crate::formulas::Setting;
 use crate::length::Length;
 use model::{Event, Instant, Sink};
-use scenarios::{BadScenario, Case, Scenario, run_case_dyn};
+use scenarios::{BadScenario, Case, RunRequest, Scenario};
 use sim_disk::PathState;
 use std::ops::Range;
 
@@ -40,7 +40,8 @@ pub fn simulated(setting: &Setting, length: &Length, seeds: Range<u64>, jobs: us
     let weight = |at: f64| if fixed.is_some() { 1.0 } else { density(at) * (longest - shortest) };
     let weighted_loss = |seed: u64| {
         let mut outage = OutageLength::default();
-        let outcome = run_case_dyn(&Case::new(&scenario, scenario.sanlock_profile(), seed), &mut outage);
+        let outcome =
+            RunRequest::of(&Case::new(&scenario, scenario.sanlock_profile(), seed)).sink(&mut outage).run().outcome;
         // In a recovery, the daemon has lost the lease, and kills its users.
         if outcome.counts.recoveries > 0 { weight(outage.lasted) } else { 0.0 }
     };

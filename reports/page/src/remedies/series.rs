@@ -5,11 +5,11 @@ use super::Count;
 use lease_core::mutants::Mutant;
 use model::history::Property;
 use reports::account::Observer;
-use scenarios::{Case, Claim, Outcome, ProfileName, Scenario, run_while, verdict_while};
+use scenarios::{Case, Claim, Outcome, ProfileName, RunRequest, Scenario};
 
 /// The runs with one change end after about this many actions, however few are done. That takes half a second.
 const ACTIONS: u64 = 600_000;
-/// The number of actions between two calls of the callback of [`run_while`].
+/// The number of actions between two calls of the callback of [`RunRequest::go_on`].
 const SLICE: u64 = 1_024;
 
 /// The harm whose runs are counted.
@@ -42,10 +42,13 @@ impl Runner<'_> {
         case.wanted = Some(wanted);
         // The verdict is enough for this measure, so no observer is needed.
         if let Measure::Violated(property) = self.measure {
-            return Some(Claim::of(&verdict_while(&case, &mut has_budget)?) == Claim::Violated(property));
+            return Some(
+                Claim::of(&RunRequest::of(&case).go_on(&mut has_budget).verdict()?) == Claim::Violated(property),
+            );
         }
         let mut observer = Observer::new(&case);
-        let Outcome { stopped, verdict, .. } = run_while(&case, &mut observer, &mut has_budget);
+        let Outcome { stopped, verdict, .. } =
+            RunRequest::of(&case).sink(&mut observer).go_on(&mut has_budget).run().outcome;
         (!stopped).then(|| match self.measure {
             Measure::LostLeases => observer.has_lost_leases(),
             // A run with two owners ends just before the second copy begins to run.

@@ -27,7 +27,7 @@ pub fn follow<S: Space>(
     sink: &mut dyn Sink,
 ) -> Result<(Replayed, Trace), FollowError> {
     let mut world = World::new(Arc::new(case.setup.clone()), case.limits)
-        .with_registered_requests(case.scenario.asks_on_registered());
+        .with_registered_requests(case.scenario.extras().asks_on_registered);
     let mut nobody = ();
     let mut recorder = Recorder::new(&case.setup, Detail::Binding, &mut nobody);
     // An assertion of the engine ends this pass. The replay below shows whether it is the one at the end of the path.

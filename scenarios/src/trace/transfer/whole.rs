@@ -5,13 +5,11 @@ use super::{RunLog, Step, closest_run};
 use crate::run::actors::Simulation;
 use crate::run::case::Case;
 use crate::run::marks::{Mark, PlacedMark};
+use crate::run::request::SLICE;
 use crate::run::simulate::{Outcome, Verdict};
 use crate::trace::Claim;
 use model::excuse::Excused;
 use model::{Event, Instant, Sink};
-
-/// How many actions run between two calls of `go_on`.
-const SLICE: u64 = 1_024;
 
 /// A run that no violation has ended.
 #[derive(Clone, Debug)]

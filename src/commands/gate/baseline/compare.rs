@@ -9,7 +9,7 @@ use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
 use model::Sink;
-use scenarios::{Outcome, map_in_parallel, run_while};
+use scenarios::{Outcome, RunRequest, map_in_parallel};
 use std::cmp::Ordering;
 
 /// One start of the baseline answers for runs with about this many actions. Their events are in memory together.
@@ -46,7 +46,7 @@ impl EngineBaseline {
     /// Makes a run with this program.
     pub(super) fn run(&self, planned: &Planned, sink: &mut dyn Sink) -> Outcome {
         let case = planned.case().with(self.options.mutant_of(planned.profile));
-        run_while(&case, sink, &mut |_| interrupt::may_go_on())
+        RunRequest::of(&case).sink(sink).go_on(|_| interrupt::may_go_on()).run().outcome
     }
 
     pub(super) fn record(&self, planned: &Planned) -> Recording {

@@ -12,7 +12,7 @@ use crate::misuse::{Misuse, plain};
 use crate::screen::Screen;
 use model::history::Property;
 use model::{Event, Instant, Sink};
-use scenarios::{Scenario, run_case, run_while};
+use scenarios::{RunRequest, Scenario};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
@@ -168,11 +168,11 @@ pub(in crate::commands::gate) fn serve(screen: &mut Screen) -> Result<u8, Misuse
         let run =
             shared.clone().and_then(|shared| Ok(Planned { shared, profile: profile.parse()?, seed, wanted: wanted? }));
         screen.control(&match topic {
-            Topic::Result => line(&run.map(|run| remembered(&run_case(&run.case(), &mut ())))),
+            Topic::Result => line(&run.map(|run| remembered(&RunRequest::of(&run.case()).run().outcome))),
             Topic::Parting { .. } => line(&run.map(|run| parting(&run, &hashes))),
             Topic::Lines { around, reach } => line(&run.map(|run| {
                 let (case, mut recording) = (run.case(), Recording::default());
-                run_case(&case, &mut recording);
+                RunRequest::of(&case).sink(&mut recording).run();
                 recording.lines(&case.setup, around, reach)
             })),
         })?;
@@ -189,7 +189,10 @@ fn parting(run: &Planned, hashes: &[u8]) -> Option<Parting> {
         }
     }
     let recording = RefCell::default();
-    run_while(&run.case(), &mut Shared(&recording), &mut |_| hashes.starts_with(&recording.borrow().hashes));
+    RunRequest::of(&run.case())
+        .sink(&mut Shared(&recording))
+        .go_on(|_| hashes.starts_with(&recording.borrow().hashes))
+        .run();
     let recording = recording.into_inner();
     recording.parts_from(hashes).map(|position| (position, recording.step(position)))
 }

@@ -1,0 +1,64 @@
+//! Finds out whether the faults of a run hit a *holder*: a host that holds a lease or runs a VM at that moment. Runs
+//! in which they do not say little about a failover, however many of them break no rule.
+
+use lease_core::api::Request;
+use model::holders::Holders;
+use model::setup::Host;
+use model::{Action, Event};
+use sim_disk::Ending;
+
+#[derive(Clone)]
+pub(crate) struct Exposure {
+    /// Only a fault makes an I/O take longer than this, in microseconds.
+    slow: u64,
+    /// `None` until the first hit, or the end of the scenario's own faults.
+    has_hit: Option<bool>,
+}
+
+impl Exposure {
+    /// Begins to follow a run in which an I/O without a fault takes up to so many microseconds.
+    pub(super) fn new(latency: u64) -> Exposure {
+        Exposure { slow: 2 * latency, has_hit: None }
+    }
+
+    pub(super) fn has_hit_holder(&self) -> bool {
+        self.has_hit == Some(true)
+    }
+
+    /// Ignores all further faults, which are those that the simulator adds to test the recovery.
+    pub(super) fn close(&mut self) {
+        self.has_hit.get_or_insert(false);
+    }
+
+    #[inline(always)]
+    pub(super) fn follow(&mut self, event: &Event, holders: &Holders) {
+        if self.has_hit.is_some() {
+            return;
+        }
+        match *event {
+            Event::Completed { host, ending, took, .. } if ending != Ending::Done || took > self.slow => {
+                self.hit(Some(host), holders);
+            }
+            // The end of a process and these requests take leases away, too.
+            Event::Aborted { host, .. }
+            | Event::Asked { host, request: Request::RemLockspace { .. } | Request::Shutdown { .. }, .. } => {
+                self.hit(Some(host), holders);
+            }
+            Event::Chosen(Action::Exit { host, process })
+                if holders.all().any(|holder| (holder.host, holder.process) == (host, Some(process))) =>
+            {
+                self.hit(Some(host), holders);
+            }
+            Event::Chosen(ref action) if action.is_fault() => self.hit(action.host(), holders),
+            _ => {}
+        }
+    }
+
+    /// Notes a fault that hits this host, or all hosts for `None`.
+    #[cold]
+    fn hit(&mut self, host: Option<Host>, holders: &Holders) {
+        if holders.all().any(|holder| host.is_none_or(|host| host == holder.host)) {
+            self.has_hit = Some(true);
+        }
+    }
+}
