@@ -6,7 +6,6 @@ use crate::arguments::Detail;
 use crate::behaviours;
 use crate::campaigns::{CampaignOptions, Seeds, Subject};
 use crate::described::{self, DescribedRun, violating_case};
-use crate::exposure;
 use crate::misuse::Misuse;
 use crate::run_files::{RunFiles, again, write_run_files};
 use crate::screen::Screen;
@@ -16,7 +15,7 @@ use reports::excuses::{self, ExcusedIn};
 use reports::harm::HarmIn;
 use reports::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
 use reports::{outcome, table};
-use scenarios::{Case, ProfileName, Run as _, SEARCHED, Scenario};
+use scenarios::{Case, ProfileName, Run as _, SEARCHED, Scenario, Tested};
 use std::path::Path;
 
 /// For how many machines an answer explains the allowed downtime.
@@ -28,6 +27,7 @@ pub(crate) struct Finished<'a> {
     pub(crate) judged: CheckResult,
     pub(crate) excused: Excused,
     pub(crate) harm: HarmIn,
+    pub(crate) tested: Tested,
     /// The run of `--seed`, if it was kept and still shows what `judged` describes.
     pub(crate) run: Option<DescribedRun>,
     /// How many seeds were searched in vain for a split brain after a lesser violation. `None`: there was no such
@@ -162,13 +162,14 @@ impl Answers<'_> {
                 show how rare a violation is. --estimate does.\n";
         }
         if judged.property.is_some() || judged.guided.is_some() || !self.options.route.is_plain() {
+            text.extend(scenario.without_effect().into_iter().map(|sentence| sentence + "\n"));
             return text;
         }
         if self.options.generated {
             text += "Each seed has drawn its own scenario. To see one: leaselab scenario show ";
             text += &format!("{}\n", scenarios::generated_like(scenario, first_seed).name);
         } else if self.is_alone || is_own(scenario) {
-            text += &exposure::describe(*subject, judged, first_seed, self.options.jobs);
+            text.extend(finished.tested.description(scenario).into_iter().map(|sentence| sentence + "\n"));
         }
         if self.is_alone && !matches!(self.options.seeds, Seeds::One(_)) {
             let case = Case::new(scenario, subject.profile, first_seed);

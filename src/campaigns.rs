@@ -7,12 +7,14 @@
 //!
 //! If the user has given no seeds, a scenario that expects violations is judged by its witnesses, whatever the budget
 //! is. These are the seeds that its file names for the violations. If a witness no longer shows its violation, a fixed
-//! number of seeds is searched for that violation.
+//! number of seeds is searched for that violation. A user's own scenario then gets the other seeds, too, and its
+//! expected violations do not end them.
 
 use crate::budget::Budget;
 use crate::described::{DescribedRun, Listener};
 use crate::interrupt;
 use crate::progress::Progress;
+use crate::selection::is_own;
 use crate::stopwatch::Stopwatch;
 use lease_core::mutants::Mutant;
 use model::excuse::Excused;
@@ -21,8 +23,8 @@ use model::{Instant, Sink};
 use reports::harm::HarmIn;
 use reports::results::{CampaignEvidence, CheckResult, Counts, Extent, Guided, OneSeed, ViolatedProperty};
 use scenarios::{
-    Campaign, Case, Expected, Outcome, ProfileName, Route, RunReport, SEARCHED, Scenario, Study, Summary, Unrepeatable,
-    Witness,
+    Campaign, Case, Expected, Outcome, ProfileName, Route, RunReport, SEARCHED, Scenario, Study, Summary, Tested,
+    Unrepeatable, Witness,
 };
 use std::collections::BTreeSet;
 use std::fmt;
@@ -45,11 +47,17 @@ impl fmt::Display for Subject<'_> {
 /// From this simulated time on, the progress of a single seed is shown.
 const LONG: Instant = Instant::from_secs(10_000);
 /// An action takes about this many times longer with a real sanlock than with the engine.
-const REAL_IS_SLOWER: u64 = 50;
+pub(crate) const REAL_IS_SLOWER: u64 = 50;
 
 impl<'a> Subject<'a> {
     pub(crate) fn expects_violation(&self) -> bool {
         matches!(self.scenario.expected(self.profile), Expected::Violated(_))
+    }
+
+    /// Whether the subject gets all its seeds although it expects a violation. A scenario of the catalogue exists for
+    /// that violation, but a user's file may have other demands.
+    pub(crate) fn goes_past_expected(&self) -> bool {
+        self.expects_violation() && is_own(self.scenario)
     }
 
     /// Returns how many runs like those of `judged` cost as much time as so many `actions` of the engine.
@@ -196,8 +204,20 @@ const FIRST_TURN: u64 = 2;
 /// of the other scenarios.
 const TURN_ACTIONS: u64 = 50_000;
 
-/// The result of a campaign, what its checks have not judged, and its harm.
-pub(crate) type Judged = (CheckResult, Excused, HarmIn);
+/// All that is known of a finished campaign.
+pub(crate) struct Judged {
+    pub(crate) result: CheckResult,
+    pub(crate) excused: Excused,
+    pub(crate) harm: HarmIn,
+    pub(crate) tested: Tested,
+}
+
+impl Judged {
+    /// For a result whose runs were not measured.
+    pub(crate) fn of(result: CheckResult) -> Judged {
+        Judged { result, excused: Excused::default(), harm: HarmIn::default(), tested: Tested::default() }
+    }
+}
 
 /// Runs a campaign for each subject, and shows their progress in a new display. Returns their results in the same
 /// order.
@@ -296,6 +316,13 @@ impl<'a> GrowingCampaign<'a> {
         GrowingCampaign { series: Series::new(subject, 0, Budget::start(None)), options, early: BTreeSet::new() }
     }
 
+    /// Runs the witnesses of the violations that the scenario expects. They are seeds of the engine.
+    pub(crate) fn check_witnesses(&mut self, progress: &Progress) {
+        if self.series.subject.scenario.external.is_none() {
+            self.series.check_witnesses(&self.options, progress);
+        }
+    }
+
     /// Runs the seeds below `end` that are still missing, up to the first violation.
     pub(crate) fn grow_to(&mut self, end: u64, progress: &Progress) {
         self.options.seeds = Seeds::Range(0..end);
@@ -324,9 +351,9 @@ impl<'a> GrowingCampaign<'a> {
         }
     }
 
-    /// Whether any seed so far has violated a property.
+    /// Whether a violation has ended the campaign.
     pub(crate) fn has_violation(&self) -> bool {
-        !self.series.breaches.is_empty()
+        self.series.is_ended
     }
 
     pub(crate) fn mean_actions(&self) -> u64 {
@@ -369,6 +396,9 @@ struct Series<'a> {
     counts: Counts,
     excused: Excused,
     harm: HarmIn,
+    tested: Tested,
+    /// Whether other seeds follow the witnesses: see [`Subject::goes_past_expected`].
+    has_more_than_witnesses: bool,
 }
 
 impl<'a> Series<'a> {
@@ -391,13 +421,15 @@ impl<'a> Series<'a> {
             counts: Counts::default(),
             excused: Excused::default(),
             harm: HarmIn::default(),
+            tested: Tested::default(),
+            has_more_than_witnesses: false,
         }
     }
 
     /// Whether the campaign needs no more turns: its witnesses have decided, a violation has ended it, or all `seeds`
     /// have run.
     fn is_over(&self, seeds: &Range<u64>) -> bool {
-        self.ran_witnesses || self.is_ended || self.next >= seeds.end
+        self.ran_witnesses && !self.has_more_than_witnesses || self.is_ended || self.next >= seeds.end
     }
 
     /// Returns the number of seeds in the next turn: enough for about [`TURN_ACTIONS`] actions in each of `jobs`
@@ -413,9 +445,9 @@ impl<'a> Series<'a> {
 
     /// Runs the witness of each expected violation. If a witness does not show its violation any more, notes the
     /// witness as stale. For a stale witness, and for an expected violation without a seed, searches the seeds of
-    /// [`SEARCHED`]. If the scenario expects any violation, the campaign is then over.
+    /// [`SEARCHED`]. If a scenario of the catalogue expects any violation, its campaign is then over.
     fn check_witnesses(&mut self, options: &CampaignOptions, progress: &Progress) {
-        let go_on = || !interrupt::interrupted();
+        let (go_on, first) = (|| !interrupt::interrupted(), self.next);
         for witness in self.subject.scenario.expected(self.subject.profile).witnesses() {
             self.ran_witnesses = true;
             let options = CampaignOptions { property: Some(witness.property), ..options.clone() };
@@ -430,6 +462,12 @@ impl<'a> Series<'a> {
                 self.stale.push(*witness);
                 self.run_seeds(SEARCHED, &options, &go_on, progress);
             }
+        }
+        if self.subject.goes_past_expected() {
+            // The witnesses are among the seeds that follow, and must not count twice.
+            self.breaches.iter_mut().for_each(|(_, seeds)| *seeds = 0);
+            (self.harm, self.tested) = Default::default();
+            (self.next, self.is_ended, self.has_more_than_witnesses) = (first, false, true);
         }
     }
 
@@ -467,6 +505,7 @@ impl<'a> Series<'a> {
         let go_on = |seed, at| subject.report_and_continue(seed, at, budget, progress);
         let keep_going = &|| keep_going() && budget.may_go_on();
         let study = Study::of(&campaign).generated(options.generated).guided(options.guided);
+        let study = study.past_expected(options.property.is_none() && subject.goes_past_expected());
         let done = study.may_begin(keep_going).go_on(&go_on).run(&mut |report| {
             progress.add(1);
             self.add_run(report, options);
@@ -499,11 +538,15 @@ impl<'a> Series<'a> {
         if report.is_whole_run() {
             self.harm.add(&report.harm);
         }
+        // Each seed of a template has a scenario of its own.
+        if !options.generated {
+            self.tested.add(self.subject.scenario, report);
+        }
         if let Some(on_run) = options.on_run {
             on_run(self.subject, options, outcome);
         }
         self.last_digest = outcome.digest;
-        self.is_ended |= outcome.ends_campaign() && !options.count;
+        self.is_ended |= report.ends_campaign() && !options.count;
         if let Some(guided) = Guided::of(outcome) {
             self.guided.get_or_insert_default().add(&guided);
         }
@@ -561,7 +604,7 @@ impl<'a> Series<'a> {
         let Subject { scenario, profile } = self.subject;
         // A single seed reports the digest of its run, as its trace does. Several report the sum over all.
         let digest = if self.counts.seeds == 1 { self.last_digest } else { self.digest };
-        let breach = |(outcome, seeds): (Outcome, u64)| violated_property(&outcome, seeds);
+        let breach = |(outcome, seeds): (Outcome, u64)| violated_property(&outcome, seeds.max(1));
         let limits = Case::new(scenario, profile, first_seed).limits;
         let guided = options.guided.then(|| self.guided.unwrap_or_default());
         let evidence = CampaignEvidence {
@@ -580,8 +623,10 @@ impl<'a> Series<'a> {
             counts: self.counts,
         };
         let sanlock = scenario.external.as_ref().map(|real| real.0.name().to_owned());
-        let judged = CheckResult { sanlock, ..evidence.judge_with(guided) };
-        let harm = self.harm.of(&judged);
-        (judged, self.excused, harm)
+        let mut result = CheckResult { sanlock, ..evidence.judge_with(guided) };
+        if !options.blind && options.property.is_none_or(|property| property == Property::Up) {
+            result = result.doubted(scenario, &self.tested);
+        }
+        Judged { harm: self.harm.of(&result), result, excused: self.excused, tested: self.tested }
     }
 }

@@ -31,7 +31,7 @@ pub(crate) fn run(profiles: &[ProfileName], jobs: usize, blind: bool) -> Vec<Che
     let subjects = profiles.iter().map(|profile| Subject { scenario: &canary, profile: profile_to_run(*profile) });
     let options = CampaignOptions { together: true, blind, ..CampaignOptions::new(Seeds::Range(SEEDS), jobs) };
     let results = campaigns::run(&subjects.collect::<Vec<_>>(), &options);
-    let mut judged = results.into_iter().map(|(judged, ..)| judged).collect::<Vec<_>>();
+    let mut judged = results.into_iter().map(|judged| judged.result).collect::<Vec<_>>();
     for judged in &mut judged {
         if judged.standing != Expectation::Expected && !interrupt::interrupted() {
             judged.standing = Expectation::Unexpected;

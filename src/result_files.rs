@@ -46,7 +46,7 @@ impl Outputs {
         mut scope: Scope,
     ) -> Result<(), Misuse> {
         scope.self_tests = Some(self_tests.len());
-        self.write_files(judged, || scope.results_json(&[self_tests, judged].concat(), &[], None))
+        self.write_files(judged, &scope, || scope.results_json(&[self_tests, judged].concat(), &[], None))
     }
 
     /// Writes the results to the JSON and the JUnit file, as far as the user has requested them.
@@ -63,7 +63,7 @@ impl Outputs {
         in_production: &[CheckResult],
         scope: &Scope,
     ) -> Result<(), Misuse> {
-        self.write_files(judged, || scope.results_json(judged, in_production, self.shard.as_ref()))
+        self.write_files(judged, scope, || scope.results_json(judged, in_production, self.shard.as_ref()))
     }
 
     /// Writes the results of searches to the requested files. For `steps`, see [`reports::json::searches`].
@@ -73,16 +73,16 @@ impl Outputs {
         steps: &[Option<u64>],
         scope: &Scope,
     ) -> Result<(), Misuse> {
-        self.write_files(judged, || scope.searches_json(judged, steps))
+        self.write_files(judged, scope, || scope.searches_json(judged, steps))
     }
 
     /// Writes the requested files. `json` returns the text of the JSON file.
-    fn write_files(&self, judged: &[CheckResult], json: impl FnOnce() -> String) -> Result<(), Misuse> {
+    fn write_files(&self, judged: &[CheckResult], scope: &Scope, json: impl FnOnce() -> String) -> Result<(), Misuse> {
         if let Some(destination) = &self.json {
             destination.write_text(&json())?;
         }
         if let Some(destination) = &self.junit {
-            destination.write_text(&junit::results_with(judged, &self.accounts))?;
+            destination.write_text(&junit::results_with(judged, &self.accounts, &scope.tested))?;
         }
         Ok(())
     }

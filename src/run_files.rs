@@ -93,7 +93,7 @@ impl RunFiles {
     /// written, reports the error and goes on.
     pub(crate) fn write_verdicts(
         &self,
-        harm: &[reports::harm::HarmIn],
+        scope: &reports::scope::Scope,
         judged: &[CheckResult],
         scenarios: &[Scenario],
         only: Option<model::history::Property>,
@@ -104,9 +104,10 @@ impl RunFiles {
             return Ok(());
         }
         let again = crate::selection::command_line();
-        let index = page::ChecksPage { only, harm, ..checks_page(judged, scenarios, &again) };
+        let index = page::ChecksPage { only, harm: &scope.harm, ..checks_page(judged, scenarios, &again) };
         let command_of = |check: &CheckResult| self.commands.borrow().get(check.page.as_ref()?).cloned();
-        let fill = |file: &mut File| file.write_all(index.text_with_commands(&command_of).as_bytes());
+        let text = || index.text_with_section(&command_of, &reports::tested::lines(&scope.tested), &Default::default());
+        let fill = |file: &mut File| file.write_all(text().as_bytes());
         match self.pages.write("index.html", fill) {
             Ok(Some(file)) => screen.say(&format!("Page: {}\n", shown(&file)))?,
             Ok(None) => {}

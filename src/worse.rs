@@ -6,6 +6,7 @@
 
 use crate::budget::Budget;
 use crate::campaigns::{self, CampaignOptions, Seeds, Subject, violated_property};
+use crate::interrupt;
 use crate::progress::Progress;
 use model::history::Property;
 use reports::account::rule;
@@ -73,9 +74,9 @@ pub(crate) fn search(
     };
     progress.set_step(format!("{subject}: looking for a worse violation"));
     judged.seed.and_then(|seed| run_seed(seed, Property::Exclusion)).iter().for_each(&mut note);
-    let options = wanting(Property::Exclusion);
-    let prepare = |case: &mut Case<'_>| options.prepare(case);
-    let campaign = subject.campaign(seeds, &options, &prepare);
+    let for_two_owners = wanting(Property::Exclusion);
+    let prepare = |case: &mut Case<'_>| for_two_owners.prepare(case);
+    let campaign = subject.campaign(seeds, &for_two_owners, &prepare);
     let may_begin = || !is_over.load(Ordering::Relaxed) && budget.may_begin();
     let mut each = |report: &RunReport| {
         progress.add(1);
@@ -90,7 +91,14 @@ pub(crate) fn search(
     // Run that seed once more, so that it ends at this violation.
     let outcome = worst.and_then(|(seed, property)| run_seed(seed, property)).map(|report| report.outcome);
     if let Some(outcome) = outcome.filter(|outcome| !outcome.verdict.holds()) {
-        let (found, expected) = (violated_property(&outcome, 1), subject.scenario.expected(subject.profile));
+        let (mut found, expected) = (violated_property(&outcome, 1), subject.scenario.expected(subject.profile));
+        // The audits of the simulator are off in a run that wants another property. But one may end the plain run.
+        if found.after.is_none() {
+            let mut plain = Case::new(subject.scenario, subject.profile, found.seed);
+            options.prepare(&mut plain);
+            let first = RunRequest::of(&plain).go_on(|_| interrupt::may_go_on()).verdict();
+            found.after = first.and_then(|it| it.property()).filter(|it| *it != found.property).map(str::to_owned);
+        }
         if subject.scenario.profile.is_some() && !expected.names(found.first_property()) {
             judged.standing = Expectation::Unexpected;
         }
@@ -112,7 +120,7 @@ fn search_guided(
     // An active volume can have two writers although its lock has one owner.
     let wanted = if subject.scenario.lvm.is_empty() { Property::Exclusion } else { Property::ActiveVolume };
     let options = CampaignOptions { property: Some(wanted), guided: true, count: false, seeds, ..options.clone() };
-    let further = campaigns::run_with(&[subject], &options, progress).remove(0).0;
+    let further = campaigns::run_with(&[subject], &options, progress).remove(0).result;
     let Some(found) = further.violations.iter().find(|found| is_split_brain(found.rank()) || found.is_own_failure())
     else {
         return Some(further.runs());

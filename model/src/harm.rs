@@ -124,6 +124,11 @@ impl HarmMeter {
         &self.harm
     }
 
+    /// Returns the things that are down now.
+    pub fn still_down(&self) -> impl Iterator<Item = Protected> {
+        self.down.keys().copied()
+    }
+
     /// Returns the latest downtime of a thing that has been down for more than `micros` in all.
     pub fn down_longer_than(&self, micros: u64, now: Instant) -> Option<Downtime> {
         let earlier = |down: &Downtime| self.totals.get(&down.it).copied().unwrap_or(0);

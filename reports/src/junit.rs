@@ -3,17 +3,18 @@
 
 use crate::outcome::{explanation, never_happened};
 use crate::results::{CheckResult, Expectation};
+use crate::tested::TestedIn;
 use scenarios::limits_text;
 use std::fmt::Write as _;
 
 /// Writes all results as one test suite.
 pub fn results(judged: &[CheckResult]) -> String {
-    results_with(judged, &[])
+    results_with(judged, &[], &[])
 }
 
 /// Like [`results`]. `accounts` has, in the order of the results, what happened in each failure and how to repeat it.
 #[doc(hidden)]
-pub fn results_with(judged: &[CheckResult], accounts: &[Option<String>]) -> String {
+pub fn results_with(judged: &[CheckResult], accounts: &[Option<String>], tested: &[TestedIn]) -> String {
     let count = |standing| judged.iter().filter(|judged| judged.standing == standing).count();
     let (failures, errors) = (count(Expectation::Unexpected), count(Expectation::Undecided));
     let seconds = judged.iter().map(|judged| judged.seconds).sum::<f64>();
@@ -22,7 +23,8 @@ pub fn results_with(judged: &[CheckResult], accounts: &[Option<String>]) -> Stri
     xml += &format!("<testsuites name=\"leaselab\" {sums}>\n  <testsuite name=\"leaselab\" {sums}>\n");
     for (index, judged) in judged.iter().enumerate() {
         let account = accounts.get(index).and_then(Option::as_deref);
-        write_test_case(&mut xml, judged, account).expect("a String takes everything");
+        let warnings = TestedIn::find(tested, judged).map_or(&[][..], |it| &it.warnings);
+        write_test_case(&mut xml, judged, account, warnings).expect("a String takes everything");
     }
     xml += "  </testsuite>\n</testsuites>\n";
     xml
@@ -30,7 +32,12 @@ pub fn results_with(judged: &[CheckResult], accounts: &[Option<String>]) -> Stri
 
 /// Appends the `testcase` element for one result, with a `failure` or an `error` unless the result is as expected. Its
 /// `system-out` has the verdict, the counts, the fault model, and the faults that never happened in a search.
-fn write_test_case(xml: &mut String, judged: &CheckResult, account: Option<&str>) -> std::fmt::Result {
+fn write_test_case(
+    xml: &mut String,
+    judged: &CheckResult,
+    account: Option<&str>,
+    warnings: &[String],
+) -> std::fmt::Result {
     let (name, class) = (escaped(&judged.scenario), escaped(&judged.engine()));
     writeln!(xml, "    <testcase name=\"{name}\" classname=\"{class}\" time=\"{:.3}\">", judged.seconds)?;
     let element = match judged.standing {
@@ -61,7 +68,10 @@ fn write_test_case(xml: &mut String, judged: &CheckResult, account: Option<&str>
         None => format!("{} seeds, digest {:016x}", judged.counts.seeds, judged.digest.unwrap_or(0)),
     };
     let mut output = format!("{} ({why}){seed}; {counted}; limits: {}", judged.verdict, limits_text(&judged.limits));
-    output.extend(never_happened(judged).map(|sentence| format!(". {sentence}")));
+    let sentences = never_happened(judged).into_iter().chain(warnings.iter().cloned()).collect::<Vec<_>>();
+    if !sentences.is_empty() {
+        output += &format!(". {}", sentences.join(" "));
+    }
     writeln!(xml, "      <system-out>{}</system-out>", escaped(&output))?;
     writeln!(xml, "    </testcase>")
 }

@@ -91,6 +91,8 @@ pub mod status;
 pub mod story;
 pub mod table;
 #[doc(hidden)]
+pub mod tested;
+#[doc(hidden)]
 pub mod weak_points;
 #[doc(hidden)]
 pub mod what_if;

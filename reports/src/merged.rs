@@ -5,7 +5,9 @@ use crate::harm::HarmIn;
 use crate::parts::{Header, Shard};
 use crate::results::{CampaignEvidence, CheckResult, Counts, Extent, Guided, ViolatedProperty};
 use crate::scope::{FinishedSeeds, Scope};
-use scenarios::{Case, ProfileName, Scenario, Summary};
+use crate::tested::TestedIn;
+use model::history::Property;
+use scenarios::{Case, ProfileName, Scenario, Summary, Tested};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use std::collections::BTreeMap;
@@ -89,7 +91,16 @@ impl Merged {
                 false => parts.iter().all(|part| part.finished_seeds(index) == part.assigned_seeds()),
             };
             let extent = if is_complete { Extent::Complete } else { Extent::Cut("the budget was spent") };
-            results.push(merge_scenario((&scenario, profile), extent, &parts, index));
+            let mut judged = merge_scenario((&scenario, profile), extent, &parts, index);
+            let mut tested = Tested::default();
+            for part in parts.iter().filter_map(|part| TestedIn::find(&part.scope.tested, &judged)) {
+                tested.merge(&part.tested);
+            }
+            if scope.options.as_ref().is_none_or(|options| options.wanted().is_none_or(|it| it == Property::Up)) {
+                judged = judged.doubted(&scenario, &tested);
+            }
+            scope.tested.extend(TestedIn::new(&judged, &scenario, &tested));
+            results.push(judged);
             subjects.push((scenario, profile));
             // Parts of 0.3.0 and earlier have no such counts.
             if let Some(all) = parts.iter().map(|part| part.scope.excused.get(index)).collect::<Option<Vec<_>>>() {

@@ -18,7 +18,7 @@ use crate::confidence::Share;
 use crate::searched::Searched;
 use model::Limits;
 use model::history::Property;
-use scenarios::{Expected, Outcome, Route, Verdict, Witness};
+use scenarios::{Expected, Outcome, Route, Scenario, Tested, Verdict, Witness};
 use serde::{Deserialize, Serialize};
 use serial::{hex, limits_map};
 use std::collections::BTreeMap;
@@ -162,6 +162,9 @@ impl Guided {
     }
 }
 
+/// How many reasons the result of an untested scenario names.
+const DOUBTS_MAX: usize = 3;
+
 impl CheckResult {
     /// Whether leaselab itself has failed in a run or a search. No scenario can expect that.
     #[doc(hidden)]
@@ -202,6 +205,23 @@ impl CheckResult {
     pub(crate) fn has_stopped_at_violation(&self) -> bool {
         self.share.is_some_and(|share| share.violating == 1)
             && self.violations.first().is_some_and(|first| first.seed.wrapping_add(1) == self.counts.seeds)
+    }
+
+    /// Makes a result "not exercised" if its runs do not decide the scenario's limits on harm. A wrong result stays.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn doubted(mut self, scenario: &Scenario, tested: &Tested) -> CheckResult {
+        let doubts = tested.doubts(scenario);
+        let is_open = self.standing == Expectation::Expected || self.verdict == CampaignVerdict::NotExercised;
+        let Some((_, seed)) = doubts.first().filter(|_| is_open) else { return self };
+        (self.verdict, self.standing) = (CampaignVerdict::NotExercised, Expectation::Undecided);
+        (self.property, self.seed) = (None, Some(*seed));
+        let mut reasons = doubts.iter().take(DOUBTS_MAX).map(|(reason, _)| reason.clone()).collect::<Vec<_>>();
+        if doubts.len() > DOUBTS_MAX {
+            reasons.push(format!("and {} more", doubts.len() - DOUBTS_MAX));
+        }
+        self.why = format!("the limits on harm were not tested: {}", reasons.join("; "));
+        self
     }
 
     /// Adds a violation that a further search has found after the campaign, and describes it if it is now the one that
@@ -267,7 +287,11 @@ impl ViolatedProperty {
     /// Returns the property that the run violated first. This violation counts as expected only if the scenario expects
     /// that first property. A failed assertion is never a mere consequence, so it is its own first property.
     pub fn first_property(&self) -> &str {
-        self.after.as_ref().filter(|_| Property::from_id(&self.property).is_some()).unwrap_or(&self.property)
+        // Forbidden harm breaks no rule of leases. So it explains no later violation, and no earlier one excuses it.
+        let up = Property::Up.id();
+        let may_follow =
+            |first: &&String| Property::from_id(&self.property).is_some() && self.property != up && *first != up;
+        self.after.as_ref().filter(may_follow).unwrap_or(&self.property)
     }
 
     /// Whether this is a failure of leaselab itself.

@@ -4,6 +4,7 @@
 use crate::excuses::ExcusedIn;
 use crate::harm::HarmIn;
 use crate::results::CheckResult;
+use crate::tested::TestedIn;
 use model::checker::StuckReason;
 use model::history::Property;
 use serde::{Deserialize, Serialize};
@@ -41,6 +42,10 @@ pub struct Scope {
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub harm: Vec<HarmIn>,
+    /// What the runs of each of these campaigns have tested.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tested: Vec<TestedIn>,
     /// Of a gate: what it has found apart from its verdicts, such as differences from its baseline.
     #[doc(hidden)]
     #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]

@@ -240,7 +240,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         screen.table(&table::worlds(&judged))?;
     }
     run_files.write_verdicts(
-        &[],
+        &Scope::default(),
         &judged,
         &selected.into_iter().map(|(scenario, _)| scenario).collect::<Vec<_>>(),
         None,

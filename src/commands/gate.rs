@@ -209,7 +209,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let excused = excuses::table(&excused);
     let mut judged = checked.iter().map(|checked| checked.judged.clone()).collect::<Vec<CheckResult>>();
     let other_answers = different.iter().map(ToString::to_string).chain(red_findings.clone()).collect::<Vec<_>>();
-    let mut notes = report::passed_traces(&checked) + &settings::line();
+    let tested = checked::own_tested(&checked);
+    let mut notes = reports::tested::lines(&tested) + &report::passed_traces(&checked) + &settings::line();
     if !settings::given().is_empty() && checked.iter().any(|it| it.answer.is_some() || it.retested.is_some()) {
         notes += "Worlds and traces keep their own settings.\n";
     }
@@ -273,7 +274,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     let mut scope = Scope::without(impossible);
     scope.findings = listed.iter().map(|finding| finding.for_json()).collect();
-    scope.harm = checked::own_harm(&checked);
+    (scope.harm, scope.tested) = (checked::own_harm(&checked), tested);
     let with_runs = checked.iter().filter(|checked| checked.excused.answers > 0);
     scope.excused = with_runs.map(|it| ExcusedIn::new(&it.judged.scenario, it.judged.profile, &it.excused)).collect();
     let outputs = outputs.describing(&judged, |index| Some(checked[index].failure()));

@@ -72,6 +72,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         format!("{headline}.\n{harm}{not_judged}{}{again}", outcome::line(judged))
     });
     screen.prose(&answers.collect::<Vec<_>>().join("\n"))?;
+    screen.prose(&reports::tested::lines(&scope.tested))?;
     if scope.options_unknown {
         screen.prose(
             "These parts are of 0.3.0 or earlier, and do not record --property. If they were run with it, no other \

@@ -35,6 +35,7 @@ use reports::outcome;
 use reports::parts::{Header, Shard};
 use reports::results::{CheckResult, Expectation, worst};
 use reports::scope::{Scope, Skipped};
+use reports::tested::TestedIn;
 use scenarios::{Case, ProfileName, Route, Run as _, Scenario};
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -218,6 +219,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     let finished = trials.iter().map(|trial| &trial.deciding).chain(trials.iter().flat_map(|it| &it.in_production));
     scope.harm = finished.clone().filter(|it| it.harm.has_runs()).map(|it| it.harm.clone()).collect();
+    scope.tested =
+        finished.clone().filter_map(|it| TestedIn::new(&it.judged, it.subject.scenario, &it.tested)).collect();
     scope.excused = finished.map(|it| ExcusedIn::new(&it.judged.scenario, it.judged.profile, &it.excused)).collect();
     let drawn = options.generated.then(|| generated::scenario_to_show(&trials[0].deciding)).flatten();
     let mut trials = trials;
@@ -244,7 +247,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let judged = deciding.chain(failed).chain(failed_canaries.clone().cloned()).collect::<Vec<_>>();
     let shown = trials.iter_mut().map(|trial| trial.shown(&options).judged.clone());
     let shown = shown.chain(failed_canaries.cloned()).collect::<Vec<_>>();
-    run_files.write_verdicts(&scope.harm, &shown, &scenarios, arguments.property, screen)?;
+    run_files.write_verdicts(&scope, &shown, &scenarios, arguments.property, screen)?;
     run_files.explain_missing(&shown, screen)?;
     if arguments.detail.verbose {
         screen.lines(&canary::describe(&canaries))?;

@@ -176,8 +176,10 @@ impl CampaignEvidence<'_> {
         }
         // A scenario may never expect a failed assertion, nor a violation under `hardened` within the fault model.
         let may_be_expected = self.profile != ProfileName::Hardened.id() || !self.limits.within_fault_model;
-        (may_be_expected && unnamed.all(|breach| Property::from_id(&breach.property).is_some()))
-            .then_some(WitnessAdvice::Unnamed)
+        // `expect` writes only the first violation of a run.
+        (may_be_expected
+            && unnamed.all(|breach| Property::from_id(&breach.property).is_some() && breach.after.is_none()))
+        .then_some(WitnessAdvice::Unnamed)
     }
 
     /// Returns the advice about the scenario file as the end of a sentence. Empty if there is none.

@@ -1,6 +1,8 @@
 //! The harm that a scenario forbids: `never` and `max_downtime` of `[expect]`.
 
 use crate::file::reader::{BadScenario, Reader};
+use crate::file::scenario::Scenario;
+use model::harm::RunHarm;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Forbidden {
@@ -10,7 +12,22 @@ pub(crate) struct Forbidden {
     pub(crate) downtime_micros_max: Option<u64>,
 }
 
+impl Scenario {
+    /// Whether the file has `never` or `max_downtime`.
+    #[doc(hidden)]
+    pub fn limits_harm(&self) -> bool {
+        self.extras().forbidden != Forbidden::default()
+    }
+}
+
 impl Forbidden {
+    pub(crate) fn is_broken_by(&self, harm: &RunHarm) -> bool {
+        let is_too_long = |most| harm.total_downtimes().into_values().any(|(micros, _)| micros > most);
+        self.kill && !harm.kills.is_empty()
+            || self.reset && !harm.resets.is_empty()
+            || self.downtime_micros_max.is_some_and(is_too_long)
+    }
+
     pub(crate) fn read(table: &mut Reader<'_>) -> Result<Forbidden, BadScenario> {
         let mut forbidden = Forbidden::default();
         for word in table.texts("never")?.unwrap_or_default() {

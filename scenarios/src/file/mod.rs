@@ -35,3 +35,4 @@ pub(crate) mod timers;
 pub(crate) mod typography;
 pub(crate) mod variants;
 pub(crate) mod vms;
+mod without_effect;

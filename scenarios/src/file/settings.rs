@@ -5,6 +5,7 @@
 //! `no_path_retry`.
 
 mod lvm;
+mod times;
 
 use crate::file::behaviours::Behaviours;
 use crate::file::profile::ProfileName;
@@ -131,7 +132,8 @@ impl Scenario {
         self.changed(settings, Purpose::Comparison)
     }
 
-    /// Like [`Scenario::with_settings`], for runs that get a verdict: the scenario keeps all that it demands. Its opening
+    /// Like [`Scenario::with_settings`], for runs that get a verdict: the scenario keeps all that it demands, and its times
+    /// follow the timeouts. Its opening
     /// comment names the settings, and its events keep their lines in the user's file.
     #[doc(hidden)]
     pub fn to_judge_with(&self, settings: &Settings) -> Result<Scenario, String> {
@@ -178,12 +180,18 @@ impl Scenario {
             Purpose::Comparison => self.title().to_owned(),
             Purpose::Verdict => format!("{}\n{rest_of_story}\nChanged with --set {settings}.", self.title()),
         };
-        let text = format!("{}{file}", as_comment(&story));
-        Scenario::parse(&self.name, &self.file, &text).map_err(|bad| match bad.kind {
+        let parse = |file: &Table| Scenario::parse(&self.name, &self.file, &format!("{}{file}", as_comment(&story)));
+        let changed = parse(&file).map_err(|bad| match bad.kind {
             // An unknown key was taken for one of `[manager]`, so the error lists only the keys of that table.
             MistakeKind::UnknownKey => format!("none of {known}, no_path_retry; {}", bad.what),
             MistakeKind::Other => bad.what,
-        })
+        })?;
+        // The times of an incident are those of its logs.
+        if purpose == Purpose::Comparison || self.incident.is_some() {
+            return Ok(changed);
+        }
+        times::fit(&mut file, self, &changed);
+        parse(&file).map_err(|bad| bad.what)
     }
 }
 

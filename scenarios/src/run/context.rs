@@ -11,7 +11,9 @@ use crate::run::guided::redraw::Draws;
 use crate::run::guided::tactic::Steering;
 use crate::run::marks::{Mark, PlacedMark};
 use crate::run::outcome::{AUDITED, Verdict};
+use crate::run::overtime::Overtime;
 use crate::run::queue::{Entry, EventQueue};
+use crate::run::report::OnItsWay;
 use crate::run::steps::{QueuedStep, Undo};
 use crate::run::tape::{Observer, RunSink};
 use lease_core::api::{LsId, Signal, Task};
@@ -127,6 +129,9 @@ pub(crate) struct Context<'a, A> {
     pub(crate) fired: Fired,
     /// The scheduled ends of lasting faults.
     pub(crate) undos: Vec<(Entry, Undo)>,
+    pub(crate) overtime: Overtime,
+    /// Empty until the scenario has ended.
+    pub(crate) on_its_way: Vec<OnItsWay>,
     /// The host that stays away in the liveness phase.
     pub(crate) absent: Option<Host>,
     /// What a trace has to contain apart from the actions.
@@ -166,6 +171,8 @@ impl<'a, A: Actors> Context<'a, A> {
             draws: Draws::default(),
             fired: Fired::NONE,
             undos: Vec::new(),
+            overtime: Overtime::default(),
+            on_its_way: Vec::new(),
             absent: None,
             marks: Vec::new(),
             actions: 0,
@@ -194,6 +201,12 @@ impl<'a, A: Actors> Context<'a, A> {
         let entry = self.queue.entry(what);
         self.schedule(entry, at);
         entry
+    }
+
+    /// Schedules the event with this index in the script.
+    pub(crate) fn schedule_event(&mut self, index: u16, at: Instant) {
+        self.overtime.note_scheduled(index, at);
+        self.schedule_once(QueuedStep::Script(index), at);
     }
 
     /// Carries out an action in the world now. Unless the world refuses it, counts it and lets the actors react to all
@@ -328,7 +341,7 @@ impl<'a, A: Actors> Context<'a, A> {
             *left -= 1;
             if *left == 0 {
                 let pause = self.draw_pause(|dice| &mut dice.script, event.at);
-                self.schedule_once(QueuedStep::Script(*index), self.now.after_micros(pause));
+                self.schedule_event(*index, self.now.after_micros(pause));
             }
             *left > 0
         });

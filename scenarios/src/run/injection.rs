@@ -58,6 +58,9 @@ pub(crate) fn inject(cx: &mut Simulation<'_>, entry: Entry, fault: Fault) {
         && inject_into(cx, fault, host, lasts).is_ok()
     {
         cx.fired.count(fault);
+        if cx.case.scenario.limits_harm() {
+            cx.overtime.note_change(cx.now, Some(lasts));
+        }
     }
     schedule_next(cx, entry, fault);
 }

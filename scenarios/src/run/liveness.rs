@@ -4,7 +4,6 @@
 //!
 //! Setting `cx.verdict` ends the run.
 
-use crate::file::faults::PerFault;
 use crate::file::random::Range;
 use crate::run::actors::Simulation;
 use crate::run::clients::state::HostClients;
@@ -13,7 +12,7 @@ use crate::run::context::Phase;
 use crate::run::marks::{Mark, late_recovery};
 use crate::run::outcome::{Verdict, wanted_violation};
 use crate::run::steps::QueuedStep;
-use crate::run::{absence, fencing, injection, io_outcomes, lvm};
+use crate::run::{absence, fencing, injection, io_outcomes, lvm, overtime};
 use model::history::Property;
 use model::setup::{Host, ResourceIx};
 use model::{Action, Instant, Remark};
@@ -39,13 +38,9 @@ pub(crate) fn heal(cx: &mut Simulation<'_>) {
     }
 
     // End all faults, and let no new ones happen.
-    (cx.faults, cx.steering, cx.workload) = (PerFault::all(None), None, cx.case.scenario.workload);
-    cx.actors.ios.faults.clear();
+    overtime::end_random_faults(cx);
     cx.actors.ios.rules.clear();
     cx.waiting.clear();
-    for entry in std::mem::take(&mut cx.actors.injection) {
-        cx.queue.cancel(entry);
-    }
     injection::undo_everything(cx);
     for host in &mut cx.hosts {
         host.refused_until = [Instant::START; 2];

@@ -31,6 +31,7 @@ pub(crate) mod marks;
 pub(crate) mod messages;
 pub(crate) mod named_faults;
 pub(crate) mod outcome;
+mod overtime;
 pub(crate) mod panics;
 pub(crate) mod queue;
 pub(crate) mod quiet;

@@ -4,6 +4,7 @@ use crate::run::outcome::Outcome;
 use model::excuse::Excused;
 use model::harm::RunHarm;
 use model::history::Property;
+use model::holders::Protected;
 
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -11,19 +12,53 @@ pub struct RunReport {
     pub outcome: Outcome,
     /// Empty for an expedition of a guided search, whose runs are no sample.
     pub harm: RunHarm,
+    /// Whether that harm is more than `never` and `max_downtime` allow. Unlike the verdict, this needs no checks.
+    pub breaks_limits: bool,
     pub excused: Excused,
     /// Whether a fault of the scenario has hit a host that held a lease or ran a VM.
     pub has_hit_holder: bool,
+    /// The VMs, or the volumes, or else the leases, that no host has ever had.
+    pub unused: Vec<Protected>,
+    /// What was left open when the scenario ended. Empty if a violation has ended the run before.
+    pub on_its_way: Vec<OnItsWay>,
+    /// Whether [`Study::past_expected`](crate::Study::past_expected) goes on after this run's violation.
+    pub is_expected: bool,
+}
+
+/// A reason why a longer run could have done more harm.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum OnItsWay {
+    /// The event with this index in the script was due only after the run's duration.
+    Event(u16),
+    /// This was down, and had not yet reached the scenario's limit.
+    Downtime(Protected),
+    /// The cluster was not at rest.
+    Consequences,
 }
 
 impl RunReport {
     pub(crate) fn of_expedition(outcome: Outcome, excused: Excused) -> RunReport {
-        RunReport { outcome, harm: RunHarm::default(), excused, has_hit_holder: false }
+        RunReport {
+            outcome,
+            harm: RunHarm::default(),
+            breaks_limits: false,
+            excused,
+            has_hit_holder: false,
+            unused: Vec::new(),
+            on_its_way: Vec::new(),
+            is_expected: false,
+        }
     }
 
     /// Whether this is the report of one run that has reached its end.
     pub fn is_whole_run(&self) -> bool {
         self.outcome.guidance.is_none() && !self.outcome.stopped
+    }
+
+    /// Whether this is a violation at which a campaign may stop.
+    pub fn ends_campaign(&self) -> bool {
+        self.outcome.ends_campaign() && !self.is_expected
     }
 
     /// Returns the most harmful of the properties that the run has violated.

@@ -12,8 +12,7 @@ use crate::run::context::Phase;
 use crate::run::io_outcomes::Rule;
 use crate::run::management::operator;
 use crate::run::queue::Entry;
-use crate::run::steps::QueuedStep;
-use crate::run::{formatting, hosts, injection, lvm};
+use crate::run::{formatting, hosts, injection, lvm, overtime};
 use lease_core::api::{DiskId, Request};
 use lease_core::format::Name;
 use model::action::Part;
@@ -30,7 +29,7 @@ pub(crate) fn begin(cx: &mut Simulation<'_>) {
         match event.anchor {
             Anchor::Start => {
                 let at = Instant(cx.draw_pause(|dice| &mut dice.script, event.at));
-                cx.schedule_once(QueuedStep::Script(index as u16), at);
+                cx.schedule_event(index as u16, at);
             }
             Anchor::After { nth, .. } => cx.waiting.push((index as u16, nth)),
         }
@@ -44,6 +43,9 @@ pub(crate) fn step(cx: &mut Simulation<'_>, entry: Entry, index: u16) {
     let event = &scenario.script[usize::from(index)];
     // The liveness phase has no faults. An event whose moment has not come by then is dropped, and so is this one.
     if cx.phase == Phase::Liveness && event.anchor != Anchor::Start {
+        return cx.queue.remove(entry);
+    }
+    if cx.overtime.has_begun() && !overtime::is_repair(&event.command) {
         return cx.queue.remove(entry);
     }
     let mut result = Ok(());
@@ -119,6 +121,7 @@ fn run_and_count(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), 
 /// event in the script. Commands about the content of a disk apply to the first disk.
 fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: Host) -> Result<(), Illegal> {
     let lasts = event.lasts.map(|range| cx.draw_pause(|dice| &mut dice.script, range));
+    cx.overtime.note_change(cx.now, lasts.or(overtime::is_repair(&event.command).then_some(0)));
     match &event.command {
         Command::PowerLoss => hosts::power_loss(cx, host, lasts),
         Command::PowerOn => cx.act(Action::PowerOn { host }),

@@ -9,8 +9,10 @@ use crate::run::digest::Digest;
 use crate::run::exposure::Exposure;
 use crate::run::guided::situation::Situation;
 use crate::run::losses::Losses;
+use crate::run::overtime::is_disturbance;
 use lease_core::api::{Coverage, DiskId, EngineEvent};
 use model::harm::HarmMeter;
+use model::holders::Protected;
 use model::setup::{Host, Process, Setup};
 use model::{Event, Instant, Notice, Remark, Sink};
 use sim_disk::IoId;
@@ -82,6 +84,8 @@ pub(crate) struct RunSink<'a> {
     setup: &'a Setup,
     pub(super) meter: HarmMeter,
     pub(super) exposure: Exposure,
+    /// The time of the last event that [`is_disturbance`].
+    pub(super) disturbed_at: Instant,
     pub(super) losses: Losses,
     /// How often the engines have reached each coverage mark.
     pub(super) coverage: [u64; Coverage::ALL.len()],
@@ -105,6 +109,7 @@ impl<'a> RunSink<'a> {
             setup,
             meter: HarmMeter::default(),
             exposure: Exposure::new(case.scenario.latency.high),
+            disturbed_at: Instant::START,
             losses: Losses::default(),
             coverage: [0; Coverage::ALL.len()],
         }
@@ -113,6 +118,11 @@ impl<'a> RunSink<'a> {
     /// Returns since when the path of a host to a disk has not been open. `None`: the path is open.
     pub(crate) fn cut_since(&self, host: Host, disk: DiskId) -> Option<Instant> {
         self.meter.holders().outages().cut_since(host, disk)
+    }
+
+    /// Returns the VMs, volumes or leases that no host has had so far.
+    pub(super) fn unused(&self) -> Vec<Protected> {
+        Protected::all_measured(self.setup).filter(|it| !self.meter.holders().was_ever_held(*it)).collect()
     }
 
     /// Notes that a virtual machine was stopped on purpose, so its end does not count as a loss.
@@ -162,6 +172,9 @@ impl RunSink<'_> {
     fn on_rare_event(&mut self, at: Instant, event: &Event) {
         self.digest.take(at, event);
         self.losses.on_event(event);
+        if is_disturbance(event) {
+            self.disturbed_at = at;
+        }
         for change in self.meter.follow(at, event, self.setup) {
             if change.it.is_measured(self.setup) {
                 self.losses.on_change(at, change, self.meter.holders());

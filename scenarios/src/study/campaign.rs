@@ -124,8 +124,6 @@ impl Summary {
 /// A summary to which more outcomes can be added.
 pub(super) struct SummaryBuilder {
     pub(super) summary: Summary,
-    /// Whether the first violation ends the campaign.
-    stop_at_violation: bool,
     /// Whether a violation has ended it.
     pub(super) is_over: bool,
     /// How many seeds the campaign was asked to run.
@@ -159,7 +157,6 @@ impl SummaryBuilder {
                 happened: vec![0; campaign.scenario.script.len()],
                 coverage: [0; Coverage::ALL.len()],
             },
-            stop_at_violation: campaign.stop_at_violation,
             is_over: false,
             wanted: campaign.seeds.end.saturating_sub(campaign.seeds.start),
         }
@@ -199,7 +196,6 @@ impl SummaryBuilder {
             summary.enabled.set(fault, summary.enabled.get(fault) + u64::from(on));
         }
         if let Some(property) = outcome.verdict.property() {
-            self.is_over |= self.stop_at_violation && outcome.ends_campaign();
             let seeds = summary.violating.entry(property).or_default();
             *seeds += 1;
             // The first violation of each invariant is always kept.

@@ -13,5 +13,6 @@ pub(crate) mod request;
 pub(crate) mod retest;
 mod root_causes;
 pub(crate) mod seed_causes;
+pub(crate) mod tested;
 pub(crate) mod waits;
 pub(crate) mod witnesses;

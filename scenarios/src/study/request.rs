@@ -6,12 +6,15 @@
 
 use crate::file::scenario::Scenario;
 use crate::generate::generated_like;
+use crate::run::case::Case;
+use crate::run::outcome::Verdict;
 use crate::run::report::RunReport;
 use crate::run::request::RunRequest;
 use crate::study::campaign::{Campaign, SAMPLED_ONE_IN, Summary, SummaryBuilder, Unrepeatable};
 use crate::study::guided::run_expedition;
 use crate::trace::bisect::first_divergence;
 use model::excuse::Excused;
+use model::history::Property;
 use model::{Instant, Sink};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -28,6 +31,7 @@ pub struct Study<'a> {
     campaign: &'a Campaign<'a>,
     is_generated: bool,
     is_guided: bool,
+    is_past_expected: bool,
     may_begin: &'a (dyn Fn() -> bool + Sync),
     go_on: GoOn<'a>,
 }
@@ -44,7 +48,14 @@ type SeedResult = (RunReport, Option<Unrepeatable>);
 
 impl<'a> Study<'a> {
     pub fn of(campaign: &'a Campaign<'a>) -> Study<'a> {
-        Study { campaign, is_generated: false, is_guided: false, may_begin: &|| true, go_on: &|_, _| true }
+        Study {
+            campaign,
+            is_generated: false,
+            is_guided: false,
+            is_past_expected: false,
+            may_begin: &|| true,
+            go_on: &|_, _| true,
+        }
     }
 
     /// Lets each seed run the scenario that it draws. The campaign's own is then only their template: see
@@ -57,6 +68,12 @@ impl<'a> Study<'a> {
     /// violation that the scenario expects does not end the search, unless the cases want that property.
     pub fn guided(self, is_guided: bool) -> Study<'a> {
         Study { is_guided, ..self }
+    }
+
+    /// Lets no violation that the scenario expects end the campaign, or hide harm that the scenario forbids. A seed
+    /// with such a violation is run again to its end, and the forbidden harm of that run becomes its verdict.
+    pub fn past_expected(self, is_past_expected: bool) -> Study<'a> {
+        Study { is_past_expected, ..self }
     }
 
     /// Begins no further seed after `may_begin` has returned false.
@@ -110,6 +127,7 @@ impl<'a> Study<'a> {
     pub fn first_seed(self, sink: &mut dyn Sink) -> (RunReport, Summary) {
         let (report, unrepeatable) = self.run_seed(self.campaign.seeds.start, sink);
         let mut builder = SummaryBuilder::new(self.campaign);
+        builder.is_over = self.campaign.stop_at_violation && report.ends_campaign();
         builder.add(report.outcome.seed, report.outcome.clone(), unrepeatable);
         (report, builder.finish())
     }
@@ -137,6 +155,7 @@ impl<'a> Study<'a> {
             each(&report);
         }
         excused.add(&report.excused);
+        builder.is_over = self.campaign.stop_at_violation && report.ends_campaign();
         builder.add(seed, report.outcome, unrepeatable);
     }
 
@@ -182,6 +201,25 @@ impl<'a> Study<'a> {
             });
             Unrepeatable { seed, first_divergence }
         });
-        (report, unrepeatable)
+        (if self.is_past_expected { self.look_past_expected(make_case(), report) } else { report }, unrepeatable)
+    }
+
+    /// See [`Study::past_expected`]. `first` is the report of the case, up to its first violation.
+    fn look_past_expected(&self, case: Case<'_>, first: RunReport) -> RunReport {
+        let expected = case.scenario.expected(case.profile);
+        let Verdict::Violated(violation) = &first.outcome.verdict else { return first };
+        if !expected.names(violation.property.id()) {
+            return first;
+        }
+        if !case.scenario.limits_harm() || expected.names(Property::Up.id()) {
+            return RunReport { is_expected: true, ..first };
+        }
+        let case = Case { wanted: Some(Property::Up), ..case };
+        let mut whole = RunRequest::of(&case).go_on(|at| (self.go_on)(case.seed, at)).run();
+        if whole.outcome.verdict.holds() && !whole.outcome.stopped {
+            return RunReport { outcome: first.outcome, is_expected: true, ..whole };
+        }
+        whole.outcome.passed = vec![violation.property];
+        whole
     }
 }

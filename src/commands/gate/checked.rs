@@ -19,7 +19,8 @@ use reports::account::Account;
 use reports::harm::HarmIn;
 use reports::outcome::lacks_expected_violation;
 use reports::results::{CheckResult, Expectation};
-use scenarios::{Case, ProfileName, Run, Scenario, Trace};
+use reports::tested::TestedIn;
+use scenarios::{Case, ProfileName, Run, Scenario, Tested, Trace};
 
 /// How many seeds of a scenario of the catalogue are searched for a worse violation. One bug in the engine can make a
 /// hundred verdicts wrong, and they then search for each other.
@@ -33,6 +34,7 @@ pub(crate) struct GateCheck<'a> {
     pub(crate) judged: CheckResult,
     pub(crate) excused: Excused,
     pub(crate) harm: HarmIn,
+    pub(crate) tested: Tested,
     /// The result of the search, if the scenario has a `[check]` part.
     pub(crate) answer: Option<Answer>,
     /// The repeated run, if the verdict is about a trace.
@@ -46,7 +48,10 @@ pub(crate) struct GateCheck<'a> {
 impl<'a> GateCheck<'a> {
     /// Wraps the result of a campaign, without a deliberate bug. If the result is undecided after an interrupt, it is
     /// marked as interrupted.
-    pub(crate) fn of_campaign(subject: Subject<'a>, (judged, excused, harm): Judged) -> GateCheck<'a> {
+    pub(crate) fn of_campaign(
+        subject: Subject<'a>,
+        Judged { result: judged, excused, harm, tested }: Judged,
+    ) -> GateCheck<'a> {
         let interrupted = judged.standing == Expectation::Undecided && interrupt::interrupted();
         GateCheck {
             scenario: subject.scenario,
@@ -54,6 +59,7 @@ impl<'a> GateCheck<'a> {
             judged,
             excused,
             harm,
+            tested,
             answer: None,
             retested: None,
             mutant: None,
@@ -63,7 +69,7 @@ impl<'a> GateCheck<'a> {
 
     /// Wraps the result of a search, and keeps its path to a violation.
     pub(crate) fn of_search(subject: Subject<'a>, answer: Answer) -> GateCheck<'a> {
-        let checked = GateCheck::of_campaign(subject, (answer.judged.clone(), Excused::default(), Default::default()));
+        let checked = GateCheck::of_campaign(subject, Judged::of(answer.judged.clone()));
         GateCheck { answer: Some(answer), ..checked }
     }
 
@@ -176,4 +182,10 @@ impl<'a> GateCheck<'a> {
 pub(super) fn own_harm(checked: &[GateCheck<'_>]) -> Vec<HarmIn> {
     let own = checked.iter().filter(|check| is_of_user(check.scenario) && check.harm.has_runs());
     own.map(|check| check.harm.clone()).collect()
+}
+
+/// Returns what the runs of the scenarios about the user's hosts have tested.
+pub(super) fn own_tested(checked: &[GateCheck<'_>]) -> Vec<TestedIn> {
+    let own = checked.iter().filter(|check| is_of_user(check.scenario));
+    own.filter_map(|check| TestedIn::new(&check.judged, check.scenario, &check.tested)).collect()
 }

@@ -53,7 +53,7 @@ impl<'a> Searched<'a> {
         if !generated.has_violation() {
             let options = CampaignOptions { generated: true, together: true, ..options };
             let mut judged = campaigns::run_with(&[generated.subject()], &options, progress).remove(0);
-            self.add(generated.subject_of(&mut judged.0), judged);
+            self.add(generated.subject_of(&mut judged.result), judged);
         }
     }
 }

@@ -1,13 +1,13 @@
 //! Carries out the fixed minimum, in the steps of [`super::plan`].
 //!
 //! A subject that must hold gets its campaign in two steps: a few first seeds with the pinned ones, and later the rest.
-//! A subject that expects violations runs its witnesses.
+//! A subject that expects violations runs its witnesses, and if it is a user's file, that campaign as well.
 
 use super::baseline::runs;
 use super::checked::GateCheck;
 use super::plan::{Depth, Generated, SEARCH, Selection, Step, Steps, USUAL_ACTIONS};
 use super::{domains, guided, pool, variants, xleases};
-use crate::campaigns::{self, CampaignOptions, GrowingCampaign, Seeds, Subject};
+use crate::campaigns::{self, CampaignOptions, GrowingCampaign, Judged, Seeds, Subject};
 use crate::canary;
 use crate::commands::check::{self, Answer};
 use crate::interrupt;
@@ -113,10 +113,7 @@ pub(super) fn run<'a>(
     let mut gate = Gate::new(options);
     let self_tests = canary::run(&ProfileName::ENGINES, options.jobs, options.blind);
     for (profile, judged) in ProfileName::ENGINES.into_iter().zip(self_tests) {
-        gate.store_verdict(GateCheck::of_campaign(
-            Subject { scenario: canary, profile },
-            (judged, Excused::default(), Default::default()),
-        ));
+        gate.store_verdict(GateCheck::of_campaign(Subject { scenario: canary, profile }, Judged::of(judged)));
     }
     // If the checks do not notice the canary, no other verdict has a meaning.
     if gate.findings.checked.iter().any(|canary| canary.judged.verdict != CampaignVerdict::Violated) {
@@ -146,6 +143,23 @@ pub(super) fn run<'a>(
         gate.findings.different.append(&mut gate.ovirt_differences);
     }
     Ok(gate.findings)
+}
+
+/// Judges the user's files as their author wrote them, with the real sanlock that they carry.
+pub(super) fn run_own_files<'a>(
+    scenarios: impl Iterator<Item = &'a Scenario>,
+    options: GateOptions,
+) -> Vec<GateCheck<'a>> {
+    let mut gate = Gate::new(options);
+    for scenario in scenarios {
+        if interrupt::interrupted() || options.fail_fast && gate.is_red() {
+            break;
+        }
+        let subject = Subject { scenario, profile: scenario.sanlock_profile() };
+        gate.run_first_seeds(subject);
+        gate.run_more_seeds(subject);
+    }
+    gate.findings.checked
 }
 
 struct Gate<'a> {
@@ -258,6 +272,7 @@ impl<'a> Gate<'a> {
     fn run_first_seeds(&mut self, subject: Subject<'a>) {
         // A growing campaign ignores the seeds of its options.
         let mut campaign = GrowingCampaign::new(subject, self.options.campaign(Seeds::Usual(0..0), subject.profile));
+        campaign.check_witnesses(&self.progress);
         campaign.grow_to(self.options.depth.first_seeds(subject), &self.progress);
         self.actions.insert(key(subject), campaign.mean_actions());
         campaign.run_early(&subject.scenario.pinned, &self.progress);
@@ -274,11 +289,16 @@ impl<'a> Gate<'a> {
         let mut seeds = self.options.depth.seeds(subject, self.actions[&key(subject)]);
         campaign.grow_to(seeds, &self.progress);
         // If a fault or an event has not happened yet, more seeds may show it.
-        while seeds < SEARCH && campaign.result().0.verdict == CampaignVerdict::NotExercised {
-            seeds = (seeds + seeds.div_ceil(4)).min(SEARCH);
+        let most = if subject.scenario.external.is_some() { 2 * seeds } else { SEARCH };
+        while seeds < most && !campaign.result().result.not_exercised.is_empty() {
+            seeds = (seeds + seeds.div_ceil(4)).min(most);
             campaign.grow_to(seeds, &self.progress);
         }
-        self.store_verdict(GateCheck::of_campaign(subject, campaign.result()));
+        let mut judged = campaign.result();
+        if subject.scenario.external.is_some() && subject.expects_violation() && !interrupt::interrupted() {
+            excuse_missing_violation(&mut judged, subject);
+        }
+        self.store_verdict(GateCheck::of_campaign(subject, judged));
     }
 
     /// Runs the generated scenarios that a gate of this depth has, and that have not run yet. Stores their verdict if
@@ -293,7 +313,7 @@ impl<'a> Gate<'a> {
             return drop(self.begun.insert(key(subject), campaign));
         }
         let mut judged = campaign.result();
-        self.store_verdict(GateCheck::of_campaign(generated.subject_of(&mut judged.0), judged));
+        self.store_verdict(GateCheck::of_campaign(generated.subject_of(&mut judged.result), judged));
     }
 
     /// Gives the commands of each recorded conversation to the engine, as the sanlock that answered and as `hardened`, and keeps
@@ -391,6 +411,14 @@ impl<'a> Gate<'a> {
         plan.states = states;
         let mutant = self.options.mutant_of(profile).filter(|mutant| mutant.is_in_small_worlds());
         check::search(&check::Subject { scenario, plan: &plan, profile, mutant }, options)
+    }
+}
+
+/// Lets a campaign with a real sanlock hold although an expected violation did not show: the build may have fixed it.
+fn excuse_missing_violation(Judged { result, tested, .. }: &mut Judged, subject: Subject<'_>) {
+    if result.verdict == CampaignVerdict::Undecided && result.not_exercised.is_empty() {
+        (result.verdict, result.standing) = (CampaignVerdict::Holds, Expectation::Expected);
+        *result = result.clone().doubted(subject.scenario, tested);
     }
 }
 

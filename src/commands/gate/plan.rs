@@ -3,7 +3,7 @@
 //!
 //! The steps that find most bugs for their time come first. A subject that *must hold* expects no violation.
 
-use crate::campaigns::Subject;
+use crate::campaigns::{REAL_IS_SLOWER, Subject};
 use crate::selection::is_own;
 use crate::settings;
 use model::checker::plan::Plan;
@@ -88,6 +88,10 @@ impl Depth {
         let factor = if is_mixed { MORE_OF_MIXED } else { 1 };
         let deep_seeds = (ACTIONS * factor / actions.max(1)).clamp(SEEDS_MIN, SEEDS_MAX * factor);
         if is_of_user(scenario) {
+            if scenario.external.is_some() {
+                let seeds = (OWN_ACTIONS / REAL_IS_SLOWER / actions.max(1)).clamp(SEEDS_MIN, SEEDS_MAX);
+                return if self == Depth::Deep { seeds } else { FIRST_SEEDS };
+            }
             let own_seeds = (OWN_ACTIONS / actions.max(1)).clamp(SEEDS_MIN, SEEDS_MAX).max(deep_seeds);
             return if self == Depth::Deep { own_seeds } else { (own_seeds / PART_OF_QUICK).max(FIRST_SEEDS) };
         }
@@ -267,8 +271,10 @@ impl<'a> Steps<'a> {
                 .map(subjects_under);
         // Sort them by what they expect. Of the subjects that must hold, the main ones come first, above all where
         // their seeds draw faults.
-        let (with_witnesses, holding) =
-            simulated.into_iter().flatten().partition::<Vec<_>, _>(Subject::expects_violation);
+        let (with_witnesses, holding) = simulated
+            .into_iter()
+            .flatten()
+            .partition::<Vec<_>, _>(|it| it.expects_violation() && !it.goes_past_expected());
         let (main, other_profiles) = holding.into_iter().partition::<Vec<_>, _>(|it| is_main(*it));
         let (with_drawn_faults, scripted) =
             main.iter().partition::<Vec<Subject<'a>>, _>(|it| draws_faults(it.scenario));

@@ -1,13 +1,12 @@
 //! The traces of a gate. Each is a regression test: the gate is red while its violation happens.
 
 use super::checked::GateCheck;
-use crate::campaigns::Subject;
+use crate::campaigns::{Judged, Subject};
 use crate::misuse::Misuse;
 use crate::run_files::refresh_story;
 use crate::selection::{files_in, is_scenario_file};
 use crate::{interrupt, reads, sanlock, traces};
 use lease_core::printable::{quoted, shown};
-use model::excuse::Excused;
 use real::Sanlock;
 use reports::results::{CampaignEvidence, CampaignVerdict, CheckResult, Counts, Expectation, Extent, ViolatedProperty};
 use scenarios::{Claim, EngineUnderTest, Expected, Replay, Scenario, Trace, Verdict, replay, retest};
@@ -118,10 +117,7 @@ impl Regression {
             judged.why = format!("the violation of this trace does not happen: {property} holds");
         }
         let subject = Subject { scenario: &self.trace.scenario, profile: run.profile };
-        Some(GateCheck {
-            retested: Some(run),
-            ..GateCheck::of_campaign(subject, (judged, Excused::default(), Default::default()))
-        })
+        Some(GateCheck { retested: Some(run), ..GateCheck::of_campaign(subject, Judged::of(judged)) })
     }
 }
 

@@ -7,7 +7,7 @@ use super::Arguments;
 use crate::answers::Finished;
 use crate::behaviours;
 use crate::budget::Budget;
-use crate::campaigns::{self, CampaignOptions, Seeds, Subject};
+use crate::campaigns::{self, CampaignOptions, Judged, Seeds, Subject};
 use crate::progress::Progress;
 use crate::selection::is_own;
 use crate::worse;
@@ -159,14 +159,15 @@ pub(super) fn run<'a>(
         }
         _ => campaigns::run(&subjects, options).into_iter().map(|judged| (judged, None)).collect(),
     };
-    let mut all = subjects.iter().zip(results).map(|(subject, ((judged, excused, harm), run))| {
-        let mut finished = Finished { subject: *subject, judged, excused, harm, run, searched_on: None };
-        // The parts of a campaign must have the results of the whole. And the template has no runs of its own.
-        if arguments.shard.is_none() && !options.generated {
-            search_on(&mut finished, options, budget);
-        }
-        finished
-    });
+    let mut all =
+        subjects.iter().zip(results).map(|(subject, (Judged { result: judged, excused, harm, tested }, run))| {
+            let mut finished = Finished { subject: *subject, judged, excused, harm, tested, run, searched_on: None };
+            // The parts of a campaign must have the results of the whole. And the template has no runs of its own.
+            if arguments.shard.is_none() && !options.generated {
+                search_on(&mut finished, options, budget);
+            }
+            finished
+        });
     let mut next = || all.next().expect("each subject has a result");
     let trial =
         |scenario| Trial { deciding: next(), in_production: has_two_engines(scenario, arguments).then(&mut next) };

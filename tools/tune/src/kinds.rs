@@ -10,7 +10,7 @@ use crate::words::longest_known_length;
 use lease_core::format::LeaseFormat;
 use model::harm::RunHarm;
 use model::{Event, Instant, Sink};
-use scenarios::{BadScenario, Case, Loss, ProfileName, RunReport, RunRequest, Scenario, Wait};
+use scenarios::{BadScenario, Case, Loss, ProfileName, RunRequest, Scenario, Tested, Wait};
 use serde::Serialize;
 
 /// The number of seeds for each kind and scenario.
@@ -63,8 +63,9 @@ pub fn compare(setting: &Setting, outage: f64, jobs: usize) -> Result<Vec<Kind>,
     // Only leases without a timeout are safe without a watchdog.
     for (timeout, watchdog) in [(true, true), (false, true), (false, false)] {
         for caw in [false, true] {
-            let run =
-                |outage| scenario(setting, (caw, timeout, watchdog), outage).map(|it| Observed::run_all(&it, jobs));
+            let run = |outage| {
+                scenario(setting, (caw, timeout, watchdog), outage).and_then(|it| Observed::run_all(&it, jobs))
+            };
             let (crashes, outages) = (run(None)?, run(Some(outage))?);
             let takeovers = crashes.iter().map(Observed::takeover).collect::<Option<Vec<_>>>();
             kinds.push(Kind {
@@ -140,13 +141,20 @@ pub(crate) struct Observed {
 
 impl Observed {
     /// Runs all seeds to their ends, whatever property they violate. `jobs` is the number of threads.
-    pub(crate) fn run_all(scenario: &Scenario, jobs: usize) -> Vec<Observed> {
-        scenarios::map_in_parallel(0..RUNS, jobs, &|| true, |seed| {
+    pub(crate) fn run_all(scenario: &Scenario, jobs: usize) -> Result<Vec<Observed>, BadScenario> {
+        let runs = scenarios::map_in_parallel(0..RUNS, jobs, &|| true, |seed| {
             let mut observed = Observed::default();
             let case = Case { blind: true, ..Case::new(scenario, ProfileName::Sanlock51, seed) };
-            let RunReport { outcome, harm, .. } = RunRequest::of(&case).sink(&mut observed).run();
-            Observed { losses: outcome.losses, harm, ..observed }
-        })
+            let report = RunRequest::of(&case).sink(&mut observed).run();
+            (observed, report)
+        });
+        let (mut tested, mut all) = (Tested::default(), Vec::new());
+        for (observed, report) in runs {
+            tested.add(scenario, &report);
+            all.push(Observed { losses: report.outcome.losses, harm: report.harm, ..observed });
+        }
+        tested.require_all(scenario)?;
+        Ok(all)
     }
 
     /// Returns the time from the first loss of the lease to its next owner. `None`: there was none.

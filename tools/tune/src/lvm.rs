@@ -63,7 +63,7 @@ pub fn compare(setting: &Setting, retries: Retries, outage: f64, jobs: usize) ->
     for lock_args in LOCK_ARGS {
         let run = |scenario: &Scenario, kill_command: bool| -> Result<Vec<Observed>, String> {
             let settings = format!("lock_args={lock_args},kill_command={kill_command},no_path_retry={retries}");
-            Ok(Observed::run_all(&scenario.with_settings(&settings.parse::<Settings>()?)?, jobs))
+            Observed::run_all(&scenario.with_settings(&settings.parse::<Settings>()?)?, jobs).map_err(|bad| bad.what)
         };
         // A host without power runs no kill command.
         let lost_host_seconds = out_of_use(&run(&crash, false)?);

@@ -7,7 +7,7 @@
 use crate::formulas::Setting;
 use crate::length::Length;
 use model::{Event, Instant, Sink};
-use scenarios::{BadScenario, Case, RunRequest, Scenario};
+use scenarios::{BadScenario, Case, RunRequest, Scenario, Tested};
 use sim_disk::PathState;
 use std::ops::Range;
 
@@ -40,14 +40,20 @@ pub fn simulated(setting: &Setting, length: &Length, seeds: Range<u64>, jobs: us
     let weight = |at: f64| if fixed.is_some() { 1.0 } else { density(at) * (longest - shortest) };
     let weighted_loss = |seed: u64| {
         let mut outage = OutageLength::default();
-        let outcome =
-            RunRequest::of(&Case::new(&scenario, scenario.sanlock_profile(), seed)).sink(&mut outage).run().outcome;
+        let report = RunRequest::of(&Case::new(&scenario, scenario.sanlock_profile(), seed)).sink(&mut outage).run();
+        let mut tested = Tested::default();
+        tested.add(&scenario, &report);
         // In a recovery, the daemon has lost the lease, and kills its users.
-        if outcome.counts.recoveries > 0 { weight(outage.lasted) } else { 0.0 }
+        (if report.outcome.counts.recoveries > 0 { weight(outage.lasted) } else { 0.0 }, tested)
     };
     let count = (seeds.end - seeds.start) as usize;
+    let (mut losses, mut tested) = (Vec::new(), Tested::default());
     // `|| true`: never stop early.
-    let losses = scenarios::map_in_parallel(seeds, jobs, &|| true, weighted_loss);
+    for (loss, of_run) in scenarios::map_in_parallel(seeds, jobs, &|| true, weighted_loss) {
+        losses.push(loss);
+        tested.merge(&of_run);
+    }
+    tested.require_all(&scenario)?;
     // Add up the results in the order of the seeds, so that the number of threads does not change the rounding.
     let mean = losses.iter().sum::<f64>() / count as f64;
     let variance = losses.iter().map(|loss| (loss - mean).powi(2)).sum::<f64>() / (count.max(2) - 1) as f64;

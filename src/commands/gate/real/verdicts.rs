@@ -3,13 +3,16 @@
 use super::plan::{Plan, SEEDS};
 use super::run::JudgedRun;
 use super::{RealGate, Results};
-use crate::campaigns::{self, CampaignOptions, Seeds, Subject, violated_property};
+use crate::campaigns::{self, CampaignOptions, Judged, Seeds, Subject, violated_property};
 use crate::commands::gate::checked::GateCheck;
+use crate::commands::gate::minimum::run_own_files;
 use crate::interrupt;
 use crate::progress::Progress;
+use crate::selection::is_own;
 use model::excuse::Excused;
 use reports::results::{CampaignEvidence, CampaignVerdict, CheckResult, Counts, Expectation, Extent};
 use scenarios::{Case, Expected, Scenario, Summary};
+use std::sync::Arc;
 
 impl RealGate {
     pub(in crate::commands::gate) fn canary(&self) -> &Scenario {
@@ -21,7 +24,7 @@ impl RealGate {
         let usual = CampaignOptions::new(Seeds::Range(SEEDS), 1);
         let options = CampaignOptions { together: true, blind: self.options.blind, ..usual };
         let subject = Subject { scenario: &self.canary, profile: self.canary.sanlock_profile() };
-        let mut judged = campaigns::run_with(&[subject], &options, progress).remove(0).0;
+        let mut judged = campaigns::run_with(&[subject], &options, progress).remove(0).result;
         if judged.property.is_some() {
             // If the build fails here in another way, it does so in other runs, too, where the reference is asked.
             judged.standing = Expectation::Expected;
@@ -38,17 +41,31 @@ impl RealGate {
         let check = |scenario: &'a scenarios::Scenario, judged| {
             GateCheck::of_campaign(Subject { scenario, profile: self.plan.profile_in(scenario) }, judged)
         };
-        let self_test = results
-            .self_test
-            .iter()
-            .map(|judged| check(&self.canary, (judged.clone(), Excused::default(), Default::default())));
+        let self_test = results.self_test.iter().map(|judged| check(&self.canary, Judged::of(judged.clone())));
         let groups = by_scenario(&results.runs, &self.plan).into_iter();
         let verdicts = groups.map(|(scenario, runs)| {
             let mut excused = Excused::default();
             runs.iter().for_each(|run| excused.add(&run.excused));
-            check(scenario, (self.judge(scenario, &runs), excused, Default::default()))
+            check(scenario, Judged { excused, ..Judged::of(self.judge(scenario, &runs)) })
         });
-        self_test.chain(verdicts).collect()
+        let mut checked = self_test.chain(verdicts).collect::<Vec<_>>();
+        if self.is_complete(results.is_red()) {
+            self.judge_own_files(&mut checked);
+        }
+        checked
+    }
+
+    /// Judges each of the user's own files by its `[expect]`: what a release is known to do may still be forbidden there.
+    /// That verdict replaces the one about the build, unless the build has a new failure.
+    fn judge_own_files<'a>(&'a self, checked: &mut Vec<GateCheck<'a>>) {
+        let own = self.plan.scenarios.iter().map(Arc::as_ref).filter(|scenario| is_own(scenario));
+        for verdict in run_own_files(own, self.options) {
+            match checked.iter_mut().find(|known| std::ptr::eq(known.scenario, verdict.scenario)) {
+                Some(known) if known.is_wrong() => {}
+                Some(known) => *known = verdict,
+                None => checked.push(verdict),
+            }
+        }
     }
 
     /// Judges the runs of a scenario. If one has a new failure, the verdict is about that run alone.

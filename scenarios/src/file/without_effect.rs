@@ -1,0 +1,67 @@
+//! Finds the settings and expectations that are valid, but can have no effect on their file. Their author believes that
+//! they are tested.
+
+use crate::file::released::translated;
+use crate::file::retries;
+use crate::file::scenario::Scenario;
+use model::history::Property;
+use toml::{Table, Value};
+
+impl Scenario {
+    /// Returns a sentence for each key of the file, or of `--set`, that can have no effect.
+    #[doc(hidden)]
+    pub fn without_effect(&self) -> Vec<String> {
+        let Ok(file) = translated(&self.text).0.parse::<Table>() else { return Vec::new() };
+        let mut found = self.idle_settings(&file);
+        found.extend(self.idle_expectations(&file));
+        found.into_iter().map(|(key, reason)| format!("{key} has no effect here, because {reason}.")).collect()
+    }
+
+    /// Returns each key with its reason.
+    fn idle_settings(&self, file: &Table) -> Vec<(String, String)> {
+        let mut found = Vec::new();
+        let mut add = |key: &str, reason: &str| found.push((key.to_owned(), reason.to_owned()));
+        let storages = file.get("storage").and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
+        let has = |table: &Value, key: &str| table.get(key).is_some();
+        let of_cluster = file.get("cluster").is_some_and(|cluster| has(cluster, retries::KEY));
+        let follows_cluster = |storage: &Value| {
+            let is_multipath = storage.get("kind").is_none_or(|kind| kind.as_str() == Some("multipath"));
+            is_multipath && !has(storage, retries::KEY) && !has(storage, "fails_after")
+        };
+        if self.vms.is_empty() && self.lvm.is_empty() {
+            for key in [retries::KEY, "fails_after"] {
+                if key == retries::KEY && of_cluster || storages.iter().any(|storage| has(storage, key)) {
+                    add(key, "only the I/O of VMs and volumes is queued, and the file has neither");
+                }
+            }
+        } else if of_cluster && !storages.is_empty() && !storages.iter().any(follows_cluster) {
+            add("no_path_retry under [cluster]", "each [[storage]] has another kind, or a time of its own");
+        }
+        if self.vms.is_empty() && self.pool.is_none() && file.contains_key("manager") {
+            add("[manager]", "the file has no [[vm]]");
+        }
+        found
+    }
+
+    fn idle_expectations(&self, file: &Table) -> Vec<(String, String)> {
+        let mut found = Vec::new();
+        if let Some(named) = self.profile {
+            let is_stated = |id| file.get("expect").is_some_and(|expect| expect.get(id).is_some());
+            for other in self.profiles().filter(|other| *other != named && is_stated(other.id())) {
+                found.push((format!("{other} under [expect]"), format!("[run] names the profile {named}")));
+            }
+        }
+        let has_watchdog = self.hosts.iter().any(|host| host.use_watchdog && host.join_watchdog)
+            && (self.lvm.is_empty() || self.lvm.groups.iter().any(|group| group.has_watchdog));
+        if self.extras().forbidden.reset && !has_watchdog {
+            found.push(("\"reset\" in never".to_owned(), "no host has a watchdog".to_owned()));
+        }
+        for profile in self.judged_profiles() {
+            if self.limits_harm() && self.expected(profile).names(Property::Up.id()) {
+                let reason = format!("[expect] accepts {}, which is any forbidden harm", Property::Up);
+                found.push((format!("Under {profile}, a limit on harm"), reason));
+            }
+        }
+        found
+    }
+}

@@ -1,0 +1,186 @@
+//! Decides when a run ends. If its scenario limits harm, it must not end while such harm is on its way. So it stays the
+//! same up to its duration, and then has *overtime*: it goes on without new faults, until the cluster is at rest or a
+//! bound is reached.
+//!
+//! A cluster is *at rest* if no *disturbance* has happened for as long as its slowest timer needs to act on one. A
+//! disturbance is the beginning or the end of a fault, or one of its consequences, such as a kill or a boot. This rule
+//! needs no knowledge of which harm follows from which fault, so a new kind of fault cannot slip through it.
+
+use crate::file::faults::{PerFault, Trigger};
+use crate::file::scenario::{Command, Scenario};
+use crate::file::vms::VmCommand;
+use crate::run::actors::Simulation;
+use crate::run::case::Case;
+use crate::run::report::OnItsWay;
+use lease_core::api::EngineEvent;
+use model::{Event, Instant};
+
+const SECOND: u64 = 1_000_000;
+/// The ends of faults are awaited for this many times the run's duration.
+const DURATIONS: u64 = 4;
+/// The pause between two looks at a downtime that still lasts, in microseconds.
+const LOOK: u64 = 10 * SECOND;
+/// The agents of a hosted engine act on a change within this time, in microseconds.
+const HOSTED_TIMERS: u64 = 900 * SECOND;
+
+/// What a run must remember to know when it may end.
+#[derive(Clone, Default)]
+pub(crate) struct Overtime {
+    /// The run's duration, once it has passed.
+    began: Option<Instant>,
+    /// When each lasting fault so far ends. Random faults count only if the scenario limits harm.
+    ends: Vec<Instant>,
+    /// The events of the script that were scheduled, and for when.
+    scheduled: Vec<(u16, Instant)>,
+    /// Whether the script has made a change for which it states no end.
+    has_open_change: bool,
+}
+
+impl Overtime {
+    pub(super) fn note_scheduled(&mut self, event: u16, at: Instant) {
+        self.scheduled.push((event, at));
+    }
+
+    /// Notes a fault or another command. `lasts` is its length in microseconds, if it has one.
+    pub(super) fn note_change(&mut self, at: Instant, lasts: Option<u64>) {
+        self.has_open_change |= lasts.is_none();
+        self.ends.extend([at, at.after_micros(lasts.unwrap_or(0))]);
+    }
+
+    pub(super) fn has_begun(&self) -> bool {
+        self.began.is_some()
+    }
+}
+
+pub(super) fn is_disturbance(event: &Event) -> bool {
+    use EngineEvent::{Joined, Killing, Left};
+    matches!(
+        event,
+        Event::Up { .. }
+            | Event::Down { .. }
+            | Event::DaemonUp { .. }
+            | Event::DaemonDown { .. }
+            | Event::PathChanged { .. }
+            | Event::WriteAccess { .. }
+            | Event::Stalled { .. }
+            | Event::Resumed { .. }
+            | Event::KillpathRun { .. }
+            | Event::CpusRun { .. }
+            | Event::CpusStop { .. }
+            | Event::Engine { event: Joined { .. } | Killing { .. } | Left { .. }, .. }
+    )
+}
+
+/// Whether a command only ends a fault. Overtime has no other commands of the script.
+pub(super) fn is_repair(command: &Command) -> bool {
+    use Command::{Mend, PowerOn, Resume, StartDaemon, Vm};
+    matches!(command, Mend | PowerOn | Resume(_) | StartDaemon | Vm(VmCommand::SwitchOn | VmCommand::Resume(_)))
+}
+
+/// Is called when the run's duration has passed, and then at each time that it returns. `None`: the scenario ends now.
+/// What was then still on its way is in `cx.on_its_way`.
+pub(super) fn next_look(cx: &mut Simulation<'_>) -> Option<Instant> {
+    let scenario = cx.case.scenario;
+    let duration = cx.overtime.began.unwrap_or(cx.now);
+    let timers = Timers::of(cx.case);
+    let awaited = duration.after_micros(duration.0.saturating_mul(DURATIONS).max(timers.of_all));
+    let (rest, still_down) = (time_of_rest(cx, &timers, duration, awaited), undecided_downtimes(cx));
+    let is_open = rest > cx.now || !still_down.is_empty();
+    let bound = awaited.after_micros(2 * timers.of_all);
+    if is_open && scenario.limits_harm() && cx.now < bound {
+        if !cx.overtime.has_begun() {
+            cx.overtime.began = Some(duration);
+            end_random_faults(cx);
+        }
+        return Some(if still_down.is_empty() { rest } else { cx.now.after_micros(LOOK) }.min(bound));
+    }
+    cx.on_its_way = still_down;
+    for (event, at) in &cx.overtime.scheduled {
+        if *at > duration && !is_repair(&scenario.script[usize::from(*event)].command) {
+            cx.on_its_way.push(OnItsWay::Event(*event));
+        }
+    }
+    // Without overtime, few runs wait for the slowest timer of a manager. So only sanlock's own count then.
+    let last = cx.run_sink.disturbed_at;
+    let is_unsettled = match scenario.limits_harm() {
+        true => rest > cx.now,
+        false => is_failing(cx) && last.after_micros(timers.of_sanlock) > cx.now,
+    };
+    if is_unsettled {
+        cx.on_its_way.push(OnItsWay::Consequences);
+    }
+    None
+}
+
+/// Lets no more faults begin at random. Those that have begun end at their time.
+pub(super) fn end_random_faults(cx: &mut Simulation<'_>) {
+    (cx.faults, cx.steering, cx.workload) = (PerFault::all(None), None, cx.case.scenario.workload);
+    cx.actors.ios.faults.clear();
+    for entry in std::mem::take(&mut cx.actors.injection) {
+        cx.queue.cancel(entry);
+    }
+}
+
+/// Whether a lease, a VM or a volume cannot work where it is, or is down.
+fn is_failing(cx: &Simulation<'_>) -> bool {
+    let meter = &cx.run_sink.meter;
+    meter.holders().all().any(|holder| holder.is_hindered || holder.is_killed) || meter.still_down().next().is_some()
+}
+
+/// Returns when the cluster is at rest if nothing else happens. A fault that ends after `awaited` counts as endless.
+fn time_of_rest(cx: &Simulation<'_>, timers: &Timers, duration: Instant, awaited: Instant) -> Instant {
+    let Overtime { ends, scheduled, has_open_change, .. } = &cx.overtime;
+    let is_awaited_repair =
+        |(event, _): &&(u16, Instant)| is_repair(&cx.case.scenario.script[usize::from(*event)].command);
+    let changes = ends.iter().copied().chain(scheduled.iter().filter(is_awaited_repair).map(|(_, at)| *at));
+    let mut last = changes.clone().filter(|at| *at <= awaited).fold(cx.run_sink.disturbed_at, Instant::max);
+    // A fault of single I/Os may have happened at any time. And an event that still waits for its moment may get it.
+    let has_faults_of_ios =
+        cx.case.faults.on.iter().any(|(fault, on)| on.is_some() && fault.trigger() != Trigger::Timed);
+    if has_faults_of_ios || !cx.waiting.is_empty() {
+        last = last.max(duration);
+    }
+    let may_last = *has_open_change || changes.into_iter().any(|at| at > awaited) || !cx.waiting.is_empty();
+    last.after_micros(if may_last || is_failing(cx) { timers.of_all } else { timers.of_sanlock })
+}
+
+/// Returns what is down now, if that may still break the scenario's limit and nothing has broken it yet.
+fn undecided_downtimes(cx: &Simulation<'_>) -> Vec<OnItsWay> {
+    let meter = &cx.run_sink.meter;
+    match cx.case.scenario.extras().forbidden.downtime_micros_max {
+        Some(most) if meter.down_longer_than(most, cx.now).is_none() => {
+            meter.still_down().map(OnItsWay::Downtime).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// How long after a disturbance its next consequence can come, in microseconds.
+struct Timers {
+    /// If all faults have ended, and everything works: the time of a takeover and a join.
+    of_sanlock: u64,
+    /// Otherwise the timers of the storage, of LVM's kill command, and of oVirt can follow each other, too.
+    of_all: u64,
+}
+
+impl Timers {
+    fn of(case: &Case<'_>) -> Timers {
+        let of_host = case.setup.hosts.iter().map(|host| {
+            let io_timeout = host.memberships.iter().map(|member| u64::from(member.io_timeout)).max().unwrap_or(0);
+            let parameters = &host.config.parameters;
+            12 * io_timeout + parameters.peer_fire_timeout.max(parameters.watchdog_fire_timeout)
+        });
+        let of_sanlock = of_host.max().unwrap_or(0) * SECOND;
+        Timers { of_sanlock, of_all: 2 * of_sanlock + timers_of_clients(case.scenario) }
+    }
+}
+
+fn timers_of_clients(scenario: &Scenario) -> u64 {
+    let queue = scenario.storages.iter().map(|storage| storage.gives_up.high).max().unwrap_or(0);
+    let kill_command = scenario.lvm.groups.iter().filter_map(|group| Some(group.kill_command?.high)).max().unwrap_or(0);
+    let (manager, settings) = (&scenario.manager, &scenario.manager.settings);
+    let fencing = settings.unheard + settings.grace + settings.quiet + manager.takes.high;
+    let of_ovirt = if scenario.vms.is_empty() { 0 } else { fencing.max(settings.domain_failure).max(settings.reboot) };
+    let of_hosted_engine = if scenario.hosted.is_some() { HOSTED_TIMERS } else { 0 };
+    queue + kill_command + scenario.workload.reboot.high + of_ovirt.max(of_hosted_engine)
+}

@@ -1,0 +1,241 @@
+//! The one judge of "was this tested?". Runs without a violation prove a scenario's limits on harm only if its VMs have
+//! run, its faults have happened, and their consequences are over. A *gap* is a way in which the runs fall short of that.
+
+use crate::file::reader::{BadScenario, MistakeKind};
+use crate::file::scenario::Scenario;
+use crate::run::report::{OnItsWay, RunReport};
+use lease_core::printable::shown;
+use model::holders::Protected;
+use serde::{Deserialize, Serialize};
+
+/// From this latency on, the storage counts as slow. In microseconds.
+const SLOW: u64 = 1_000_000;
+
+/// What some runs of one scenario have tested, as JSON has it.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Tested {
+    runs: u64,
+    /// In how many of them a fault hit a host that held a lease or ran a VM.
+    runs_with_hit: u64,
+    gaps: Vec<Gap>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+struct Gap {
+    kind: GapKind,
+    /// The VM, the volume or the event that it is about. Empty: the whole cluster.
+    of: String,
+    runs: u64,
+    /// The first of these runs.
+    seed: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum GapKind {
+    /// A VM, or a volume that has a host, never ran.
+    NeverRan,
+    /// A thing that clients take by chance was not used. That is a gap only if it holds for all runs.
+    Unused,
+    /// An event's moment never came. That is a gap only if it holds for all runs.
+    NeverHappened,
+    LateEvent,
+    StillDown,
+    NotAtRest,
+}
+
+impl Tested {
+    /// Adds a run of `scenario`. An expedition of a guided search, or a run that was stopped, adds nothing.
+    pub fn add(&mut self, scenario: &Scenario, report: &RunReport) {
+        if !report.is_whole_run() {
+            return;
+        }
+        self.runs += 1;
+        self.runs_with_hit += u64::from(report.has_hit_holder);
+        // A violation has answered the question.
+        if report.ends_campaign() || report.breaks_limits {
+            return;
+        }
+        for (kind, of) in gaps_of_run(scenario, report) {
+            self.add_gap(Gap { kind, of, runs: 1, seed: report.outcome.seed });
+        }
+    }
+
+    /// Adds the runs of later seeds.
+    pub fn merge(&mut self, later: &Tested) {
+        self.runs += later.runs;
+        self.runs_with_hit += later.runs_with_hit;
+        for gap in &later.gaps {
+            self.add_gap(gap.clone());
+        }
+    }
+
+    fn add_gap(&mut self, gap: Gap) {
+        match self.gaps.iter_mut().find(|known| known.kind == gap.kind && known.of == gap.of) {
+            Some(known) => known.runs += gap.runs,
+            None => self.gaps.push(gap),
+        }
+    }
+
+    pub fn has_runs(&self) -> bool {
+        self.runs > 0
+    }
+
+    /// Returns why the runs do not decide whether the scenario's limits on harm hold, each reason as a part of a sentence
+    /// with the first seed that shows it. Empty: they decide that, or there are no limits.
+    pub fn doubts(&self, scenario: &Scenario) -> Vec<(String, u64)> {
+        let is_late = |of: &str| self.gaps.iter().any(|gap| gap.kind == GapKind::LateEvent && gap.of == of);
+        let counts = |gap: &&Gap| match gap.kind {
+            GapKind::Unused => gap.runs == self.runs,
+            GapKind::NeverHappened => gap.runs == self.runs && !is_late(&gap.of),
+            _ => true,
+        };
+        let gaps = self.gaps.iter().filter(|_| scenario.limits_harm()).filter(counts);
+        gaps.map(|gap| (self.words(gap), gap.seed)).collect()
+    }
+
+    /// For a caller that has written the scenario itself, and reports figures of its runs.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the fault has missed the holder in any run, or if there are [`Tested::doubts`].
+    pub fn require_all(&self, scenario: &Scenario) -> Result<(), BadScenario> {
+        let missed = self.runs - self.runs_with_hit;
+        let found = match self.doubts(scenario).into_iter().next() {
+            Some((doubt, _)) => doubt,
+            None if missed > 0 => format!("in {}, it hit no host that held a lease", self.share(missed)),
+            None => return Ok(()),
+        };
+        let what = format!("expected runs that test the failure with these timeouts, found that {found}");
+        Err(BadScenario { file: scenario.file.clone(), line: 1, what, kind: MistakeKind::Other })
+    }
+
+    /// Returns sentences about what the runs have left out, although their verdict stands.
+    pub fn warnings(&self, scenario: &Scenario) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if self.has_runs() && (self.runs_with_hit == 0 || !has_faults(scenario)) {
+            warnings.push(self.exposure(scenario));
+        }
+        // Random faults go on to the end of each run, so some always have their consequences ahead.
+        if !scenario.limits_harm() && !has_random_faults(scenario) {
+            for gap in &self.gaps {
+                warnings.push(format!("Not tested to its end: {}.", self.words(gap)));
+            }
+        }
+        warnings.extend(scenario.without_effect());
+        warnings
+    }
+
+    /// Returns the [`Tested::warnings`], and before them how often a fault has hit a host with a lease or a VM.
+    pub fn description(&self, scenario: &Scenario) -> Vec<String> {
+        let mut sentences = self.warnings(scenario);
+        if self.runs_with_hit > 0 && has_faults(scenario) {
+            sentences.insert(0, self.exposure(scenario));
+        }
+        sentences
+    }
+
+    fn exposure(&self, scenario: &Scenario) -> String {
+        if !has_faults(scenario) {
+            return match scenario.latency.high {
+                ..SLOW => "Nothing goes wrong in this scenario: it has no [[event]] and no [faults.NAME].".to_owned(),
+                slow => format!(
+                    "The only fault of this scenario is its latency: an I/O takes up to {} s.",
+                    slow as f64 / 1e6
+                ),
+            };
+        }
+        let (holder, untested, aim) = match scenario.vms.is_empty() {
+            true if !scenario.lvm.is_empty() => ("held a lock", "takeover", "the host of an active volume in `host`"),
+            true => (
+                "held a lease",
+                "takeover",
+                "after = \"grant\", the same host in `of` and `host`, and a long `hold` under [workload]",
+            ),
+            false => ("ran a VM or held a lease", "failover", "after = \"vm-up\", and the VM's host in `host`"),
+        };
+        match self.runs_with_hit {
+            0 => format!(
+                "No fault hit a host that {holder} in {}, so a {untested} was not tested. To aim an [[event]] at such a \
+                 host, give it {aim}.",
+                if self.runs == 1 { "this run".to_owned() } else { format!("any of {} runs", self.runs) }
+            ),
+            hits => format!("A fault hit a host that {holder} in {}.", self.share(hits)),
+        }
+    }
+
+    fn share(&self, runs: u64) -> String {
+        if self.runs == 1 { "this run".to_owned() } else { format!("{runs} of {} runs", self.runs) }
+    }
+
+    fn words(&self, gap: &Gap) -> String {
+        let (of, share) = (shown(&gap.of), self.share(gap.runs));
+        match gap.kind {
+            GapKind::NeverRan => format!("in {share}, {of} never ran"),
+            GapKind::Unused => format!("in {share}, no host ever had {of}"),
+            GapKind::NeverHappened => format!("in {share}, {of} never happened"),
+            GapKind::LateEvent => format!("in {share}, {of} was due only after the end (raise duration under [run])"),
+            GapKind::StillDown => {
+                format!("in {share}, {of} was still down at the end, within its limit (raise duration under [run])")
+            }
+            GapKind::NotAtRest => {
+                format!("in {share}, the consequences of a fault were not over at the end (raise duration under [run])")
+            }
+        }
+    }
+}
+
+fn has_random_faults(scenario: &Scenario) -> bool {
+    scenario.faults.iter().any(|(_, wish)| wish.is_some())
+}
+
+fn has_faults(scenario: &Scenario) -> bool {
+    !scenario.script.is_empty() || has_random_faults(scenario)
+}
+
+/// Returns the gaps of one run, each once. Without limits on harm, only what was on its way counts.
+fn gaps_of_run(scenario: &Scenario, report: &RunReport) -> Vec<(GapKind, String)> {
+    let event = |index: usize| format!("{} (line {})", scenario.script[index].word, scenario.script[index].line);
+    let mut gaps = Vec::new();
+    for open in &report.on_its_way {
+        gaps.push(match *open {
+            OnItsWay::Event(index) => (GapKind::LateEvent, event(usize::from(index))),
+            OnItsWay::Downtime(it) => (GapKind::StillDown, name(scenario, it)),
+            OnItsWay::Consequences => (GapKind::NotAtRest, String::new()),
+        });
+    }
+    if scenario.limits_harm() {
+        let missed = report.outcome.happened.iter().enumerate().filter(|(_, happened)| !**happened);
+        gaps.extend(missed.map(|(index, _)| (GapKind::NeverHappened, event(index))));
+        gaps.extend(report.unused.iter().filter_map(|it| gap_of_unused(scenario, report, *it)));
+    }
+    let mut seen = Vec::new();
+    for gap in gaps {
+        if !seen.contains(&gap) {
+            seen.push(gap);
+        }
+    }
+    seen
+}
+
+fn gap_of_unused(scenario: &Scenario, report: &RunReport, it: Protected) -> Option<(GapKind, String)> {
+    let has_host = |lock| scenario.lvm.locked_volumes().any(|(known, volume)| known == lock && volume.on.is_some());
+    match it {
+        // Clients choose among the leases, so one is enough.
+        Protected::Lease(_) => (report.outcome.counts.grants == 0).then(|| (GapKind::Unused, "a lease".to_owned())),
+        Protected::Volume(lock) if !has_host(lock.0) => Some((GapKind::Unused, name(scenario, it))),
+        _ => Some((GapKind::NeverRan, name(scenario, it))),
+    }
+}
+
+fn name(scenario: &Scenario, it: Protected) -> String {
+    let index = usize::from(it.index());
+    match it {
+        Protected::Machine(_) => scenario.vms[index].name.clone(),
+        Protected::Volume(lock) => {
+            let (_, volume) = scenario.lvm.locked_volumes().find(|(known, _)| *known == lock.0).expect("it has a lock");
+            format!("volume {}/{}", scenario.lvm.groups[usize::from(volume.group)].name, volume.name)
+        }
+        _ => format!("lease {}", scenario.resources[index].name),
+    }
+}
