@@ -3,13 +3,13 @@
 //! Each scenario gets one answer. Its headline, steps, trace, page and commands all tell of the same run.
 
 use crate::arguments::Detail;
-use crate::behaviours;
 use crate::campaigns::{CampaignOptions, Seeds, Subject};
 use crate::described::{self, DescribedRun, violating_case};
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::run_files::{RunFiles, again, write_run_files};
 use crate::screen::Screen;
-use crate::selection::{changes, is_own, word};
+use crate::selection::{is_own, word};
 use model::excuse::Excused;
 use reports::excuses::{self, ExcusedIn};
 use reports::harm::HarmIn;
@@ -38,6 +38,7 @@ pub(crate) struct Finished<'a> {
 /// The options of all answers of one command.
 pub(crate) struct Answers<'a> {
     pub(crate) options: &'a CampaignOptions,
+    pub(crate) invocation: &'a Invocation,
     /// Where traces and pages are written.
     pub(crate) run_files: &'a RunFiles,
     pub(crate) detail: Detail,
@@ -76,12 +77,13 @@ impl Answers<'_> {
         screen.prose(&self.evidence(finished))?;
 
         // If the user has interrupted the run, only its command can be given.
-        let again = run.as_ref().map(|it| again(&it.run.head().case())).or_else(|| case.as_ref().map(again));
-        let Some(again) = again else { return Ok(()) };
+        let Some(case) = run.as_ref().map(|it| it.run.head().case()).or(case) else { return Ok(()) };
+        let again = again(&case, self.invocation);
+        drop(case);
         screen.prose(&format!("Again: {again}\n"))?;
         match &finished.run {
             Some(described) if finished.judged.counts.seeds > 0 => {
-                write_run_files(&mut finished.judged, &described.run, &again, self.run_files, screen)
+                write_run_files(&mut finished.judged, &described.run, &again, self.invocation, self.run_files, screen)
             }
             _ => Ok(()),
         }
@@ -113,15 +115,15 @@ impl Answers<'_> {
             return String::new();
         }
         let mut lines = outcome::engine_line(profile, judged.sanlock.as_deref());
-        if !behaviours::given().is_empty() {
-            lines += &format!("Its behaviours are changed:{}.\n", behaviours::given());
+        if !self.invocation.behaviours.is_empty() {
+            lines += &format!("Its behaviours are changed:{}.\n", self.invocation.behaviours);
         }
         lines.extend(self.options.mutant.map(|mutant| format!("It has the deliberate bug {}.\n", mutant.name())));
         let sanlock = scenario.sanlock_profile();
         let known = scenario.expected(sanlock).witnesses();
         let worst = known.iter().map(|witness| witness.property).min_by_key(|it| reports::account::rule(*it).rank);
         let is_misleading = profile == ProfileName::Hardened && judged.property.is_none() && !is_own(scenario);
-        if let Some(worst) = worst.filter(|_| is_misleading && crate::settings::given().is_empty()) {
+        if let Some(worst) = worst.filter(|_| is_misleading && self.invocation.settings.is_none()) {
             lines += &format!(
                 "sanlock {} breaks a rule here ({}): leaselab simulate {} --profile {sanlock} --property {worst}\n",
                 sanlock.release().unwrap_or_default(),
@@ -155,7 +157,7 @@ impl Answers<'_> {
             text += &format!("The search went on past that violation, and found no split brain in {seeds} {unit}.\n");
         }
         if self.options.route.is_plain() {
-            text += &witness_command(scenario, judged);
+            text += &witness_command(scenario, judged, self.invocation);
         }
         if judged.guided.is_some() {
             text += "Guided runs have their faults at chosen moments, and more often than the scenario says. So they do not \
@@ -187,10 +189,10 @@ fn holds_as_expected(judged: &CheckResult) -> bool {
 
 /// Returns a line with the command that writes the violations of a result into the scenario's `[expect]`. Empty if
 /// that table fits, or if the command would not find the file from here.
-pub(crate) fn witness_command(scenario: &Scenario, judged: &CheckResult) -> String {
+pub(crate) fn witness_command(scenario: &Scenario, judged: &CheckResult, invocation: &Invocation) -> String {
     let file = if is_own(scenario) { scenario.file.clone() } else { catalogue_file(&scenario.name) };
     // Witnesses are seeds of the file's engine, so a real sanlock, routes or other behaviours say nothing about them.
-    let is_of_file = judged.sanlock.is_none() && judged.guided.is_none() && changes().is_empty();
+    let is_of_file = judged.sanlock.is_none() && judged.guided.is_none() && invocation.changes().is_empty();
     let Some(advice) = judged.advice.as_ref().filter(|_| is_of_file && Path::new(&file).is_file()) else {
         return String::new();
     };

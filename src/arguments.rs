@@ -32,15 +32,15 @@ pub(crate) struct ResultFiles {
     #[arg(long, value_name = "FILE")]
     pub(crate) junit: Option<PathBuf>,
     #[command(flatten)]
-    _force: Force,
+    pub(crate) force: Force,
 }
 
-/// `--force`, in all verbs that write files. It is read once for all of them, before the verb begins.
-#[derive(Args, Clone, Debug)]
+/// `--force`, in all verbs that write files.
+#[derive(Args, Clone, Copy, Debug)]
 pub(crate) struct Force {
     /// Let an output replace a file that has something else in it
     #[arg(long = "force", id = "force")]
-    _is_given: bool,
+    pub(crate) is_given: bool,
 }
 
 /// How much is printed.

@@ -4,10 +4,6 @@ use crate::arguments::is_same_name;
 use crate::misuse::Misuse;
 use clap::Args;
 use scenarios::{Behaviours, ProfileName, Scenario, UnknownBehaviour};
-use std::sync::OnceLock;
-
-/// The two options with their values, as a part of a command line.
-static OPTIONS: OnceLock<String> = OnceLock::new();
 
 #[derive(Args, Debug)]
 pub(crate) struct BehaviourOptions {
@@ -32,25 +28,27 @@ pub(crate) fn fits(profile: ProfileName, wanted: ProfileName) -> bool {
 impl BehaviourOptions {
     /// Returns the scenario with these behaviours. Fails if an option does not fit the profile under which it runs.
     pub(crate) fn apply(&self, scenario: Scenario, profile: ProfileName) -> Result<Scenario, Misuse> {
-        let mut options = String::new();
         for (flag, names, wanted) in
             [("--with", &self.with, scenario.sanlock_profile()), ("--without", &self.without, ProfileName::Hardened)]
         {
             if !names.is_empty() && !fits(profile, wanted) {
                 return Err(Misuse::new(format_args!("{flag}: expected --profile {wanted}, found {profile}")));
             }
-            options.extend(names.iter().map(|name| format!(" {flag} {name}")));
         }
-        if options.is_empty() {
+        if !self.are_given() {
             return Ok(scenario);
         }
-        OPTIONS.get_or_init(|| options);
         let behaviours = Behaviours { with: self.with.clone(), without: self.without.clone() };
         scenario.with_behaviours(&behaviours).map_err(Misuse::new)
     }
-}
 
-/// Returns `--with` and `--without` as the user has given them, to append to a command. Empty without them.
-pub(crate) fn given() -> &'static str {
-    OPTIONS.get().map_or("", String::as_str)
+    pub(crate) fn are_given(&self) -> bool {
+        !(self.with.is_empty() && self.without.is_empty())
+    }
+
+    /// Returns `--with` and `--without` as the user has given them, to append to a command. Empty without them.
+    pub(crate) fn given(&self) -> String {
+        let with = self.with.iter().map(|name| format!(" --with {name}"));
+        with.chain(self.without.iter().map(|name| format!(" --without {name}"))).collect()
+    }
 }

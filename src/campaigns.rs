@@ -118,6 +118,8 @@ pub(crate) struct CampaignOptions {
     pub(crate) guided: bool,
     /// The route of a single seed: see [`Case::route`].
     pub(crate) route: Route,
+    /// Whether the user wants no progress.
+    pub(crate) is_quiet: bool,
     /// Receives the outcome of each seed.
     pub(crate) on_run: Option<fn(Subject<'_>, &CampaignOptions, &Outcome)>,
 }
@@ -139,6 +141,7 @@ impl CampaignOptions {
             generated: false,
             guided: false,
             route: Route::default(),
+            is_quiet: false,
             on_run: None,
         }
     }
@@ -230,8 +233,8 @@ pub(crate) fn run(subjects: &[Subject<'_>], options: &CampaignOptions) -> Vec<Ju
         _ => Some((range.end - range.start).saturating_mul(subjects.len() as u64)),
     };
     let progress = match (total, subjects) {
-        (Some(total), [_]) => Progress::of_similar("seeds", total),
-        _ => Progress::new("seeds", total),
+        (Some(total), [_]) => Progress::of_similar("seeds", total, options.is_quiet),
+        _ => Progress::new("seeds", total, options.is_quiet),
     };
     run_with(subjects, options, &progress)
 }
@@ -286,7 +289,7 @@ pub(crate) fn run_one(subject: Subject<'_>, options: &CampaignOptions) -> (Judge
     let mut case = Case::new(subject.scenario, subject.profile, series.next);
     options.prepare(&mut case);
     let mut listener = Listener::new(&case);
-    let outcome = series.run_next(options, &mut listener, &Progress::new("seeds", Some(1)));
+    let outcome = series.run_next(options, &mut listener, &Progress::new("seeds", Some(1), options.is_quiet));
     (series.judge(options), DescribedRun::new(&case, &outcome, listener))
 }
 

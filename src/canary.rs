@@ -23,13 +23,14 @@ pub(crate) fn scenario() -> Scenario {
 
 /// Runs the canary under each of these profiles. A result without the expected violation becomes unexpected, unless the
 /// user has interrupted the run. `blind` switches the checks off.
-pub(crate) fn run(profiles: &[ProfileName], jobs: usize, blind: bool) -> Vec<CheckResult> {
+pub(crate) fn run(profiles: &[ProfileName], jobs: usize, blind: bool, is_quiet: bool) -> Vec<CheckResult> {
     let canary = scenario();
     // The canary has no virtual machines, so the profile `without_leases` would not change anything. Run the hardened
     // engine instead.
     let profile_to_run = |profile| if profile == ProfileName::WithoutLeases { ProfileName::Hardened } else { profile };
     let subjects = profiles.iter().map(|profile| Subject { scenario: &canary, profile: profile_to_run(*profile) });
-    let options = CampaignOptions { together: true, blind, ..CampaignOptions::new(Seeds::Range(SEEDS), jobs) };
+    let options =
+        CampaignOptions { together: true, blind, is_quiet, ..CampaignOptions::new(Seeds::Range(SEEDS), jobs) };
     let results = campaigns::run(&subjects.collect::<Vec<_>>(), &options);
     let mut judged = results.into_iter().map(|judged| judged.result).collect::<Vec<_>>();
     for judged in &mut judged {

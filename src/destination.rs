@@ -7,6 +7,7 @@ mod content;
 
 pub(crate) use content::Content;
 
+use crate::arguments::Force;
 use crate::misuse::{Misuse, plain};
 use crate::reads;
 use crate::screen::cannot_print;
@@ -21,19 +22,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 static OUTPUT_IS_TAKEN: AtomicBool = AtomicBool::new(false);
-/// Whether the user has given `--force`.
-static IS_FORCED: AtomicBool = AtomicBool::new(false);
 /// The absolute paths of this command's outputs. Most of these files do not exist before it ends.
 static TAKEN: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
 /// Whether a [`Destination`] writes to standard output.
 pub(crate) fn has_standard_output() -> bool {
     OUTPUT_IS_TAKEN.load(Ordering::Relaxed)
-}
-
-/// Lets outputs replace any file that the command does not use otherwise.
-pub(crate) fn force() {
-    IS_FORCED.store(true, Ordering::Relaxed);
 }
 
 /// Makes a write beyond `ulimit -f` fail like any other. Otherwise SIGXFSZ ends the program, and an unfinished file
@@ -93,8 +87,9 @@ pub(crate) struct Destination {
 
 impl Destination {
     /// Checks that the path can name a file, that its folder exists, that the command uses the file for nothing else,
-    /// and that it has no other `content`. `-` takes standard output, so call this before anything is printed.
-    pub(crate) fn new(path: &Path, content: Content<'_>) -> Result<Destination, Misuse> {
+    /// and, without `--force`, that it has no other `content`. `-` takes standard output, so call this before anything
+    /// is printed.
+    pub(crate) fn new(path: &Path, content: Content<'_>, force: Force) -> Result<Destination, Misuse> {
         if is_standard_output(path) {
             return match OUTPUT_IS_TAKEN.swap(true, Ordering::Relaxed) {
                 true => Err(Misuse::new("-: expected one option that writes to standard output, found several")),
@@ -114,14 +109,14 @@ impl Destination {
         }
         reads::may_write(path)?;
         take(path)?;
-        if !IS_FORCED.load(Ordering::Relaxed) {
+        if !force.is_given {
             content.may_replace(path)?;
         }
         Destination::replacing(path)
     }
 
-    pub(crate) fn of(option: Option<&Path>, content: Content<'_>) -> Result<Option<Destination>, Misuse> {
-        option.map(|path| Destination::new(path, content)).transpose()
+    pub(crate) fn of(option: Option<&Path>, content: Content<'_>, force: Force) -> Result<Option<Destination>, Misuse> {
+        option.map(|path| Destination::new(path, content, force)).transpose()
     }
 
     /// Returns the destination without the checks of [`Destination::new`], for an input that the command replaces on

@@ -16,7 +16,7 @@ pub(crate) struct JsonOption {
     #[arg(long, value_name = "FILE", num_args = 0..=1, require_equals = true, default_missing_value = "-")]
     json: Option<PathBuf>,
     #[command(flatten)]
-    _force: Force,
+    force: Force,
 }
 
 impl JsonOption {
@@ -32,7 +32,7 @@ impl JsonOption {
     /// Prints or writes the JSON, if the user has asked for it.
     pub(crate) fn put(&self, value: &impl Serialize, screen: &mut Screen) -> Result<(), Misuse> {
         let text = || serde_json::to_string_pretty(value).map_err(Misuse::new);
-        match Destination::of(self.file(), Content::Json)? {
+        match Destination::of(self.file(), Content::Json, self.force)? {
             Some(file) => file.write_text(&(text()? + "\n")),
             None if self.is_printed() => screen.say_json(&text()?),
             None => Ok(()),

@@ -9,7 +9,6 @@ use crate::stopwatch::Stopwatch;
 use lease_core::printable::shown;
 use std::io::{IsTerminal as _, Write as _};
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// The time between two updates of the line on a terminal.
@@ -26,22 +25,12 @@ const ENOUGH_TO_ESTIMATE: f64 = 0.1;
 /// Moves the cursor to the beginning of its line, and erases the line.
 const ERASE_LINE: &str = "\r\x1b[K";
 
-/// Whether the user wants no progress.
-static IS_HIDDEN: AtomicBool = AtomicBool::new(false);
-
-/// Turns all displays off, for `--quiet`.
-pub(crate) fn hide() {
-    IS_HIDDEN.store(true, Ordering::Relaxed);
-}
-
-pub(crate) fn is_shown() -> bool {
-    !IS_HIDDEN.load(Ordering::Relaxed)
-}
-
 /// Shows the progress of a task.
 pub(crate) struct Progress {
     /// Whether standard error is a terminal.
     terminal: bool,
+    /// Whether the user wants no progress.
+    is_quiet: bool,
     watch: Stopwatch,
     /// What is counted, such as `seeds`.
     unit: &'static str,
@@ -90,19 +79,25 @@ impl State {
 
 impl Progress {
     /// Starts the display for a task. `unit` names what is counted; `total` is `None` if the amount is not known.
-    pub(crate) fn new(unit: &'static str, total: Option<u64>) -> Progress {
-        let terminal = is_shown() && std::io::stderr().is_terminal();
-        Progress { terminal, watch: Stopwatch::start(), unit, state: Mutex::new(State { total, ..State::default() }) }
+    pub(crate) fn new(unit: &'static str, total: Option<u64>, is_quiet: bool) -> Progress {
+        let terminal = !is_quiet && std::io::stderr().is_terminal();
+        Progress {
+            terminal,
+            is_quiet,
+            watch: Stopwatch::start(),
+            unit,
+            state: Mutex::new(State { total, ..State::default() }),
+        }
     }
 
     /// Starts the display for a task that has steps, and nothing to count.
-    pub(crate) fn of_steps() -> Progress {
-        Progress::new("", None)
+    pub(crate) fn of_steps(is_quiet: bool) -> Progress {
+        Progress::new("", None, is_quiet)
     }
 
     /// Starts the display for `total` items that all cost about the same, such as the seeds of one scenario.
-    pub(crate) fn of_similar(unit: &'static str, total: u64) -> Progress {
-        let progress = Progress::new(unit, Some(total));
+    pub(crate) fn of_similar(unit: &'static str, total: u64, is_quiet: bool) -> Progress {
+        let progress = Progress::new(unit, Some(total), is_quiet);
         progress.set_cost(0, total, 1);
         progress
     }
@@ -135,7 +130,7 @@ impl Progress {
     pub(crate) fn add_failure(&self, description: &str) {
         let mut state = self.lock();
         state.failures += 1;
-        if state.failures == 1 && is_shown() {
+        if state.failures == 1 && !self.is_quiet {
             let erase = if self.terminal { ERASE_LINE } else { "" };
             for line in description.lines() {
                 let _ = writeln!(std::io::stderr(), "{erase}{}", shown(line));
@@ -154,7 +149,7 @@ impl Progress {
         change(&mut state);
         let now = self.watch.elapsed();
         let interval = if self.terminal { REDRAW } else { PLAIN };
-        if now.saturating_sub(state.last) < interval || !is_shown() {
+        if now.saturating_sub(state.last) < interval || self.is_quiet {
             return;
         }
         state.last = now;
@@ -205,7 +200,7 @@ mod tests {
 
     #[test]
     fn the_line_has_the_total_the_failures_and_the_time_left() {
-        let progress = Progress::of_similar("seeds", 400);
+        let progress = Progress::of_similar("seeds", 400, false);
         let line = || progress_line(&progress.lock(), "seeds", Duration::from_secs(5));
         progress.set_step("swarm".to_owned());
         progress.add(20);
@@ -226,7 +221,7 @@ mod tests {
 
     #[test]
     fn a_total_that_was_exceeded_is_not_shown() {
-        let progress = Progress::of_similar("seeds", 3);
+        let progress = Progress::of_similar("seeds", 3, false);
         progress.add(6);
         let state = progress.lock();
         assert_eq!(progress_line(&state, "seeds", Duration::from_secs(5)), "5 s: 6 seeds");
@@ -235,7 +230,7 @@ mod tests {
 
     #[test]
     fn many_cheap_seeds_count_less_than_their_number() {
-        let progress = Progress::new("seeds", None);
+        let progress = Progress::new("seeds", None, false);
         progress.set_cost(7_000, 10_000, 5);
         progress.add(100);
         let state = progress.lock();

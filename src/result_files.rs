@@ -23,8 +23,8 @@ impl Outputs {
     /// a campaign.
     pub(crate) fn new(files: &ResultFiles, shard: Option<Header>) -> Result<Outputs, Misuse> {
         Ok(Outputs {
-            json: Destination::of(files.json.as_deref(), Content::Json)?,
-            junit: Destination::of(files.junit.as_deref(), Content::Junit)?,
+            json: Destination::of(files.json.as_deref(), Content::Json, files.force)?,
+            junit: Destination::of(files.junit.as_deref(), Content::Junit, files.force)?,
             shard,
             accounts: Vec::new(),
         })

@@ -3,14 +3,14 @@
 //!
 //! The head of the trace has the scenario and the summary (`story`).
 
+use crate::arguments::Force;
 use crate::described::Listener;
 use crate::destination::{Content, Destination, is_folder, make_folder};
 use crate::interrupt;
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::pages::{About, checks_page, page_of};
-use crate::sanlock;
 use crate::screen::Screen;
-use crate::selection::words;
 use lease_core::printable::{quoted, shown};
 use reports::account::Account;
 use reports::results::CheckResult;
@@ -26,7 +26,7 @@ enum Target {
     /// No files are written.
     None,
     /// Files in this folder, named after their runs.
-    Folder(PathBuf, Content<'static>),
+    Folder(PathBuf, Content<'static>, Force),
     /// This file.
     File(Destination),
 }
@@ -34,11 +34,11 @@ enum Target {
 impl Target {
     /// Interprets the argument of `--trace` or `--report`: an existing folder, or else a file. `path` is `None` if the
     /// option was not given.
-    fn new(path: Option<&Path>, content: Content<'static>) -> Result<Target, Misuse> {
+    fn new(path: Option<&Path>, content: Content<'static>, force: Force) -> Result<Target, Misuse> {
         match path {
             None => Ok(Target::None),
-            Some(path) if is_folder(path) => Ok(Target::Folder(path.to_owned(), content)),
-            Some(path) => Ok(Target::File(Destination::new(path, content)?)),
+            Some(path) if is_folder(path) => Ok(Target::Folder(path.to_owned(), content, force)),
+            Some(path) => Ok(Target::File(Destination::new(path, content, force)?)),
         }
     }
 
@@ -49,10 +49,10 @@ impl Target {
         let destination = match self {
             Target::None => return Ok(None),
             Target::File(destination) => destination,
-            Target::Folder(folder, content) => {
+            Target::Folder(folder, content, force) => {
                 // In the current folder, the path that is printed needs no `./`.
                 let path = if folder == Path::new(".") { name.into() } else { folder.join(name) };
-                in_folder = Destination::new(&path, *content)?;
+                in_folder = Destination::new(&path, *content, *force)?;
                 &in_folder
             }
         };
@@ -72,11 +72,16 @@ pub(crate) struct RunFiles {
 impl RunFiles {
     /// Checks the arguments of `--trace` and `--report`, and creates the folder for pages if it is new. `runs` is the
     /// number of scenarios. With several scenarios, the arguments must be folders.
-    pub(crate) fn new(traces: Option<&Path>, pages: Option<&Path>, runs: usize) -> Result<RunFiles, Misuse> {
+    pub(crate) fn new(
+        traces: Option<&Path>,
+        pages: Option<&Path>,
+        runs: usize,
+        force: Force,
+    ) -> Result<RunFiles, Misuse> {
         pages.map_or(Ok(()), make_folder)?;
         let run_files = RunFiles {
-            traces: Target::new(traces, Content::Trace)?,
-            pages: Target::new(pages, Content::Page)?,
+            traces: Target::new(traces, Content::Trace, force)?,
+            pages: Target::new(pages, Content::Page, force)?,
             commands: RefCell::default(),
         };
         for (what, files) in [("--trace FILE", &run_files.traces), ("--report FILE", &run_files.pages)] {
@@ -157,6 +162,7 @@ pub(crate) fn write_run_files(
     judged: &mut CheckResult,
     run: &dyn Run,
     again: &str,
+    invocation: &Invocation,
     run_files: &RunFiles,
     screen: &mut Screen,
 ) -> Result<(), Misuse> {
@@ -166,14 +172,9 @@ pub(crate) fn write_run_files(
         Err(error) => screen.report_write_error(&error),
     }
     if let Some(file) = &judged.trace {
-        screen.say(&format!(
-            "Trace: {} (leaselab replay {}{})\n",
-            shown(file),
-            quoted(file),
-            sanlock::options(&run.head().scenario)
-        ))?;
+        let real = invocation.programs_of(&run.head().scenario);
+        screen.say(&format!("Trace: {} (leaselab replay {}{real})\n", shown(file), quoted(file)))?;
         if run.head().verdict != Claim::Holds {
-            let real = sanlock::options(&run.head().scenario);
             screen.prose(&format!("To make it shorter: leaselab shrink {}{real}\n", quoted(file)))?;
         }
     }
@@ -215,23 +216,23 @@ impl Run for Interruptible<'_> {
 
 /// Returns the `leaselab simulate` command that reproduces the run of a case, with its deliberate bug and its
 /// `--property` if it has them.
-pub(crate) fn again(case: &Case<'_>) -> String {
-    command_for(case, &words(case.scenario))
+pub(crate) fn again(case: &Case<'_>, invocation: &Invocation) -> String {
+    command_for(case, &invocation.words(case.scenario), invocation)
 }
 
 /// Like [`again`], for a scenario whose text is in this file.
-pub(crate) fn again_of_file(case: &Case<'_>, file: &str) -> String {
-    command_for(case, &quoted(file))
+pub(crate) fn again_of_file(case: &Case<'_>, file: &str, invocation: &Invocation) -> String {
+    command_for(case, &quoted(file), invocation)
 }
 
 /// Returns the command that reproduces the run of a case, whose scenario `words` select.
-pub(crate) fn command_for(case: &Case<'_>, words: &str) -> String {
+pub(crate) fn command_for(case: &Case<'_>, words: &str, invocation: &Invocation) -> String {
     let Case { scenario, profile, seed, route, .. } = case;
     let route = if route.is_plain() { String::new() } else { format!(" --route {route}") };
     let mutant = case.mutant.map_or(String::new(), |mutant| format!(" --mutant {}", mutant.name()));
     let property_option = case.wanted.map_or(String::new(), |property| format!(" --property {property}"));
     // The options of a real sanlock take the place of `--profile`.
-    let engine_options = match sanlock::options(scenario) {
+    let engine_options = match invocation.programs_of(scenario) {
         "" => &format!(" --profile {profile}"),
         real => real,
     };

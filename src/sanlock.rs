@@ -12,10 +12,6 @@ use real::Sanlock;
 use reports::scope::Skipped;
 use scenarios::{Case, ProfileName, Scenario, Trace, Verdict, generated_like, seed_of_generated};
 use std::path::PathBuf;
-use std::sync::OnceLock;
-
-/// `--sanlock` and `--wdmd` with the paths of the opened programs, as a part of a command line.
-static OPTIONS: OnceLock<String> = OnceLock::new();
 
 #[derive(Args, Debug)]
 pub(crate) struct RealPrograms {
@@ -47,35 +43,36 @@ impl RealPrograms {
         self.are_given().then(|| self.open_or_installed()).transpose()
     }
 
-    /// Opens the programs that the user has named, or else the installed sanlock. Remembers the options for [`given`].
+    /// Opens the programs that the user has named, or else the installed sanlock.
     pub(crate) fn open_or_installed(&self) -> Result<Sanlock, Misuse> {
-        let installed = [PathBuf::from("/usr/sbin/sanlock")];
-        let (sanlock, wdmd) = (if self.are_given() { &self.sanlock[..] } else { &installed }, &self.wdmd);
+        let (sanlock, wdmd) = (self.named_or_installed(), &self.wdmd);
         if !wdmd.is_empty() && wdmd.len() != sanlock.len() {
             let (expected, found) = (sanlock.len(), wdmd.len());
             return Err(Misuse::new(format_args!(
                 "--wdmd: expected one for each --sanlock ({expected}), found {found}"
             )));
         }
-        let options = |name, paths: &[PathBuf]| {
-            paths.iter().map(|path| format!(" --{name} {}", quoted(&path.to_string_lossy()))).collect::<String>()
-        };
-        OPTIONS.get_or_init(|| options("sanlock", sanlock) + &options("wdmd", wdmd));
         let open = |index: usize| Sanlock::open(&sanlock[index], wdmd.get(index).map(PathBuf::as_path));
         let first = open(0).map_err(Misuse::new)?;
         (1..sanlock.len()).try_fold(first, |builds, index| builds.beside(open(index)?)).map_err(Misuse::new)
     }
-}
 
-/// Returns `--sanlock` and `--wdmd` with their paths, for a command that repeats a run of this scenario. Empty if the
-/// scenario runs the engine.
-pub(crate) fn options(scenario: &Scenario) -> &'static str {
-    if scenario.external.is_some() { given() } else { "" }
-}
+    /// Returns `--sanlock` and `--wdmd` with their paths, to append to a command. Empty without `--sanlock`.
+    pub(crate) fn given(&self) -> String {
+        if self.are_given() { self.given_or_installed() } else { String::new() }
+    }
 
-/// Returns `--sanlock` and `--wdmd` with their paths, to append to a command. Empty if no real programs were opened.
-pub(crate) fn given() -> &'static str {
-    OPTIONS.get().map_or("", String::as_str)
+    /// Returns the options that name the programs of [`RealPrograms::open_or_installed`], to append to a command.
+    pub(crate) fn given_or_installed(&self) -> String {
+        let options = |name, paths: &[PathBuf]| {
+            paths.iter().map(|path| format!(" --{name} {}", quoted(&path.to_string_lossy()))).collect::<String>()
+        };
+        options("sanlock", &self.named_or_installed()) + &options("wdmd", &self.wdmd)
+    }
+
+    fn named_or_installed(&self) -> Vec<PathBuf> {
+        if self.are_given() { self.sanlock.clone() } else { vec![PathBuf::from("/usr/sbin/sanlock")] }
+    }
 }
 
 /// Fails if the `--profile` that is given beside `--sanlock` is no release of sanlock.

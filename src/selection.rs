@@ -4,16 +4,15 @@
 //! The *catalogue* is the set of built-in scenarios. A *story* is a scenario to simulate, as opposed to one whose
 //! states are searched. The canary is built in, too, but outside the catalogue.
 
-use crate::behaviours;
 use crate::canary;
 use crate::misuse::{Misuse, plain};
 use crate::reads;
-use crate::settings;
 use inputs::Source;
 use lease_core::printable::quoted;
 use reports::scope::Skipped;
 use scenarios::{
-    Scenario, catalogue, generated_named, generated_template, generated_template_5, nearest, seed_of_generated, worlds,
+    Scenario, catalogue, generated_like, generated_named, generated_template, generated_template_5, nearest,
+    seed_of_generated, worlds,
 };
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -165,7 +164,11 @@ fn load_file(path: &Path) -> Result<Scenario, Misuse> {
     let may_be_large = |text: &str| text.len() < SCENARIO_MAX && text.contains("[[");
     let text = source.read_document("a scenario", may_be_large).map_err(Misuse::new)?;
     let stem = source.path().and_then(Path::file_stem).map(|stem| stem.to_string_lossy().into_owned());
-    let scenario = Scenario::parse(&stem.unwrap_or_else(|| "standard-input".to_owned()), &source.name, &text)?;
+    let mut scenario = Scenario::parse(&stem.unwrap_or_else(|| "standard-input".to_owned()), &source.name, &text)?;
+    // The path of a user's file must differ from that of a built-in one.
+    if !scenario.is_in_catalogue() && has_file_of_catalogue(&scenario) {
+        scenario.file.insert_str(0, "./");
+    }
     for remark in &scenario.remarks {
         // Standard error may be closed.
         let _ = writeln!(std::io::stderr(), "leaselab: {}", Misuse::new(remark));
@@ -176,15 +179,20 @@ fn load_file(path: &Path) -> Result<Scenario, Misuse> {
 /// Whether a scenario is the user's own: it is not in the catalogue, not generated, and not the canary.
 pub(crate) fn is_own(scenario: &Scenario) -> bool {
     let is_canary = scenario.name == canary::NAME && scenario.text == canary::scenario().text;
-    // Options change the text of a scenario, but not its file.
-    let has_file_of_catalogue = || Scenario::named(&scenario.name).is_some_and(|known| known.file == scenario.file);
-    let is_changed = !changes().is_empty() && has_file_of_catalogue();
-    !(scenario.is_in_catalogue() || is_changed || is_canary || is_generated(scenario))
+    !(scenario.is_in_catalogue() || is_canary || is_generated(scenario) || has_file_of_catalogue(scenario))
 }
 
-/// Returns the options that have changed the scenarios, to append to a command. Empty if they are as in their files.
-pub(crate) fn changes() -> String {
-    settings::given() + behaviours::given()
+/// Whether a scenario was taken from the catalogue. Options change the text of a scenario, but not its file.
+fn has_file_of_catalogue(scenario: &Scenario) -> bool {
+    Scenario::named(&scenario.name).is_some_and(|known| known.file == scenario.file)
+}
+
+/// Whether options have changed a scenario of the catalogue or a generated one.
+pub(crate) fn is_changed(scenario: &Scenario) -> bool {
+    match seed_of_generated(&scenario.name).filter(|_| is_generated(scenario)) {
+        Some(seed) => generated_like(scenario, seed).text != scenario.text,
+        None => !scenario.is_in_catalogue() && has_file_of_catalogue(scenario),
+    }
 }
 
 /// Whether a scenario is a generated one, or their template.
@@ -203,11 +211,6 @@ pub(crate) fn generated_options(scenario: &Scenario) -> &'static str {
 /// in the catalogue.
 pub(crate) fn word(scenario: &Scenario) -> String {
     if is_own(scenario) { quoted(&scenario.file) } else { scenario.name.clone() }
-}
-
-/// Returns the words that select this scenario for `simulate` or `gate`, with its [`changes`].
-pub(crate) fn words(scenario: &Scenario) -> String {
-    word(scenario) + &changes()
 }
 
 /// Returns the command line of this process, which an HTML page shows as the way to make it again. It lacks the options

@@ -2,12 +2,7 @@
 
 use crate::misuse::Misuse;
 use clap::Args;
-use lease_core::printable::quoted;
 use scenarios::{Scenario, Settings};
-use std::sync::OnceLock;
-
-/// The settings that the scenarios of this process have got.
-static GIVEN: OnceLock<Settings> = OnceLock::new();
 
 #[derive(Args, Debug)]
 pub(crate) struct SettingOptions {
@@ -23,12 +18,10 @@ impl SettingOptions {
         if self.set.is_empty() {
             return Ok(scenarios);
         }
-        let all = self.set.iter().map(Settings::to_string).collect::<Vec<_>>().join(",");
-        let settings = all.parse::<Settings>().map_err(|why| Misuse::new(format_args!("--set: {why}, found {all}")))?;
+        let settings = &self.together()?;
         if scenarios.iter().all(|scenario| scenario.check.is_some()) {
             return Err(Misuse::new("--set: expected a scenario to simulate, found only worlds or traces"));
         }
-        let settings = GIVEN.get_or_init(|| settings);
         let change = |scenario: Scenario| match scenario.check {
             Some(_) => Ok(scenario),
             None => scenario
@@ -37,19 +30,15 @@ impl SettingOptions {
         };
         scenarios.into_iter().map(change).collect()
     }
-}
 
-/// Returns all settings as one value of the option.
-pub(crate) fn value() -> Option<String> {
-    GIVEN.get().map(Settings::to_string)
-}
+    /// Returns all settings as one value of the option. `None`: there are none, or [`SettingOptions::apply`] refuses
+    /// them.
+    pub(crate) fn value(&self) -> Option<String> {
+        self.together().ok().filter(|_| !self.set.is_empty()).as_ref().map(Settings::to_string)
+    }
 
-/// Returns the option, to append to a command. Empty without it.
-pub(crate) fn given() -> String {
-    GIVEN.get().map_or(String::new(), |settings| format!(" --set {}", quoted(&settings.to_string())))
-}
-
-/// Returns the line of an answer that names the settings. Empty without them.
-pub(crate) fn line() -> String {
-    GIVEN.get().map_or(String::new(), |settings| format!("Simulated with {settings}.\n"))
+    fn together(&self) -> Result<Settings, Misuse> {
+        let all = self.set.iter().map(Settings::to_string).collect::<Vec<_>>().join(",");
+        all.parse().map_err(|why| Misuse::new(format_args!("--set: {why}, found {all}")))
+    }
 }

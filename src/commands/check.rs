@@ -15,6 +15,7 @@ pub(crate) use search::{Answer, SearchOptions, Subject, search};
 use crate::arguments::{Detail, Jobs, ResultFiles, bytes, duration, is_same_name};
 use crate::colour;
 use crate::interrupt;
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
 use crate::run_files::{RunFiles, write_run_files};
@@ -198,7 +199,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         stuck: arguments.stuck_states,
         // With any change of the state space, the file's number of states no longer applies.
         as_written: changes == Changes::default(),
-        shows_progress: true,
+        shows_progress: !screen.is_quiet,
     };
     if arguments.root_causes.root_causes {
         // The report is a file, also on standard output.
@@ -207,7 +208,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
 
     // Check the output files before the first search begins.
-    let run_files = RunFiles::new(arguments.trace.as_deref(), arguments.report.as_deref(), selected.len())?;
+    let run_files =
+        RunFiles::new(arguments.trace.as_deref(), arguments.report.as_deref(), selected.len(), arguments.files.force)?;
     let outputs = Outputs::new(&arguments.files, None)?;
     // `--quiet` allows one headline, which must speak of all searches.
     let only_sums_up = screen.is_quiet && selected.len() > 1;
@@ -221,7 +223,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             print_answer(&answer, &again, arguments.detail, screen)?;
         }
         if let Some(trace) = answer.trace().cloned() {
-            write_run_files(&mut answer.judged, &trace, &again, &run_files, screen)?;
+            write_run_files(&mut answer.judged, &trace, &again, &Invocation::default(), &run_files, screen)?;
         }
         screen.say(if selected.len() > 1 && !only_sums_up { "\n" } else { "" })?;
         steps.push(answer.complete_up_to_steps);

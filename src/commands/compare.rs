@@ -41,14 +41,14 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     detail: Detail,
     #[command(flatten)]
-    _force: Force,
+    force: Force,
 }
 
 /// Runs `leaselab compare-daemon`: holds one random conversation for each seed with both daemons, prints where they differ,
 /// and writes the JSON file if requested. Returns the exit status: 1 for a difference without a known reason, 3 after
 /// an interrupt, otherwise 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let file = Destination::of(arguments.json.as_deref(), Content::Json)?;
+    let file = Destination::of(arguments.json.as_deref(), Content::Json, arguments.force)?;
     arguments.real.expect_one("to compare with")?;
     let real = arguments.real.open_or_installed()?.external();
     let (kind, format) = LEASES.into_iter().find(|(name, _)| *name == arguments.leases).expect("clap has checked it");
@@ -58,7 +58,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             sanlock::title(&real)
         )));
     }
-    let progress = Progress::of_similar("seeds", arguments.seeds.end - arguments.seeds.start);
+    let progress = Progress::of_similar("seeds", arguments.seeds.end - arguments.seeds.start, screen.is_quiet);
     interrupt::listen();
     let results =
         scenarios::map_in_parallel(arguments.seeds.clone(), arguments.jobs.number(), &interrupt::may_begin, |seed| {
@@ -99,7 +99,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         screen.lines(&format!(
             "Again: leaselab compare-daemon --seeds {seed}..{}{leases}{} -v\n",
             seed + 1,
-            sanlock::given()
+            arguments.real.given_or_installed()
         ))?;
     }
     if let Some(file) = file {

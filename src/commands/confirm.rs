@@ -69,7 +69,7 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     detail: Detail,
     #[command(flatten)]
-    _force: Force,
+    force: Force,
 }
 
 /// What the user has asked about: one particular run, or any run of a scenario.
@@ -128,12 +128,12 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         return Err(Misuse::new("--export, --trace and --report: expected one trace or scenario, found several"));
     }
     export.as_deref().map_or(Ok(()), expect_unoccupied)?;
-    let trace = Destination::of(trace.as_deref(), Content::Trace)?;
-    let report = Destination::of(report.as_deref(), Content::Page)?;
-    let json = Destination::of(json.as_deref(), Content::Json)?;
+    let trace = Destination::of(trace.as_deref(), Content::Trace, arguments.force)?;
+    let report = Destination::of(report.as_deref(), Content::Page, arguments.force)?;
+    let json = Destination::of(json.as_deref(), Content::Json, arguments.force)?;
 
     // Repeat the runs.
-    let progress = Progress::new("findings", Some(originals.len() as u64));
+    let progress = Progress::new("findings", Some(originals.len() as u64), screen.is_quiet);
     interrupt::listen();
     let findings = scenarios::map_in_parallel(
         originals.into_iter(),
@@ -170,7 +170,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             screen.lines(&format!("Page: {}\n", file.path().display()))?;
         }
         if let Some(folder) = export {
-            write_reproducer(&run, &sanlock, folder)?;
+            write_reproducer(&run, &sanlock, folder, arguments.force)?;
             screen.lines(&format!("Reproducer: {}\n", folder.join("README.md").display()))?;
         }
     }
@@ -267,7 +267,7 @@ fn violating_run(scenario: &Scenario, property: Option<Property>, seed: Option<u
 }
 
 /// Writes the files for `--export` into a folder. They repeat a run of the real sanlock without leaselab.
-fn write_reproducer(run: &Trace, sanlock: &Sanlock, folder: &Path) -> Result<(), Misuse> {
+fn write_reproducer(run: &Trace, sanlock: &Sanlock, folder: &Path, force: Force) -> Result<(), Misuse> {
     let case = run.case();
     // The reproducer repeats the actions of the run.
     let choices = run.binding().filter_map(|line| match line {
@@ -280,7 +280,7 @@ fn write_reproducer(run: &Trace, sanlock: &Sanlock, folder: &Path) -> Result<(),
         let path = folder.join(name);
         let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
         made.map_err(|error| Misuse::new(format_args!("{}: {}", path.display(), crate::misuse::plain(&error))))?;
-        Destination::new(&path, Content::Other)?.write_text(&text)?;
+        Destination::new(&path, Content::Other, force)?.write_text(&text)?;
     }
     Ok(())
 }

@@ -26,13 +26,14 @@ use crate::arguments::{Detail, Jobs, ResultFiles, duration};
 use crate::canary;
 use crate::destination::{Content, Destination, is_folder, make_folder};
 use crate::interrupt;
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
 use crate::sanlock::{self, RealPrograms};
 use crate::scope;
 use crate::screen::Screen;
 use crate::selection::{self, Kind};
-use crate::settings::{self, SettingOptions};
+use crate::settings::SettingOptions;
 use crate::stopwatch::Stopwatch;
 use baseline::{Comparison, EngineBaseline};
 use clap::Args;
@@ -101,10 +102,11 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    fn options(&self) -> GateOptions {
+    fn options(&self, is_quiet: bool) -> GateOptions {
         GateOptions {
             blind: self.blind,
             fail_fast: self.fail_fast,
+            is_quiet,
             #[cfg(feature = "mutants")]
             mutant: self.mutant,
             ..GateOptions::new(if self.quick { Depth::Quick } else { Depth::Deep }, self.jobs.number())
@@ -117,9 +119,13 @@ impl Arguments {
         self.report.as_deref().map_or(Ok(()), make_folder)?;
         let usual = Path::new("target");
         Ok(match &self.report {
-            Some(path) if is_folder(path) => Some(Destination::new(&path.join("gate.txt"), Content::GateReport)?),
-            Some(path) => Some(Destination::new(path, Content::GateReport)?),
-            None if usual.is_dir() => Destination::new(&usual.join("gate.txt"), Content::GateReport).ok(),
+            Some(path) if is_folder(path) => {
+                Some(Destination::new(&path.join("gate.txt"), Content::GateReport, self.files.force)?)
+            }
+            Some(path) => Some(Destination::new(path, Content::GateReport, self.files.force)?),
+            None if usual.is_dir() => {
+                Destination::new(&usual.join("gate.txt"), Content::GateReport, self.files.force).ok()
+            }
             None => None,
         })
     }
@@ -136,7 +142,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let outputs = Outputs::new(&arguments.files, None)?;
     arguments.real.expect_one("to test")?;
     let programs = arguments.real.open()?;
-    let options = arguments.options();
+    let options = arguments.options(screen.is_quiet);
+    let invocation =
+        Invocation { settings: arguments.settings.value(), programs: arguments.real.given(), ..Invocation::default() };
     let (inputs, is_catalogue) =
         (Inputs::sort(&arguments.scenarios, &arguments.add_traces)?, arguments.scenarios.is_empty());
     let traces = inputs.traces.iter().map(|file| Regression::read(file, programs.as_ref()));
@@ -151,16 +159,21 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     };
     let (selection, real, impossible) = match programs {
         None if is_catalogue => (Selection::catalogue(options.depth), None, Vec::new()),
-        None => (Selection::named(select(Kind::Any)?, options.depth), None, Vec::new()),
+        None => {
+            let named = Selection::named(select(Kind::Any)?, options.depth);
+            (Selection { has_settings: invocation.settings.is_some(), ..named }, None, Vec::new())
+        }
         Some(programs) => {
             let (possible, impossible) = sanlock::attach(select(Kind::Stories)?, &programs)?;
-            let real = RealGate::new(programs, (possible, is_catalogue), &arguments.comparison, options)?;
+            let real = RealGate::new(programs, (possible, is_catalogue), &arguments.comparison, options, &invocation)?;
             (Selection::named(Vec::new(), options.depth), Some(real), impossible)
         }
     };
     let given = &arguments.comparison;
     let baseline = given.baseline.as_deref().filter(|_| real.is_none());
-    let baseline = baseline.map(|path| EngineBaseline::open(path, given, &selection.scenarios, options)).transpose()?;
+    let baseline = baseline
+        .map(|path| EngineBaseline::open(path, given, &selection.scenarios, options, &invocation))
+        .transpose()?;
     let report = arguments.report_file()?;
 
     // Run the fixed minimum. The gate of a real build spends its budget here, too.
@@ -170,7 +183,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let mut findings = match &real {
         Some(real) => Findings { checked: real.verdicts(&results), ..Findings::default() },
         None if !given.only.is_empty() => Findings::default(),
-        None => minimum::run(&selection, &canary, GateOptions { notes_runs: baseline.is_some(), ..options })?,
+        None => {
+            minimum::run(&selection, &canary, GateOptions { notes_runs: baseline.is_some(), ..options }, &invocation)?
+        }
     };
     inputs.warnings.iter().chain(&findings.warning).for_each(|warning| screen.warn(warning));
     let self_tests = findings.take_self_tests(real.as_ref().map_or(&canary, RealGate::canary));
@@ -204,24 +219,28 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
 
     // Write the pages and the report. The text below names the report only if it was written.
-    let Findings { checked, different, further_runs, further_excused: mut excused, .. } = findings;
+    let Findings { mut checked, different, further_runs, further_excused: mut excused, .. } = findings;
+    for check in &mut checked {
+        check.invocation = invocation.clone();
+    }
     checked.iter().for_each(|checked| excused.add(&checked.excused));
     let excused = excuses::table(&excused);
     let mut judged = checked.iter().map(|checked| checked.judged.clone()).collect::<Vec<CheckResult>>();
     let other_answers = different.iter().map(ToString::to_string).chain(red_findings.clone()).collect::<Vec<_>>();
     let tested = checked::own_tested(&checked);
-    let mut notes = reports::tested::lines(&tested) + &report::passed_traces(&checked) + &settings::line();
-    if !settings::given().is_empty() && checked.iter().any(|it| it.answer.is_some() || it.retested.is_some()) {
+    let mut notes = reports::tested::lines(&tested) + &report::passed_traces(&checked) + &invocation.settings_line();
+    if invocation.settings.is_some() && checked.iter().any(|it| it.answer.is_some() || it.retested.is_some()) {
         notes += "Worlds and traces keep their own settings.\n";
     }
     notes.extend((!self_tests.is_empty()).then(|| format!("{}\n", canary::PASSED)));
     match &comparison {
-        Some(comparison) => notes += &comparison.extent(&checked),
+        Some(comparison) => notes += &comparison.extent(&checked, &invocation),
         None if baseline.is_some() => notes += "Not compared with the baseline, because the gate has ended early.\n",
         None => {}
     }
     if let Some(folder) = arguments.report.as_deref().filter(|path| is_folder(path))
-        && let Err(error) = pages::write(folder, &checked, &other_answers, &listed, &notes, &mut judged)
+        && let Err(error) =
+            pages::write(folder, &checked, &other_answers, &listed, &notes, &mut judged, arguments.files.force)
     {
         screen.report_write_error(&error);
     }
@@ -295,7 +314,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 pub fn wrong_verdicts() -> Vec<String> {
     let (selection, canary) = (Selection::catalogue(Depth::Deep), canary::scenario());
     let options = GateOptions { fail_fast: true, ..GateOptions::new(Depth::Deep, crate::arguments::cores()) };
-    let findings = minimum::run(&selection, &canary, options);
+    let findings = minimum::run(&selection, &canary, options, &Invocation::default());
     let findings = findings.unwrap_or_else(|error| panic!("the catalogue can be read: {error}"));
     let wrong = findings.checked.iter().filter(|checked| checked.is_wrong());
     let wrong = wrong.map(|checked| format!("{}\n  again: {}", checked.line(), checked.again()));

@@ -5,6 +5,7 @@ use crate::answers;
 use crate::arguments::{Detail, ResultFiles};
 use crate::colour;
 use crate::described::violating_case;
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
 use crate::run_files::command_for;
@@ -109,5 +110,5 @@ fn again(judged: &CheckResult, scenario: &Scenario, profile: ProfileName, option
     };
     words.extend(names.iter().map(|name| format!(" {flag} {name}")));
     words.extend(options.mutant.iter().map(|name| format!(" --mutant {}", quoted(name))));
-    Some(command_for(&case, &words))
+    Some(command_for(&case, &words, &Invocation::default()))
 }

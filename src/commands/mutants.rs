@@ -68,7 +68,7 @@ pub(crate) struct Arguments {
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
     #[command(flatten)]
-    _force: Force,
+    force: Force,
 }
 
 /// How many rounds through the scenarios come before the state spaces.
@@ -144,14 +144,16 @@ struct Hunt<'a> {
     targets: &'a MutantTargets,
     /// The state spaces that are searched, the smallest first.
     worlds: &'a [Scenario],
+    /// Whether the user wants no progress.
+    is_quiet: bool,
 }
 
 /// Runs `leaselab mutants`: tries to catch each chosen mutant, prints the table, and writes the requested files.
 /// Returns the exit status.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let chosen = if arguments.mutants.is_empty() { Mutant::ALL } else { &arguments.mutants };
-    let json = Destination::of(arguments.json.as_deref(), Content::Json)?;
-    let output = Destination::of(arguments.output.as_deref(), Content::Markdown)?;
+    let json = Destination::of(arguments.json.as_deref(), Content::Json, arguments.force)?;
+    let output = Destination::of(arguments.output.as_deref(), Content::Markdown, arguments.force)?;
     if let Some(folder) = &arguments.traces
         && !folder.is_dir()
     {
@@ -173,13 +175,13 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
 
     // Hunt the mutants in parallel. An error ends the whole hunt.
-    let hunt = Hunt { arguments, targets: &targets, worlds: &worlds };
+    let hunt = Hunt { arguments, targets: &targets, worlds: &worlds, is_quiet: screen.is_quiet };
     let has_failed = AtomicBool::new(false);
     let go_on = || interrupt::may_begin() && !has_failed.load(Ordering::Relaxed);
     let hunt_mutant = |mutant: &Mutant| {
         let row = hunt.try_to_catch(*mutant).inspect_err(|_| has_failed.store(true, Ordering::Relaxed))?;
         // On a terminal, each finished row serves as progress.
-        if crate::progress::is_shown() && std::io::IsTerminal::is_terminal(&std::io::stderr()) {
+        if !hunt.is_quiet && std::io::IsTerminal::is_terminal(&std::io::stderr()) {
             eprintln!("{}", table_cells(&row).join("  "));
         }
         Ok(row)
@@ -368,7 +370,7 @@ impl Hunt<'_> {
                 budget: Some((Stopwatch::start(), left / 3)),
                 stuck: false,
                 as_written: false,
-                shows_progress: true,
+                shows_progress: !self.is_quiet,
             };
             let subject = check::Subject { scenario, plan, profile: ProfileName::Hardened, mutant: Some(mutant) };
             let Answer { judged, found, .. } = check::search(&subject, &search_options)?;
@@ -397,7 +399,7 @@ impl Hunt<'_> {
         refresh_story(&mut small);
         small.story.insert(0, format!("{}: {}.", mutant.name(), mutant.change()));
         let path = folder.join(format!("{}.trace", mutant.name()));
-        Destination::new(&path, Content::Trace)?.write_text(&small.to_string())?;
+        Destination::new(&path, Content::Trace, self.arguments.force)?.write_text(&small.to_string())?;
         Ok((path.display().to_string(), small.actions))
     }
 }

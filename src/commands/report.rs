@@ -4,7 +4,7 @@ use crate::arguments::Force;
 use crate::destination::{Content, Destination};
 use crate::misuse::Misuse;
 use crate::pages::{About, page_with, read_wasm_engine, recording};
-use crate::sanlock::{self, RealPrograms};
+use crate::sanlock::RealPrograms;
 use crate::screen::Screen;
 use crate::traces;
 use clap::Args;
@@ -37,7 +37,7 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     real: RealPrograms,
     #[command(flatten)]
-    _force: Force,
+    force: Force,
 }
 
 /// Runs `leaselab report`: replays one or two traces, and writes their page and, if requested, the file for Perfetto.
@@ -62,8 +62,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         false if arguments.trace == Path::new("-") => PathBuf::from("trace.html"),
         false => PathBuf::from(arguments.trace.with_extension("html").file_name().unwrap_or("trace.html".as_ref())),
     };
-    let output = Destination::new(arguments.output.as_deref().unwrap_or(&default_path), Content::Page)?;
-    let perfetto_file = Destination::of(arguments.perfetto.as_deref(), Content::Perfetto)?;
+    let output =
+        Destination::new(arguments.output.as_deref().unwrap_or(&default_path), Content::Page, arguments.force)?;
+    let perfetto_file = Destination::of(arguments.perfetto.as_deref(), Content::Perfetto, arguments.force)?;
     let engine = read_wasm_engine(arguments.engine.as_deref())?;
 
     // Replay the runs, and write the files.
@@ -79,7 +80,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     // The reader of the page has the trace in another folder, if at all.
     let file = arguments.trace.file_name().filter(|_| !arguments.anonymise);
     let again = format!("leaselab replay {}", file.map_or("TRACE".to_owned(), |file| quoted(&file.to_string_lossy())));
-    let again = again + if arguments.anonymise && real.is_some() { " --sanlock PATH" } else { sanlock::given() };
+    let programs = arguments.real.given();
+    let again = again + if arguments.anonymise && real.is_some() { " --sanlock PATH" } else { &programs };
     let head = runs[0].head();
     let doubt = (head.way_of_replay() == Replay::Impossible)
         .then(|| format!("Not decided: the trace states \"{}\", and that cannot be judged", head.verdict));

@@ -65,7 +65,7 @@ pub(crate) struct Import {
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     #[command(flatten)]
-    _force: Force,
+    force: Force,
 }
 
 /// Runs the chosen subcommand of `leaselab scenario`, and returns the exit status.
@@ -80,7 +80,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
 /// Runs `scenario import`: reads the files of an incident, and writes the scenario and, if requested, its page.
 fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
-    let output = Destination::of(arguments.output.as_deref(), Content::Other)?;
+    let output = Destination::of(arguments.output.as_deref(), Content::Other, arguments.force)?;
 
     // Find the files, each with its host. The folder of a storage domain counts as an image.
     let mut files = Vec::new();
@@ -97,7 +97,7 @@ fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
         }
         files.extend(inputs::sources(path, host).map_err(Misuse::new)?);
     }
-    let page = Destination::of(arguments.report.as_deref(), Content::Page)?;
+    let page = Destination::of(arguments.report.as_deref(), Content::Page, arguments.force)?;
 
     // Read them, and make the scenario.
     let images = arguments.from_image.iter().map(PathBuf::as_path).chain(domains.into_iter().map(Path::new));
@@ -109,7 +109,7 @@ fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
         return Ok(3);
     }
     images.iter().flat_map(|image| import::not_simulated(&image.disk)).for_each(|sentence| screen.warn(sentence));
-    let progress = Progress::new("MB", None);
+    let progress = Progress::new("MB", None, screen.is_quiet);
     let read = inputs::collect(&files, &mut |name, bytes| progress.set_done(bytes >> 20, name.to_owned()));
     let read = read.map_err(Misuse::new)?;
     drop(progress);

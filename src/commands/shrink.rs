@@ -7,7 +7,7 @@ use crate::destination::{Content, Destination};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::run_files::refresh_story;
-use crate::sanlock::{self, RealPrograms};
+use crate::sanlock::RealPrograms;
 use crate::screen::Screen;
 use crate::traces;
 use clap::Args;
@@ -38,7 +38,7 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     real: RealPrograms,
     #[command(flatten)]
-    _force: Force,
+    force: Force,
 }
 
 /// Runs `leaselab shrink`: shrinks a trace within the time of `--budget`, writes the result, and prints its account:
@@ -53,6 +53,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let destination = Destination::new(
         &arguments.output.clone().unwrap_or_else(|| default_output(&arguments.trace)),
         Content::Trace,
+        arguments.force,
     )?;
 
     interrupt::listen();
@@ -64,7 +65,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     destination.write_text(&small.to_string())?;
     let account = Account::of_run(&small, &interrupt::may_go_on).map_err(Misuse::new)?;
     described::print(&account, &described::engine_of(&small), &small.story, arguments.detail, screen)?;
-    screen.prose(&describe_shrinking(&trace, &small, &shrunk, destination.path()))?;
+    screen.prose(&describe_shrinking(&trace, &small, &shrunk, destination.path(), &arguments.real.given()))?;
     Ok(u8::from(account.verdict.is_own_failure()))
 }
 
@@ -75,7 +76,7 @@ fn default_output(trace: &Path) -> PathBuf {
 }
 
 /// Says how much smaller the trace has become, in steps, hosts and time, and how to replay it.
-fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk, path: &Path) -> String {
+fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk, path: &Path, programs: &str) -> String {
     let mut text =
         format!("{} ({}), seed {}: {}\n", shown(&small.scenario.name), small.profile, small.seed, small.verdict);
     if old.scenario.text != small.scenario.text {
@@ -87,9 +88,9 @@ fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk, path: &Path) 
     text += &format!("candidates tried: {}", shrunk.tried);
     text += if shrunk.finished { "\n" } else { "; stopped before the end, this is the smallest so far\n" };
     let path = path.display().to_string();
-    let replay = format!("leaselab replay {}{}", quoted(&path), sanlock::given());
+    let replay = format!("leaselab replay {}{programs}", quoted(&path));
     text += &format!("trace: {}\n", shown(&path));
-    text += &format!("To make its page: leaselab report {}{}\n", quoted(&path), sanlock::given());
+    text += &format!("To make its page: leaselab report {}{programs}\n", quoted(&path));
     text += &format!("As a regression test, red until the bug is fixed: {replay} --expect holds\nAgain: {replay}\n");
     text
 }

@@ -18,6 +18,7 @@ use crate::campaigns::{CampaignOptions, Seeds};
 use crate::canary;
 use crate::described::{self, DescribedRun, violating_case};
 use crate::destination::{Content, Destination};
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
 use crate::run_files::{RunFiles, again};
@@ -25,7 +26,7 @@ use crate::sanlock::{self, RealPrograms};
 use crate::scope;
 use crate::screen::Screen;
 use crate::selection::{self, Kind};
-use crate::settings::{self, SettingOptions};
+use crate::settings::SettingOptions;
 use clap::{ArgGroup, Args};
 use engines::Trial;
 use lease_core::mutants::Mutant;
@@ -141,8 +142,12 @@ impl Arguments {
         engines::choose(scenario, self).0
     }
 
+    fn invocation(&self) -> Invocation {
+        Invocation { settings: self.settings.value(), behaviours: self.behaviours.given(), programs: self.real.given() }
+    }
+
     /// Returns the seeds and the options of the campaigns. With `--shard`, the seeds are only those of that part.
-    fn campaign_options(&self) -> CampaignOptions {
+    fn campaign_options(&self, is_quiet: bool) -> CampaignOptions {
         let of_part = self.shard.map(|shard| shard.seeds(&part::all_seeds(shard, self.seeds.as_ref())));
         let seeds = match (self.seed, &self.seeds, self.budget) {
             (Some(seed), ..) => Seeds::One(seed),
@@ -163,6 +168,7 @@ impl Arguments {
             generated: self.generated.generated,
             guided: self.guided,
             route: self.route.clone().unwrap_or_default(),
+            is_quiet,
             ..CampaignOptions::new(seeds, self.jobs.number())
         }
     }
@@ -193,9 +199,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
 
     // Check the output files before the work begins.
-    let run_files = RunFiles::new(arguments.trace.as_deref(), arguments.report.as_deref(), scenarios.len())?;
-    let image = Destination::of(arguments.keep_image.as_deref(), Content::Image(&scenarios))?;
-    let scenario_file = arguments.generated.file()?;
+    let (invocation, force) = (arguments.invocation(), arguments.files.force);
+    let run_files = RunFiles::new(arguments.trace.as_deref(), arguments.report.as_deref(), scenarios.len(), force)?;
+    let image = Destination::of(arguments.keep_image.as_deref(), Content::Image(&scenarios), force)?;
+    let scenario_file = arguments.generated.file(force)?;
     let header = |shard| Header::new(shard, &part::all_seeds(shard, arguments.seeds.as_ref()), &scenarios);
     let outputs = Outputs::new(&arguments.files, arguments.shard.map(header))?;
     if image.is_some() && scenarios.len() > 1 {
@@ -207,10 +214,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
     // The canary backs the claim that there is no violation. A single seed makes no such claim: it is run to see what
     // it does.
-    let options = arguments.campaign_options();
+    let options = arguments.campaign_options(screen.is_quiet);
     let profiles = scenarios.iter().map(|scenario| arguments.profile_of(scenario)).collect::<BTreeSet<_>>();
     let profiles = profiles.into_iter().filter(|_| arguments.seed.is_none()).collect::<Vec<_>>();
-    let canaries = canary::run(&profiles, options.jobs, options.blind);
+    let canaries = canary::run(&profiles, options.jobs, options.blind, options.is_quiet);
     let budget = Budget::start(options.budget);
     let trials = engines::run(&scenarios, arguments, &options, budget);
     let mut scope = Scope::without(skipped);
@@ -230,10 +237,23 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let failed_canaries = canaries.iter().filter(|check| check.standing != Expectation::Expected);
     screen.prose(&failed_canaries.clone().map(outcome::line).collect::<String>())?;
     let is_alone = trials.len() == 1;
-    let answers = Answers { options: &options, run_files: &run_files, detail: arguments.detail, is_alone };
+    let answers = Answers {
+        options: &options,
+        invocation: &invocation,
+        run_files: &run_files,
+        detail: arguments.detail,
+        is_alone,
+    };
     print_answers(&mut trials, &answers, screen)?;
     if options.generated {
-        generated::keep_small_scenario(&trials[0].deciding, &options, budget, scenario_file.as_ref(), screen)?;
+        generated::keep_small_scenario(
+            &trials[0].deciding,
+            &options,
+            &invocation,
+            budget,
+            scenario_file.as_ref(),
+            screen,
+        )?;
     }
     if let (Some(image), [trial]) = (&image, &trials[..]) {
         keep_image(&trial.deciding, image, screen)?;
@@ -260,9 +280,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let names_each = arguments.detail.verbose || is_real && !arguments.scenarios.is_empty();
     scope::print_skipped(&scope.skipped, names_each, screen)?;
     answers::print_conclusion(&judged, &scope.excused, arguments.detail, screen)?;
-    screen.prose(&settings::line())?;
+    screen.prose(&invocation.settings_line())?;
     screen.prose(&engines::explain_choice(&scenarios, arguments))?;
-    let outputs = outputs.describing(&judged, |index| Some(failure(&trials.get(index)?.deciding, &options)));
+    let outputs =
+        outputs.describing(&judged, |index| Some(failure(&trials.get(index)?.deciding, &options, &invocation)));
     if let Err(error) = outputs.write_with(&judged, &in_production, &scope) {
         screen.report_write_error(&error);
     }
@@ -293,7 +314,11 @@ fn print_answers(trials: &mut [Trial<'_>], answers: &Answers<'_>, screen: &mut S
 }
 
 /// Describes a result that is not the expected one, with the command that repeats it.
-fn failure(Finished { subject, judged, run, .. }: &Finished<'_>, options: &CampaignOptions) -> String {
+fn failure(
+    Finished { subject, judged, run, .. }: &Finished<'_>,
+    options: &CampaignOptions,
+    invocation: &Invocation,
+) -> String {
     // The answer may have shown the other engine.
     let case = violating_case(judged, subject.scenario, subject.profile, options.mutant).filter(|_| run.is_none());
     let repeated = case.and_then(|case| {
@@ -301,7 +326,7 @@ fn failure(Finished { subject, judged, run, .. }: &Finished<'_>, options: &Campa
         DescribedRun::run(&Case { wanted: options.property.or(case.wanted), route, ..case })
     });
     let run = run.as_ref().or(repeated.as_ref()).filter(|_| judged.property.is_some());
-    let again = run.map_or_else(selection::command_line, |it| again(&it.run.head().case()));
+    let again = run.map_or_else(selection::command_line, |it| again(&it.run.head().case(), invocation));
     described::failure(judged, subject.profile, run.map(|it| &it.account), &again)
 }
 

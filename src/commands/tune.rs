@@ -117,7 +117,7 @@ pub(crate) struct Arguments {
     #[arg(long = "report", alias = "page", value_name = "FILE")]
     page: Option<PathBuf>,
     #[command(flatten)]
-    _force: Force,
+    force: Force,
 }
 
 /// What the user's files say about the storage.
@@ -135,10 +135,10 @@ struct Measurements {
 /// of other causes or with a dangerous `no_path_retry`, 3 if the files say too little.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     // Check the arguments before the work begins.
-    let csv = Destination::of(arguments.csv.as_deref(), Content::Csv)?;
-    let json = Destination::of(arguments.json.as_deref(), Content::Json)?;
-    let page = Destination::of(arguments.page.as_deref(), Content::Page)?;
-    let scenario = Destination::of(arguments.scenario.as_deref(), Content::Other)?;
+    let csv = Destination::of(arguments.csv.as_deref(), Content::Csv, arguments.force)?;
+    let json = Destination::of(arguments.json.as_deref(), Content::Json, arguments.force)?;
+    let page = Destination::of(arguments.page.as_deref(), Content::Page, arguments.force)?;
+    let scenario = Destination::of(arguments.scenario.as_deref(), Content::Other, arguments.force)?;
     for (flag, number) in [("--outages", arguments.outages), ("--accept", Some(arguments.accept))] {
         if let Some(number) = number.filter(|number| !number.is_finite() || *number <= 0.0) {
             return Err(Misuse::new(format_args!("{flag}: expected a number above 0, found {number}")));
@@ -146,7 +146,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
 
     // Find the outages.
-    let mut measurements = read_files(&arguments.files)?;
+    let mut measurements = read_files(&arguments.files, screen.is_quiet)?;
     let mut outages = match (arguments.outages, arguments.length) {
         (Some(rate), Some(length)) => Outages::Assumed { rate, length },
         (None, Some(length)) => Outages::ToSurvive {
@@ -336,7 +336,7 @@ fn unreadable(why: impl std::fmt::Display) -> Misuse {
 
 /// Reads logs and results of fio from these files and folders. An unusable file is an error if the user has named it,
 /// and is only listed if it lies in a folder.
-fn read_files(paths: &[PathBuf]) -> Result<Measurements, Misuse> {
+fn read_files(paths: &[PathBuf], is_quiet: bool) -> Result<Measurements, Misuse> {
     let mut sources = Vec::<Source>::new();
     for path in paths {
         sources.extend(inputs::sources(path, None).map_err(unreadable)?);
@@ -354,7 +354,7 @@ fn read_files(paths: &[PathBuf]) -> Result<Measurements, Misuse> {
             Some(Measured::UnusableFile(why)) => return Err(unreadable(format_args!("{}: {why}", source.name))),
         }
     }
-    let progress = Progress::new("MB", None);
+    let progress = Progress::new("MB", None, is_quiet);
     let mut collection =
         inputs::collect(&logs, &mut |name, bytes| progress.set_done(bytes >> 20, format!("of {name}")))
             .map_err(unreadable)?;

@@ -61,7 +61,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     #[command(flatten)]
-    _force: Force,
+    force: Force,
 }
 
 impl Arguments {
@@ -87,8 +87,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let [scenario] = &selection::scenarios(std::slice::from_ref(&arguments.scenario), Kind::Stories)?[..] else {
         return Err(Misuse::new(format_args!("{}: expected one scenario, found several", arguments.scenario)));
     };
-    let json = Destination::of(arguments.json.as_deref(), Content::Json)?;
-    let page = Destination::of(arguments.report.as_deref(), Content::Page)?;
+    let json = Destination::of(arguments.json.as_deref(), Content::Json, arguments.force)?;
+    let page = Destination::of(arguments.report.as_deref(), Content::Page, arguments.force)?;
     // A single choice is compared with the scenario as it is.
     let unchanged = (arguments.set.len() == 1).then(Settings::default);
     let choices = unchanged.iter().chain(&arguments.set).collect::<Vec<_>>();
@@ -128,8 +128,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     for (settings, variant) in choices.iter().zip(&variants) {
         let Range { start, end } = arguments.seeds;
         let logged_seeds = start..if is_replay { end.min(start.saturating_add(LOGGED_RUNS)) } else { start };
-        let runs = harm_of_each_seed(variant, start..end, draws_moment, settings, profile, arguments);
-        let logged = harm_of_each_seed(variant, logged_seeds, false, settings, profile, arguments);
+        let runs = harm_of_each_seed(variant, start..end, draws_moment, settings, profile, arguments, screen.is_quiet);
+        let logged = harm_of_each_seed(variant, logged_seeds, false, settings, profile, arguments, screen.is_quiet);
         if interrupt::interrupted() {
             return screen.prose("Not decided: interrupted.").map(|()| 3);
         }
@@ -292,8 +292,9 @@ fn harm_of_each_seed(
     settings: &Settings,
     profile: ProfileName,
     arguments: &Arguments,
+    is_quiet: bool,
 ) -> Vec<Harm> {
-    let progress = Progress::new("seeds", Some(seeds.end - seeds.start));
+    let progress = Progress::new("seeds", Some(seeds.end - seeds.start), is_quiet);
     progress.set_step(settings.to_string());
     let harms = scenarios::map_in_parallel(seeds, arguments.jobs.number(), &interrupt::may_begin, |seed| {
         progress.add(1);

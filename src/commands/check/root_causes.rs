@@ -4,6 +4,7 @@
 
 use super::Arguments;
 use super::search::{SearchOptions, with_stop_flag};
+use crate::arguments::Force;
 use crate::arguments::{check_root_causes_arguments, number, root_causes_command};
 use crate::destination::{Content, Destination};
 use crate::interrupt;
@@ -47,7 +48,7 @@ pub(super) fn run(
     let folder =
         // The default profile is refused here, so the user must name `sanlock_3_8_5`.
         check_root_causes_arguments(arguments.profile.unwrap_or(ProfileName::Hardened), arguments.trace.as_deref())?;
-    let output = Destination::of(output.as_deref(), Content::Markdown)?;
+    let output = Destination::of(output.as_deref(), Content::Markdown, arguments.files.force)?;
     // One thread and breadth-first order find the nearest violation, and always the same one.
     let search_options = SearchOptions { threads: 1, order: Order::BreadthFirst, ..search_options.clone() };
     let mut analyses = Vec::new();
@@ -62,7 +63,7 @@ pub(super) fn run(
             root_causes(scenario, &bounds).map_err(Misuse::new)
         })?;
         if let Some(folder) = folder {
-            write_traces(&analysis, folder)?;
+            write_traces(&analysis, folder, arguments.files.force)?;
         }
         // If the report goes to a file, the terminal gets one line for each scenario.
         if output.is_some() {
@@ -119,13 +120,13 @@ fn end_words(end: &End) -> String {
 }
 
 /// Writes a trace with a summary for each violation that the simulator can follow: WORLD-1.trace and so on.
-fn write_traces(analysis: &Analysis, folder: &Path) -> Result<(), Misuse> {
+fn write_traces(analysis: &Analysis, folder: &Path, force: Force) -> Result<(), Misuse> {
     for (index, cause) in analysis.causes.iter().enumerate() {
         let Ok(trace) = &cause.walked else { continue };
         let mut trace = trace.clone();
         refresh_story(&mut trace);
         let file = folder.join(format!("{}-{}.trace", analysis.world, index + 1));
-        Destination::new(&file, Content::Trace)?.write_text(&trace.to_string())?;
+        Destination::new(&file, Content::Trace, force)?.write_text(&trace.to_string())?;
     }
     Ok(())
 }

@@ -330,7 +330,7 @@ pub(super) fn with_stop_flag<R>(
         }
     }
     interrupt::listen();
-    let display = search_options.shows_progress.then(|| progress::Progress::new("states", None));
+    let display = search_options.shows_progress.then(|| progress::Progress::new("states", None, false));
     let report = |progress: &Progress| {
         let Some(display) = &display else { return };
         let generated = short(progress.generated as f64);

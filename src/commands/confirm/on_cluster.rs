@@ -50,12 +50,12 @@ pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Mis
         return Err(Misuse::new(format_args!("--overlay {}: expected a folder, found none", folder.display())));
     }
     outputs.as_deref().map_or(Ok(()), super::expect_unoccupied)?;
-    let json = Destination::of(all.json.as_deref(), Content::Json)?;
+    let json = Destination::of(all.json.as_deref(), Content::Json, all.force)?;
     Image::check_programs().map_err(Misuse::new)?;
     let suite = suite.unwrap_or(if scenario.needs_sanlock_5() { Suite::Unstable } else { Suite::Debian12 });
 
     interrupt::listen();
-    let progress = Progress::of_steps();
+    let progress = Progress::of_steps(screen.is_quiet);
     let show = |step: &str| progress.set_step(step.to_owned());
     let watch = Watch::new(&show, &interrupt::may_begin);
     let image = match Image::open(suite, overlay.as_deref(), &cache()?, watch) {
@@ -75,7 +75,7 @@ pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Mis
     drop(progress);
 
     let mut document = serde_json::to_value(&record).expect("it has only texts and numbers");
-    Destination::new(&folder.join("record.json"), Content::Json)?.write_text(&format!("{document:#}\n"))?;
+    Destination::new(&folder.join("record.json"), Content::Json, all.force)?.write_text(&format!("{document:#}\n"))?;
     let comparison = Comparison::new(&trial, &record);
     let (status, word) = match comparison.conclusion {
         Conclusion::Agree => (0, "agree"),

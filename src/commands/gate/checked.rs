@@ -8,9 +8,10 @@ use crate::campaigns::{Judged, Seeds, Subject};
 use crate::commands::check::Answer;
 use crate::described::{self, DescribedRun, violating_case, wanted_past_others};
 use crate::interrupt;
+use crate::invocation::Invocation;
 use crate::progress::Progress;
 use crate::run_files::again;
-use crate::selection::{is_generated, is_own, word, words};
+use crate::selection::{is_generated, is_own, word};
 use crate::worse;
 use lease_core::mutants::Mutant;
 use model::excuse::Excused;
@@ -41,6 +42,8 @@ pub(crate) struct GateCheck<'a> {
     pub(crate) retested: Option<Trace>,
     /// The deliberate bug in the engine, if any.
     pub(crate) mutant: Option<Mutant>,
+    /// The options that the commands about this verdict repeat.
+    pub(crate) invocation: Invocation,
     /// Whether the verdict is undecided because of an interrupt. It then says nothing about the engine.
     pub(crate) interrupted: bool,
 }
@@ -63,6 +66,7 @@ impl<'a> GateCheck<'a> {
             answer: None,
             retested: None,
             mutant: None,
+            invocation: Invocation::default(),
             interrupted,
         }
     }
@@ -96,14 +100,14 @@ impl<'a> GateCheck<'a> {
 
     /// Returns the command that reproduces the verdict.
     pub(crate) fn again(&self) -> String {
-        let GateCheck { scenario, profile, judged, answer, mutant, .. } = self;
+        let GateCheck { scenario, profile, judged, answer, mutant, invocation, .. } = self;
         let mutant_option = mutant.map_or(String::new(), |mutant| format!(" --mutant {}", mutant.name()));
         match judged.seed {
-            _ if self.retested.is_some() => regressions::again(&judged.scenario),
+            _ if self.retested.is_some() => regressions::again(&judged.scenario, invocation),
             // A search has no seed.
             _ if answer.is_some() => format!("leaselab check {} --profile {profile}{mutant_option}", word(scenario)),
             _ if lacks_expected_violation(judged) => {
-                format!("leaselab simulate {} --profile {profile}{mutant_option}", words(scenario))
+                format!("leaselab simulate {} --profile {profile}{mutant_option}", invocation.words(scenario))
             }
             Some(seed) => {
                 let mut case = Case { route: judged.route(), ..Case::new(scenario, *profile, seed).with(*mutant) };
@@ -112,7 +116,7 @@ impl<'a> GateCheck<'a> {
                 let is_worst = |property: &Property| *property == Property::Exclusion && judged.past_others().is_none();
                 case.wanted = judged.property.as_deref().and_then(Property::from_id).filter(|it| !is_worst(it));
                 case.wanted = case.wanted.or(wanted_past_others(judged));
-                again(&case)
+                again(&case, invocation)
             }
             // No single seed shows what is wrong, so name all seeds that the gate may have run.
             None if is_generated(scenario) => {
@@ -123,7 +127,10 @@ impl<'a> GateCheck<'a> {
                 )
             }
             None => {
-                format!("leaselab simulate {} --profile {profile} --seeds 0..{SEARCH}{mutant_option}", words(scenario))
+                format!(
+                    "leaselab simulate {} --profile {profile} --seeds 0..{SEARCH}{mutant_option}",
+                    invocation.words(scenario)
+                )
             }
         }
     }

@@ -92,7 +92,7 @@ pub(super) fn fixed<'a>(selection: &'a Selection, gate: GateOptions, progress: &
 /// Spends a budget. With the catalogue, half of it goes to generated scenarios, and of that one half to their plain
 /// runs, which try more of them. Those for sanlock 5 get as much as the others.
 pub(super) fn spend(selection: &Selection, gate: GateOptions, budget: Duration) -> Searched<'_> {
-    let (mut searched, progress) = (Searched::default(), Progress::new("seeds", None));
+    let (mut searched, progress) = (Searched::default(), Progress::new("seeds", None, gate.is_quiet));
     let whole = Budget::start(Some(budget));
     let options = |part: u32| CampaignOptions {
         budget: whole.left().min(Some(budget / part)),

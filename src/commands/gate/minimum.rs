@@ -11,6 +11,7 @@ use crate::campaigns::{self, CampaignOptions, GrowingCampaign, Judged, Seeds, Su
 use crate::canary;
 use crate::commands::check::{self, Answer};
 use crate::interrupt;
+use crate::invocation::Invocation;
 use crate::misuse::{Misuse, plain};
 use crate::progress::Progress;
 use lease_core::mutants::Mutant;
@@ -46,11 +47,13 @@ pub(crate) struct GateOptions {
     pub(crate) mutant: Option<Mutant>,
     /// Whether the runs are noted for a comparison with a baseline.
     pub(crate) notes_runs: bool,
+    /// Whether the user wants no progress.
+    pub(crate) is_quiet: bool,
 }
 
 impl GateOptions {
     pub(super) fn new(depth: Depth, jobs: usize) -> GateOptions {
-        GateOptions { depth, jobs, blind: false, fail_fast: false, mutant: None, notes_runs: false }
+        GateOptions { depth, jobs, blind: false, fail_fast: false, mutant: None, notes_runs: false, is_quiet: false }
     }
 
     /// Returns the options for a campaign over these seeds under a profile, with the gate's threads, deliberate bug and
@@ -59,6 +62,7 @@ impl GateOptions {
         CampaignOptions {
             blind: self.blind,
             mutant: self.mutant_of(profile),
+            is_quiet: self.is_quiet,
             on_run: self.notes_runs.then_some(runs::note),
             ..CampaignOptions::new(seeds, self.jobs)
         }
@@ -109,9 +113,10 @@ pub(super) fn run<'a>(
     selection: &'a Selection,
     canary: &'a Scenario,
     options: GateOptions,
+    invocation: &Invocation,
 ) -> Result<Findings<'a>, Misuse> {
-    let mut gate = Gate::new(options);
-    let self_tests = canary::run(&ProfileName::ENGINES, options.jobs, options.blind);
+    let mut gate = Gate::new(options, invocation);
+    let self_tests = canary::run(&ProfileName::ENGINES, options.jobs, options.blind, options.is_quiet);
     for (profile, judged) in ProfileName::ENGINES.into_iter().zip(self_tests) {
         gate.store_verdict(GateCheck::of_campaign(Subject { scenario: canary, profile }, Judged::of(judged)));
     }
@@ -149,8 +154,9 @@ pub(super) fn run<'a>(
 pub(super) fn run_own_files<'a>(
     scenarios: impl Iterator<Item = &'a Scenario>,
     options: GateOptions,
+    invocation: &Invocation,
 ) -> Vec<GateCheck<'a>> {
-    let mut gate = Gate::new(options);
+    let mut gate = Gate::new(options, invocation);
     for scenario in scenarios {
         if interrupt::interrupted() || options.fail_fast && gate.is_red() {
             break;
@@ -164,6 +170,7 @@ pub(super) fn run_own_files<'a>(
 
 struct Gate<'a> {
     options: GateOptions,
+    invocation: Invocation,
     progress: Progress,
     findings: Findings<'a>,
     /// The differences in timelines, pools, `xleases` and storage domains. They join `findings` at the end, unless a
@@ -183,10 +190,11 @@ fn key(subject: Subject<'_>) -> SubjectKey {
 }
 
 impl<'a> Gate<'a> {
-    fn new(options: GateOptions) -> Gate<'a> {
-        let (progress, findings) = (Progress::new("seeds", None), Findings::default());
+    fn new(options: GateOptions, invocation: &Invocation) -> Gate<'a> {
+        let (progress, findings) = (Progress::new("seeds", None, options.is_quiet), Findings::default());
         Gate {
             options,
+            invocation: invocation.clone(),
             progress,
             findings,
             ovirt_differences: Vec::new(),
@@ -242,7 +250,8 @@ impl<'a> Gate<'a> {
         if interrupt::interrupted() && checked.judged.verdict == CampaignVerdict::Undecided {
             return;
         }
-        let mut checked = GateCheck { mutant: self.options.mutant_of(checked.profile), ..checked };
+        let (mutant, invocation) = (self.options.mutant_of(checked.profile), self.invocation.clone());
+        let mut checked = GateCheck { mutant, invocation, ..checked };
         checked.search_on(self.options, &self.progress);
         if checked.is_wrong() {
             let (name, what) = (&checked.scenario.name, outcome::headline(&checked.judged));
@@ -376,7 +385,7 @@ impl<'a> Gate<'a> {
         let states_max = plan.states.or(known_states.map(|states| states * GROWTH_MAX));
         let may_be_long =
             known_states.is_none_or(|states| states > Depth::Deep.states_max()) && !subject.expects_violation();
-        let options = search_options(self.options.jobs, may_be_long);
+        let options = search_options(self.options.jobs, may_be_long && !self.options.is_quiet);
         let mut answer = self.search(subject, states_max, &options)?;
         let needs_second_opinion = self.options.depth == Depth::Deep
             && matches!(plan.plan, Plan::Ballots(_))
@@ -476,7 +485,7 @@ mod tests {
     #[test]
     fn the_first_states_of_a_world_give_a_verdict_only_with_a_violation() {
         let large = ["check-ballots-3", "check-broken-early-takeover"].map(world);
-        let mut gate = Gate::new(GateOptions::new(Depth::Deep, 1));
+        let mut gate = Gate::new(GateOptions::new(Depth::Deep, 1), &Invocation::default());
         large.iter().for_each(|world| gate.probe(world).unwrap());
         let is_judged =
             large.each_ref().map(|world| gate.findings.checked.iter().any(|it| it.scenario.name == world.name));

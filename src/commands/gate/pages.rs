@@ -2,6 +2,7 @@
 
 use super::checked::GateCheck;
 use super::review::finding::{Finding, index_section};
+use crate::arguments::Force;
 use crate::destination::{Content, Destination};
 use crate::interrupt;
 use crate::misuse::Misuse;
@@ -30,6 +31,7 @@ pub(super) fn write(
     findings: &[&Finding],
     notes: &str,
     judged: &mut [CheckResult],
+    force: Force,
 ) -> Result<(), Misuse> {
     let mut wrong = checked.iter().zip(judged.iter_mut()).filter(|(checked, _)| checked.is_wrong()).collect::<Vec<_>>();
     wrong.sort_by_key(|(_, judged)| outcome::worst_first(judged));
@@ -46,11 +48,11 @@ pub(super) fn write(
         let suffix = if names.insert(name.clone()) { String::new() } else { format!("-{}", rank + 1) };
         let page = folder.join(format!("{name}{suffix}.html"));
         let text = page_of(&*run, &About { tries_remedies: rank < WITH_REMEDIES, ..About::new(&checked.again()) })?;
-        Destination::new(&page, Content::Page)?.write_text(&text)?;
+        Destination::new(&page, Content::Page, force)?.write_text(&text)?;
         judged.page = Some(page.display().to_string());
     }
     for finding in findings {
-        Destination::new(&folder.join(finding.page_file()), Content::Page)?.write_text(&finding.page())?;
+        Destination::new(&folder.join(finding.page_file()), Content::Page, force)?.write_text(&finding.page())?;
     }
     let again = command_line();
     let purpose = if is_undecided { Purpose::InterruptedGate } else { Purpose::Gate };
@@ -70,7 +72,7 @@ pub(super) fn write(
     // The test of a trace looks only at the property that it states.
     let only = if let [one] = checked { one.retested.as_ref().and_then(|run| run.wanted) } else { None };
     let index = ChecksPage { only, ..index };
-    Destination::new(&folder.join("index.html"), Content::Page)?.write_text(&index.text_with_section(
+    Destination::new(&folder.join("index.html"), Content::Page, force)?.write_text(&index.text_with_section(
         &command_of,
         notes,
         &index_section(findings),

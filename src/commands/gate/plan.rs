@@ -4,8 +4,7 @@
 //! The steps that find most bugs for their time come first. A subject that *must hold* expects no violation.
 
 use crate::campaigns::{REAL_IS_SLOWER, Subject};
-use crate::selection::is_own;
-use crate::settings;
+use crate::selection::{is_changed, is_own};
 use model::checker::plan::Plan;
 use reports::results::CheckResult;
 use scenarios::{
@@ -118,7 +117,7 @@ fn is_main(subject: Subject<'_>) -> bool {
 
 /// Whether a scenario is about the user's hosts: it is their own file, or has their settings.
 pub(super) fn is_of_user(scenario: &Scenario) -> bool {
-    is_own(scenario) || !settings::given().is_empty()
+    is_own(scenario) || is_changed(scenario)
 }
 
 /// Whether a scenario is about no particular failure: it has many kinds of faults, and no script.
@@ -139,6 +138,8 @@ pub(super) struct Selection {
     pub(super) large: Vec<Scenario>,
     /// Whether this is the catalogue, and not a choice of the user.
     pub(super) is_catalogue: bool,
+    /// Whether the user has given `--set`.
+    pub(super) has_settings: bool,
     /// The scenarios of the catalogue with the other kinds of lease. They go with the catalogue.
     pub(super) variants: Vec<Scenario>,
     /// The generated scenarios, which go with the catalogue.
@@ -190,6 +191,7 @@ impl Selection {
             scenarios: catalogue().into_iter().chain(small).collect(),
             large,
             is_catalogue: true,
+            has_settings: false,
             variants: variants(),
             generated,
             generated_5,
@@ -199,7 +201,7 @@ impl Selection {
     /// Whether the gate also tests leaselab itself, against recorded answers. Their result does not depend on a user's
     /// files or settings, so a gate of only those leaves them out.
     pub(super) fn is_about_leaselab(&self) -> bool {
-        !self.scenarios.iter().chain(&self.large).all(is_of_user)
+        !self.has_settings && !self.scenarios.iter().chain(&self.large).all(is_of_user)
     }
 
     /// Takes the scenarios that the user has named. The deep gate searches their worlds to the end, however large.
@@ -207,7 +209,15 @@ impl Selection {
         let is_judged =
             |scenario: &Scenario| depth == Depth::Deep || scenario.check.is_none() || is_small(scenario, depth);
         let (scenarios, large) = scenarios.into_iter().partition(is_judged);
-        Selection { scenarios, large, is_catalogue: false, variants: Vec::new(), generated: None, generated_5: None }
+        Selection {
+            scenarios,
+            large,
+            is_catalogue: false,
+            has_settings: false,
+            variants: Vec::new(),
+            generated: None,
+            generated_5: None,
+        }
     }
 }
 

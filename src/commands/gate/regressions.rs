@@ -2,10 +2,11 @@
 
 use super::checked::GateCheck;
 use crate::campaigns::{Judged, Subject};
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::run_files::refresh_story;
 use crate::selection::{files_in, is_scenario_file};
-use crate::{interrupt, reads, sanlock, traces};
+use crate::{interrupt, reads, traces};
 use lease_core::printable::{quoted, shown};
 use real::Sanlock;
 use reports::results::{CampaignEvidence, CampaignVerdict, CheckResult, Counts, Expectation, Extent, ViolatedProperty};
@@ -122,8 +123,8 @@ impl Regression {
 }
 
 /// Returns the command that tests only the trace in this file.
-pub(super) fn again(file: &str) -> String {
-    format!("leaselab replay {} --expect holds{}", quoted(file), sanlock::given())
+pub(super) fn again(file: &str, invocation: &Invocation) -> String {
+    format!("leaselab replay {} --expect holds{}", quoted(file), invocation.programs)
 }
 
 fn violation_of(run: &Trace) -> Option<ViolatedProperty> {

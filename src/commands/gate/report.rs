@@ -125,7 +125,11 @@ pub(super) fn red(
     };
     let mut text = format!("RED after {seconds} s: {headline}.\n");
     if let Some(worst) = wrong.first() {
-        let to_expect = if worst.is_stale() { String::new() } else { witness_command(worst.scenario, &worst.judged) };
+        let to_expect = if worst.is_stale() {
+            String::new()
+        } else {
+            witness_command(worst.scenario, &worst.judged, &worst.invocation)
+        };
         let _ = writeln!(text, "\n{}{to_expect}{}{}", worst.failure(), stale::pinned(worst), stale::renewal(&wrong));
     }
     // The advice is about seeds of the engine.

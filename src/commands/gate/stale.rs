@@ -2,7 +2,7 @@
 //! the engine of nothing.
 
 use super::checked::GateCheck;
-use crate::selection::{changes, is_own, word};
+use crate::selection::{is_own, word};
 use lease_core::printable::shown;
 use reports::results::{CampaignVerdict, Expectation, WitnessAdvice};
 use scenarios::SEARCHED;
@@ -20,7 +20,7 @@ impl GateCheck<'_> {
     pub(super) fn is_stale(&self) -> bool {
         matches!(self.judged.advice, Some(WitnessAdvice::Stale(_)))
             && self.judged.standing != Expectation::Unexpected
-            && changes().is_empty()
+            && self.invocation.changes().is_empty()
     }
 
     /// Returns the word for a witness. Users know it only as a seed in their file.
@@ -83,7 +83,7 @@ pub(super) fn pinned(check: &GateCheck<'_>) -> String {
     format!(
         "A seed under `pinned` may be stale. To see whether other seeds get there:\n  \
          leaselab simulate {} --profile {} --seeds 0..{RENEWAL_SEEDS}\n",
-        crate::selection::words(check.scenario),
+        check.invocation.words(check.scenario),
         check.profile
     )
 }

@@ -5,6 +5,7 @@ use super::Import;
 use crate::advice;
 use crate::described::DescribedRun;
 use crate::destination::Destination;
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::pages::{About, page_of};
 use crate::run_files::again;
@@ -49,7 +50,7 @@ pub(super) fn report(
     let lines =
         imported.begins.map(|from| log_lines(files, hosts, from, from + account.end.0 / SECOND, arguments.anonymise));
     let lines = lines.unwrap_or_default();
-    let again = again(&run.head().case());
+    let again = again(&run.head().case(), &Invocation::default());
     page.write_text(&page_of(&run, &About { evidence: &lines, ..About::new(&again) })?)?;
     account.cite(&case, &lines);
     let advice = advice::for_incident(&scenario);

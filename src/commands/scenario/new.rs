@@ -83,7 +83,7 @@ pub(crate) struct New {
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
     #[command(flatten)]
-    _force: Force,
+    force: Force,
 }
 
 /// The names of hosts or of VMs. Never empty.
@@ -129,7 +129,7 @@ pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
              simulate or gate --set io_timeout={found}"
         )));
     }
-    let output = Destination::of(arguments.output.as_deref(), Content::Other)?;
+    let output = Destination::of(arguments.output.as_deref(), Content::Other, arguments.force)?;
     let text = text(arguments);
     if Scenario::parse("new", "the new scenario", &text)?.vms.is_empty() && arguments.vms.is_some() {
         let (found, _) = arguments.kind.name_and_help();

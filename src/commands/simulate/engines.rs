@@ -5,7 +5,6 @@
 
 use super::Arguments;
 use crate::answers::Finished;
-use crate::behaviours;
 use crate::budget::Budget;
 use crate::campaigns::{self, CampaignOptions, Judged, Seeds, Subject};
 use crate::progress::Progress;
@@ -94,7 +93,7 @@ pub(super) fn choose(scenario: &Scenario, arguments: &Arguments) -> (ProfileName
         || arguments.keep_image.is_some()
         || arguments.blind
         || arguments.mutant().is_some()
-        || !behaviours::given().is_empty();
+        || arguments.behaviours.are_given();
     match is_own(scenario) {
         true if !needs_one_engine => (scenario.usual_profile(), Rule::Both),
         false if !scenario.lvm.is_empty() && arguments.scenarios == [scenario.name.as_str()] => {
@@ -189,7 +188,7 @@ fn search_on(finished: &mut Finished<'_>, options: &CampaignOptions, budget: Bud
         (_, Some(_)) => seeds.end,
         (_, None) => seeds.end.min(seeds.start.saturating_add(subject.runs_within(WORSE_ACTIONS, judged))),
     };
-    let (first, progress) = (judged.property.clone(), Progress::new("seeds", None));
+    let (first, progress) = (judged.property.clone(), Progress::new("seeds", None, options.is_quiet));
     finished.searched_on = worse::search(*subject, judged, seeds.start..end, options, budget, &progress);
     if judged.property != first {
         finished.run = None;

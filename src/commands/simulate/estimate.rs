@@ -6,6 +6,7 @@ use crate::campaigns::{CampaignOptions, Subject};
 use crate::colour::severity_if;
 use crate::destination::{Content, Destination};
 use crate::interrupt;
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
 use crate::run_files::again;
@@ -25,8 +26,8 @@ const BATCH: u64 = 1_024;
 /// Prints an estimate for each scenario under each engine that matters for it. Returns the exit status: 1 if the
 /// deciding engine has a violation that its scenario does not expect, 3 if the work was cut short, otherwise 0.
 pub(super) fn run(scenarios: &[Scenario], arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let json = Destination::of(arguments.files.json.as_deref(), Content::Json)?;
-    let options = arguments.campaign_options();
+    let json = Destination::of(arguments.files.json.as_deref(), Content::Json, arguments.files.force)?;
+    let (options, invocation) = (arguments.campaign_options(screen.is_quiet), arguments.invocation());
     let subjects = scenarios.iter().flat_map(|scenario| engines::subjects_of(scenario, arguments));
     let subjects = subjects.collect::<Vec<_>>();
     let budget = Budget::start(options.budget);
@@ -35,7 +36,7 @@ pub(super) fn run(scenarios: &[Scenario], arguments: &Arguments, screen: &mut Sc
     let (mut estimates, mut worst) = (Vec::new(), Expectation::Expected);
     for (index, subject) in subjects.iter().enumerate() {
         let share = budget.left().map(|left| left / (subjects.len() - index) as u32);
-        let (estimate, standing, has_own_failure) = estimate(*subject, &options, share);
+        let (estimate, standing, has_own_failure) = estimate(*subject, &options, &invocation, share);
         if has_own_failure || subject.profile == arguments.profile_of(subject.scenario) {
             worst = worst.max(standing);
         }
@@ -54,7 +55,7 @@ pub(super) fn run(scenarios: &[Scenario], arguments: &Arguments, screen: &mut Sc
         })?;
         estimates.push(estimate);
     }
-    screen.prose(&(crate::settings::line() + &engines::explain_choice(scenarios, arguments)))?;
+    screen.prose(&(invocation.settings_line() + &engines::explain_choice(scenarios, arguments)))?;
     if let Some(Err(error)) = json.map(|json| json.write_text(&estimate::json(&estimates))) {
         screen.report_write_error(&error);
     }
@@ -66,10 +67,11 @@ pub(super) fn run(scenarios: &[Scenario], arguments: &Arguments, screen: &mut Sc
 fn estimate(
     subject: Subject<'_>,
     options: &CampaignOptions,
+    invocation: &Invocation,
     limit: Option<Duration>,
 ) -> (Option<Estimate>, Expectation, bool) {
     let (Subject { scenario, profile }, seeds, budget) = (subject, options.seeds.range(), Budget::start(limit));
-    let progress = Progress::new("seeds", limit.is_none().then(|| seeds.end - seeds.start));
+    let progress = Progress::new("seeds", limit.is_none().then(|| seeds.end - seeds.start), options.is_quiet);
     progress.set_step(subject.to_string());
     let case_of = |seed| {
         let mut case = Case::new(scenario, profile, seed);
@@ -96,7 +98,7 @@ fn estimate(
             if verdict.is_own_failure() && !has_own_failure {
                 (has_own_failure, example) = (true, None);
             }
-            example.get_or_insert_with(|| again(&Case { route, ..case_of(seed) }));
+            example.get_or_insert_with(|| again(&Case { route, ..case_of(seed) }, invocation));
         }
     }
     if interrupt::interrupted() || trees.seeds == 0 {

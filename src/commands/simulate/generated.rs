@@ -3,10 +3,12 @@
 //! In campaigns and results, one empty scenario, the *template*, stands for all generated ones.
 
 use crate::answers::Finished;
+use crate::arguments::Force;
 use crate::budget::Budget;
 use crate::campaigns::CampaignOptions;
 use crate::destination::{Content, Destination, is_standard_output};
 use crate::interrupt;
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
 use crate::run_files::again_of_file;
@@ -42,8 +44,8 @@ impl GeneratedArguments {
     }
 
     /// Checks that the file of `--keep-scenario` can be written.
-    pub(super) fn file(&self) -> Result<Option<Destination>, Misuse> {
-        Destination::of(self.keep_scenario.as_deref(), Content::ShrunkScenario)
+    pub(super) fn file(&self, force: Force) -> Result<Option<Destination>, Misuse> {
+        Destination::of(self.keep_scenario.as_deref(), Content::ShrunkScenario, force)
     }
 }
 
@@ -57,6 +59,7 @@ pub(super) fn scenario_to_show(finished: &Finished<'_>) -> Option<Scenario> {
 pub(super) fn keep_small_scenario(
     finished: &Finished<'_>,
     options: &CampaignOptions,
+    invocation: &Invocation,
     budget: Budget,
     file: Option<&Destination>,
     screen: &mut Screen,
@@ -71,7 +74,7 @@ pub(super) fn keep_small_scenario(
         case
     });
     let small = found.as_ref().and_then(|case| {
-        let (progress, budget) = (Progress::new("seeds", None), budget.rest());
+        let (progress, budget) = (Progress::new("seeds", None, options.is_quiet), budget.rest());
         progress.set_step(format!("shrinking {}", large.name));
         shrink_scenario(case, &|| budget.may_go_on() && interrupt::may_begin())
     });
@@ -93,14 +96,16 @@ pub(super) fn keep_small_scenario(
         Some(Ok(path)) if !is_standard_output(path) => {
             let path = path.display().to_string();
             screen.prose(&format!("Scenario: {}, with {size}\n", shown(&path)))?;
-            screen.prose(&format!("To run it: {}\n", again_of_file(&case, &path)))
+            screen.prose(&format!("To run it: {}\n", again_of_file(&case, &path, invocation)))
         }
-        Some(Ok(_)) => screen.prose(&format!("To run the scenario: {}\n", again_of_file(&case, &small.scenario.file))),
+        Some(Ok(_)) => {
+            screen.prose(&format!("To run the scenario: {}\n", again_of_file(&case, &small.scenario.file, invocation)))
+        }
         unwritten => {
             unwritten.and_then(Result::err).iter().for_each(|error| screen.report_write_error(error));
             screen.prose(&format!("\nThis scenario shows the same with {size}:\n\n"))?;
             screen.say(&small.scenario.text)?;
-            let (file, again) = (&small.scenario.file, again_of_file(&case, &small.scenario.file));
+            let (file, again) = (&small.scenario.file, again_of_file(&case, &small.scenario.file, invocation));
             screen.prose(&format!("\nSave it as {file}, or let --keep-scenario FILE write it.\nTo run it: {again}\n"))
         }
     }

@@ -29,7 +29,7 @@ pub(super) fn note<'a>(
     shared.property = options.property.map(|property| property.id().to_owned());
     shared.mutant = options.mutant.map(|mutant| mutant.name().to_owned());
     shared.open_ended = arguments.seeds.is_none();
-    shared.set = crate::settings::value();
+    shared.set = arguments.settings.value();
     scope.options = Some(shared);
     // An interrupted part must be run again.
     if options.budget.is_some() && !interrupt::interrupted() {

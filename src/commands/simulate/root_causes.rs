@@ -3,6 +3,7 @@
 //! The analysis of a scenario (its `story`) gives 3.8.5 the behaviours that fix a violation, and runs the seeds again.
 
 use super::Arguments;
+use crate::arguments::Force;
 use crate::arguments::{check_root_causes_arguments, root_causes_command};
 use crate::destination::{Content, Destination};
 use crate::interrupt;
@@ -38,7 +39,7 @@ pub(super) fn run(
 ) -> Result<u8, Misuse> {
     let profile = arguments.profile_of(&scenarios[0]);
     let folder = check_root_causes_arguments(profile, arguments.trace.as_deref())?;
-    let output = Destination::of(arguments.root_causes.output.as_deref(), Content::Markdown)?;
+    let output = Destination::of(arguments.root_causes.output.as_deref(), Content::Markdown, arguments.files.force)?;
     interrupt::listen();
     let watch = Stopwatch::start();
     let go_on = || !interrupt::interrupted() && arguments.budget.is_none_or(|budget| watch.elapsed() < budget);
@@ -50,7 +51,7 @@ pub(super) fn run(
             refresh_story(&mut cause.trace);
         }
         if let Some(folder) = folder {
-            write_traces(&analysis, folder)?;
+            write_traces(&analysis, folder, arguments.files.force)?;
         }
         // If the report goes to a file, the terminal gets one line for each scenario.
         if output.is_some() {
@@ -61,7 +62,7 @@ pub(super) fn run(
             break;
         }
     }
-    let more = format!(" --seeds {}..{}{}", seeds.start, seeds.end, crate::settings::given());
+    let more = format!(" --seeds {}..{}{}", seeds.start, seeds.end, arguments.invocation().changes());
     let file = arguments.root_causes.output.as_deref();
     let command = root_causes_command("simulate", &arguments.scenarios, profile, &more, file);
     let text = markdown(&analyses, &command);
@@ -83,11 +84,11 @@ pub(super) fn run(
 
 /// Writes the shrunk runs to files with names such as SCENARIO-BEHAVIOUR.trace. A violation that no behaviour fixes
 /// gets SCENARIO-open.trace.
-fn write_traces(analysis: &SeedAnalysis, folder: &Path) -> Result<(), Misuse> {
+fn write_traces(analysis: &SeedAnalysis, folder: &Path, force: Force) -> Result<(), Misuse> {
     for cause in &analysis.causes {
         let name = if cause.closed_by.is_empty() { "open".to_owned() } else { cause.closed_by.join("-") };
         let file = folder.join(format!("{}-{name}.trace", analysis.story));
-        Destination::new(&file, Content::Trace)?.write_text(&cause.trace.to_string())?;
+        Destination::new(&file, Content::Trace, force)?.write_text(&cause.trace.to_string())?;
     }
     Ok(())
 }

@@ -7,7 +7,6 @@ use super::{EngineBaseline, sources};
 use crate::commands::gate::plan::Depth;
 use crate::commands::gate::review::finding::{Finding, Standing, fingerprint};
 use crate::misuse::Misuse;
-use crate::selection::words;
 use lease_core::printable::quoted;
 use std::collections::{BTreeMap, BTreeSet};
 use text::number::counted;
@@ -43,7 +42,7 @@ impl EngineBaseline {
     }
 
     fn finding(&self, headline: &str, example: &Planned, fingerprints: [u64; 2]) -> Finding {
-        let (scenario, name) = (words(&example.shared.scenario), quoted(&example.name()));
+        let (scenario, name) = (self.invocation.words(&example.shared.scenario), quoted(&example.name()));
         let mutant = self.options.mutant.map_or(String::new(), |mutant| format!(" --mutant {}", mutant.name()));
         Finding {
             name: format!("{}{:08x}", self.prefix(), fingerprint([headline]) >> 32),

@@ -16,6 +16,7 @@ use super::review::finding::Finding;
 use super::review::{Review, ReviewOptions};
 use crate::campaigns::{self, Seeds};
 use crate::interrupt;
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
 use compare::Compared;
@@ -42,6 +43,7 @@ pub(super) struct EngineBaseline {
     /// The runs that `--only` names. Empty: those of the gate are compared.
     only: Vec<Planned>,
     options: GateOptions,
+    invocation: Invocation,
 }
 
 pub(super) struct Comparison {
@@ -62,6 +64,7 @@ impl EngineBaseline {
         given: &ReviewOptions,
         scenarios: &[Scenario],
         options: GateOptions,
+        invocation: &Invocation,
     ) -> Result<EngineBaseline, Misuse> {
         let review = Review::of_engine(given)?;
         let only = given.only.iter().map(|name| {
@@ -75,7 +78,7 @@ impl EngineBaseline {
         let (program, identity) = Program::open(path)?;
         let cache = identity.checksum.map(|key| Cache::open(given.cache.as_deref(), &key)).unwrap_or_default();
         let (sources, option) = (identity.sources, given.baseline_option());
-        Ok(EngineBaseline { program, cache, sources, review, option, only, options })
+        Ok(EngineBaseline { program, cache, sources, review, option, only, options, invocation: invocation.clone() })
     }
 
     /// Compares the runs that the gate has noted, and then aimed ones; or else those of `--only`. `None`: the user has
@@ -113,7 +116,7 @@ impl EngineBaseline {
     }
 
     fn make(&self, planned: Vec<Planned>) -> Vec<Made> {
-        let progress = Progress::new("runs", Some(planned.len() as u64));
+        let progress = Progress::new("runs", Some(planned.len() as u64), self.options.is_quiet);
         map_in_parallel(planned.into_iter(), self.options.jobs, &interrupt::may_begin, |planned| {
             let outcome = self.run(&planned, &mut ());
             progress.add(1);

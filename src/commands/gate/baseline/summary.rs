@@ -4,6 +4,7 @@ use super::Comparison;
 use super::compare::Compared;
 use crate::commands::gate::checked::GateCheck;
 use crate::commands::gate::review::finding::Finding;
+use crate::invocation::Invocation;
 use crate::run_files::again;
 use lease_core::printable::shown;
 use reports::results::Expectation;
@@ -34,7 +35,7 @@ impl Comparison {
     }
 
     /// Says what was compared, and what was not.
-    pub(in crate::commands::gate) fn extent(&self, checked: &[GateCheck<'_>]) -> String {
+    pub(in crate::commands::gate) fn extent(&self, checked: &[GateCheck<'_>], invocation: &Invocation) -> String {
         let aimed = self.count(|run| run.is_aimed && run.baseline.is_ok());
         let aimed = if aimed > 0 { format!(", {} of them aimed", grouped(aimed)) } else { String::new() };
         let differing = match self.count(|run| run.difference.is_some()) {
@@ -67,7 +68,11 @@ impl Comparison {
         }
         if let Some(first) = self.inherited.first() {
             let count = counted(self.inherited.len() as u64, "violation");
-            let _ = writeln!(text, "Aimed runs found {count} that the baseline has, too:\n  {}", again(&first.case()));
+            let _ = writeln!(
+                text,
+                "Aimed runs found {count} that the baseline has, too:\n  {}",
+                again(&first.case(), invocation)
+            );
         }
         text
     }

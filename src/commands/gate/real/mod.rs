@@ -17,10 +17,10 @@ use super::review::{Review, ReviewOptions};
 use crate::budget::Budget;
 use crate::canary;
 use crate::interrupt;
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
-use crate::sanlock;
-use crate::selection::{changes, is_own, words};
+use crate::selection::is_own;
 use lease_core::printable::quoted;
 use plan::{Check, Plan};
 use real::Sanlock;
@@ -51,6 +51,7 @@ pub(super) struct RealGate {
     canary: Scenario,
     review: Review,
     options: GateOptions,
+    invocation: Invocation,
 }
 
 /// What a gate has found out about a build.
@@ -89,6 +90,7 @@ impl RealGate {
         (scenarios, is_catalogue): (Vec<Scenario>, bool),
         given: &ReviewOptions,
         options: GateOptions,
+        invocation: &Invocation,
     ) -> Result<RealGate, Misuse> {
         let review = Review::of_real_build(given)?;
         let plan = Plan::new(scenarios, is_catalogue, &build);
@@ -102,13 +104,13 @@ impl RealGate {
         });
         let (baseline, canary) =
             (baseline.transpose()?, Scenario { external: Some(build.external()), ..canary::scenario() });
-        Ok(RealGate { build, baseline, plan, only, canary, review, options })
+        Ok(RealGate { build, baseline, plan, only, canary, review, options, invocation: invocation.clone() })
     }
 
     /// Makes the checks of the plan, and then further runs until the `budget` is spent.
     pub(super) fn run(&self, budget: Option<Duration>) -> Results {
         let checks = if self.only.is_empty() { self.plan.minimum(self.options.depth) } else { self.only.clone() };
-        let progress = Progress::new("checks", Some(checks.len() as u64 + 1));
+        let progress = Progress::new("checks", Some(checks.len() as u64 + 1), self.options.is_quiet);
         let self_test = self.only.is_empty().then(|| self.test_the_checks(&progress));
         let mut results = Results { self_test, ..Results::default() };
         if !(self.options.fail_fast && results.is_red()) {
@@ -116,7 +118,12 @@ impl RealGate {
         }
         drop(progress);
         if budget.is_some() && !results.is_red() {
-            self.make_all(self.plan.further(), Budget::start(budget), &Progress::new("seeds", None), &mut results);
+            self.make_all(
+                self.plan.further(),
+                Budget::start(budget),
+                &Progress::new("seeds", None, self.options.is_quiet),
+                &mut results,
+            );
         }
         results
     }
@@ -190,9 +197,14 @@ impl RealGate {
 
     /// Returns the command that repeats only the check with this name. `scenario` is the one that it runs, if any.
     fn command(&self, name: &str, scenario: Option<&Scenario>) -> String {
-        let is_named = |it: &&Scenario| is_own(it) || it.name == canary::NAME || !changes().is_empty();
-        let file = scenario.filter(is_named).map(|it| format!(" {}", words(it)));
+        let is_named = |it: &&Scenario| is_own(it) || it.name == canary::NAME || !self.invocation.changes().is_empty();
+        let file = scenario.filter(is_named).map(|it| format!(" {}", self.invocation.words(it)));
         let baseline = self.baseline.as_ref().map_or("", |baseline| &baseline.option);
-        format!("leaselab gate{}{}{baseline} --only {}", file.unwrap_or_default(), sanlock::given(), quoted(name))
+        format!(
+            "leaselab gate{}{}{baseline} --only {}",
+            file.unwrap_or_default(),
+            self.invocation.programs,
+            quoted(name)
+        )
     }
 }

@@ -59,7 +59,7 @@ impl RealGate {
     /// That verdict replaces the one about the build, unless the build has a new failure.
     fn judge_own_files<'a>(&'a self, checked: &mut Vec<GateCheck<'a>>) {
         let own = self.plan.scenarios.iter().map(Arc::as_ref).filter(|scenario| is_own(scenario));
-        for verdict in run_own_files(own, self.options) {
+        for verdict in run_own_files(own, self.options, &self.invocation) {
             match checked.iter_mut().find(|known| std::ptr::eq(known.scenario, verdict.scenario)) {
                 Some(known) if known.is_wrong() => {}
                 Some(known) => *known = verdict,

@@ -1,0 +1,40 @@
+//! The options of this command line that the commands which it prints must repeat.
+
+use lease_core::printable::quoted;
+use scenarios::Scenario;
+
+/// The options that decide what runs, apart from the scenarios. The default has none.
+#[derive(Clone, Default)]
+pub(crate) struct Invocation {
+    /// All settings of `--set`, as one value of that option.
+    pub(crate) settings: Option<String>,
+    /// `--with` and `--without` with their values, to append to a command.
+    pub(crate) behaviours: String,
+    /// `--sanlock` and `--wdmd` with their paths, to append to a command.
+    pub(crate) programs: String,
+}
+
+impl Invocation {
+    /// Returns the options that have changed the scenarios, to append to a command. Empty if they are as in their
+    /// files.
+    pub(crate) fn changes(&self) -> String {
+        let set = self.settings.as_ref().map_or(String::new(), |settings| format!(" --set {}", quoted(settings)));
+        set + &self.behaviours
+    }
+
+    /// Returns the words that select this scenario for `simulate` or `gate`, with its [`Invocation::changes`].
+    pub(crate) fn words(&self, scenario: &Scenario) -> String {
+        crate::selection::word(scenario) + &self.changes()
+    }
+
+    /// Returns `--sanlock` and `--wdmd` for a command that repeats a run of this scenario. Empty if the scenario runs
+    /// the engine.
+    pub(crate) fn programs_of(&self, scenario: &Scenario) -> &str {
+        if scenario.external.is_some() { &self.programs } else { "" }
+    }
+
+    /// Returns the line of an answer that names the settings. Empty without them.
+    pub(crate) fn settings_line(&self) -> String {
+        self.settings.as_ref().map_or(String::new(), |settings| format!("Simulated with {settings}.\n"))
+    }
+}
