@@ -18,7 +18,11 @@ fn desk(name: &str) -> PathBuf {
 /// Writes the baseline, with a program of sed for each direction. It adds its questions to the file `asked`.
 fn baseline(folder: &Path, questions: &str, answers: &str) {
     let pipe = format!("tee -a asked | sed '{questions}' | '{LEASELAB}' \"$@\" | sed '{answers}'");
-    std::fs::write(folder.join("script"), format!("#!/bin/sh\nexport LC_ALL=C\n{pipe}\n")).unwrap();
+    script(folder, &pipe);
+}
+
+fn script(folder: &Path, commands: &str) {
+    std::fs::write(folder.join("script"), format!("#!/bin/sh\nexport LC_ALL=C\n{commands}\n")).unwrap();
     // A file that this process has written may still be open in the child of another test, and then cannot be run.
     assert!(shell(folder, "cp script old && chmod +x old").status.success());
 }
@@ -95,4 +99,42 @@ fn aimed_runs_are_compared_and_judged_but_not_blamed_for_what_the_baseline_does(
     gate(here, "", 1, &["1 of 1 verdict", "the baseline does the same", "that the baseline has, too"]);
     baseline(here, r#"s/"profile":"sanlock_3_8_5"/"profile":"hardened"/"#, "");
     gate(here, "--accepted known --accept --reason intended", 1, &["2 of 2 verdicts"]);
+}
+
+#[test]
+fn a_group_shows_no_equal_lines() {
+    let here = &desk("baseline-values");
+    // The words for a written record lack its io_timeout. leaselab 0.4.0 sends no values.
+    let cases = [
+        ("", &["io 0); io_timeout 11", "io 0); io_timeout 10"][..]),
+        (r#"s/"values"/"unknown"/g"#, &["a value differs that the baseline does not report"]),
+    ];
+    for (answers, parts) in cases {
+        baseline(here, "s/io_timeout = 10/io_timeout = 11/", answers);
+        gate(here, "--only own:0 --report report.txt", 1, parts);
+        let report = read(&here.join("report.txt"));
+        // A line that is wrapped goes on after more blanks.
+        let report = report.replace("\n     ", "");
+        let after = |sign| report.lines().filter_map(move |line| line.strip_prefix(sign)).collect::<Vec<_>>();
+        let (old, new) = (after("  - "), after("  + "));
+        assert!(!old.is_empty() && !new.is_empty() && old.iter().all(|line| !new.contains(line)), "{report}");
+    }
+}
+
+#[test]
+fn a_baseline_that_prints_for_ever_is_ended() {
+    let here = &desk("baseline-endless");
+    let after_identity = format!("test -e asked && exec yes; touch asked; exec '{LEASELAB}' \"$@\"");
+    for (commands, stream) in [
+        ("yes", "standard output"),
+        ("yes >&2", "standard error"),
+        ("cat /dev/zero", "standard output"),
+        ("cat /dev/zero >&2", "standard error"),
+        ("trap '' PIPE; while :; do echo more; done 2>&-", "standard output"),
+        (&after_identity, "standard output"),
+    ] {
+        script(here, commands);
+        let output = leaselab_in(here, &format!("{GATE} --only own:0"));
+        assert_misuse(&output, &["--baseline old: cannot compare", &format!("too much text on {stream}")]);
+    }
 }

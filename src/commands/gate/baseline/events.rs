@@ -1,7 +1,9 @@
 //! The events by which two runs of the engine are compared. The engine's own reports, such as coverage marks, only
 //! explain: a refactoring may move them. No wording is compared, either.
 
+use crate::commands::gate::review::finding::fingerprint;
 use lease_core::api::{EngineEvent, Task};
+use lease_core::format::{Sector, SectorKind};
 use model::setup::Setup;
 use model::{Action, Event, Instant, Sink};
 use scenarios::Digest;
@@ -49,6 +51,9 @@ pub(super) struct Line {
     pub(super) text: String,
     /// How the source code names it, if it is a report of the engine.
     pub(super) report: Option<String>,
+    /// All values of the event, as `name value`. Empty if they are not needed, or if the line is from leaselab 0.4.0.
+    #[serde(default)]
+    pub(super) values: Vec<String>,
 }
 
 /// The events of a run.
@@ -63,6 +68,10 @@ pub(super) struct Recording {
 }
 
 const HASH_BYTES: usize = 4;
+/// The lines of so many compared events, from a difference on, have their values.
+const WITH_VALUES: usize = 400;
+/// A value with more characters is replaced by its checksum.
+const VALUE_LENGTH_MAX: usize = 60;
 
 impl Sink for Recording {
     fn event(&mut self, at: Instant, event: &Event) {
@@ -119,7 +128,10 @@ impl Recording {
                 _ => None,
             };
             let text = format!("{at} s  {}", event.text(setup));
+            let is_near = position.checked_sub(around).is_some_and(|distance| distance < WITH_VALUES);
+            let needs_values = found.is_ok() && is_near && (position == around || !is_routine(event));
             Line {
+                values: if needs_values { values_of(event, setup) } else { Vec::new() },
                 position,
                 micros: at.0,
                 is_compared: found.is_ok(),
@@ -131,6 +143,33 @@ impl Recording {
         };
         (index_of(around.saturating_sub(reach))..index_of(around.saturating_add(reach))).map(line).collect()
     }
+}
+
+/// Returns the fields of an event with their values, by the names that the source code has for them. Those of a written
+/// record stand for its bytes.
+fn values_of(event: &Event, setup: &Setup) -> Vec<String> {
+    let text = match event {
+        Event::WriteIssued { slot, disk, offset, length, bytes, .. } => {
+            let kind = setup.record_at(*disk, *offset).map_or(SectorKind::Unused, |(_, kind)| kind);
+            let record = Sector::decode(kind, bytes, u32::try_from(*length).unwrap_or(u32::MAX));
+            format!("slot: {slot:?}\nrecord: {record:#?}")
+        }
+        _ => format!("{event:#?}"),
+    };
+    // In this form of `Debug`, each field begins a line.
+    let mut values = Vec::<(&str, String)>::new();
+    for line in text.lines().map(str::trim) {
+        match (line.split_once(": "), values.last_mut()) {
+            (Some((name, value)), _) => values.push((name, value.to_owned())),
+            (None, Some((_, value))) if !line.starts_with('}') => *value += line,
+            (None, _) => {}
+        }
+    }
+    let in_words = |(name, value): &(&str, String)| match value.trim_end_matches([',', ' ', '{']).replace(",)", ")") {
+        long if long.len() > VALUE_LENGTH_MAX => format!("{name} with checksum {:016x}", fingerprint([long])),
+        short => format!("{name} {short}"),
+    };
+    values.iter().map(in_words).collect()
 }
 
 fn is_routine(event: &Event) -> bool {

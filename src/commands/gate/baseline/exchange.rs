@@ -17,12 +17,37 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
 use std::fmt::Display;
-use std::io::{BufRead as _, Read as _, Write as _};
+use std::io::{self, BufRead as _, BufReader, Read, Write as _};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
-use std::sync::Arc;
+use std::process::{Command, Output, Stdio};
+use std::sync::{Arc, mpsc};
 
 const FORMAT: &str = "leaselab baseline 1";
+
+/// How much a baseline may print on each of its two streams, in addition to its answers about runs.
+const SPARE: Limit = Limit { bytes: 16 << 20, lines: 100_000 };
+/// The bytes that an answer may have for a run, and for each compared event that it describes. Usual are a tenth.
+const BYTES_PER_ITEM: u64 = 4 << 10;
+
+/// The most that is read from a stream.
+#[derive(Clone, Copy)]
+struct Limit {
+    bytes: u64,
+    lines: u64,
+}
+
+impl Limit {
+    /// Reads a stream to its end. `None`: it is longer than this limit.
+    fn read(self, stream: impl Read) -> io::Result<Option<Vec<u8>>> {
+        let (mut stream, mut bytes) = (BufReader::new(stream.take(self.bytes + 1)), Vec::new());
+        for _ in 0..=self.lines {
+            if stream.read_until(b'\n', &mut bytes)? == 0 {
+                return Ok((bytes.len() as u64 <= self.bytes).then_some(bytes));
+            }
+        }
+        Ok(None)
+    }
+}
 
 #[derive(Serialize, Deserialize)]
 enum Question {
@@ -73,7 +98,7 @@ impl Program {
         let program = Program(path.to_owned());
         let of_file = checksum_of_file(path).ok_or_else(|| program.misuse("a leaselab program", "no readable file"))?;
         crate::reads::note(path);
-        let mut identity: Identity = program.exchange(line(&Question::Identity).as_bytes(), 1)?.remove(0);
+        let mut identity: Identity = program.exchange(line(&Question::Identity).into_bytes(), 1, SPARE)?.remove(0);
         identity.checksum = identity.checksum.map(|of_program| format!("{of_file} {of_program}"));
         Ok((program, identity))
     }
@@ -96,7 +121,11 @@ impl Program {
         questions: impl ExactSizeIterator<Item = (&'a Planned, Topic, &'a [u8])>,
     ) -> Result<Vec<T>, Misuse> {
         let (count, mut input, mut previous) = (questions.len(), Vec::new(), None);
+        let mut limit = SPARE;
         for (run, topic, bytes) in questions {
+            let events = if let Topic::Lines { reach, .. } = topic { 2 * reach as u64 } else { 0 };
+            limit.bytes += (1 + events) * BYTES_PER_ITEM;
+            limit.lines += 1;
             let SharedScenario { scenario, fingerprint } = &*run.shared;
             let is_new = previous.replace(fingerprint) != Some(fingerprint);
             let scenario = is_new.then(|| (scenario.name.clone(), scenario.text.clone()));
@@ -106,21 +135,44 @@ impl Program {
             );
             input.extend_from_slice(bytes);
         }
-        if count == 0 { Ok(Vec::new()) } else { self.exchange(&input, count) }
+        if count == 0 { Ok(Vec::new()) } else { self.exchange(input, count, limit) }
     }
 
-    fn exchange<T: DeserializeOwned>(&self, input: &[u8], count: usize) -> Result<Vec<T>, Misuse> {
+    /// Runs the program with this input. Ends it if it prints more than `limit` on standard output, or more than
+    /// [`SPARE`] on standard error.
+    fn output(&self, input: Vec<u8>, limit: Limit) -> Result<Output, Misuse> {
         let failed = |error| self.misuse("a program that runs", plain(&error));
         // A bare name must not be searched in PATH.
         let mut command = Command::new(Path::new(".").join(&self.0));
         command.args(["gate", "--as-baseline"]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.spawn().map_err(failed)?;
         let mut pipe = child.stdin.take().expect("it is piped");
-        let output = std::thread::scope(|scope| {
-            // If the program does not read, its answers are missing.
-            scope.spawn(move || drop(pipe.write_all(input)));
-            child.wait_with_output().map_err(failed)
-        })?;
+        let (stdout, stderr) = (child.stdout.take().expect("it is piped"), child.stderr.take().expect("it is piped"));
+        // The threads are not joined: a child of the program may keep a pipe open after the program was killed.
+        let (sender, receiver) = mpsc::channel();
+        let error_sender = sender.clone();
+        // If the program does not read, its answers are missing.
+        std::thread::spawn(move || drop(pipe.write_all(&input)));
+        std::thread::spawn(move || drop(sender.send((0, "standard output", limit.read(stdout)))));
+        std::thread::spawn(move || drop(error_sender.send((1, "standard error", SPARE.read(stderr)))));
+        let mut printed = [Vec::new(), Vec::new()];
+        for (index, stream, read) in receiver {
+            let endless = || self.misuse("answers that end", format_args!("too much text on {stream}"));
+            match read.map_err(failed).and_then(|bytes| bytes.ok_or_else(endless)) {
+                Ok(bytes) => printed[index] = bytes,
+                Err(misuse) => {
+                    // The program may have ended already.
+                    let _ = child.kill().and_then(|()| child.wait());
+                    return Err(misuse);
+                }
+            }
+        }
+        let [stdout, stderr] = printed;
+        Ok(Output { status: child.wait().map_err(failed)?, stdout, stderr })
+    }
+
+    fn exchange<T: DeserializeOwned>(&self, input: Vec<u8>, count: usize, limit: Limit) -> Result<Vec<T>, Misuse> {
+        let output = self.output(input, limit)?;
         let (text, errors) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
         let mut lines = text.lines();
         if lines.next() != Some(FORMAT) {
@@ -149,7 +201,7 @@ fn line(value: &impl Serialize) -> String {
 pub(in crate::commands::gate) fn serve(screen: &mut Screen) -> Result<u8, Misuse> {
     let bad = |why: &dyn Display| Misuse::new(format_args!("--as-baseline: expected a gate's question, found: {why}"));
     screen.control(&format!("{FORMAT}\n"))?;
-    let (mut input, mut text) = (std::io::stdin().lock(), String::new());
+    let (mut input, mut text) = (io::stdin().lock(), String::new());
     let mut shared: Answer<Arc<SharedScenario>> = Err("no scenario was sent".to_owned());
     while input.read_line(&mut text).map_err(|error| bad(&error))? > 0 {
         let question = serde_json::from_str(&std::mem::take(&mut text)).map_err(|error| bad(&error))?;

@@ -3,7 +3,7 @@
 use super::compare::{Compared, Difference};
 use super::events::Line;
 use super::runs::Planned;
-use super::{EngineBaseline, sources};
+use super::{EngineBaseline, changes, sources};
 use crate::commands::gate::plan::Depth;
 use crate::commands::gate::review::finding::{Finding, Standing, fingerprint};
 use crate::misuse::Misuse;
@@ -89,9 +89,8 @@ impl EngineBaseline {
             let rest = &lines[start.unwrap_or(0)..];
             &rest[..rest.len().min(after)]
         });
-        for (sign, lines) in [(' ', common), ('-', other), ('+', own)] {
-            finding.transcript.extend(lines.iter().map(|line| format!("{sign} {}", line.text)));
-        }
+        finding.transcript.extend(common.iter().map(|line| format!("  {}", line.text)));
+        finding.transcript.extend(changes::lines(other, own, position));
         let extent = extent(&group.iter().map(|(run, _)| *run).collect::<Vec<_>>());
         finding.details.push(format!("In {extent}. Below is {}.", planned.name()));
         let near = own.iter().chain(other).chain(common.iter().rev().take(LINES_BEFORE));

@@ -1,6 +1,7 @@
 //! Compares the runs of a gate with those of another leaselab program, and aims further runs at the change.
 
 mod aim;
+mod changes;
 mod compare;
 mod events;
 pub(super) mod exchange;
