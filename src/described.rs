@@ -11,7 +11,7 @@ use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
 use model::history::Property;
 use model::{Event, Instant, Sink};
-use page::remedies::Remedies;
+use page::remedies::{NOT_TESTED, Remedies, general_advice, without_cause};
 use reports::account::{Account, Observer};
 use reports::outcome;
 use reports::results::CheckResult;
@@ -108,27 +108,36 @@ pub(crate) fn engine_of(run: &Trace) -> String {
 
 /// Prints what helps against the result of a run, in paragraphs that each end with an empty line.
 ///
-/// Without LVM, the cause of a violation takes further runs. They are made for a split brain, and for any violation in a
-/// user's own scenario.
+/// The cause of a violation takes further runs. They are made for a split brain, and for any violation in a user's own
+/// scenario.
 pub(crate) fn print_advice(run: &dyn Run, account: &Account, screen: &mut Screen) -> Result<(), Misuse> {
-    let (scenario, known) = (&run.head().scenario, reports::account::advice(&run.head().case(), account));
-    for advice in &known {
+    let scenario = &run.head().scenario;
+    let is_worth_runs = match &account.verdict {
+        Verdict::Violated(violation) => is_split_brain(violation.property.rule().rank) || is_own(scenario),
+        _ => false,
+    };
+    let mut has_cause = false;
+    if is_worth_runs && scenario.external.is_none() && !screen.is_quiet {
+        let remedies = Remedies::of_few_runs(run, account, &may_go_on);
+        // The runs that an interrupt has left out might have found a cause.
+        if may_go_on() {
+            has_cause = remedies.cause.is_some();
+            match &remedies.cause {
+                Some(cause) => screen.titled("The cause", &format!("{}\n\n", cause.text))?,
+                None => screen.titled("The cause was not found", &format!("{}\n\n", without_cause(scenario)))?,
+            }
+            for remedy in &remedies.helpful {
+                let doubt = if remedy.proof.is_none() { format!(" {NOT_TESTED}") } else { String::new() };
+                screen.titled(&remedy.title, &format!("{}{doubt}\n\n", remedy.text))?;
+            }
+        }
+    }
+    for advice in general_advice(run.head(), account, has_cause) {
         let command = advice.command().map(|command| format!("Simulate it: {command}\n"));
-        screen.titled(advice.title, &format!("{}\n{}\n", advice.text, command.unwrap_or_default()))?;
+        screen.titled(advice.title, &format!("{} {NOT_TESTED}\n{}\n", advice.text, command.unwrap_or_default()))?;
         advice.procedures.iter().try_for_each(|procedure| screen.say(&(procedure.text() + "\n")))?;
     }
-    let Verdict::Violated(violation) = &account.verdict else { return Ok(()) };
-    let is_worth_runs = is_split_brain(violation.property.rule().rank) || is_own(scenario);
-    if !is_worth_runs || !known.is_empty() || scenario.external.is_some() || screen.is_quiet {
-        return Ok(());
-    }
-    let remedies = Remedies::of_few_runs(run, account, &may_go_on);
-    // The runs that an interrupt has left out might have found a cause.
-    if !may_go_on() {
-        return Ok(());
-    }
-    remedies.cause.iter().try_for_each(|cause| screen.titled("The cause", &format!("{}\n\n", cause.text)))?;
-    remedies.helpful.iter().try_for_each(|remedy| screen.titled(&remedy.title, &format!("{}\n\n", remedy.text)))
+    Ok(())
 }
 
 /// Prints the account of a run and, with `--verbose`, its summary. `engine` has the lines that name the engine. Ends

@@ -27,10 +27,33 @@ struct Release {
 struct Finding {
     scenario: String,
     property: String,
-    /// The result in a few words, such as "confirmed".
-    conclusion: String,
+    conclusion: Conclusion,
     /// The digest of the run with the real daemons. `None`: the release cannot run the scenario.
     digest: Option<String>,
+}
+
+/// The result of a finding with one release. The names in the files are those that `leaselab confirm` writes.
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
+enum Conclusion {
+    #[serde(rename = "confirmed")]
+    Confirmed,
+    #[serde(rename = "refuted")]
+    Refuted,
+    #[serde(rename = "not reproduced")]
+    NotReproduced,
+    #[serde(skip)]
+    CannotRun,
+}
+
+impl Conclusion {
+    fn words(self) -> &'static str {
+        match self {
+            Conclusion::Confirmed => scenarios::Conclusion::Confirmed.words(),
+            Conclusion::Refuted => scenarios::Conclusion::Refuted.words(),
+            Conclusion::NotReproduced => scenarios::Conclusion::NotReproduced.words(),
+            Conclusion::CannotRun => "cannot run it",
+        }
+    }
 }
 
 impl Release {
@@ -46,10 +69,10 @@ impl Release {
 
     /// Returns what `leaselab confirm` concluded about a violation with this release. `None` if this violation was not
     /// tried with the release.
-    fn conclusion(&self, scenario: &str, property: &str) -> Option<&str> {
+    fn conclusion(&self, scenario: &str, property: &str) -> Option<Conclusion> {
         let finding =
             self.findings.iter().find(|finding| finding.scenario == scenario && finding.property == property)?;
-        Some(if finding.digest.is_some() { &finding.conclusion } else { "cannot run it" })
+        Some(if finding.digest.is_some() { finding.conclusion } else { Conclusion::CannotRun })
     }
 }
 
@@ -62,21 +85,25 @@ pub fn by_releases(scenario: &str, property: Property) -> Option<String> {
     let conclusions: Vec<_> = conclusions.collect();
     // Consecutive releases with the same conclusion share an entry, such as "3.8.5, 3.9.5 confirmed".
     let groups = conclusions.chunk_by(|one, next| one.0 == next.0).map(|group| {
-        format!("{} {}", group.iter().map(|(_, version)| *version).collect::<Vec<_>>().join(", "), group[0].0)
+        format!("{} {}", group.iter().map(|(_, version)| *version).collect::<Vec<_>>().join(", "), group[0].0.words())
     });
     Some(groups.collect::<Vec<_>>().join("; ")).filter(|text| !text.is_empty())
 }
 
 /// Returns the releases that have confirmed a violation in a scenario of the catalogue, the oldest first.
 pub(crate) fn confirming(scenario: &str, property: Property) -> Vec<String> {
-    let releases = Release::all().into_iter().filter(|it| it.conclusion(scenario, property.id()) == Some("confirmed"));
+    let releases =
+        Release::all().into_iter().filter(|it| it.conclusion(scenario, property.id()) == Some(Conclusion::Confirmed));
     releases.map(|release| release.version().to_owned()).collect()
 }
 
 /// Whether the real sanlock 3.8.5 has confirmed any violation in a scenario of the catalogue.
 #[cfg(test)]
 pub(crate) fn is_confirmed(scenario: &str) -> bool {
-    Release::all()[0].findings.iter().any(|finding| finding.scenario == scenario && finding.conclusion == "confirmed")
+    Release::all()[0]
+        .findings
+        .iter()
+        .any(|finding| finding.scenario == scenario && finding.conclusion == Conclusion::Confirmed)
 }
 
 /// Says what a run with the real sanlock leaves open about shared LVM. `None` for a scenario without volume groups.
@@ -126,8 +153,10 @@ pub fn document() -> String {
         let is_new = |finding: &&Finding| Scenario::named(&finding.scenario).is_some_and(|it| it.needs_sanlock_5());
         let findings = releases[0].findings.iter().chain(releases[2].findings.iter().filter(is_new));
         let rows = findings.filter(|finding| finding.property == property.id()).map(|finding| {
-            let (scenario, untried) = (&finding.scenario, if is_new(&finding) { "cannot run it" } else { "" });
-            let [a, b, c] = releases.each_ref().map(|it| it.conclusion(scenario, property.id()).unwrap_or(untried));
+            let (scenario, untried) =
+                (&finding.scenario, if is_new(&finding) { Conclusion::CannotRun.words() } else { "" });
+            let [a, b, c] =
+                releases.each_ref().map(|it| it.conclusion(scenario, property.id()).map_or(untried, Conclusion::words));
             row(&[&Scenario::named(scenario).map_or_else(|| code(scenario), |known| starred(&known)), a, b, c])
         });
         heading(&["scenario ", &first, &second, &third]) + &rows.collect::<String>()
@@ -144,7 +173,7 @@ pub fn document() -> String {
     let is_in_a_table =
         |it: &&Finding| [Property::Exclusion, Property::ActiveVolume].iter().any(|p| p.id() == it.property);
     let others: Vec<_> = releases[0].findings.iter().filter(|finding| !is_in_a_table(finding)).collect();
-    let unconfirmed: Vec<_> = others.iter().filter(|finding| finding.conclusion != "confirmed").collect();
+    let unconfirmed: Vec<_> = others.iter().filter(|finding| finding.conclusion != Conclusion::Confirmed).collect();
     let (all, confirmed) = (others.len(), others.len() - unconfirmed.len());
     text += &format!(
         "\n### Other violations with real daemons\n\n\
@@ -154,7 +183,7 @@ pub fn document() -> String {
         text += &format!(
             "* {}, {property}: {}\n",
             code(scenario),
-            releases[0].conclusion(scenario, property).unwrap_or_default()
+            releases[0].conclusion(scenario, property).map_or("", Conclusion::words)
         );
     }
     text

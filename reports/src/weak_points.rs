@@ -61,12 +61,13 @@ pub fn behaviours() -> String {
 
 #[cfg(test)]
 mod tests {
-    use explain::weak_points::{Release, Setup};
+    use explain::weak_points::{Release, Setup, Shown};
     use scenarios::{Behaviours, Expected, Scenario};
 
     #[test]
     fn each_behaviour_has_a_row_and_each_scenario_a_violation() {
         assert_eq!(super::all().map(|it| it.behaviour).collect::<Vec<_>>(), Behaviours::names().collect::<Vec<_>>());
+        assert!(super::all().all(|it| it.switch().is_some()));
         for name in super::all().map(|it| it.scenario).filter(|name| !name.is_empty()) {
             let scenario = Scenario::named(name).unwrap_or_else(|| panic!("{name} is not in the catalogue"));
             assert!(matches!(scenario.expected(scenario.sanlock_profile()), Expected::Violated(_)), "{name}");
@@ -105,7 +106,7 @@ mod tests {
     #[test]
     fn a_weak_point_whose_scenario_is_confirmed_has_a_record() {
         for point in super::all().filter(|point| crate::confirmed::is_confirmed(point.scenario)) {
-            assert!(!point.real_daemons.is_empty(), "{}", point.behaviour);
+            assert_ne!(point.shown(), Shown::Never, "{}", point.behaviour);
         }
     }
 }

@@ -40,7 +40,7 @@ fn simulate_explains_two_owners() {
             gives a host such a fixed name if the scenario sets none.
 
             In operation. Before sanlock starts again on a host, end every program there
-            that uses a lease, or reboot the host.
+            that uses a lease, or reboot the host. This advice was not tested on this run.
 
             In the software. Wait as for a dead host, unless the host has booted. leaselab
             calls this weak point "rejoin".
@@ -75,6 +75,8 @@ fn simulate_explains_two_copies_of_a_machine() {
               4. 2:36  db began to run on host C.
               5. 2:37  The old copy of db on host A wrote to its disk, although db had
                        started on host C.
+
+            The cause. The VM runs without a lease.
 
             In operation: give the VM a lease. A second copy cannot start while the first
             one holds the lease.

@@ -168,3 +168,11 @@ fn a_downtime_has_the_hang_the_kill_and_advice() {
     let steps = ["Host B lost its storage", "Host B lost its leases", "web was killed by sanlock", "web began to run"];
     assert_in_order(&text, &[&["web was down for 109 seconds"], &steps[..], &["leaselab tune --length 75s"]].concat());
 }
+
+#[test]
+fn the_terminal_names_only_the_tested_cause_of_a_rare_kill() {
+    let text = unwrapped(&stdout(&leaselab("simulate ROOT/tests/data/new-user/filer.toml --seed 86")));
+    assert_in_order(&text, &["The cause. The NFS timeout", "fails_after = \"102s\""]);
+    // The file already has the io_timeout that `tune` would advise.
+    assert!(!text.contains("leaselab tune"), "{text}");
+}

@@ -2,6 +2,7 @@
 
 mod canonical;
 mod catalogue;
+mod causes;
 mod estimate;
 mod headlines;
 mod lvm;

@@ -3,6 +3,10 @@
 //! `weak_points.tsv` has their texts. [`WeakPoint::leases`] and [`WeakPoint::is_in`] alone decide which kinds of lease
 //! and which releases have them, for `doctor`, `explain`, `what-if`, `tune` and the manual.
 
+mod behaviour;
+
+pub use behaviour::Behaviour;
+
 use lease_core::format::LeaseFormat;
 use lease_core::profile::Profile;
 
@@ -92,18 +96,56 @@ pub struct WeakPoint {
     pub advice: &'static str,
 }
 
+/// How far a test with real daemons has shown a weak point.
+#[doc(hidden)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Shown {
+    /// There is no record of such a test.
+    Never,
+    /// They made the mistake, but the test did not go as far as a second owner.
+    Mistake,
+    /// A lease had two owners.
+    TwoOwners,
+}
+
 impl WeakPoint {
+    /// Returns [`WeakPoint::behaviour`] as a type. `None`: no behaviour has that name.
+    #[doc(hidden)]
+    pub fn switch(&self) -> Option<Behaviour> {
+        Behaviour::named(self.behaviour)
+    }
+
+    /// Returns [`WeakPoint::real_daemons`] as a type.
+    #[doc(hidden)]
+    pub fn shown(&self) -> Shown {
+        match self.real_daemons {
+            "" => Shown::Never,
+            "two owners" => Shown::TwoOwners,
+            _ => Shown::Mistake,
+        }
+    }
+
     /// Returns the leases that have the weak point. A behaviour counts for all leases unless its steps are missing from
     /// some kind.
     pub fn leases(&self) -> Leases {
-        match self.behaviour {
+        use Behaviour as B;
+        let Some(behaviour) = self.switch() else { return Leases::All };
+        match behaviour {
             // Ballots, and the waits of a classic join.
-            "own_vote" | "regressed_leader" | "damaged_block" | "winner" | "retract" | "shared_count"
-            | "shared_failure" | "convert_undo" | "join_confirmation" | "late_confirmation" | "held_by_another" => {
-                Leases::Classic
-            }
-            "caw_join" | "caw_marks" | "caw_unanswered" => Leases::Caw,
-            "sharer_expiry" => Leases::WithoutTimeout,
+            B::OwnVote
+            | B::RegressedLeader
+            | B::DamagedBlock
+            | B::Winner
+            | B::Retract
+            | B::SharedCount
+            | B::SharedFailure
+            | B::ConvertUndo
+            | B::JoinConfirmation
+            | B::LateConfirmation
+            | B::HeldByAnother => Leases::Classic,
+            B::CawJoin | B::CawMarks | B::CawUnanswered => Leases::Caw,
+            B::SharerExpiry => Leases::WithoutTimeout,
             _ => Leases::All,
         }
     }
@@ -141,7 +183,7 @@ impl WeakPoint {
 
     /// Whether real daemons were seen to give a lease to two owners by the weak point.
     pub fn gives_two_owners(&self) -> bool {
-        self.real_daemons == "two owners"
+        self.shown() == Shown::TwoOwners
     }
 
     /// Names the releases and the leases that have the weak point, as in "5.1.1, compare-and-write leases".

@@ -1,49 +1,95 @@
-//! The paragraph that names the cause of a violation: a weak point of sanlock 3.8.5, the values of the settings that it
-//! depends on, and what real daemons did.
+//! The paragraph that names the cause of a violation. For a weak point, it has the values of the settings that the weak
+//! point depends on, and what real daemons did.
 
 use crate::settings::Setting;
+use explain::weak_points::{Behaviour, Shown, WeakPoint};
 use model::setup::Host;
-use reports::weak_points::WeakPoint;
 use scenarios::Case;
 
-/// The weak point that has caused a violation.
+/// What has caused a violation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Cause {
-    /// The weak point, and the values of the setting that it depends on.
+    /// The cause, and the values of the setting that it depends on.
     pub text: String,
-    /// What real daemons did. Commands are in backticks.
+    /// What real daemons did. Commands are in backticks. Empty unless the cause is a weak point.
     pub evidence: String,
+    /// What `text` blames.
+    #[doc(hidden)]
+    pub culprit: Culprit,
+}
+
+/// What is to blame for a violation.
+#[doc(hidden)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Culprit {
+    /// The weak point with this behaviour.
+    WeakPoint(&'static str),
+    /// The run's deliberate bug.
+    Mutant,
+    Setting(Key),
+}
+
+/// A setting of a scenario file that can cause a violation.
+#[doc(hidden)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Key {
+    IoTimeout,
+    Watchdog,
+    KillGrace,
+    /// How long I/O waits for a lost path: `fails_after` or `no_path_retry`.
+    FailsAfter,
+    UseWatchdog,
+    Device,
+    Lease,
+    KillCommand,
+    FencingPolicy,
+}
+
+impl Cause {
+    pub(crate) fn new(culprit: Culprit, text: String) -> Cause {
+        Cause { text, evidence: String::new(), culprit }
+    }
 }
 
 /// Describes a weak point as the cause of a violation. `hosts` are those that the violation is about.
 pub(crate) fn of(point: WeakPoint, case: &Case<'_>, hosts: &[Host]) -> Cause {
     let mut values =
         blamed(point).map_or(String::new(), |setting| format!(" Here {}.", setting.values(&case.setup, hosts)));
-    let has_default_name =
-        |host: &Host| !case.scenario.text.contains(&case.scenario.hosts[usize::from(host.0)].host_name);
-    if blamed(point) == Some(Setting::HostName) && hosts.iter().any(has_default_name) {
+    if blamed(point) == Some(Setting::HostName) && hosts.iter().any(|host| !case.scenario.names_host(*host)) {
         values += " leaselab gives a host such a fixed name if the scenario sets none.";
     }
     let seen = format!("In an earlier test, real sanlock {} daemons made this mistake, too", point.release());
-    let real = match point.real_daemons {
-        "" => "No earlier test has shown this mistake with real daemons; `leaselab confirm` tries this run with them.",
-        "two owners" => &format!("{seen}, and a lease had two owners."),
+    let real = match point.shown() {
+        Shown::Never => {
+            "No earlier test has shown this mistake with real daemons; `leaselab confirm` tries this run with them."
+        }
+        Shown::TwoOwners => &format!("{seen}, and a lease had two owners."),
         _ => {
             &format!("{seen}. That test did not go as far as two owners; `leaselab confirm` tries this run with them.")
         }
     };
-    Cause { text: format!("{}.{values}", point.sentence()), evidence: real.to_owned() }
+    Cause {
+        text: format!("{}.{values}", point.sentence()),
+        evidence: real.to_owned(),
+        culprit: Culprit::WeakPoint(point.behaviour),
+    }
 }
 
 /// Returns the setting that a weak point or its advice blames.
 fn blamed(point: WeakPoint) -> Option<Setting> {
-    Some(match point.behaviour {
-        "owner_io_timeout" | "call_lifetime" => Setting::IoTimeout,
-        "peer_fire_timeout" => Setting::WatchdogTimeout,
-        "drift_allowance" => Setting::Drift,
-        "lost_host_id" | "join_confirmation" | "held_by_another" | "caw_join" | "late_free" => Setting::HostId,
-        "rejoin" => Setting::HostName,
+    Some(match point.switch()? {
+        Behaviour::OwnerIoTimeout | Behaviour::CallLifetime => Setting::IoTimeout,
+        Behaviour::PeerFireTimeout => Setting::WatchdogTimeout,
+        Behaviour::DriftAllowance => Setting::Drift,
+        Behaviour::LostHostId
+        | Behaviour::JoinConfirmation
+        | Behaviour::HeldByAnother
+        | Behaviour::CawJoin
+        | Behaviour::LateFree => Setting::HostId,
+        Behaviour::Rejoin => Setting::HostName,
         _ => return None,
     })
 }

@@ -3,13 +3,13 @@
 use crate::Explorer;
 use crate::engines;
 use crate::explorer::Surroundings;
-use crate::remedies::{Count, Proof, Remedies, Remedy};
+use crate::remedies::{Count, Culprit, NOT_TESTED, Proof, Remedies, Remedy, without_cause};
 use crate::settings;
 use crate::timeline::{Timeline, seconds};
 use lease_core::printable::shown;
 use model::Instant;
 use reports::account::{Account, Clock, Fact, Names, Severity};
-use scenarios::{ProfileName, Trace, Verdict};
+use scenarios::{Trace, Verdict};
 use text::html;
 use text::html::{Document, Html, Tone, command, section, with_code};
 use text::number::grouped;
@@ -82,12 +82,9 @@ impl RunPage<'_> {
             html!("{}{}", steps_list(self.account), if self.account.is_incident { Html::default() } else { setting });
         let cause_and_remedies = html!("<div class=two>{}{}</div>\n", section(why, cause), self.remedy_sections());
         let lead = finding.lead.iter().map(|text| html!("<p class=lead>{}</p>\n", text));
-        let cause = self.remedies.cause.iter();
-        let cause =
-            cause.map(|cause| html!("<p class=lead>The cause: {} {}</p>\n", cause.text, with_code(&cause.evidence)));
         let body = [
             timeline.section(),
-            lead.chain(cause).collect(),
+            lead.chain([self.cause_paragraph()]).collect(),
             cause_and_remedies,
             self.events_section(&timeline),
             self.certainty_section(),
@@ -115,8 +112,19 @@ impl RunPage<'_> {
         Document { tone: tone(finding.severity), about: [&origin, clock], status, headline, lead: &[], body }.text()
     }
 
-    /// Returns the sections with the changes that would have helped, and with the harm that leases prevented. A section
-    /// without content is left out.
+    /// Returns the paragraph that names the cause of a violation, or says that it was not found.
+    fn cause_paragraph(&self) -> Html {
+        match (&self.remedies.cause, &self.account.verdict) {
+            (Some(cause), _) => html!("<p class=lead>The cause: {} {}</p>\n", cause.text, with_code(&cause.evidence)),
+            (None, Verdict::Violated(_)) => {
+                html!("<p class=lead>The cause was not found. {}</p>\n", without_cause(&self.head.scenario))
+            }
+            (None, _) => Html::default(),
+        }
+    }
+
+    /// Returns the sections with the changes that would have helped, with advice that no run has tested, and with the
+    /// harm that leases prevented. A section without content is left out.
     fn remedy_sections(&self) -> Html {
         let list = |title: &str, remedies: &[Remedy], change: &str| {
             let items = remedies.iter().map(|item| remedy_item(item, change)).collect::<Html>();
@@ -128,15 +136,17 @@ impl RunPage<'_> {
             false => "What would have prevented it",
         };
         let prevented = list("What the lease prevented", self.remedies.prevented.as_slice(), "the lease");
-        // Against a violation with leases, the remedies are those of the hardened engine.
-        let has_leases = self.head.profile != ProfileName::WithoutLeases;
-        // Those of LVM are advice, unless one is measured.
-        let is_of_engine = |remedy: &Remedy| self.head.scenario.lvm.is_empty() || remedy.proof.is_some();
-        let names_hardened =
-            has_leases && !self.account.verdict.holds() && self.remedies.helpful.iter().any(is_of_engine);
+        // The advice for an incident follows from its logs, and says itself how sure it is.
+        let is_tested = |remedy: &Remedy| remedy.proof.is_some() || self.account.is_incident;
+        let (tested, untested) = self.remedies.helpful.iter().cloned().partition::<Vec<_>, _>(is_tested);
+        let is_of_engine = match &self.remedies.cause {
+            Some(cause) => matches!(cause.culprit, Culprit::WeakPoint(_)),
+            None => !self.account.verdict.holds() && tested.iter().any(|remedy| remedy.proof.is_some()),
+        };
         let note =
-            if names_hardened { html!("<p class='small note'>{}</p>", engines::HARDENED) } else { Html::default() };
-        html!("<div>{}{}{}</div>", list(title, &self.remedies.helpful, "this change"), note, prevented)
+            if is_of_engine { html!("<p class='small note'>{}</p>", engines::HARDENED) } else { Html::default() };
+        let advice = list("General advice", &untested, "");
+        html!("<div>{}{}{}{}</div>", list(title, &tested, "this change"), note, advice, prevented)
     }
 
     /// Returns the section that lists the events and log lines within the timeline. Beside the list, a script shows the
@@ -323,6 +333,9 @@ fn fact_markup(fact: &Fact) -> Html {
 /// runs, such as "the lease".
 fn remedy_item(remedy: &Remedy, change: &str) -> Html {
     let proof = match &remedy.proof {
+        Some(Proof { without: Count { runs: 1, found: 1, .. }, with, .. }) if with.is_never() => {
+            html!("Tested on this run alone, which keeps the rule with {}.", change)
+        }
         Some(Proof { counted, without, with }) => {
             html!(
                 "Runs with &ldquo;{}&rdquo;: {} without {}, {} with it.",
@@ -332,7 +345,7 @@ fn remedy_item(remedy: &Remedy, change: &str) -> Html {
                 count_markup(*with)
             )
         }
-        None => html!("Advice, not measured."),
+        None => html!("{}", NOT_TESTED),
     };
     let steps = remedy.procedures.iter().map(|procedure| procedure.html()).collect::<Html>();
     html!(

@@ -17,6 +17,7 @@ const LISTED_MAX: usize = 16;
 pub(crate) enum Setting {
     IoTimeout,
     WatchdogTimeout,
+    KillGrace,
     Drift,
     HostId,
     HostName,
@@ -28,6 +29,7 @@ impl Setting {
         match self {
             Setting::IoTimeout => "io_timeout",
             Setting::WatchdogTimeout => "the watchdog timeout",
+            Setting::KillGrace => "kill_grace",
             Setting::Drift => "the drift of the clock",
             Setting::HostId => "the host id",
             Setting::HostName => "our_host_name",
@@ -41,6 +43,7 @@ impl Setting {
         match self {
             Setting::IoTimeout => member.map_or("unset".to_owned(), |member| format!("{} s", member.io_timeout)),
             Setting::HostId => member.map_or("unset".to_owned(), |member| member.host_id.to_string()),
+            Setting::KillGrace => format!("{} s", parameters.kill_grace),
             Setting::Drift => format!("{} ppm", host.drift_ppm),
             Setting::HostName => format!("\"{}\"", host.config.host_name.shown()),
             Setting::WatchdogTimeout => match host.device {

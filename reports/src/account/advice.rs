@@ -39,12 +39,12 @@ fn against_outage(names: Names<'_>, account: &Account) -> Option<Advice> {
     if lasted >= OUTAGE_MAX || loss.at > outage.to.after_micros(EFFECT_MAX) {
         return None;
     }
+    let seconds = lasted.div_ceil(SECOND);
     let text = format!(
-        "{:#} was without its storage for too long. `leaselab tune{} --length {}s` looks for settings that survive this outage, \
+        "{:#} was without its storage for {seconds} s. `leaselab tune{} --length {seconds}s` looks for settings that survive this outage, \
          and says what they cost.",
         names.host(outage.host),
         if names.0.lvm.is_empty() { "" } else { " --lvm" },
-        lasted.div_ceil(SECOND)
     );
     Some(Advice::new("Choose timeouts for such an outage", text, None))
 }

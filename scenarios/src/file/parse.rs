@@ -154,8 +154,8 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     let storages = vms::read_storages(reader)?;
     let (groups, of_groups) = lvm::read_groups(reader, geometry, &storages)?;
     let lockspaces = if groups.is_empty() { areas::read_lockspaces(reader, geometry, &storages)? } else { of_groups };
-    let (mut hosts, release) =
-        hosts::read_hosts(reader, allowed, geometry.max_hosts(), &lockspaces, hosts::are_called_by_name(text))?;
+    let (by_name, named) = (hosts::are_called_by_name(text), &mut extras.named_hosts);
+    let (mut hosts, release) = hosts::read_hosts(reader, allowed, geometry.max_hosts(), &lockspaces, by_name, named)?;
     let release = lvm::check_release(reader, release, &groups, &lockspaces)?;
     let (lvm, mut resources) = match groups.is_empty() {
         true => (LvmPlan::default(), areas::read_resources(reader, geometry, &lockspaces, &hosts, beyond)?),

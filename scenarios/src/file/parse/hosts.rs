@@ -12,7 +12,7 @@ use crate::file::profile::ProfileName;
 use crate::file::random::{Range, Signed};
 use crate::file::reader::{Located, Names, Reader};
 use model::lvm::LvmRelease;
-use model::setup::{Device, LABEL, is_label};
+use model::setup::{Device, Host, HostSet, LABEL, is_label};
 use std::collections::{BTreeMap, BTreeSet};
 use toml::de::{DeTable, DeValue};
 
@@ -90,13 +90,14 @@ fn refers_to(key: &str, value: &DeValue<'_>, names: &BTreeSet<&str>) -> bool {
 
 /// Reads all hosts: one for each `[[host]]`, or else as many as `[cluster]` states, by default three. `max_hosts` is
 /// the largest possible host id. With `names_are_labels`, a host without a label has its name as its label. Also
-/// returns the release of LVM, if `[cluster]` states one.
+/// returns the release of LVM, if `[cluster]` states one. Adds each host that has the key `name` to `named`.
 pub(super) fn read_hosts(
     reader: &mut Reader<'_>,
     allowed: Allowances,
     max_hosts: u64,
     lockspaces: &[LockspacePlan],
     names_are_labels: bool,
+    named: &mut HostSet,
 ) -> Read<(Vec<HostPlan>, Option<Located<LvmRelease>>)> {
     let beyond = allowed.beyond;
 
@@ -135,6 +136,9 @@ pub(super) fn read_hosts(
         plan.generation = host.number_or_default("generation")?;
         if let Some(name) = host.name("name")? {
             plan.host_name = name.value;
+            if let Ok(index) = u8::try_from(index) {
+                named.insert(Host(index));
+            }
         }
         let profiles = [ProfileName::Sanlock385, ProfileName::Sanlock51, ProfileName::Hardened].map(|it| (it.id(), it));
         plan.profile = host.word("profile", &profiles)?.map(|found| found.value);

@@ -1,0 +1,346 @@
+//! The changes that may prevent a violation, with the words for each. Nothing here says that a change helps: `search`
+//! tests that.
+
+use super::search::is_about_availability;
+use crate::cause::{self, Cause, Culprit, Key};
+use crate::settings::Setting;
+use lease_core::mutants::Mutant;
+use lease_core::printable::shown;
+use model::Instant;
+use model::history::Property;
+use model::setup::{Device, Host};
+use reports::account::{Account, SECOND, State};
+use reports::weak_points;
+use scenarios::{Behaviours, Command, HostPlan, ProfileName, Range, ResourcePlan, Scenario, StorageKind, Trace};
+
+/// sanlock's defaults, in seconds.
+const IO_TIMEOUT: u64 = 10;
+const WATCHDOG: u64 = 60;
+const KILL_GRACE: u64 = 40;
+/// No longer io_timeout is proposed, because sanlock 5.1.1 is not safe with it.
+const IO_TIMEOUT_MAX: u64 = 30;
+/// Nobody chooses timeouts for a longer outage, in seconds.
+const OUTAGE_MAX: u64 = 300;
+/// The seconds between two of multipath's retries, and how much later than their sum it may give up.
+const RETRY: u64 = 5;
+const NOTICED: u64 = 10;
+
+/// A variant of a run's scenario or engine.
+pub(super) struct Change {
+    pub(super) scenario: Scenario,
+    pub(super) profile: ProfileName,
+    pub(super) mutant: Option<Mutant>,
+    /// The change as a remedy, in a few words and in sentences.
+    pub(super) title: &'static str,
+    pub(super) text: String,
+    /// What is to blame if the change helps. `None`: it changes too much to tell.
+    pub(super) cause: Option<Cause>,
+    /// How an operator avoids that cause. No run tests this.
+    pub(super) advice: Option<&'static str>,
+}
+
+impl Change {
+    /// Returns a change that keeps the engine of the run.
+    fn new(head: &Trace, scenario: Scenario, title: &'static str, text: String, cause: Option<Cause>) -> Change {
+        Change { scenario, profile: head.profile, mutant: head.mutant, title, text, cause, advice: None }
+    }
+}
+
+/// Returns the change to `hardened` on all hosts. `None`: the run has that engine, or uses no leases.
+pub(super) fn hardened(head: &Trace) -> Option<Change> {
+    let has_weak_point = weak_points::all().any(|point| has_weak_point(head, point.behaviour));
+    if head.profile == ProfileName::WithoutLeases || !has_weak_point && head.mutant.is_none() {
+        return None;
+    }
+    let mut scenario = Scenario { behaviours: Behaviours::default(), ..head.scenario.clone() };
+    scenario.hosts.iter_mut().for_each(|host| host.profile = None);
+    let (title, text) = ("Fix sanlock", "The hardened profile prevents this. It has all known weak points fixed.");
+    let change = Change::new(head, scenario.with_leases_of(head.profile), title, text.to_owned(), None);
+    Some(Change { profile: ProfileName::Hardened, mutant: None, ..change })
+}
+
+/// Whether any host of the run lacks a behaviour of `hardened`.
+fn has_weak_point(head: &Trace, behaviour: &str) -> bool {
+    head.scenario.hosts.iter().map(|host| host.profile.unwrap_or(head.profile)).any(|profile| {
+        let is_switched = head.scenario.behaviours.of(profile).iter().any(|name| name == behaviour);
+        profile.is_sanlock() != is_switched
+    })
+}
+
+/// Returns one change for each difference between the run's engine and `hardened`. The mutant comes first, and then
+/// the weak points whose example is this scenario. `hosts` are those that the violation is about.
+pub(super) fn of_engine(head: &Trace, hosts: &[Host]) -> Vec<Change> {
+    let (case, mut changes) = (head.case(), Vec::new());
+    if let Some(mutant) = head.mutant {
+        let text = format!("This engine has the deliberate bug {}: {}.", mutant.name(), mutant.change());
+        let (title, cause) = ("In the engine: take the bug out", Cause::new(Culprit::Mutant, text));
+        let text = format!("Run it without {}.", mutant.name());
+        changes.push(Change { mutant: None, ..Change::new(head, head.scenario.clone(), title, text, Some(cause)) });
+    }
+    let mut points = weak_points::all().filter(|point| has_weak_point(head, point.behaviour)).collect::<Vec<_>>();
+    points.sort_by_key(|point| point.scenario != head.scenario.name);
+    for point in points {
+        let mut scenario = head.scenario.clone();
+        if !scenario.behaviours.with.iter().any(|name| name == point.behaviour) {
+            scenario.behaviours.with.push(point.behaviour.to_owned());
+        }
+        scenario.behaviours.without.retain(|name| name != point.behaviour);
+        let text = format!("{}. leaselab calls this weak point \"{}\".", point.fix, point.behaviour);
+        let advice = Some(point.advice).filter(|advice| !advice.is_empty() && scenario.lvm.is_empty());
+        let cause = Some(cause::of(point, &case, hosts));
+        changes.push(Change { advice, ..Change::new(head, scenario, "In the software", text, cause) });
+    }
+    changes
+}
+
+/// Returns `hardened` with only the weak point or the mutant that `fix` removes.
+pub(super) fn undone_in_hardened(head: &Trace, fix: &Change) -> Option<Change> {
+    let mut change = hardened(head)?;
+    match fix.cause.as_ref()?.culprit {
+        Culprit::WeakPoint(behaviour) => change.scenario.behaviours.without.push(behaviour.to_owned()),
+        Culprit::Mutant => change.mutant = head.mutant,
+        Culprit::Setting(_) => return None,
+    }
+    Some(change)
+}
+
+/// Returns the changes of settings that may keep `property`, the most likely cause first.
+///
+/// Timeouts are tried only against downtime, kills and resets. Another rule must hold with any timeout, so a longer
+/// one would only hide its violation.
+pub(super) fn of_settings(head: &Trace, account: &Account, property: Property) -> Vec<Change> {
+    let mut list = Settings { head, account, changes: Vec::new() };
+    if is_about_availability(property) {
+        list.add_defaults();
+        list.add_outage_settings();
+        list.add_options();
+    } else {
+        list.add_leases(property);
+        list.add_watchdog();
+    }
+    list.changes
+}
+
+/// Collects changes of settings.
+struct Settings<'a> {
+    head: &'a Trace,
+    account: &'a Account,
+    changes: Vec<Change>,
+}
+
+impl Settings<'_> {
+    fn add(&mut self, key: Key, scenario: Scenario, cause: String, remedy: String) {
+        let cause = Some(Cause::new(Culprit::Setting(key), cause));
+        self.changes.push(Change::new(self.head, scenario, "In the settings", remedy, cause));
+    }
+
+    /// Returns the scenario as `--set` changes it. `None`: it cannot have this setting.
+    fn set(&self, key: &str, value: impl ToString) -> Option<Scenario> {
+        let settings = scenarios::Settings(vec![(key.to_owned(), value.to_string())]);
+        let changed = self.head.scenario.to_judge_with(&settings).ok()?;
+        Some(Scenario { behaviours: self.head.scenario.behaviours.clone(), ..changed })
+    }
+
+    fn values(&self, setting: Setting) -> String {
+        setting.values(&self.head.case().setup, &self.account.finding.hosts)
+    }
+
+    fn any_host(&self, test: impl Fn(&HostPlan) -> bool) -> bool {
+        self.head.scenario.hosts.iter().any(test)
+    }
+
+    /// Adds leases for VMs that have none.
+    fn add_leases(&mut self, property: Property) {
+        let (head, mut scenario) = (self.head, self.head.scenario.clone());
+        let is_unused = head.profile == ProfileName::WithoutLeases;
+        let mut is_missing = false;
+        // The areas of an index or a pool would be in the way of further leases.
+        if scenario.indices.is_empty() && scenario.pool.is_none() && scenario.lvm.is_empty() {
+            for vm in 0..scenario.vms.len() {
+                is_missing |= give_lease(&mut scenario, vm);
+            }
+        }
+        let (title, cause, text) = match property {
+            Property::PoolManager | Property::Xlease | Property::Volume if is_unused => (
+                "In the pool: leases, as oVirt has them",
+                "The pool uses no leases.",
+                "A second pool manager or job cannot begin while the first one holds its lease.",
+            ),
+            _ if is_unused || is_missing && matches!(property, Property::OneCopy | Property::Image) => (
+                "In operation: give the VM a lease",
+                "The VM runs without a lease.",
+                "A second copy cannot start while the first one holds the lease.",
+            ),
+            _ => return,
+        };
+        let cause = Some(Cause::new(Culprit::Setting(Key::Lease), cause.to_owned()));
+        let profile = if is_unused { ProfileName::Hardened } else { head.profile };
+        self.changes.push(Change { profile, ..Change::new(head, scenario, title, text.to_owned(), cause) });
+    }
+
+    /// Adds a watchdog that is used, and that fires on time.
+    fn add_watchdog(&mut self) {
+        if self.any_host(|host| !host.use_watchdog || !host.join_watchdog) {
+            let mut scenario = self.head.scenario.clone();
+            scenario.hosts.iter_mut().for_each(|host| (host.use_watchdog, host.join_watchdog) = (true, true));
+            scenario.lvm.groups.iter_mut().for_each(|group| group.has_watchdog = true);
+            let cause = "sanlock runs without a watchdog, so nothing stops a host whose leases expire.";
+            self.add(Key::UseWatchdog, scenario, cause.to_owned(), "Use the watchdog on all hosts.".to_owned());
+        }
+        if self.any_host(|host| host.device != Device::Exact) {
+            let mut scenario = self.head.scenario.clone();
+            scenario.hosts.iter_mut().for_each(|host| host.device = Device::Exact);
+            let cause = format!("A watchdog device does not fire on time: {}.", self.values(Setting::WatchdogTimeout));
+            self.add(Key::Device, scenario, cause, "Use a watchdog device that resets its host on time.".to_owned());
+        }
+    }
+
+    /// Adds the default of each timeout that the file has changed.
+    fn add_defaults(&mut self) {
+        let has_io_timeout = self.any_host(|host| host.io_timeout != Range::exactly(IO_TIMEOUT));
+        let has_watchdog = self.any_host(|host| host.watchdog.is_some_and(|it| it != Range::exactly(WATCHDOG)));
+        let has_kill_grace = self.any_host(|host| host.kill_grace != KILL_GRACE);
+        for (is_changed, key, name, setting, default) in [
+            (has_io_timeout, Key::IoTimeout, "io_timeout", Setting::IoTimeout, IO_TIMEOUT),
+            (has_watchdog, Key::Watchdog, "watchdog", Setting::WatchdogTimeout, WATCHDOG),
+            (has_kill_grace, Key::KillGrace, "kill_grace", Setting::KillGrace, KILL_GRACE),
+        ] {
+            if is_changed && let Some(scenario) = self.set(name, default) {
+                let cause = format!("A timeout differs from its default: {}.", self.values(setting));
+                self.add(key, scenario, cause, format!("Use the default, `{name} = {default}`."));
+            }
+        }
+    }
+
+    /// Adds the timeouts of the storage and of sanlock that fit the scenario's outages.
+    fn add_outage_settings(&mut self) {
+        let scenario = &self.head.scenario;
+        let io_timeout = scenario.hosts.iter().map(|host| host.io_timeout.low).min().unwrap_or(IO_TIMEOUT);
+        let outage = self.longest_outage();
+        let longer = outage.and_then(|outage| Some((outage, Queue::longer(scenario, outage)?)));
+        if let Some((outage, queue)) = &longer {
+            let cause = format!("{}, but the outage lasts {outage} s.", queue.before);
+            self.add(Key::FailsAfter, queue.scenario.clone(), cause, format!("Set {}.", queue.setting));
+        }
+        if let Some(queue) = Queue::shorter(scenario, 8 * io_timeout) {
+            let cause = format!("{}, although sanlock gives its leases up after {} s.", queue.before, 8 * io_timeout);
+            self.add(Key::FailsAfter, queue.scenario, cause, format!("Set {}.", queue.setting));
+        }
+        let Some(outage) = outage else { return };
+        let lvm = if scenario.lvm.is_empty() { "" } else { " --lvm" };
+        let price = format!(
+            "Each failover then takes longer. `leaselab tune{lvm} --length {outage}s` says by how much, and how to \
+             change the io_timeout safely."
+        );
+        // The leases last for 8 io_timeouts from a renewal, and the outage can begin 2 io_timeouts after one.
+        for seconds in [outage / 6 + 1, outage / 5 + 2] {
+            if seconds <= io_timeout || seconds > IO_TIMEOUT_MAX {
+                continue;
+            }
+            let Some(changed) = self.set("io_timeout", seconds) else { continue };
+            let cause = format!("{}, which is too short for an outage of {outage} s.", self.values(Setting::IoTimeout));
+            let both = Queue::longer(&changed, outage);
+            self.add(Key::IoTimeout, changed, cause.clone(), format!("Set `io_timeout = {seconds}`. {price}"));
+            if let Some(queue) = both {
+                let remedy = format!("Set `io_timeout = {seconds}`, and {}. {price}", queue.setting);
+                self.add(Key::IoTimeout, queue.scenario, format!("{cause} {}.", queue.before), remedy);
+            }
+        }
+    }
+
+    /// Returns the longest outage for which one would choose timeouts, in seconds.
+    fn longest_outage(&self) -> Option<u64> {
+        let cuts = self.head.scenario.script.iter().filter(|event| matches!(event.command, Command::Cut(..)));
+        let scripted = cuts.filter_map(|event| event.lasts).map(|lasts| lasts.high);
+        let ended = self.account.spans.iter().filter(|it| it.state == State::NoStorage && it.to != Instant::NEVER);
+        let lengths = scripted.chain(ended.map(|span| span.to.micros_since(span.from)));
+        lengths.map(|micros| micros.div_ceil(SECOND)).filter(|seconds| *seconds < OUTAGE_MAX).max()
+    }
+
+    /// Adds the options of LVM and of the manager that spare a host.
+    fn add_options(&mut self) {
+        let scenario = &self.head.scenario;
+        let lacks_command = scenario.lvm.groups.iter().any(|group| group.kill_command.is_none());
+        let fences_any = !scenario.vms.is_empty() && !scenario.manager.skips_renewing;
+        for (is_off, key, name, cause) in [
+            (lacks_command, Key::KillCommand, "kill_command", "The volume group has no kill command."),
+            (
+                fences_any,
+                Key::FencingPolicy,
+                "skip_fencing_if_sd_active",
+                "The manager fences a host that still renews its leases.",
+            ),
+        ] {
+            if is_off && let Some(changed) = self.set(name, true) {
+                self.add(key, changed, cause.to_owned(), format!("Set `{name} = true`."));
+            }
+        }
+    }
+}
+
+/// Gives a VM a lease behind all other areas. Returns false if it has one, or if no lockspace is there.
+fn give_lease(scenario: &mut Scenario, vm: usize) -> bool {
+    let (None, Some(lockspace)) = (scenario.vms[vm].lease, scenario.lockspaces.first()) else { return false };
+    let ends = scenario.lockspaces.iter().map(|area| area.offset + area.geometry.align());
+    let end = ends.chain(scenario.resources.iter().map(|area| area.offset + area.geometry.align())).max().unwrap_or(0);
+    let (geometry, lease) = (lockspace.geometry, scenario.resources.len());
+    let (name, offset) = (format!("added-lease-{lease}"), end.next_multiple_of(geometry.align()));
+    scenario.resources.push(ResourcePlan { name, lockspace: 0, offset, geometry, num_hosts: 0, version: 0 });
+    scenario.vms[vm].lease = Some(lease as u16);
+    true
+}
+
+/// A scenario in which the I/O of VMs and volumes waits for another time before it fails.
+struct Queue {
+    scenario: Scenario,
+    /// How long it waited before, as a sentence without its full stop.
+    before: String,
+    /// The new value, as the object of "set".
+    setting: String,
+}
+
+impl Queue {
+    /// Lets the I/O outlast an outage of so many seconds. `None`: it already does.
+    fn longer(scenario: &Scenario, outage: u64) -> Option<Queue> {
+        let fails_early = |kind, after: Range| kind != StorageKind::Hard && after.low <= outage * SECOND;
+        Queue::of(scenario, outage + 2, fails_early)
+    }
+
+    /// Lets the I/O fail after so many seconds. `None`: it waits no longer.
+    fn shorter(scenario: &Scenario, seconds: u64) -> Option<Queue> {
+        Queue::of(scenario, seconds, |kind, after| kind == StorageKind::Hard || after.low > (seconds + RETRY) * SECOND)
+    }
+
+    /// Gives each storage that `is_unfit` a wait of so many seconds. The words are about the first one.
+    fn of(scenario: &Scenario, seconds: u64, is_unfit: impl Fn(StorageKind, Range) -> bool) -> Option<Queue> {
+        if scenario.vms.is_empty() && scenario.lvm.is_empty() {
+            return None;
+        }
+        let (mut scenario, mut words, retries) = (scenario.clone(), None, seconds.div_ceil(RETRY));
+        for storage in scenario.storages.iter_mut().filter(|storage| is_unfit(storage.kind, storage.gives_up)) {
+            let (name, after) = (shown(&storage.name).to_string(), storage.gives_up.low / SECOND);
+            let before = match storage.kind {
+                StorageKind::Nfs => format!("The NFS timeout (fails_after) ends I/O to storage {name} after {after} s"),
+                StorageKind::Multipath => {
+                    format!("multipath's queue (no_path_retry) ends I/O to storage {name} after about {after} s")
+                }
+                StorageKind::Hard => {
+                    format!("I/O to storage {name} waits for ever (no_path_retry queue, or a hard mount)")
+                }
+            };
+            let setting = if storage.kind == StorageKind::Nfs {
+                storage.gives_up = Range::secs(seconds, seconds);
+                format!(
+                    "`fails_after = \"{seconds}s\"` for that storage. On a host, the mount's timeo and retrans decide it"
+                )
+            } else {
+                storage.kind = StorageKind::Multipath;
+                storage.gives_up = Range::secs(retries * RETRY, retries * RETRY + NOTICED);
+                format!("`no_path_retry = {retries}`")
+            };
+            words.get_or_insert((before, setting));
+        }
+        let (before, setting) = words?;
+        Some(Queue { scenario, before, setting })
+    }
+}
