@@ -339,7 +339,7 @@ pub(super) struct HostLedger {
     /// their time-out then begins only when the path is back (sanlock-5 §6, D6).
     held: Vec<(DiskId, IoId)>,
     /// Until when a worker may be busy with an I/O that the io_timeouts of the lockspaces do not limit: one of `held`, or
-    /// a read that it has issued without a lockspace, which has the default io_timeout.
+    /// a read without a lockspace, which has the default io_timeout, once for a free slot and once for itself.
     pub(super) worker_waits_until: Instant,
     /// Whether this is the first daemon since the host booted.
     first_daemon: bool,

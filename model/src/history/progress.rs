@@ -81,8 +81,12 @@ fn check_removal_answered(at: Instant, host: Host, name: &Name, ledger: &Ledger,
 }
 
 /// Checks that the daemon confirms a shutdown within [`SOON`] and three io_timeouts. That time counts from the request
-/// or from the end of the daemon's last instance, whichever is later. The daemon may also wait for a worker whose I/O
-/// has a longer timeout, or none.
+/// or from the end of the daemon's last instance, whichever is later.
+///
+/// The daemon ends only after its workers, and it still accepts commands that read without a lockspace. Such a read has
+/// the default io_timeout, however short that of the lockspaces was. If I/Os that timed out occupy the worker's slots, it
+/// first waits that long for a slot, and then that long again for the read. A compare-and-write on a closed path has no
+/// timeout at all. So the daemon may also end within [`SOON`] after the last of these waits.
 fn check_shutdown_answered(at: Instant, host: Host, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
     if at.micros_since(ledger.host(host).worker_waits_until) <= SOON.micros() {
         return Ok(());

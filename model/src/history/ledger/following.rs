@@ -59,8 +59,8 @@ impl Ledger {
                     PendingIo { slot, disk, io, task, issued: at, area_read, writes: None, reads, busy_since: at };
                 let host = self.host_mut(*host);
                 host.under_way.push(under_way);
-                if matches!(task, Task::Worker(_)) && host.instances.iter().all(HostInstance::is_over) {
-                    host.worker_waits_until = at.after_micros(DEFAULT_IO_TIMEOUT * 1_000_000);
+                if matches!(task, Task::Worker(_)) {
+                    host.note_wait_of_worker(at, facts);
                 }
             }
             Event::WriteIssued { host, task, slot, disk, io, offset, .. } => {
@@ -625,6 +625,8 @@ impl Ledger {
             EngineEvent::BallotAborted { .. } | EngineEvent::Coverage(Coverage::ShortHoldMet) => {
                 ledger.work.pauses += 1
             }
+            // The wait for a slot has a timeout of its own, and may end without any I/O.
+            EngineEvent::Coverage(Coverage::NoAioSlot) => ledger.note_wait_of_worker(at, facts),
             EngineEvent::JoinFailed { lockspace, .. } => ledger.end_instance(now, lockspace, Phase::JoinFailed),
             EngineEvent::Left { lockspace, .. } => {
                 ledger.end_instance(now, lockspace, Phase::Left);
@@ -656,6 +658,20 @@ impl Ledger {
 }
 
 impl HostLedger {
+    /// Notes that a worker may have begun to wait for a read, or for a free slot for it. Without the lockspace, each of
+    /// these waits has the default io_timeout.
+    fn note_wait_of_worker(&mut self, at: Instant, facts: &Facts<'_>) {
+        let lacks_lockspace = |asked: &PendingRequest| match &asked.request {
+            Request::ReadOwners { lockspace, .. } | Request::ReadLockspace { lockspace, .. } => {
+                facts.lockspace_named(lockspace).and_then(|it| self.current(it)).is_none()
+            }
+            _ => false,
+        };
+        if self.instances.iter().all(HostInstance::is_over) || self.requests.iter().any(lacks_lockspace) {
+            self.worker_waits_until = at.after_micros(DEFAULT_IO_TIMEOUT * 1_000_000);
+        }
+    }
+
     /// Notes that the daemon may still grant the open persistent acquires of a process, which never hears of that.
     fn note_unheard_grants(&mut self, process: Process, facts: &Facts<'_>) {
         let open = self.requests.iter().filter(|asked| asked.process == Some(process));
