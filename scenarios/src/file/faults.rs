@@ -167,9 +167,9 @@ faults! {
     /// A sector of a lease is overwritten with zeros.
     Edit = "edit", Timed, Beyond;
     // Append new faults at the end: each fault draws its random numbers in this order.
-    /// Every read of one host fails for `lasts`. Its writes work.
+    /// Every read of one host's sanlock fails for `lasts`. Its writes work, and so does the I/O of VMs and volumes.
     ReadsFail = "reads-fail", Timed, Within, lasts: Range::secs(5, 200);
-    /// Every write of one host fails for `lasts`. Its reads work.
+    /// Every write of one host's sanlock fails for `lasts`. Its reads work, and so does the I/O of VMs and volumes.
     WritesFail = "writes-fail", Timed, Within, lasts: Range::secs(5, 200);
     /// A client sends bytes that are no valid message, and continues to run.
     Garbage = "garbage", Client, Within;

@@ -356,7 +356,7 @@ pub enum Command {
     HangUp(u16),
     /// A process sends bytes that are no valid message.
     Garbage(u16),
-    /// All reads of the host fail, or all its writes. `lasts`: until they work again.
+    /// All reads of the host's sanlock fail, or all its writes. `lasts`: until they work again.
     Refuse {
         /// Whether the writes fail.
         write: bool,

@@ -1,9 +1,10 @@
 //! Finds the settings and expectations that are valid, but can have no effect on their file. Their author believes that
 //! they are tested.
 
+use crate::file::faults::Fault;
 use crate::file::released::translated;
 use crate::file::retries;
-use crate::file::scenario::Scenario;
+use crate::file::scenario::{Command, Scenario};
 use model::history::Property;
 use toml::{Table, Value};
 
@@ -14,7 +15,29 @@ impl Scenario {
         let Ok(file) = translated(&self.text).0.parse::<Table>() else { return Vec::new() };
         let mut found = self.idle_settings(&file);
         found.extend(self.idle_expectations(&file));
-        found.into_iter().map(|(key, reason)| format!("{key} has no effect here, because {reason}.")).collect()
+        let keys = found.into_iter().map(|(key, reason)| format!("{key} has no effect here, because {reason}."));
+        keys.chain(self.faults_of_sanlock_alone()).collect()
+    }
+
+    /// Returns a sentence for each fault whose name suggests that it also hits the I/O of the file's VMs or volumes.
+    fn faults_of_sanlock_alone(&self) -> Vec<String> {
+        let things = match (self.vms.is_empty(), self.lvm.is_empty()) {
+            (true, true) => return Vec::new(),
+            (true, false) => "volumes",
+            (false, _) => "VMs",
+        };
+        let mut found = Vec::new();
+        for (fault, write) in [(Fault::ReadsFail, false), (Fault::WritesFail, true)] {
+            let is_scripted = self.script.iter().any(|event| event.command == Command::Refuse { write });
+            if is_scripted || self.faults.get(fault).is_some() {
+                found.push(format!(
+                    "{} has no effect on the I/O of {things}, because it fails only that of sanlock. To fail all I/O of a \
+                     host, use do = \"cut\" with state = \"failing\".",
+                    fault.id()
+                ));
+            }
+        }
+        found
     }
 
     /// Returns each key with its reason.

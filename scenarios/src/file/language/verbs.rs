@@ -194,9 +194,11 @@ const VERBS: &[Verb] = verbs! {
         }
         /// All paths of the host work again.
         "restore-path": OrAll [] {}
-        /// Every read of the host fails, for `lasts`. Its writes work.
+        /// Every read of the host's sanlock fails, for `lasts`. Its writes work, and so does the I/O of VMs and volumes.
+        /// To fail all I/O, use `cut` with `state = "failing"`.
         "reads-fail": Needed [] {}
-        /// Every write of the host fails, for `lasts`. Its reads work.
+        /// Every write of the host's sanlock fails, for `lasts`. Its reads work, and so does the I/O of VMs and volumes.
+        /// To fail all I/O, use `cut` with `state = "failing"`.
         "writes-fail": Needed [] {}
         /// The next matching I/O of the host has another outcome than usual. State either `outcome`, or both `effect`
         /// and `answer`.
