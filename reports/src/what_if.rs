@@ -4,12 +4,16 @@
 //! A *figure* is one measure of harm, such as the machines killed in a run. A *column* has all figures for one choice
 //! of settings.
 
+mod pairs;
 mod worst;
+
+pub use pairs::Differences;
 
 use crate::account::Harm;
 use crate::availability::Availability;
 use crate::confidence::clopper_pearson;
-use scenarios::Wait;
+use pairs::Kind;
+use scenarios::{Scenario, Tested, Wait};
 use serde::Serialize;
 use text::number::counted;
 
@@ -122,6 +126,16 @@ pub struct Column {
     pub is_enough: bool,
     /// Whether the settings have a `no_path_retry` with which the watchdog can reset hosts.
     pub can_reset_hosts: bool,
+    /// The longest timeout of the hosts' watchdogs, in seconds.
+    #[serde(skip)]
+    pub watchdog: u32,
+    /// Whether that is too short for a real host.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub watchdog_too_short: bool,
+    /// Sentences about why the runs have not tested these settings. Empty: they have.
+    pub not_tested: Vec<String>,
+    /// The runs with more harm than `never` and `max_downtime` allow. `None`: the scenario has neither.
+    pub runs_breaking_limits: Option<u64>,
     /// Whether leases use compare-and-write.
     #[serde(skip)]
     pub is_caw: bool,
@@ -164,15 +178,28 @@ pub struct Column {
 }
 
 impl Column {
-    /// Estimates each figure from the harm of one or more runs with these settings. The caller adds what it knows about
-    /// the timeouts.
-    pub fn new(settings: String, runs: &[Harm]) -> Column {
+    /// Estimates each figure from the harm of one or more runs of the `variant` of the `original` scenario that has these
+    /// settings. The caller adds what it knows about the timeouts.
+    pub fn new(settings: String, runs: &[Harm], variant: &Scenario, original: &Scenario) -> Column {
+        let mut tested = Tested::default();
+        for run in runs {
+            tested.merge(&run.tested);
+        }
+        // What has no effect in the file itself says nothing against one of the choices.
+        let (mut not_tested, of_file) = (tested.objections(variant), original.without_effect());
+        not_tested.extend(variant.without_effect().into_iter().filter(|it| !of_file.contains(it)));
         let mean = |of: fn(&Harm) -> f64| Estimate::mean(runs.iter().map(of));
         Column {
             settings,
             io_timeout: 0,
             is_enough: true,
             can_reset_hosts: false,
+            watchdog: 0,
+            watchdog_too_short: false,
+            not_tested,
+            runs_breaking_limits: variant
+                .limits_harm()
+                .then(|| runs.iter().filter(|run| run.breaks_limits).count() as u64),
             is_caw: false,
             adoption_fails: false,
             needs_fencing: false,
@@ -183,7 +210,7 @@ impl Column {
             paused: mean(|run| run.paused as f64),
             resets: mean(|run| run.resets as f64),
             never_joined: mean(|run| run.details.never_joined.len() as f64),
-            availability: Availability::default(),
+            availability: Availability::of(runs, variant),
             downtime_median_seconds: Estimate::quantile(runs, |run| &run.downtimes, 0.5),
             downtime_99_seconds: Estimate::quantile(runs, |run| &run.downtimes, 0.99),
             restart_median_seconds: Estimate::quantile(runs, |run| &run.restarts, 0.5),
@@ -194,6 +221,10 @@ impl Column {
                 .any(|run| run.has_used_volume)
                 .then(|| mean(|run| run.written_twice as f64)),
         }
+    }
+
+    fn is_tested(&self) -> bool {
+        self.not_tested.is_empty()
     }
 
     /// Whether two hosts wrote to one volume in any run.
@@ -262,7 +293,8 @@ pub struct Comparison {
     pub draws_moment: bool,
     /// `None`: the scenario has no outage for which there is advice.
     pub advice: Option<Recommendation>,
-    /// Paragraphs about dangers of the compared or the recommended io_timeouts, which the runs need not show.
+    /// Paragraphs about dangers of the compared or the recommended timeouts, which the runs need not show, and about
+    /// what has no effect in the scenario.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
     /// Paragraphs about the weak points and the price of the kinds of lease. Empty if all leases are those of sanlock 3,
@@ -272,8 +304,12 @@ pub struct Comparison {
     /// The longest io_timeout of the scenario as it is, in seconds.
     #[serde(skip)]
     pub io_timeout: u32,
+    /// Its longest timeout of a watchdog, in seconds.
+    #[serde(skip)]
+    pub watchdog: u32,
     /// Two or more choices of settings.
     pub columns: Vec<Column>,
+    pub differences: Differences,
 }
 
 /// Returns a figure of a column. `None`: there was nothing to measure, which counts as no harm.
@@ -283,66 +319,89 @@ type Measure = fn(&Column) -> Option<Estimate>;
 enum Reason {
     /// They lack what these words say.
     Lacks(&'static str),
-    /// They have more of a harm. The words are for a column with none of it, with the least of all, and with less than
-    /// the `loser`.
-    More { words: [String; 3], measure: Measure, loser: usize },
+    /// They have clearly more of a harm.
+    More(Kind),
 }
 
-/// The columns that may still be the best, by their indices, and the first reason that ruled one out.
+/// Whether one setting is the best.
+enum Decision {
+    /// The index of the column, and the words for what makes it the best.
+    Best(usize, String),
+    /// Of the two best columns, one is better for some things, and the other one for others.
+    Trade,
+    Open,
+}
+
+/// The columns that were not ruled out, by their indices, and the first reason that ruled one out. A column that was not
+/// tested can lose, but rules out no other.
 struct Contest<'a> {
-    columns: &'a [Column],
+    comparison: &'a Comparison,
     left: Vec<usize>,
     reason: Option<Reason>,
+    /// The columns that this reason has ruled out.
+    losers: Vec<usize>,
+    /// The columns that were both left when a harm was compared, although each is better for some thing.
+    trades: Vec<(usize, usize)>,
 }
 
 impl Contest<'_> {
-    /// Keeps the columns that are `good`, unless none is. Returns the first that it has ruled out.
-    fn keep(&mut self, good: impl Fn(&Column) -> bool) -> Option<usize> {
-        let (kept, others) = self.left.iter().partition::<Vec<usize>, _>(|index| good(&self.columns[**index]));
-        self.left = Some(kept).filter(|kept| !kept.is_empty())?;
-        others.first().copied()
+    /// Returns the columns that may still be the best.
+    fn candidates(&self) -> impl Iterator<Item = usize> {
+        self.left.iter().copied().filter(|index| self.comparison.columns[*index].is_tested())
+    }
+
+    /// Keeps the columns that are `good`, unless no candidate is.
+    fn keep(&mut self, reason: Reason, good: impl Fn(usize) -> bool) {
+        if !self.candidates().any(&good) {
+            return;
+        }
+        let (kept, losers) = self.left.iter().partition::<Vec<usize>, _>(|index| good(**index));
+        self.left = kept;
+        if self.reason.is_none() && !losers.is_empty() {
+            (self.reason, self.losers) = (Some(reason), losers);
+        }
     }
 
     /// Prefers the columns that are `good`. `words` say what they have in common.
     fn prefer(&mut self, words: &'static str, good: impl Fn(&Column) -> bool) {
-        if self.keep(good).is_some() {
-            self.reason.get_or_insert(Reason::Lacks(words));
+        let columns = &self.comparison.columns;
+        self.keep(Reason::Lacks(words), |index| good(&columns[index]));
+    }
+
+    /// Rules out the columns that have clearly more of a harm than a candidate.
+    fn prefer_least(&mut self, kind: Kind) {
+        let (differences, rivals) = (&self.comparison.differences, self.candidates().collect::<Vec<_>>());
+        self.keep(Reason::More(kind), |index| !rivals.iter().any(|rival| differences.beats(kind, *rival, index)));
+        let left = self.candidates().collect::<Vec<_>>();
+        for &one in &left {
+            self.trades.extend(left.iter().filter(|it| differences.is_trade(kind, one, **it)).map(|it| (one, *it)));
         }
     }
 
-    /// Rules out the columns whose interval is entirely above that of another one.
-    fn prefer_least(&mut self, words: [String; 3], measure: Measure) {
-        let highs = self.left.iter().filter_map(|index| measure(&self.columns[*index]).map_or(Some(0.0), |it| it.high));
-        let least = highs.fold(f64::INFINITY, f64::min);
-        if let Some(loser) = self.keep(|column| measure(column).is_none_or(|estimate| estimate.low <= least)) {
-            self.reason.get_or_insert(Reason::More { words, measure, loser });
-        }
-    }
-
-    /// Says what speaks for the `best` column. A superlative must also hold against the columns that could not win.
+    /// Says what speaks for the `best` column. A superlative must be clear against all columns, also those that could not
+    /// win. `None`: it is not clearly better than any that has lost.
     fn words_for(&self, best: usize) -> Option<String> {
-        Some(match self.reason.as_ref()? {
-            Reason::Lacks(words) => (*words).to_owned(),
-            Reason::More { words: [none, least, less], measure, loser } => {
-                let value = |index: usize| measure(&self.columns[index]).map_or(0.0, |it| it.value);
-                match value(best) {
-                    0.0 => none.clone(),
-                    own if (0..self.columns.len()).all(|other| other == best || own < value(other)) => least.clone(),
-                    _ => format!("{less} than {}", self.columns[*loser].name_within()),
-                }
+        let Comparison { columns, differences, .. } = self.comparison;
+        let kinds = match *self.reason.as_ref()? {
+            Reason::Lacks(words) => return Some(words.to_owned()),
+            // The harm says more than that a limit on it was broken.
+            Reason::More(Kind::BreaksLimits) => {
+                vec![Kind::Resets, Kind::Killed, Kind::DowntimeSeconds, Kind::BreaksLimits]
             }
+            Reason::More(kind) => vec![kind],
+        };
+        kinds.into_iter().find_map(|kind| {
+            let loser = self.losers.iter().find(|loser| differences.beats(kind, best, **loser))?;
+            let [none, least, less] = kind.words(self.comparison.things());
+            Some(if kind.is_absent(&columns[best]) {
+                none
+            } else if (0..columns.len()).all(|other| other == best || differences.beats(kind, best, other)) {
+                least
+            } else {
+                format!("{less} than {}", columns[*loser].name_within())
+            })
         })
     }
-}
-
-/// Returns the words of [`Reason::More`] for a harm that is counted.
-fn fewer(verb: &str, things: &str) -> [String; 3] {
-    ["no", "the fewest", "fewer"].map(|amount| format!("{verb} {amount} {things}"))
-}
-
-/// Returns the words of [`Reason::More`] for a time.
-fn shorter(time: &str) -> [String; 3] {
-    ["no", "the shortest", "a shorter"].map(|amount| format!("has {amount} {time}"))
 }
 
 impl Comparison {
@@ -355,14 +414,19 @@ impl Comparison {
         }
     }
 
-    /// Returns the index of the best column, and the words for what makes it the best. Settings that can reset hosts,
-    /// keep them from joining, or with which two hosts wrote to a volume, never are. Nor is an io_timeout that is too short
-    /// for the outage, if one of those is long enough.
-    ///
-    /// Two owners weigh most, then resets, kills, the advice, pauses and downtime. A difference counts only
-    /// if the intervals do not overlap. In an incident, only a choice that keeps the leases can be the best, and the
-    /// advice weighs more than kills: a machine that multipath has paused is sometimes ended, with any io_timeout.
+    /// Returns the index of the best column, and the words for what makes it the best.
     fn best(&self) -> Option<(usize, String)> {
+        if let Decision::Best(index, words) = self.decide() { Some((index, words)) } else { None }
+    }
+
+    /// Finds the best column. Settings that were not tested, can reset hosts, keep them from joining, or with which two
+    /// hosts wrote to a volume, never are. Nor is an io_timeout that is too short for the outage, if one of those is long
+    /// enough.
+    ///
+    /// Two owners weigh most, then the scenario's limits, resets, kills, the advice, pauses and downtime. A difference
+    /// counts only if it is clear in [`pairs`]. In an incident, only a choice that keeps the leases can be the best, and the
+    /// advice weighs more than kills: a machine that multipath has paused is sometimes ended, with any io_timeout.
+    fn decide(&self) -> Decision {
         let (columns, things) = (&self.columns[..], self.things());
         // With volumes, a loss of the leases costs the whole host, so it also helps to avoid that.
         let has_resets = self.has_volumes && columns.iter().any(|column| column.resets.value > 0.0);
@@ -370,6 +434,7 @@ impl Comparison {
         let helps = |it: &Column| it.saves() || keeps_leases(it) || has_resets && it.resets.value == 0.0;
         let may_win = |column: &Column| {
             !column.can_reset_hosts
+                && !self.shortens_watchdog_too_much(column)
                 && !column.has_two_writers()
                 && !self.keeps_hosts_out(column)
                 && (column.is_enough
@@ -379,47 +444,55 @@ impl Comparison {
                 && (!self.is_incident || helps(column))
         };
         let left = (0..columns.len()).filter(|index| may_win(&columns[*index])).collect::<Vec<_>>();
-        let mut contest = Contest { columns, left, reason: None };
-        let kills = || fewer("kills", things);
-        contest.prefer_least(shorter("time with two owners"), |column| Some(column.two_owners_seconds));
-        contest.prefer_least(fewer("resets", "hosts"), |column| Some(column.resets));
+        let is_rest_dangerous = left.len() == 1;
+        let mut contest = Contest { comparison: self, left, reason: None, losers: Vec::new(), trades: Vec::new() };
+        contest.prefer_least(Kind::TwoOwnersSeconds);
+        contest.prefer_least(Kind::BreaksLimits);
+        contest.prefer_least(Kind::Resets);
         if !self.is_incident {
-            contest.prefer_least(kills(), |column| Some(column.killed));
+            contest.prefer_least(Kind::Killed);
         }
         contest.prefer("keeps the leases in such an outage", |column| column.is_enough);
-        contest.prefer_least(fewer("loses", "leases"), |column| Some(column.lost_leases));
+        contest.prefer_least(Kind::LostLeases);
         if let Some(advice) = self.advice.as_ref().filter(|advice| advice.survives_all) {
             // A longer io_timeout than the recommended one only delays each fail-over.
             let enough =
-                contest.left.iter().map(|index| columns[*index].io_timeout).filter(|it| *it >= advice.io_timeout);
+                contest.candidates().map(|index| columns[index].io_timeout).filter(|it| *it >= advice.io_timeout);
             let shortest = enough.min();
             contest.prefer("is enough for such an outage", |column| Some(column.io_timeout) == shortest);
         }
-        contest.prefer_least(kills(), |column| Some(column.killed));
-        contest.prefer_least(fewer("pauses", "VMs"), |column| Some(column.paused));
-        contest.prefer_least(fewer("leaves", "volumes out of use"), |column| {
-            column.volumes_written_twice.map(|_| column.still_down)
-        });
-        contest.prefer_least(shorter("downtime"), |column| column.downtime_median_seconds);
+        contest.prefer_least(Kind::Killed);
+        contest.prefer_least(Kind::Paused);
+        if self.has_volumes {
+            contest.prefer_least(Kind::StillDown);
+        }
+        contest.prefer_least(Kind::DowntimeSeconds);
         contest.prefer("does no more harm, and needs no fencing", |column| !column.needs_fencing);
         // Each kind of lease has its own weak points, so chance must not choose between them.
         if contest.left.windows(2).any(|pair| columns[pair[0]].is_caw != columns[pair[1]].is_caw) && !self.is_incident {
-            return None;
+            return Decision::Open;
         }
         // Of those that no figure tells apart, the one with the shortest median downtime comes first.
         let downtime = |index: &usize| columns[*index].downtime_median_seconds.map_or(0.0, |it| it.value);
-        let best = contest.left.iter().copied().min_by(|one, two| downtime(one).total_cmp(&downtime(two)))?;
+        let Some(best) = contest.candidates().min_by(|one, two| downtime(one).total_cmp(&downtime(two))) else {
+            return Decision::Open;
+        };
         let reason = match self.is_incident {
             true if columns[best].saves() => format!("would have saved the {things}"),
             true if !keeps_leases(&columns[best]) => {
                 "would have avoided the reset, but not the loss of the locks".to_owned()
             }
             true => format!("would have kept the leases, but not all {things}"),
-            false => {
-                contest.words_for(best).or((contest.left.len() == 1).then(|| "is the only choice left".to_owned()))?
-            }
+            false if contest.trades.iter().any(|(one, _)| *one == best) => return Decision::Trade,
+            false if is_rest_dangerous => "is the only choice left".to_owned(),
+            false => return contest.words_for(best).map_or(Decision::Open, |words| Decision::Best(best, words)),
         };
-        Some((best, reason))
+        Decision::Best(best, reason)
+    }
+
+    /// Whether the watchdog of a column is too short, while that of another column is not.
+    fn shortens_watchdog_too_much(&self, column: &Column) -> bool {
+        column.watchdog_too_short && self.columns.iter().any(|other| !other.watchdog_too_short)
     }
 
     /// Returns the index of the best column. `None`: none is clearly better, or none would have helped in the incident.
@@ -449,8 +522,11 @@ impl Comparison {
     pub fn mark(&self, index: usize) -> Option<&'static str> {
         let danger = self.columns[index].has_two_writers().then_some("two writers");
         let danger = danger.or(self.columns[index].can_reset_hosts.then_some("can reset hosts"));
+        let is_too_short = self.shortens_watchdog_too_much(&self.columns[index]);
+        let danger = danger.or(is_too_short.then_some("watchdog too short"));
         let danger = danger.or(self.adopts_in_vain(&self.columns[index]).then_some("adoption fails"));
         let danger = danger.or(self.keeps_hosts_out(&self.columns[index]).then_some("hosts cannot join"));
+        let danger = danger.or((!self.columns[index].is_tested()).then_some("not tested"));
         let price = if self.columns[index].fences_itself { "relies on fencing" } else { "needs fencing" };
         let danger = danger.or(self.gives_up_timeout(&self.columns[index]).then_some(price));
         danger.or((self.winner() == Some(index)).then_some("best"))
@@ -472,6 +548,19 @@ impl Comparison {
         let answer = match self.columns.iter().find(|column| self.adopts_in_vain(column)) {
             Some(column) => format!("{answer}; with {}, adoption fails", column.name_within()),
             None => answer,
+        };
+        let answer = match self.columns.iter().find(|column| self.shortens_watchdog_too_much(column)) {
+            Some(column) => format!("{answer}; with {}, the watchdog is too short", column.name_within()),
+            None => answer,
+        };
+        // That hosts cannot join is a result of the runs.
+        let untested =
+            self.columns.iter().filter(|it| !it.is_tested() && !self.keeps_hosts_out(it)).collect::<Vec<_>>();
+        let answer = match untested[..] {
+            _ if !self.columns.iter().any(Column::is_tested) => answer,
+            [] => answer,
+            [one] => format!("{answer}; {} was not tested", one.name_within()),
+            _ => format!("{answer}; {} settings were not tested", untested.len()),
         };
         let price = |column: &Column| match column.fences_itself {
             true => "only fencing keeps two hosts from writing",
@@ -501,6 +590,13 @@ impl Comparison {
                 }
                 None => format!("{} can reset hosts", column.name()),
             },
+            (None, None) if !self.columns.iter().any(Column::is_tested) => {
+                "No setting is the best, because the runs have tested none".to_owned()
+            }
+            (None, None) if matches!(self.decide(), Decision::Trade) => {
+                let things = if self.has_volumes || self.has_machines { things } else { "leases" };
+                format!("No setting is the best for all {things}: some gain, and others lose")
+            }
             (None, None) if !self.is_incident => {
                 format!("No setting is clearly better in {}", counted(self.runs, "run"))
             }
@@ -541,6 +637,9 @@ impl Comparison {
         text += downtime;
         if self.columns.iter().any(|column| column.still_down.value > 0.0) {
             text += &format!(" \"Over\" means that runs ended before {end}.");
+        }
+        if self.broken_limits().is_some() {
+            text += " The limits are never and max_downtime under [expect].";
         }
         text + " In brackets: 95 % confidence."
     }
@@ -583,7 +682,20 @@ impl Comparison {
         if has_logged_moment || !self.columns.iter().all(is_known) {
             add("Stop to restart, median", seconds, false, |column| column.restart_median_seconds);
         }
+        figures.extend(self.broken_limits());
         figures
+    }
+
+    /// Returns the figure of the runs that break `never` or `max_downtime`. `None`: the scenario has neither.
+    fn broken_limits(&self) -> Option<Figure> {
+        let cell = |column: &Column| {
+            let runs = column.runs_breaking_limits?;
+            let is_open = runs == 0 && !column.is_tested();
+            let value = if is_open { "not tested".to_owned() } else { format!("{runs} of {}", self.runs) };
+            Some(Cell { value, interval: None, number: runs as f64 })
+        };
+        let cells = self.columns.iter().map(cell).collect::<Option<_>>()?;
+        Some(Figure { title: "Runs over the limits".to_owned(), cells, is_drawn: true, full: self.runs as f64 })
     }
 
     /// Names the harms that no run had with any setting, in a sentence. The table leaves them out. `None`: there are
@@ -624,6 +736,7 @@ impl Comparison {
         let mut all = serde_json::to_value(self).expect("plain numbers and texts");
         (all["format"], all["version"], all["answer"]) = ("leaselab-what-if".into(), 1.into(), self.headline().into());
         all["harm"] = self.worst().into();
+        (all["pairs"], all["cautions"]) = (self.pairs().into(), self.cautions().into());
         all["best"] = self.winner().map(|index| self.columns[index].settings.clone()).into();
         format!("{all:#}\n")
     }

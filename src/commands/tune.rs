@@ -74,7 +74,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "N", default_value_t = 0.1)]
     accept: f64,
     /// The fire timeout of the watchdogs, in seconds, in place of the one that the logs state [default: 60]
-    #[arg(long, value_name = "SECONDS", value_parser = seconds::<u16>(10..=600))]
+    #[arg(long, value_name = "SECONDS", value_parser = seconds::<u16>(tune::advice::WATCHDOG_MIN.into()..=600))]
     watchdog: Option<u16>,
     /// The io_timeout that the hosts have today; by default what the logs state, or else 10
     #[arg(long, alias = "sanlock-timeout", value_name = "SECONDS", value_parser = seconds::<u32>(1..=255))]

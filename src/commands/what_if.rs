@@ -13,16 +13,15 @@ use crate::selection::{self, Kind, command_line};
 use clap::Args;
 use explain::procedures::ENABLE_ADOPTION;
 use reports::account::{Harm, harm};
-use reports::availability::Availability;
 use reports::table::columns;
-use reports::what_if::{Column, Comparison, Estimate, Recommendation};
+use reports::what_if::{Column, Comparison, Differences, Estimate, Recommendation};
 use scenarios::{Case, ProfileName, Scenario, Settings};
 use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 use text::table::folded;
 use text::wrap::WIDTH;
-use tune::advice::Advice;
+use tune::advice::{Advice, watchdog_warning};
 use tune::multipath::Retries;
 use tune::scripted;
 
@@ -103,6 +102,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     // Without a timeout, no io_timeout decides whether an outage costs the leases.
     let advice = advice.filter(|_| !variants.iter().all(lacks_timeout));
     let io_timeouts = variants.iter().map(scripted::io_timeout).chain(advice.as_ref().map(Advice::longest_suggested));
+    let watchdog = variants.iter().map(|it| scripted::setting(it).watchdog).fold(f64::MAX, f64::min);
+    let mut warnings = Vec::from_iter(io_timeouts.max().and_then(|longest| advice::warning(scenario, longest)));
+    warnings.extend(watchdog_warning(watchdog));
+    warnings.extend(scenario.without_effect());
     let mut comparison = Comparison {
         scenario: scenario.name.clone(),
         profile: profile.id(),
@@ -114,16 +117,16 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         advice: advice.as_ref().map(|advice| Recommendation {
             io_timeout: advice.io_timeout,
             survives_all: advice.outlasting.is_none(),
-            text: advice::paragraph(
-                advice,
-                variants.iter().map(|it| scripted::setting(it).watchdog).fold(f64::MAX, f64::min),
-            ),
+            text: advice::paragraph(advice, watchdog),
         }),
-        warnings: io_timeouts.max().and_then(|longest| advice::warning(scenario, longest)).into_iter().collect(),
+        warnings,
         kinds_of_lease: kinds_of_lease(&choices, &variants, profile),
         io_timeout: scripted::io_timeout(scenario),
+        watchdog: scripted::setting(scenario).watchdog as u32,
         columns: Vec::new(),
+        differences: Differences::default(),
     };
+    let mut all_runs = Vec::new();
     interrupt::listen();
     for (settings, variant) in choices.iter().zip(&variants) {
         let Range { start, end } = arguments.seeds;
@@ -142,12 +145,14 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
                 ))
                 .map(|()| 1);
         }
-        if comparison.has_volumes && runs.iter().all(|run| !run.has_used_volume && run.details.never_joined.is_empty())
-        {
+        let column = Column::new(settings.to_string(), &runs, variant, scenario);
+        if comparison.has_volumes && column.volumes_written_twice.is_none() && column.never_joined.value == 0.0 {
+            let reasons = column.not_tested.iter().map(|reason| format!(" {reason}")).collect::<String>();
             return screen
-                .prose(&format!("Not decided: no host activated a volume in any run ({settings})."))
+                .prose(&format!("Not decided: no host activated a volume in any run ({settings}).{reasons}"))
                 .map(|()| 3);
         }
+        let watchdog = scripted::setting(variant).watchdog;
         let io_timeout = scripted::io_timeout(variant);
         // Without a kill command, or without a watchdog, no_path_retry does not decide about a reset.
         let groups = &variant.lvm.groups;
@@ -164,10 +169,14 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             can_reset_hosts: must_end_in_time
                 && retries.is_some_and(|retries| !retries.fits(&scripted::setting(variant))),
             lost_leases_at_logged_moment: is_replay.then(|| Estimate::lost_leases(&logged)),
-            availability: Availability::of(&runs, variant),
-            ..Column::new(settings.to_string(), &runs)
+            watchdog: watchdog as u32,
+            watchdog_too_short: watchdog_warning(watchdog).is_some(),
+            ..column
         });
+        all_runs.push(runs);
     }
+    let setup = Case::new(&variants[0], profile, arguments.seeds.start).setup;
+    comparison.differences = Differences::of(&comparison.columns, &all_runs, &setup);
 
     // Print the table, and write the files.
     let table = table(&comparison);
@@ -178,7 +187,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let needs_care = comparison.winner().is_none() || comparison.needs_care();
     screen.long_headline(crate::colour::severity_if(false, needs_care), headline)?;
     lead.iter().try_for_each(|text| screen.prose(text))?;
-    screen.prose(&format!("\n{table}\n{never}{}", comparison.caption()))?;
+    let pairs = comparison.pairs().into_iter().map(|text| text + "\n").collect::<String>();
+    screen.prose(&format!("\n{table}\n{pairs}{never}{}", comparison.caption()))?;
     comparison
         .cautions()
         .iter()
@@ -235,14 +245,8 @@ fn table(comparison: &Comparison) -> String {
 /// outages.
 fn variants(scenario: &Scenario, choices: &[&Settings], outage: Option<Duration>) -> Result<Vec<Scenario>, Misuse> {
     let with_settings =
-        |it: &&Settings| scenario.with_settings(it).map_err(|why| Misuse::new(format_args!("--set {it}: {why}")));
+        |it: &&Settings| scenario.to_compare_with(it).map_err(|why| Misuse::new(format_args!("--set {it}: {why}")));
     let mut variants = choices.iter().map(with_settings).collect::<Result<Vec<_>, _>>()?;
-    for (variant, choice) in variants.iter_mut().zip(choices).filter(|(_, it)| it.value("watchdog").is_some()) {
-        scripted::follow_watchdog(variant, choice.value("kill_grace").is_none());
-    }
-    if !scenario.lvm.is_empty() {
-        variants.iter_mut().for_each(|variant| scripted::wait_for_joins(variant, scenario));
-    }
     match outage {
         Some(_) if !scripted::has_outage(scenario) => {
             return Err(Misuse::new(format_args!(

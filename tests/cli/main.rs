@@ -59,6 +59,7 @@ mod support;
 mod timed_parts;
 mod tune;
 mod what_if;
+mod what_if_pairs;
 mod whole_messages;
 mod whole_way;
 mod words;

@@ -327,6 +327,8 @@ fn what_if_compares_two_timeouts() {
             Downtime, median       143 s (138 to 148)       305 s (300 to 308)
             Downtime, worst 1 %    154 s (153 or more)      310 s (309 or more)
 
+            Seed by seed, with io_timeout=10 in place of io_timeout=20: db is down for 158 s
+            less per run (147 to 169).
             No run had a reset or two owners of a lease.
             Scenario vm-storage-loss (sanlock_3_8_5), the same 20 seeds with each setting.
             Each run moves the outage to a new moment between two renewals. Downtime

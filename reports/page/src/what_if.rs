@@ -14,6 +14,7 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
     let panels = figures.iter().filter(|figure| figure.is_drawn).map(|figure| panel(comparison, figure, winner));
     let chart = html!("<div class=panels>{}</div>\n", panels.collect::<Html>());
     let never = comparison.never().map(|text| html!("<p>{}</p>", text)).unwrap_or_default();
+    let pairs = comparison.pairs().into_iter().map(|text| html!("<p>{}</p>", text)).collect::<Html>();
     let caption = html!("<p class=small>{}</p>", comparison.caption());
     let warning = match comparison.has_volumes {
         true => NEW_TIMEOUT.instructions(&Names::default()).html(),
@@ -34,7 +35,7 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
         crate::availability::plot(things, &format!("The scenario: {}", shown(title)), &curves),
         section(
             "The harm with each setting: shorter is better",
-            html!("{}{}{}", chart, never, cautions.collect::<Html>()),
+            html!("{}{}{}{}", chart, pairs, never, cautions.collect::<Html>()),
         ),
         section("All figures", html!("{}{}", caption, figures_table(comparison, &figures, winner))),
         if kinds.is_empty() { Html::default() } else { section("The kinds of lease", kinds.into_iter().collect()) },

@@ -9,7 +9,7 @@ use model::history::Volumes;
 use model::holders::Protected;
 use model::setup::ResourceIx;
 use model::{Event, Instant, Sink};
-use scenarios::{Case, RunReport, RunRequest, Verdict, Wait};
+use scenarios::{Case, RunReport, RunRequest, Tested, Verdict, Wait};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The harm of one run.
@@ -37,6 +37,10 @@ pub struct Harm {
     pub restarts: Vec<Wait>,
     /// Whether an assertion ended the run early.
     pub has_asserted: bool,
+    /// See [`RunReport::breaks_limits`].
+    pub breaks_limits: bool,
+    /// What the run has tested.
+    pub tested: Tested,
     /// Each single reset, kill and downtime, and the hosts that never joined.
     pub details: RunHarm,
 }
@@ -47,10 +51,13 @@ pub fn harm(case: Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
     let case = Case { blind: true, ..case };
     let (names, spans, volumes) = (Names(&case.setup), Spans::default(), Volumes::default());
     let mut tally = Tally { names, spans, volumes, written: BTreeSet::new() };
-    let RunReport { outcome, harm: details, .. } = RunRequest::of(&case).sink(&mut tally).go_on(|_| go_on()).run();
+    let report = RunRequest::of(&case).sink(&mut tally).go_on(|_| go_on()).run();
+    let mut tested = Tested::default();
+    tested.add_compared(case.scenario, &report);
+    let RunReport { outcome, harm: details, breaks_limits, unused, .. } = report;
     let (spans, has_volumes) = (tally.spans.finish(), !case.setup.lvm.is_empty());
     let restarts = downtimes(&spans).into_values().flatten().filter(|(_, to)| *to != Instant::NEVER);
-    let is_volume = |it| matches!(it, Subject::Lease(lock) if Protected::Volume(lock).is_measured(&case.setup));
+    let is_used_volume = |it| matches!(it, Protected::Volume(_)) && !unused.contains(&it);
     let wait = |(micros, is_over)| if is_over { Wait::Over(micros) } else { Wait::Longer(micros) };
     (!outcome.stopped).then(|| Harm {
         has_lost_leases: details.has_lost_leases,
@@ -60,10 +67,12 @@ pub fn harm(case: Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
         // A fenced host may keep a volume active without harm, so only writes count.
         two_owners: if has_volumes { 0 } else { overlap_micros(&spans, Instant(outcome.micros)) },
         written_twice: tally.written.len() as u64,
-        has_used_volume: has_volumes && spans.iter().filter_map(Span::subject).any(is_volume),
+        has_used_volume: Protected::all_measured(&case.setup).any(is_used_volume),
         downtimes: details.total_downtimes().into_values().map(wait).collect(),
         restarts: restarts.map(|(from, to)| Wait::Over(to.micros_since(from))).collect(),
         has_asserted: matches!(outcome.verdict, Verdict::Asserted { .. }),
+        breaks_limits,
+        tested,
         details,
     })
 }

@@ -2,19 +2,46 @@
 
 use super::{Column, Comparison, Estimate, Measure};
 use explain::procedures::{REMOVE_AND_DROP, START_LOCKS};
+use scenarios::ProfileName;
 use text::number::counted;
 
+/// A paragraph gives at most this many reasons why settings were not tested.
+const REASONS_MAX: usize = 3;
+/// The only timeout of the watchdog that sanlock 3.8.5 accepts, in seconds.
+const FIXED_WATCHDOG: u32 = 60;
+
 impl Comparison {
-    /// Returns the paragraphs with which the answer begins: the harm, the verdict, a danger, the advice, and warnings.
+    /// Returns the paragraphs with which the answer begins: the harm, the verdict, what was not tested, a danger, the
+    /// advice, and warnings.
     pub fn opening(&self) -> Vec<String> {
         let sentences = self.worst().into_iter().chain([self.headline()]).map(|sentence| sentence + ".");
         let advice = self.advice.iter().map(|advice| advice.text.clone());
-        sentences.chain(self.danger()).chain(advice).chain(self.warnings.iter().cloned()).collect()
+        let findings = sentences.chain(self.untested()).chain(self.danger());
+        findings.chain(advice).chain(self.warnings.iter().cloned()).collect()
     }
 
-    /// Whether a setting is dangerous, or did more harm than downtime.
+    /// Returns a paragraph for each column that the runs have not tested, or one for all if their reasons are equal.
+    fn untested(&self) -> Vec<String> {
+        let paragraph = |settings: &str, column: &Column| {
+            let reasons = &column.not_tested;
+            let mut text =
+                format!("Not tested with {settings}: {}", reasons[..reasons.len().min(REASONS_MAX)].join(" "));
+            if reasons.len() > REASONS_MAX {
+                text += &format!(" --json has {} more.", reasons.len() - REASONS_MAX);
+            }
+            text
+        };
+        let first = &self.columns[0];
+        if !first.is_tested() && self.columns.iter().all(|column| column.not_tested == first.not_tested) {
+            return vec![paragraph("any setting", first)];
+        }
+        self.columns.iter().filter(|it| !it.is_tested()).map(|it| paragraph(it.name_within(), it)).collect()
+    }
+
+    /// Whether a setting is dangerous, was not tested, or did more harm than downtime.
     pub fn needs_care(&self) -> bool {
-        self.danger().is_some() || self.worst_damage().is_some()
+        let is_doubtful = |column: &Column| column.watchdog_too_short || !column.is_tested();
+        self.danger().is_some() || self.worst_damage().is_some() || self.columns.iter().any(is_doubtful)
     }
 
     /// Names the worst harm, and the settings that had most of it, without a full stop. `None`: there was none.
@@ -69,6 +96,20 @@ impl Comparison {
                 self.io_timeout
             )
         });
+        let shortened = self.columns.iter().any(|column| column.watchdog < self.watchdog).then(|| {
+            format!(
+                "Do not lower the watchdog's timeout below {} s by these runs alone. The device must support it, and a \
+                 shorter delay of wdmd then resets a healthy host.",
+                self.watchdog
+            )
+        });
+        let is_changed = |column: &Column| ![self.watchdog, FIXED_WATCHDOG].contains(&column.watchdog);
+        let fixed = (self.profile == ProfileName::Sanlock385.id() && self.columns.iter().any(is_changed)).then(|| {
+            format!(
+                "The real sanlock 3.8.5 works only with a watchdog timeout of {FIXED_WATCHDOG} s. Another one needs a \
+                 release with watchdog_fire_timeout, and must be the same on all hosts."
+            )
+        });
         let outlives_locks = |column: &Column| column.lost_leases.value > column.resets.value;
         let unlocked = (self.has_volumes && self.columns.iter().any(outlives_locks)).then(|| {
             format!(
@@ -78,7 +119,7 @@ impl Comparison {
                 REMOVE_AND_DROP.name, START_LOCKS.name
             )
         });
-        lowered.into_iter().chain(unlocked).collect()
+        [lowered, shortened, fixed, unlocked].into_iter().flatten().collect()
     }
 }
 

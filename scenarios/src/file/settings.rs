@@ -6,6 +6,7 @@
 
 mod lvm;
 mod times;
+mod watchdog;
 
 use crate::file::behaviours::Behaviours;
 use crate::file::profile::ProfileName;
@@ -129,7 +130,15 @@ impl Scenario {
     ///
     /// Returns one line if a key or a value is invalid, or if the scenario has nothing that the key could change.
     pub fn with_settings(&self, settings: &Settings) -> Result<Scenario, String> {
-        self.changed(settings, Purpose::Comparison)
+        self.changed(settings, Purpose::Plain)
+    }
+
+    /// Like [`Scenario::with_settings`], for runs whose harm is compared: as in [`Scenario::to_judge_with`], fixed times
+    /// wait for slower joins, wdmd follows the watchdog, and the events keep their lines. The caller moves the outages and
+    /// lengthens the runs, because it must do that alike for all settings.
+    #[doc(hidden)]
+    pub fn to_compare_with(&self, settings: &Settings) -> Result<Scenario, String> {
+        Ok(self.changed(settings, Purpose::Comparison)?.with_lines_of(self))
     }
 
     /// Like [`Scenario::with_settings`], for runs that get a verdict: the scenario keeps all that it demands, and its times
@@ -137,11 +146,14 @@ impl Scenario {
     /// comment names the settings, and its events keep their lines in the user's file.
     #[doc(hidden)]
     pub fn to_judge_with(&self, settings: &Settings) -> Result<Scenario, String> {
-        let mut changed = self.changed(settings, Purpose::Verdict)?;
-        if changed.script.len() == self.script.len() {
-            changed.script.iter_mut().zip(&self.script).for_each(|(new, old)| new.line = old.line);
+        Ok(self.changed(settings, Purpose::Verdict)?.with_lines_of(self))
+    }
+
+    fn with_lines_of(mut self, original: &Scenario) -> Scenario {
+        if self.script.len() == original.script.len() {
+            self.script.iter_mut().zip(&original.script).for_each(|(new, old)| new.line = old.line);
         }
-        Ok(changed)
+        self
     }
 
     fn changed(&self, settings: &Settings, purpose: Purpose) -> Result<Scenario, String> {
@@ -170,14 +182,14 @@ impl Scenario {
         }
         if !self.lvm.is_empty() && !settings.0.is_empty() {
             lvm::finish(&mut file, settings)?;
-            if purpose == Purpose::Comparison {
+            if purpose != Purpose::Verdict {
                 tables_mut(&mut file, "volume").for_each(|volume| drop(volume.remove("active_within")));
             }
         }
         // The table has lost all comments, but a scenario must begin with one.
         let rest_of_story = self.story.lines().skip(1).flat_map(|line| [line, "\n"]).collect::<String>();
         let story = match purpose {
-            Purpose::Comparison => self.title().to_owned(),
+            Purpose::Plain | Purpose::Comparison => self.title().to_owned(),
             Purpose::Verdict => format!("{}\n{rest_of_story}\nChanged with --set {settings}.", self.title()),
         };
         let parse = |file: &Table| Scenario::parse(&self.name, &self.file, &format!("{}{file}", as_comment(&story)));
@@ -186,11 +198,16 @@ impl Scenario {
             MistakeKind::UnknownKey => format!("none of {known}, no_path_retry; {}", bad.what),
             MistakeKind::Other => bad.what,
         })?;
-        // The times of an incident are those of its logs.
-        if purpose == Purpose::Comparison || self.incident.is_some() {
+        if purpose == Purpose::Plain {
             return Ok(changed);
         }
-        times::fit(&mut file, self, &changed);
+        watchdog::follow(&mut file, settings, &changed);
+        match purpose {
+            // The times of an incident are those of its logs.
+            _ if self.incident.is_some() => {}
+            Purpose::Verdict => times::fit(&mut file, self, &changed),
+            _ => times::wait_for_joins(&mut file, self, &changed),
+        }
         parse(&file).map_err(|bad| bad.what)
     }
 }
@@ -198,6 +215,8 @@ impl Scenario {
 /// What a scenario with other settings is for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Purpose {
+    /// As for a comparison, but nothing follows the settings.
+    Plain,
     /// Its harm is measured. Limits of downtime would end its runs early, and a setting without effect would mislead.
     Comparison,
     /// It is judged, perhaps as one of many that get the same settings.

@@ -61,6 +61,43 @@ impl Tested {
         }
     }
 
+    /// Like [`Tested::add`], for a run whose harm is compared with that of others. What never ran then counts in any run,
+    /// because it is never down and so makes its settings look better.
+    pub fn add_compared(&mut self, scenario: &Scenario, report: &RunReport) {
+        self.add(scenario, report);
+        if report.is_whole_run() && !report.ends_campaign() && (report.breaks_limits || !scenario.limits_harm()) {
+            for (kind, of) in report.unused.iter().filter_map(|it| gap_of_unused(scenario, report, *it)) {
+                if kind == GapKind::NeverRan {
+                    self.add_gap(Gap { kind, of, runs: 1, seed: report.outcome.seed });
+                }
+            }
+        }
+    }
+
+    /// Returns a sentence for each reason why the harm of these runs may be less than that of the scenario's faults.
+    /// Settings with such a reason must not win a comparison.
+    pub fn objections(&self, scenario: &Scenario) -> Vec<String> {
+        let mut reasons = self.doubts(scenario).into_iter().map(|(doubt, _)| doubt).collect::<Vec<_>>();
+        for gap in &self.gaps {
+            let counts = match gap.kind {
+                GapKind::NeverRan => true,
+                // Without limits there is no overtime, so a few runs end just after a late boot or join.
+                GapKind::NotAtRest => !has_random_faults(scenario) && 2 * gap.runs > self.runs,
+                _ => !has_random_faults(scenario),
+            };
+            if counts && !scenario.limits_harm() {
+                reasons.push(self.words(gap));
+            }
+        }
+        let sentence = |reason: String| format!("{}{}.", reason[..1].to_uppercase(), &reason[1..]);
+        let mut sentences = reasons.into_iter().map(sentence).collect::<Vec<_>>();
+        let has_hit = if has_faults(scenario) { self.runs_with_hit > 0 } else { scenario.latency.high >= SLOW };
+        if self.has_runs() && !has_hit {
+            sentences.push(self.exposure(scenario));
+        }
+        sentences
+    }
+
     /// Adds the runs of later seeds.
     pub fn merge(&mut self, later: &Tested) {
         self.runs += later.runs;

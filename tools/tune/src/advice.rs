@@ -27,6 +27,21 @@ pub fn warning(io_timeout: u32) -> Option<String> {
     })
 }
 
+/// The shortest watchdog timeout that `tune` accepts, in seconds.
+pub const WATCHDOG_MIN: u16 = 10;
+
+/// Returns the warning that must accompany a watchdog timeout, in seconds. `None`: it needs none.
+pub fn watchdog_warning(watchdog: f64) -> Option<String> {
+    let margin = watchdog - Setting { watchdog, ..Setting::new(0.0) }.test_interval();
+    (watchdog < f64::from(WATCHDOG_MIN)).then(|| {
+        format!(
+            "Warning: do not use a watchdog timeout below {WATCHDOG_MIN} s. With {watchdog} s, a healthy host is reset if \
+             wdmd is late by {margin} s, as it can be under load. The runs have no such delays unless the scenario adds \
+             them. `leaselab tune` refuses such a timeout."
+        )
+    })
+}
+
 /// The shortest io_timeout that survives some outages.
 #[derive(Clone, PartialEq, Debug)]
 #[non_exhaustive]

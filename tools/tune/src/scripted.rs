@@ -84,32 +84,6 @@ pub fn set_length(scenario: &mut Scenario, lasts: Range) {
     lengthen(scenario, lasts.high);
 }
 
-/// Lets wdmd test as often as it does with the scenario's watchdog. With `with_grace`, also gives sanlock the time from
-/// SIGTERM to SIGKILL that it chooses for that watchdog, unless the scenario sets another time.
-pub fn follow_watchdog(scenario: &mut Scenario, with_grace: bool) {
-    let setting = setting(scenario);
-    for host in &mut scenario.hosts {
-        host.test_interval = setting.test_interval() as u64;
-        if with_grace && host.kill_grace == Setting::new(setting.io_timeout).kill_grace() as u64 {
-            host.kill_grace = setting.kill_grace() as u64;
-        }
-    }
-}
-
-/// Postpones the events that count from the start of a run by the time that the hosts of a `variant` need longer to join
-/// than those of the `original`. Otherwise a failure could come before any volume is active, and look harmless.
-pub fn wait_for_joins(variant: &mut Scenario, original: &Scenario) {
-    let joins = |scenario: &Scenario| {
-        let slow = scenario.lockspaces.iter().filter(|lockspace| !lockspace.format.is_caw()).count() as u64;
-        slow * 2 * u64::from(io_timeout(scenario)) * SECOND
-    };
-    let delay = joins(variant).saturating_sub(joins(original));
-    for event in variant.script.iter_mut().filter(|event| event.anchor == Anchor::Start) {
-        event.at = Range::new(event.at.low + delay, event.at.high + delay);
-    }
-    lengthen(variant, delay);
-}
-
 /// Makes each run longer by so many microseconds.
 fn lengthen(scenario: &mut Scenario, micros: u64) {
     scenario.run.duration.low += micros;

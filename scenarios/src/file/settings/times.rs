@@ -14,27 +14,43 @@ const ROUTINE: [&str; 5] = ["grant", "join", "renewal", "up", "vm-up"];
 
 /// Changes the times in `file`, which has the settings of `changed` and the times of `original`.
 pub(super) fn fit(file: &mut Table, original: &Scenario, changed: &Scenario) {
-    let later = join_time(changed).saturating_sub(join_time(original));
+    let later = postpone(file, original, changed);
     let period = (io_timeout(changed) != io_timeout(original)).then_some(2 * io_timeout(changed));
     let all = tables_mut(file, "event").map(|event| event.clone()).collect::<Vec<_>>();
     let mut wider = 0;
     for event in tables_mut(file, "event") {
-        let Some(old) = time_of(event) else { continue };
-        let shift = if event.contains_key("after") { 0 } else { later };
-        let mut at = Range::new(old.low + shift, old.high + shift);
-        if let Some(period) = period.filter(|_| is_free_outage(event, &all)) {
-            at.high = at.high.max(at.low + period);
-            wider = wider.max(at.high - old.high - shift);
-        }
-        if at != old {
-            event.insert("at".to_owned(), text_of(at));
+        let (Some(old), Some(period)) = (time_of(event), period) else { continue };
+        if is_free_outage(event, &all) && old.low + period > old.high {
+            wider = wider.max(old.low + period - old.high);
+            event.insert("at".to_owned(), text_of(Range::new(old.low, old.low + period)));
         }
     }
     // Three times the growth leaves room for an event that waits for some renewals.
-    let longer = later + wider + 3 * failover_time(changed).saturating_sub(failover_time(original));
-    if longer > 0 {
+    lengthen(file, original, later + wider + 3 * failover_time(changed).saturating_sub(failover_time(original)));
+}
+
+/// Does only the part of [`fit`] that lets the faults come after the joins.
+pub(super) fn wait_for_joins(file: &mut Table, original: &Scenario, changed: &Scenario) {
+    let later = postpone(file, original, changed);
+    lengthen(file, original, later);
+}
+
+/// Postpones the events that count from the start of a run by the time that the hosts need longer to join. Returns that
+/// time, in microseconds.
+fn postpone(file: &mut Table, original: &Scenario, changed: &Scenario) -> u64 {
+    let later = join_time(changed).saturating_sub(join_time(original));
+    for event in tables_mut(file, "event").filter(|event| later > 0 && !event.contains_key("after")) {
+        if let Some(old) = time_of(event) {
+            event.insert("at".to_owned(), text_of(Range::new(old.low + later, old.high + later)));
+        }
+    }
+    later
+}
+
+fn lengthen(file: &mut Table, original: &Scenario, micros: u64) {
+    if micros > 0 {
         let Range { low, high } = original.run.duration;
-        table_mut(file, "run").insert("duration".to_owned(), text_of(Range::new(low + longer, high + longer)));
+        table_mut(file, "run").insert("duration".to_owned(), text_of(Range::new(low + micros, high + micros)));
     }
 }
 

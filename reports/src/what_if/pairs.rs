@@ -1,0 +1,339 @@
+//! Compares columns in pairs: seed by seed, and for each VM, volume or lease.
+//!
+//! All columns run the same seeds, so most of the chance cancels out in the difference of two runs. And two VMs may have
+//! quite different downtimes, so that the median of both says little about either.
+//!
+//! If two settings do the same harm, each seed's difference is as likely to be positive as negative. The sum of the
+//! differences then has the sum of their squares as its variance, whatever their distribution. A difference is *clear* if
+//! the sum is too far from zero for that, or if enough seeds differ and all in one direction. Either takes at least eight
+//! seeds that differ.
+
+use super::{Column, Comparison, Estimate};
+use crate::account::Harm;
+use model::Setup;
+use model::holders::Protected;
+use scenarios::Wait;
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A clear sum is at least the root of this many variances away from zero. Chance gets there in about 0.6 % of all cases,
+/// so in about 5 % at most for any of the eight kinds of harm.
+const VARIANCES: f64 = 7.5;
+/// A smaller difference of downtimes does not count, however regular it is. In seconds.
+const DOWNTIME_MIN: f64 = 1.0;
+/// A sentence names at most this many things that gain, and as many that lose.
+const NAMES_MAX: usize = 3;
+
+/// A kind of harm.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Kind {
+    TwoOwnersSeconds,
+    BreaksLimits,
+    Resets,
+    Killed,
+    LostLeases,
+    Paused,
+    StillDown,
+    DowntimeSeconds,
+}
+
+impl Kind {
+    const ALL: [Kind; 8] = [
+        Kind::TwoOwnersSeconds,
+        Kind::BreaksLimits,
+        Kind::Resets,
+        Kind::Killed,
+        Kind::LostLeases,
+        Kind::Paused,
+        Kind::StillDown,
+        Kind::DowntimeSeconds,
+    ];
+
+    /// Whether a column has none of this harm.
+    pub(super) fn is_absent(self, column: &Column) -> bool {
+        let is_zero = |estimate: Estimate| estimate.value == 0.0;
+        match self {
+            Kind::TwoOwnersSeconds => is_zero(column.two_owners_seconds),
+            Kind::BreaksLimits => column.runs_breaking_limits.unwrap_or(0) == 0,
+            Kind::Resets => is_zero(column.resets),
+            Kind::Killed => is_zero(column.killed),
+            Kind::LostLeases => is_zero(column.lost_leases),
+            Kind::Paused => is_zero(column.paused),
+            Kind::StillDown => is_zero(column.still_down),
+            Kind::DowntimeSeconds => column.downtime_median_seconds.is_none(),
+        }
+    }
+
+    /// Returns the words for a column with none of this harm, with the least of all, and with less than another one.
+    pub(super) fn words(self, things: &str) -> [String; 3] {
+        let fewer = |verb: &str, what: &str| ["no", "the fewest", "fewer"].map(|it| format!("{verb} {it} {what}"));
+        let shorter = |time: &str| ["no", "the shortest", "a shorter"].map(|it| format!("has {it} {time}"));
+        match self {
+            Kind::TwoOwnersSeconds => shorter("time with two owners"),
+            Kind::BreaksLimits => fewer("breaks the scenario's limits in", "runs"),
+            Kind::Resets => fewer("resets", "hosts"),
+            Kind::Killed => fewer("kills", things),
+            Kind::LostLeases => fewer("loses", "leases"),
+            Kind::Paused => fewer("pauses", "VMs"),
+            Kind::StillDown => fewer("leaves", "volumes out of use"),
+            Kind::DowntimeSeconds => shorter("downtime"),
+        }
+    }
+
+    /// Returns this harm of a run, by what has suffered it. `None` stands for the whole cluster.
+    fn amounts(self, run: &Harm) -> BTreeMap<Option<Protected>, Wait> {
+        let of_cluster = |amount: u64| BTreeMap::from([(None, Wait::Over(amount))]);
+        let downtimes = || run.details.total_downtimes().into_iter();
+        match self {
+            Kind::TwoOwnersSeconds => of_cluster(run.two_owners),
+            Kind::BreaksLimits => of_cluster(run.breaks_limits.into()),
+            Kind::Resets => of_cluster(run.resets),
+            Kind::LostLeases => of_cluster(run.has_lost_leases.into()),
+            Kind::Paused => of_cluster(run.paused),
+            Kind::Killed => {
+                let mut counts = BTreeMap::new();
+                for kill in run.details.kills.iter().filter(|kill| !matches!(kill.it, Protected::Volume(_))) {
+                    *counts.entry(kill.it).or_insert(0) += 1;
+                }
+                counts.into_iter().map(|(it, count)| (Some(it), Wait::Over(count))).collect()
+            }
+            Kind::StillDown => {
+                downtimes().map(|(it, (_, is_over))| (Some(it), Wait::Over(u64::from(!is_over)))).collect()
+            }
+            Kind::DowntimeSeconds => {
+                let wait = |(micros, is_over)| if is_over { Wait::Over(micros) } else { Wait::Longer(micros) };
+                downtimes().map(|(it, total)| (Some(it), wait(total))).collect()
+            }
+        }
+    }
+
+    /// Returns how many of its [`Kind::amounts`] make one unit.
+    fn unit(self) -> f64 {
+        if matches!(self, Kind::TwoOwnersSeconds | Kind::DowntimeSeconds) { 1e6 } else { 1.0 }
+    }
+}
+
+/// The differences of one harm, added up over the seeds.
+#[derive(Clone, Copy, Default)]
+struct Sums {
+    sum: f64,
+    squares: f64,
+    /// The seeds with a difference.
+    seeds: u64,
+    /// Those with a positive one.
+    positive: u64,
+    is_cut_short: bool,
+}
+
+impl Sums {
+    fn add(&mut self, difference: f64, is_cut_short: bool) {
+        self.sum += difference;
+        self.squares += difference * difference;
+        self.seeds += u64::from(difference != 0.0);
+        self.positive += u64::from(difference > 0.0);
+        self.is_cut_short |= is_cut_short;
+    }
+
+    /// Whether the sum is at least the root of so many `variances` away from zero. Differences of one sign are as rare by
+    /// chance whatever their sizes, so they count as if these were equal.
+    fn is_beyond(&self, variances: f64) -> bool {
+        let is_unanimous = self.positive == 0 || self.positive == self.seeds;
+        if is_unanimous { self.seeds as f64 > variances } else { self.sum * self.sum > variances * self.squares }
+    }
+}
+
+/// Returns by how much one amount is known to exceed another one. A downtime that outlasted its run is only a lower
+/// bound, so it is never known to be the shorter one.
+fn excess(one: Wait, other: Wait) -> f64 {
+    match (one, other) {
+        (Wait::Over(one), Wait::Over(other)) => one as f64 - other as f64,
+        (Wait::Longer(one), Wait::Over(other)) => one.saturating_sub(other) as f64,
+        (Wait::Over(one), Wait::Longer(other)) => 0.0 - other.saturating_sub(one) as f64,
+        (Wait::Longer(_), Wait::Longer(_)) => 0.0,
+    }
+}
+
+/// Adds up how much more harm the `runs` have than the `others`: in all, and for each thing.
+fn sums(kind: Kind, runs: &[Harm], others: &[Harm]) -> (Sums, BTreeMap<Protected, Sums>) {
+    let (mut in_all, mut of_things) = (Sums::default(), BTreeMap::<Protected, Sums>::new());
+    for (run, other) in runs.iter().zip(others) {
+        let (run, other) = (kind.amounts(run), kind.amounts(other));
+        let (mut total, mut is_any_cut_short) = (0.0, false);
+        for it in run.keys().chain(other.keys()).collect::<BTreeSet<_>>() {
+            let pair = [&run, &other].map(|amounts| amounts.get(it).copied().unwrap_or(Wait::Over(0)));
+            let difference = excess(pair[0], pair[1]) / kind.unit();
+            let is_cut_short = pair.iter().any(|wait| matches!(wait, Wait::Longer(_)));
+            total += difference;
+            is_any_cut_short |= is_cut_short;
+            if let Some(it) = it {
+                of_things.entry(*it).or_default().add(difference, is_cut_short);
+            }
+        }
+        in_all.add(total, is_any_cut_short);
+    }
+    of_things.retain(|_, sums| sums.seeds > 0);
+    (in_all, of_things)
+}
+
+/// How much more of a harm a run has with `settings` than with `against`, which is an earlier column.
+#[derive(Clone, PartialEq, Debug, Serialize)]
+struct Difference {
+    #[serde(skip)]
+    columns: (usize, usize),
+    settings: String,
+    against: String,
+    harm: Kind,
+    /// The VM, volume or lease. `None`: all together.
+    of: Option<String>,
+    mean: f64,
+    /// Half the width of the interval around `mean`. `None`: there are too few runs.
+    margin: Option<f64>,
+    is_clear: bool,
+    /// Whether runs ended before a downtime did, so that `mean` has only the part that is known.
+    is_cut_short: bool,
+}
+
+/// All differences between the columns of a comparison.
+#[derive(Clone, PartialEq, Debug, Default, Serialize)]
+#[serde(transparent)]
+pub struct Differences(Vec<Difference>);
+
+impl Differences {
+    /// Compares each two `columns`. `runs` has the runs of each, of the same seeds. `setup` gives the names of the things.
+    pub fn of(columns: &[Column], runs: &[Vec<Harm>], setup: &Setup) -> Differences {
+        let pairs = (0..columns.len()).flat_map(|one| (0..one).map(move |other| (one, other))).collect::<Vec<_>>();
+        let mut all = Vec::new();
+        for &(one, other) in &pairs {
+            let count = runs[one].len() as f64;
+            for harm in Kind::ALL {
+                let difference = |of: Option<String>, sums: Sums, tests: usize| {
+                    // With this addition, chance passes any of the tests no more often than a single one.
+                    let variances = VARIANCES + 2.0 * (tests as f64).ln();
+                    let spread = (sums.squares - sums.sum * sums.sum / count).max(0.0);
+                    let matters = harm != Kind::DowntimeSeconds || sums.sum.abs() >= DOWNTIME_MIN * sums.seeds as f64;
+                    Difference {
+                        columns: (one, other),
+                        settings: columns[one].settings.clone(),
+                        against: columns[other].settings.clone(),
+                        harm,
+                        of,
+                        mean: sums.sum / count,
+                        // The interval has the means from which the sum would not be too far away.
+                        margin: (count > variances).then(|| (variances * spread / count / (count - variances)).sqrt()),
+                        is_clear: matters && sums.is_beyond(variances),
+                        is_cut_short: sums.is_cut_short,
+                    }
+                };
+                let (in_all, of_things) = sums(harm, &runs[one], &runs[other]);
+                if in_all.seeds > 0 || !of_things.is_empty() {
+                    all.push(difference(None, in_all, pairs.len()));
+                }
+                for (it, sums) in &of_things {
+                    all.push(difference(Some(it.name(setup)), *sums, pairs.len() * of_things.len()));
+                }
+            }
+        }
+        Differences(all)
+    }
+
+    /// Returns the differences of a harm between two columns, each with how much more of it `one` has.
+    fn between(&self, kind: Kind, one: usize, other: usize) -> impl Iterator<Item = (&Difference, f64)> {
+        self.0.iter().filter(move |it| it.harm == kind).filter_map(move |it| match it.columns {
+            columns if columns == (one, other) => Some((it, it.mean)),
+            columns if columns == (other, one) => Some((it, -it.mean)),
+            _ => None,
+        })
+    }
+
+    /// Whether `one` has clearly less of a harm than `other`, in all or for some thing.
+    fn gains(&self, kind: Kind, one: usize, other: usize) -> bool {
+        self.between(kind, one, other).any(|(it, more)| it.is_clear && more < 0.0)
+    }
+
+    /// Whether `one` gains against `other`, loses nowhere clearly, and has no more of the harm in all.
+    pub(super) fn beats(&self, kind: Kind, one: usize, other: usize) -> bool {
+        let has_more = self.between(kind, one, other).any(|(it, more)| it.of.is_none() && more > 0.0);
+        self.gains(kind, one, other) && !self.gains(kind, other, one) && !has_more
+    }
+
+    /// Whether some things clearly gain with `one` in place of `other`, and some clearly lose.
+    pub(super) fn is_trade(&self, kind: Kind, one: usize, other: usize) -> bool {
+        self.gains(kind, one, other) && self.gains(kind, other, one)
+    }
+
+    /// Whether no harm differs clearly between two columns.
+    fn are_alike(&self, one: usize, other: usize) -> bool {
+        Kind::ALL.into_iter().all(|kind| self.between(kind, one, other).all(|(it, _)| !it.is_clear))
+    }
+}
+
+impl Comparison {
+    /// Returns a sentence about each clear difference of single things: those in downtime against the best column, or else
+    /// the first, and all in which one thing gains and another loses. Also names what cannot be told from the best column.
+    pub fn pairs(&self) -> Vec<String> {
+        let (winner, all) = (self.winner(), &self.differences);
+        let first = winner.unwrap_or(0);
+        let others = (0..self.columns.len()).filter(|index| *index != first);
+        let order = [first].into_iter().chain(others).collect::<Vec<_>>();
+        let mut sentences = Vec::new();
+        for (position, &one) in order.iter().enumerate() {
+            for &other in &order[position + 1..] {
+                // What never ran is never down.
+                if !self.columns[one].is_tested() || !self.columns[other].is_tested() {
+                    continue;
+                }
+                for kind in [Kind::Killed, Kind::StillDown, Kind::DowntimeSeconds] {
+                    if all.is_trade(kind, one, other) || one == first && kind == Kind::DowntimeSeconds {
+                        sentences.extend(self.sentence(kind, one, other));
+                    }
+                }
+                if winner == Some(one) && all.are_alike(one, other) {
+                    let [one, other] = [one, other].map(|index| self.columns[index].name_within());
+                    sentences.push(format!("The runs show no clear difference between {one} and {other}."));
+                }
+            }
+        }
+        sentences
+    }
+
+    /// Says which things clearly gain and lose with `one` in place of `other`. `None`: none does.
+    fn sentence(&self, kind: Kind, one: usize, other: usize) -> Option<String> {
+        let mut sides = Vec::new();
+        for is_gain in [true, false] {
+            let clear = self.differences.between(kind, one, other);
+            let mut clear = clear
+                .filter(|(it, more)| it.is_clear && it.of.is_some() && (*more < 0.0) == is_gain)
+                .collect::<Vec<_>>();
+            clear.sort_by(|one, two| two.1.abs().total_cmp(&one.1.abs()));
+            let mut parts = clear.iter().take(NAMES_MAX).map(|(it, _)| it.words(is_gain)).collect::<Vec<_>>();
+            if clear.len() > NAMES_MAX {
+                parts.push(format!("and likewise {} more", clear.len() - NAMES_MAX));
+            }
+            if !parts.is_empty() {
+                sides.push(parts.join(", "));
+            }
+        }
+        let [one, other] = [one, other].map(|index| self.columns[index].name_within());
+        (!sides.is_empty()).then(|| format!("Seed by seed, with {one} in place of {other}: {}.", sides.join("; but ")))
+    }
+}
+
+impl Difference {
+    fn words(&self, is_gain: bool) -> String {
+        let (of, less) = (self.of.as_deref().unwrap_or_default(), if is_gain { "less" } else { "more" });
+        let mean = self.mean.abs();
+        // A rare downtime has a small mean.
+        let digits = if mean < 1.0 { 2 } else { 0 };
+        match (self.harm, self.margin) {
+            (Kind::Killed, _) => format!("{of} is killed {less} often"),
+            (Kind::StillDown, _) => format!("{of} stays down {less} often"),
+            _ if self.is_cut_short => format!("{of} is down for {less} time"),
+            (_, Some(margin)) if margin < mean => {
+                let (low, high) = (mean - margin, mean + margin);
+                format!("{of} is down for {mean:.digits$} s {less} per run ({low:.digits$} to {high:.digits$})")
+            }
+            _ => format!("{of} is down for about {mean:.digits$} s {less} per run"),
+        }
+    }
+}

@@ -1,0 +1,165 @@
+//! `what-if` compares in pairs, marks no choice as best that is unsafe or was not tested, and agrees with the gate.
+
+use crate::support::{folder, json, leaselab_in, printed, read, stdout, unwrapped};
+use reports::account::Harm;
+use reports::what_if::{Column, Differences};
+use scenarios::{Case, RandomStream, Scenario};
+use serde_json::Value;
+use std::path::Path;
+
+const DATA: &str = "ROOT/tests/data/gate";
+
+/// Returns the JSON, after it has checked that the terminal and the page have its sentences.
+fn what_if(folder: &Path, arguments: &str) -> Value {
+    let output = leaselab_in(folder, &format!("what-if {arguments} --json out.json --report out.html"));
+    assert_eq!(output.status.code(), Some(0), "{}", printed(&output));
+    let found = json(&folder.join("out.json"));
+    // The page breaks lines after commas, and marks up commands.
+    let letters = |text: &str| text.chars().filter(char::is_ascii_alphanumeric).collect::<String>();
+    let page = read(&folder.join("out.html")).replace("&quot;", "").replace("&#39;", "");
+    let forms = [letters(&stdout(&output)), letters(&page.replace("<code>", "").replace("</code>", ""))];
+    let reasons = columns(&found, "not_tested").into_iter().flat_map(|it| list(&it));
+    for sentence in
+        reasons.chain(list(&found["pairs"])).chain(list(&found["warnings"])).chain([found["answer"].clone()])
+    {
+        let sentence = sentence.as_str().expect("a text");
+        assert!(forms.iter().all(|form| form.contains(&letters(sentence))), "{sentence}\n{}", printed(&output));
+    }
+    found
+}
+
+fn list(value: &Value) -> Vec<Value> {
+    value.as_array().cloned().unwrap_or_default()
+}
+
+fn columns(found: &Value, key: &str) -> Vec<Value> {
+    list(&found["columns"]).iter().map(|column| column[key].clone()).collect()
+}
+
+/// Returns the things whose downtime differs clearly, each with whether it is longer in the later column.
+fn clear_downtimes(found: &Value) -> Vec<(Value, bool)> {
+    let is_clear = |it: &Value| it["harm"] == "downtime_seconds" && it["is_clear"] == true && !it["of"].is_null();
+    let clear = list(&found["differences"]).into_iter().filter(is_clear);
+    clear.map(|it| (it["of"].clone(), it["mean"].as_f64() > Some(0.0))).collect()
+}
+
+#[test]
+fn two_vms_with_unlike_downtimes_do_not_hide_a_difference() {
+    let found = what_if(&folder("pairs-hosted"), "hosted-host-lost --set io_timeout=10 --set io_timeout=17 --seeds 16");
+    assert_eq!(found["best"], "io_timeout=10", "{found}");
+    assert!(clear_downtimes(&found).iter().any(|(_, is_longer)| *is_longer), "{found}");
+}
+
+#[test]
+fn no_setting_is_best_if_one_vm_gains_and_another_loses() {
+    let choices = "--set io_timeout=10,TimeoutToResetVdsInSeconds=120 --set io_timeout=20 --seeds 12";
+    let found = what_if(&folder("pairs-trade"), &format!("{DATA}/one-gains-one-loses.toml {choices}"));
+    assert_eq!(clear_downtimes(&found), [("db".into(), true), ("web".into(), false)], "{found}");
+    assert!(found["best"].is_null(), "{found}");
+    assert!(["db", "web"].iter().all(|vm| found["pairs"][0].to_string().contains(vm)), "{found}");
+}
+
+#[test]
+fn chance_is_seldom_a_clear_difference() {
+    let scenario = Scenario::named("power-loss").expect("it is in the catalogue");
+    let setup = Case::new(&scenario, scenario.sanlock_profile(), 0).setup;
+    let mut random = RandomStream::new(0, "harm");
+    // Counts the clear results among 200 comparisons, in which one choice has `more` resets in each run.
+    let mut count_clear = |choices: usize, seeds: usize, more: u64| {
+        let is_clear = |_: &u32| {
+            // Most runs have little harm, and a few have much.
+            let mut run = |more| Harm { resets: random.below(4).pow(3) + more, ..Harm::default() };
+            let runs = (0..choices).map(|index| (0..seeds).map(|_| run(if index == 0 { more } else { 0 })).collect());
+            let runs = runs.collect::<Vec<Vec<Harm>>>();
+            let columns = vec![Column::new(String::new(), &runs[0][..1], &scenario, &scenario); choices];
+            let differences = serde_json::to_value(Differences::of(&columns, &runs, &setup)).expect("it is plain");
+            list(&differences).iter().any(|it| it["is_clear"] == true)
+        };
+        (0..200).filter(is_clear).count()
+    };
+    for (choices, seeds) in [(2, 3), (2, 12), (2, 60), (4, 30)] {
+        assert!(count_clear(choices, seeds, 0) <= 4, "{choices} choices, {seeds} seeds");
+    }
+    assert!(count_clear(2, 60, 12) >= 190);
+}
+
+#[test]
+fn a_watchdog_that_tune_refuses_is_never_best() {
+    let folder = folder("pairs-watchdog");
+    leaselab_in(&folder, "scenario new host-dies -o h.toml");
+    let found = what_if(&folder, "h.toml --set watchdog=2 --set watchdog=9 --set watchdog=10 --seeds 2");
+    assert_eq!(columns(&found, "watchdog_too_short"), [true.into(), true.into(), Value::Null]);
+    assert_eq!((&found["best"], list(&found["warnings"]).len()), (&"watchdog=10".into(), 1), "{found}");
+}
+
+#[test]
+fn the_gate_and_what_if_let_wdmd_follow_the_watchdog() {
+    let scenario = Scenario::named("vm-power-loss").expect("it is in the catalogue");
+    for seconds in [2, 9, 10, 29, 30, 59, 60, 120] {
+        let settings = format!("watchdog={seconds}").parse().expect("they are well-formed");
+        let expected = [explain::test_interval(seconds), explain::default_grace(seconds)].map(u64::from);
+        for changed in [scenario.to_judge_with(&settings), scenario.to_compare_with(&settings)] {
+            let host = &changed.expect("they fit").hosts[0];
+            assert_eq!([host.test_interval, host.kill_grace], expected, "{seconds}");
+        }
+    }
+    let own = scenario.to_judge_with(&"watchdog=30,kill_grace=40".parse().expect("they are well-formed"));
+    assert_eq!(own.expect("they fit").hosts[0].kill_grace, 40);
+}
+
+#[test]
+fn a_choice_that_was_not_tested_is_never_best() {
+    let folder = folder("pairs-untested");
+    let is_tested =
+        |found: &Value| columns(found, "not_tested").iter().map(|it| list(it).is_empty()).collect::<Vec<_>>();
+    for file in ["vm-never-runs", "fault-misses-the-vm"] {
+        let found = what_if(&folder, &format!("{DATA}/{file}.toml --set io_timeout=9 --seeds 2"));
+        assert_eq!((is_tested(&found), &found["best"]), (vec![false, false], &Value::Null), "{found}");
+    }
+    // The event does not wait for the slower join. The VM then never runs, and is never down. The file has no limits.
+    let text = "# A host dies.\n[run]\nduration = '300s'\n[cluster]\nhosts = 1\n[[resource]]\nname = 'db'\n[[vm]]\nname = 'db'\n\
+                on = 'A'\nlease = 'db'\n[[event]]\nafter = 'up'\nof = 'A'\nat = '60s'\nhost = 'A'\ndo = 'power-loss'\n";
+    std::fs::write(folder.join("early.toml"), text).expect("it can be written");
+    let found = what_if(&folder, "early.toml --set io_timeout=40 --seeds 10");
+    assert_eq!((is_tested(&found), &found["best"]), (vec![true, false], &Value::Null), "{found}");
+}
+
+#[test]
+fn broken_limits_are_counted_as_the_gate_judges_them() {
+    let folder = folder("pairs-limits");
+    // With io_timeout 30, the host is still joining at the fixed time of the outage.
+    let text = "# An outage.\n[run]\nprofile = 'sanlock_3_8_5'\nduration = '200s'\n[cluster]\nhosts = 1\n[[resource]]\nname = 'db'\n\
+                [[vm]]\nname = 'db'\non = 'A'\nlease = 'db'\n[[event]]\nat = '58s'\ndo = 'cut'\nlasts = '100s'\n\
+                [expect]\nnever = ['kill']\n";
+    std::fs::write(folder.join("o.toml"), text).expect("it can be written");
+    let found = what_if(&folder, "o.toml --set io_timeout=10 --set io_timeout=30 --seeds 8");
+    assert_eq!(columns(&found, "runs_breaking_limits"), [8, 0], "{found}");
+    assert_eq!(found["best"], "io_timeout=30", "{found}");
+    for (io_timeout, status) in [(10, 1), (30, 0)] {
+        for command in ["gate o.toml --quick", "simulate o.toml --count --seeds 8"] {
+            let output = leaselab_in(&folder, &format!("{command} --set io_timeout={io_timeout}"));
+            assert_eq!(output.status.code(), Some(status), "{}", printed(&output));
+        }
+    }
+}
+
+#[test]
+fn a_fault_of_sanlocks_own_io_says_that_it_spares_the_vms() {
+    let folder = folder("pairs-writes-fail");
+    let file = format!("{DATA}/writes-fail.toml");
+    for command in ["simulate FILE --seeds 2", "gate FILE --quick", "what-if FILE --set io_timeout=12 --seeds 1"] {
+        let output = leaselab_in(&folder, &format!("{} --json out.json", command.replace("FILE", &file)));
+        for form in [unwrapped(&stdout(&output)), read(&folder.join("out.json"))] {
+            assert!(form.contains("writes-fail has no effect on the I/O of VMs"), "{command}: {form}");
+        }
+    }
+    let warnings =
+        |text: &str| Scenario::parse("x", "x.toml", &format!("# X.\n{text}")).expect("valid").without_effect();
+    assert_eq!(warnings("[[volume_group]]\n[[volume]]\n[faults.reads-fail]").len(), 1);
+    assert!(warnings("[faults.reads-fail]").is_empty());
+    // The verb that the warning names does stop the VM.
+    let text = read(&crate::support::root().join("tests/data/gate/writes-fail.toml"));
+    let text = text.replace("do=\"writes-fail\"", "do=\"cut\"\nstate=\"failing\"");
+    std::fs::write(folder.join("cut.toml"), text).expect("it can be written");
+    assert_eq!(leaselab_in(&folder, "simulate cut.toml --seeds 2").status.code(), Some(1));
+}
