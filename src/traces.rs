@@ -8,12 +8,13 @@ use crate::misuse::{Misuse, plain};
 use crate::sanlock;
 use inputs::{Source, Unreadable};
 use model::external::External;
-use page::kept;
+use page::kept::{self, NoTrace};
 use real::Sanlock;
 use scenarios::{EngineUnderTest, ProfileName, Replay, Run as _, TextLines, Trace, TraceFile, transfer};
 use std::borrow::Cow;
 use std::io::Read as _;
 use std::path::Path;
+use text::number::grouped;
 
 /// The size of the largest page that is read, in bytes.
 const PAGE_MAX: u64 = 256 << 20;
@@ -42,8 +43,18 @@ fn read_page(source: &Source) -> Result<Option<String>, Misuse> {
     }
     // A page has longer lines than `Source::lines` returns.
     let mut bytes = Vec::new();
-    let read = source.open().map_err(unreadable)?.take(PAGE_MAX).read_to_end(&mut bytes);
+    let read = source.open().map_err(unreadable)?.take(PAGE_MAX + 1).read_to_end(&mut bytes);
     read.map_err(|error| Misuse::new(format_args!("cannot read {}: {}", source.name, plain(&error))))?;
+    if bytes.len() as u64 > PAGE_MAX {
+        let most = PAGE_MAX >> 20;
+        return Err(Misuse::new(format_args!("{}: expected a page of up to {most} MiB, found more", source.name)));
+    }
+    // A file that is cut off may end within a character.
+    if let Err(error) = str::from_utf8(&bytes)
+        && error.error_len().is_none()
+    {
+        bytes.truncate(error.valid_up_to());
+    }
     let other_encoding = |_| Misuse::new(format_args!("{}: expected a page in UTF-8, found other bytes", source.name));
     String::from_utf8(bytes).map(Some).map_err(other_encoding)
 }
@@ -52,26 +63,37 @@ fn read_page(source: &Source) -> Result<Option<String>, Misuse> {
 fn file_or_page(path: &Path) -> Result<Source, Misuse> {
     let source = Source::file(path, None);
     let Some(page) = read_page(&source)? else { return Ok(source) };
-    match kept::trace_in(&page) {
-        Some(trace) => Ok(Source::text(source.name, None, trace)),
-        None if kept::scenario_in(&page).is_none() => Err(other_page(&source)),
-        None => Err(Misuse::new(format_args!(
-            "{}: expected a page with its trace, found one of a long run or of an older leaselab. leaselab scenario \
-             show prints its scenario, for the command on the page",
-            source.name
-        ))),
-    }
+    let trace = kept::trace_in(&page).ok_or_else(|| useless_page(&source, &page))?;
+    Ok(Source::text(source.name, None, trace))
 }
 
-fn other_page(source: &Source) -> Misuse {
-    Misuse::new(format_args!("{}: expected a trace or the page about one run, found another page", source.name))
+/// Says why a page lacks its trace or its scenario.
+fn useless_page(source: &Source, page: &str) -> Misuse {
+    let without_trace = |found: &str| {
+        format!(
+            "expected a page with its trace, found {found}. leaselab scenario show prints its scenario, for the command \
+             on the page"
+        )
+    };
+    let why = match kept::why_no_trace(page) {
+        NoTrace::CutOff => format!(
+            "expected a whole page, found one that is cut off after {} bytes. Copy or write it again",
+            grouped(page.len() as u64)
+        ),
+        NoTrace::LongRun => {
+            without_trace(&format!("one of a long run, with more than {} actions", grouped(kept::ACTIONS_MAX)))
+        }
+        NoTrace::Missing => without_trace("one that ends before it: it is cut off there, or of an older leaselab"),
+        _ => "expected a trace or the page about one run, found another page".to_owned(),
+    };
+    Misuse::new(format_args!("{}: {why}", source.name))
 }
 
 /// Returns the text of the scenario in a trace, or in the page about a run.
 pub(crate) fn scenario_text(path: &Path) -> Result<String, Misuse> {
     let source = Source::file(path, None);
     match read_page(&source)? {
-        Some(page) => kept::scenario_in(&page).ok_or_else(|| other_page(&source)),
+        Some(page) => kept::scenario_in(&page).ok_or_else(|| useless_page(&source, &page)),
         None => Ok(Trace::parse(&source.name, &read_text(&source)?).map_err(Misuse::new)?.scenario.text),
     }
 }

@@ -11,7 +11,7 @@ use crate::progress::Progress;
 use model::history::Property;
 use reports::account::rule;
 use reports::results::{CheckResult, Expectation, ViolatedProperty};
-use scenarios::{Case, RunReport, RunRequest, Study};
+use scenarios::{Case, Expected, RunReport, RunRequest, Study};
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -61,12 +61,16 @@ pub(crate) fn search(
     let mut rank = judged.violations.iter().map(ViolatedProperty::rank).min()?;
     let (mut worst, mut own_failure) = (None, None);
     let is_over = AtomicBool::new(false);
+    let is_wrong = judged.standing == Expectation::Unexpected;
     let mut note = |report: &RunReport| {
         let outcome = &report.outcome;
         if outcome.verdict.is_own_failure() {
             own_failure.get_or_insert_with(|| violated_property(outcome, 1));
         }
-        let found = report.worst_violation();
+        let found = match is_wrong {
+            true => worst_unexpected(report, subject.scenario.expected(subject.profile)),
+            false => report.worst_violation(),
+        };
         if let Some(property) = found.filter(|property| rule(*property).rank < rank && !is_split_brain(rank)) {
             (rank, worst) = (rule(property).rank, Some((outcome.seed, property)));
             is_over.store(is_split_brain(rank), Ordering::Relaxed);
@@ -105,6 +109,14 @@ pub(crate) fn search(
         judged.add_violation(found, expected);
     }
     (!is_split_brain(rank)).then_some(searched)
+}
+
+/// Returns the most harmful property that a run has violated before any that is `expected`. Later violations may follow
+/// from the expected one, and then do not explain a wrong verdict. Forbidden harm has no such consequences.
+fn worst_unexpected(report: &RunReport, expected: &Expected) -> Option<Property> {
+    let last = report.outcome.verdict.property().and_then(Property::from_id);
+    let violated = report.outcome.passed.iter().copied().chain(last).filter(|property| *property != Property::Up);
+    violated.take_while(|property| !expected.names(property.id())).min_by_key(|property| rule(*property).rank)
 }
 
 /// Searches for two owners with a few expeditions of a guided search, and adds them to `judged`. The first is the one

@@ -20,6 +20,7 @@ mod rules;
 mod spans;
 mod steps;
 mod tally;
+mod together;
 mod violation;
 mod words;
 
@@ -42,7 +43,7 @@ use aftermath::Violated;
 use model::Instant;
 use model::history::Property;
 use model::setup::Host;
-use scenarios::{BadTrace, Case, Outcome, Run, Verdict, replay_run};
+use scenarios::{BadTrace, Case, Origin, Outcome, Run, Verdict, replay_run};
 use std::fmt::Write as _;
 
 /// One second, in the microseconds of a run.
@@ -167,6 +168,7 @@ impl Account {
     ) -> Account {
         // The end of the trace, if leaselab has chosen what follows.
         let mut added_from = None;
+        let origin = run.run.map_or(Origin::Recorded, |run| run.head().origin());
         let booted = observer.narrator.booted.iter().copied().collect();
         let not_judged = crate::excuses::sentence(&observer.excused, case.wanted, 1).filter(|_| verdict.holds());
         let record = match verdict {
@@ -197,15 +199,10 @@ impl Account {
             Verdict::Violated(violation) => violation::finding(case, &record, violation),
             Verdict::Asserted { at, what } => violation::assertion(case, &record, *at, what, verdict.is_own_failure()),
         };
+        together::merge_steps(&mut finding.steps, Names(&case.setup), &record);
+        finding.lead.splice(..0, aftermath::origin_sentence(origin, case));
         finding.lead.extend(not_judged);
-        finding.lead.extend(added_from.map(|at| {
-            format!(
-                "This run was shrunk or edited, so its pauses and faults may be shorter than the scenario says. The trace \
-                 ends at {}. leaselab added what follows: no fault begins or ends, and programs end as late as the \
-                 scenario allows.",
-                record.clock.time(at)
-            )
-        }));
+        finding.lead.extend(added_from.map(|at| aftermath::added_sentences(origin, case, &record.clock.time(at))));
         let observer::RunRecord { clock, mut facts, spans, harm, end, .. } = record;
         // Each migration and each refused start has a second copy. It matters only as a step.
         facts.retain(|fact| fact.kind != Kind::SecondCopy);

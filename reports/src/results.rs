@@ -239,9 +239,13 @@ impl CheckResult {
 }
 
 /// Returns the violation that reports describe: see [`CheckResult::property`]. A failure of leaselab itself comes
-/// first, and a failed assertion of the engine last.
+/// first, and a failed assertion of the engine last. An expected property that was violated after an unexpected one
+/// comes between the unexpected and the expected violations.
 fn described<'a>(violations: &'a [ViolatedProperty], expected: &Expected) -> Option<&'a ViolatedProperty> {
-    violations.iter().min_by_key(|it| (!it.is_own_failure(), expected.names(it.first_property()), it.rank()))
+    violations.iter().min_by_key(|it| {
+        let is_expected = expected.names(it.first_property());
+        (!it.is_own_failure(), is_expected, is_expected || expected.names(&it.property), it.rank())
+    })
 }
 
 /// Why a scenario file needs other witnesses.

@@ -212,6 +212,9 @@ impl Story {
     pub fn include_steps(&mut self, account: &Account) {
         for step in account.finding.steps.iter().filter(|step| step.place.actions <= self.narrator.place.actions) {
             let new = Note::of_fact(step, u8::MAX);
+            // A step about several hosts replaces the notes about each.
+            self.notes
+                .retain(|note| note.place == step.place || step.merged.iter().all(|(_, part)| *part != note.place));
             match self.notes.iter_mut().find(|note| note.place == step.place) {
                 Some(old) => (old.at, old.weight, old.text, old.is_about_use) = (new.at, new.weight, new.text, false),
                 None => self.notes.push(new),

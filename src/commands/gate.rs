@@ -37,6 +37,7 @@ use crate::settings::SettingOptions;
 use crate::stopwatch::Stopwatch;
 use baseline::{Comparison, EngineBaseline};
 use clap::Args;
+use lease_core::printable::shown;
 use minimum::{Findings, GateOptions};
 use plan::{Depth, Selection};
 use regressions::{Inputs, Regression};
@@ -238,9 +239,21 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         None if baseline.is_some() => notes += "Not compared with the baseline, because the gate has ended early.\n",
         None => {}
     }
+    let of_findings = comparison.as_ref().and_then(Comparison::headline).or_else(|| {
+        let first = listed.iter().find(|it| it.is_red())?;
+        Some(format!("{}. {} of this build went wrong", first.headline, counted(red_findings.len() as u64, "check")))
+    });
+    let red_headline = is_red.then(|| report::red_headline(&checked, &different, of_findings));
     if let Some(folder) = arguments.report.as_deref().filter(|path| is_folder(path))
-        && let Err(error) =
-            pages::write(folder, &checked, &other_answers, &listed, &notes, &mut judged, arguments.files.force)
+        && let Err(error) = pages::write(
+            folder,
+            &checked,
+            &other_answers,
+            &listed,
+            (red_headline.as_deref(), &notes),
+            &mut judged,
+            arguments.files.force,
+        )
     {
         screen.report_write_error(&error);
     }
@@ -253,12 +266,13 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
     // Print the verdict, and write the results.
     let interrupted = interrupt::interrupted();
-    let of_findings = comparison.as_ref().and_then(Comparison::headline).or_else(|| {
-        let count = red_findings.len() as u64;
-        (count > 0).then(|| format!("{} of this build went wrong", counted(count, "check")))
-    });
-    screen.with_headline(crate::colour::severity_if(is_red, interrupted)).prose(&match (is_red, interrupted) {
-        (true, _) => report::red(&checked, &different, of_findings, seconds),
+    screen.with_headline(crate::colour::severity_if(is_red, interrupted));
+    if let Some(headline) = &red_headline {
+        // Scripts and `--quiet` take only the first line, so it is never broken.
+        screen.say(&format!("RED after {seconds} s: {}.\n", shown(headline)))?;
+    }
+    screen.prose(&match (is_red, interrupted) {
+        (true, _) => report::red(&checked, &different),
         (false, true) => format!("UNDECIDED: interrupted after {seconds} s, nothing wrong until then\n"),
         (false, false) => match &real {
             Some(real) => real.green(&results, seconds),

@@ -53,6 +53,7 @@ mod snapshots;
 mod spellings;
 mod status;
 mod steps;
+mod stories;
 mod stuck_states;
 #[path = "../support/mod.rs"]
 mod support;

@@ -57,8 +57,11 @@ fn each_fault_that_a_shrunk_violation_needs_is_a_step() {
         let steps = steps_of(&small);
         for (index, line) in small.lines.iter().enumerate().filter(|(_, line)| is_fault(line)) {
             let Line::Choice { at, action } = line else { continue };
-            let tells =
-                |step: &Fact| (step.at, step.host) == (*at, action.host()) && step.text.contains(word_for(action));
+            let tells = |step: &Fact| {
+                step.at == *at
+                    && action.host().map_or(step.host.is_none(), |host| step.concerns(host))
+                    && step.text.contains(word_for(action))
+            };
             // A replay repeats the manager's orders and hanging I/Os without their reason, so these always count.
             let is_needed = || {
                 let mut without = small.clone();
@@ -165,7 +168,8 @@ fn a_command_fails_for_want_of_lvmlockd_only_after_the_kill() {
 fn a_downtime_has_the_hang_the_kill_and_advice() {
     let text =
         unwrapped(&stdout(&leaselab("simulate ROOT/tests/data/harm/ovirt-75-slo.toml --seed 0 --property I-UP")));
-    let steps = ["Host B lost its storage", "Host B lost its leases", "web was killed by sanlock", "web began to run"];
+    let steps =
+        ["All 3 hosts lost their storage", "Host B lost its leases", "web was killed by sanlock", "web began to run"];
     assert_in_order(&text, &[&["web was down for 109 seconds"], &steps[..], &["leaselab tune --length 75s"]].concat());
 }
 

@@ -76,9 +76,24 @@ impl ChecksPage<'_> {
         notes: &str,
         more: &Html,
     ) -> String {
+        self.text_with_titles(None, &outcome::headline, command_of, notes, more)
+    }
+
+    /// Returns the page of [`ChecksPage::text_with_section`] in the words of a caller that knows the runs.
+    /// `red_headline` names the harm that has made a gate red. `title_of` says what is wrong with a check.
+    #[doc(hidden)]
+    pub fn text_with_titles(
+        &self,
+        red_headline: Option<&str>,
+        title_of: &dyn Fn(&CheckResult) -> String,
+        command_of: &dyn Fn(&CheckResult) -> Option<String>,
+        notes: &str,
+        more: &Html,
+    ) -> String {
         let mut wrong = self.judged.iter().filter(|check| check.standing != Expectation::Expected).collect::<Vec<_>>();
         wrong.sort_by_key(|judged| outcome::worst_first(judged));
         let (severity, status, headline) = self.top_verdict(&wrong);
+        let headline = red_headline.map_or(headline, str::to_owned);
         // The lead explains the only check, or else names the worst one.
         let mut lead = match (self.judged, wrong.first()) {
             ([one], _) => {
@@ -87,10 +102,7 @@ impl ChecksPage<'_> {
             }
             (_, Some(worst)) => {
                 let (scenario, engine) = (shown(&worst.scenario), worst.engine());
-                vec![format!(
-                    "The worst is in the scenario \"{scenario}\", with {engine}: {}.",
-                    outcome::headline(worst)
-                )]
+                vec![format!("The worst is in the scenario \"{scenario}\", with {engine}: {}.", title_of(worst))]
             }
             (_, None) => Vec::new(),
         };
@@ -101,9 +113,9 @@ impl ChecksPage<'_> {
                 lead.extend(outcome::never_happened_in_each(several));
             }
         }
-        // The headline of a red gate only counts.
-        if let (Purpose::Gate, [_], [worst]) = (self.purpose, self.judged, &wrong[..]) {
-            lead.insert(0, format!("{}.", outcome::headline(worst)));
+        // Without the caller's words, the headline of a red gate only counts.
+        if let (Purpose::Gate, None, [_], [worst]) = (self.purpose, red_headline, self.judged, &wrong[..]) {
+            lead.insert(0, format!("{}.", title_of(worst)));
         }
         lead.extend(notes.lines().map(str::to_owned));
         let worst = self
@@ -113,7 +125,7 @@ impl ChecksPage<'_> {
         let version = real.and_then(|check| check.sanlock.as_deref()?.split(' ').next());
         let body = html!(
             "<div class=two>{}{}</div>\n<div class=two>{}{}</div>\n{}{}{}",
-            section("What went wrong", self.wrong_list(&wrong)),
+            section("What went wrong", self.wrong_list(&wrong, title_of)),
             section("The worst, step by step", worst.unwrap_or_default()),
             section("Verdicts in all", self.totals_table()),
             section("See it yourself", self.commands(&wrong, command_of)),
@@ -181,7 +193,7 @@ impl ChecksPage<'_> {
 
     /// Returns the list that describes the worst of the `wrong` checks, and the first answer of the engine that differs
     /// from its recording. Empty if nothing went wrong.
-    fn wrong_list(&self, wrong: &[&CheckResult]) -> Html {
+    fn wrong_list(&self, wrong: &[&CheckResult], title_of: &dyn Fn(&CheckResult) -> String) -> Html {
         let item = |severity, title: Html, text: &str, note: &str| {
             let tone = tone(severity);
             html!(
@@ -196,7 +208,7 @@ impl ChecksPage<'_> {
         let checks = wrong.iter().take(DESCRIBED).map(|check| {
             item(
                 outcome::severity(check),
-                link_to_page(check, &outcome::headline(check)),
+                link_to_page(check, &title_of(check)),
                 &self.scenario_title(check),
                 &outcome::line(check),
             )

@@ -6,7 +6,8 @@ use text::html;
 use text::html::Html;
 
 /// A page keeps the trace of a run with up to so many actions, which is about 2 MB.
-const ACTIONS_MAX: u64 = 20_000;
+#[doc(hidden)]
+pub const ACTIONS_MAX: u64 = 20_000;
 const BEGIN: &str = "<script type=text/plain id=trace>";
 const END: &str = "</script>";
 
@@ -54,8 +55,45 @@ pub fn trace_in(page: &str) -> Option<String> {
 
 /// Returns the text of a page's scenario. It is in the explorer's data, which the pages of all releases have.
 pub fn scenario_in(page: &str) -> Option<String> {
-    let data = serde_json::from_str::<serde_json::Value>(script(page, "data")?).ok()?;
-    data["recordings"][0]["source"].as_str().map(str::to_owned)
+    recording_in(page)?["source"].as_str().map(str::to_owned)
+}
+
+/// Why a page has no trace.
+#[doc(hidden)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum NoTrace {
+    /// The file ends before the page does.
+    CutOff,
+    /// The page is not about one run.
+    OtherPage,
+    /// The run has more than [`ACTIONS_MAX`] actions.
+    LongRun,
+    /// The page of such a run ends with its trace, unless an older release has written it.
+    Missing,
+}
+
+/// Says why [`trace_in`] finds no trace in a page.
+#[doc(hidden)]
+pub fn why_no_trace(page: &str) -> NoTrace {
+    if is_cut_off(page) {
+        return NoTrace::CutOff;
+    }
+    let Some(recording) = recording_in(page).filter(|it| it["source"].is_string()) else { return NoTrace::OtherPage };
+    if recording["actions"].as_u64() > Some(ACTIONS_MAX) { NoTrace::LongRun } else { NoTrace::Missing }
+}
+
+/// Whether a page ends within a script. Our own pages must also have their footer, and end with a script.
+fn is_cut_off(page: &str) -> bool {
+    let is_ours = page.lines().nth(1) == Some("<html lang=en>");
+    let has_end = page.contains("</footer>") && [END, "</html>"].iter().any(|end| page.trim_end().ends_with(end));
+    page.rfind("<script") > page.rfind(END) || is_ours && !has_end
+}
+
+/// Returns the explorer's data about the first run of a page.
+fn recording_in(page: &str) -> Option<serde_json::Value> {
+    let mut data = serde_json::from_str::<serde_json::Value>(script(page, "data")?).ok()?;
+    data.pointer_mut("/recordings/0").map(serde_json::Value::take)
 }
 
 /// Returns the content of the script element with this id. A browser that saves a page adds quotation marks.

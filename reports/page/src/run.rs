@@ -168,7 +168,9 @@ impl RunPage<'_> {
         };
 
         // Of the facts that are no steps, keep those that are nearest to a step.
-        let is_step = |fact: &Fact| finding.steps.iter().any(|step| (step.at, &step.text) == (fact.at, &fact.text));
+        let is_step = |fact: &Fact| {
+            finding.steps.iter().any(|step| (step.at, &step.text) == (fact.at, &fact.text) || step.includes(fact))
+        };
         let window = timeline.window.from..=timeline.window.to;
         let mut others =
             facts.iter().filter(|fact| window.contains(&seconds(fact.at)) && !is_step(fact)).collect::<Vec<_>>();

@@ -186,7 +186,8 @@ impl<'a> Timeline<'a> {
             let label = |span| if is_reset(span) { "reset by its watchdog" } else { text };
             track("thin", spans.map(|span| self.bar("gone", span.from, span.to, label(span))).collect())
         });
-        let marks = self.step_marks(|step| step.report.is_none() && step.host.map_or(is_first, |other| other == host));
+        let marks =
+            self.step_marks(|step| step.report.is_none() && (step.concerns(host) || is_first && step.host.is_none()));
         let tracks = [track("", uses.collect())].into_iter().chain(of_lvm).chain(faults).chain([marks]).collect();
         let idle = match (volume, subject) {
             (Some(volume), _) => format!("{volume} is not active"),

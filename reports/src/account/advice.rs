@@ -29,21 +29,22 @@ fn against_outage(names: Names<'_>, account: &Account) -> Option<Advice> {
     let loss = steps.iter().find(|step| {
         matches!(step.kind, Kind::LeasesLost | Kind::KillPath | Kind::MachineKilled | Kind::MachinePaused)
     })?;
-    let cut =
-        steps.iter().rfind(|step| (step.kind, step.host) == (Kind::StorageLost, loss.host) && step.at <= loss.at)?;
-    let outage = account
-        .spans
-        .iter()
-        .find(|span| (Some(span.host), span.state, span.from) == (cut.host, State::NoStorage, cut.at))?;
+    let host = loss.host?;
+    let cut = steps.iter().rfind(|step| step.kind == Kind::StorageLost && step.concerns(host) && step.at <= loss.at)?;
+    let outage =
+        account.spans.iter().find(|span| (span.host, span.state, span.from) == (host, State::NoStorage, cut.at))?;
     let lasted = outage.to.micros_since(outage.from);
     if lasted >= OUTAGE_MAX || loss.at > outage.to.after_micros(EFFECT_MAX) {
         return None;
     }
     let seconds = lasted.div_ceil(SECOND);
     let text = format!(
-        "{:#} was without its storage for {seconds} s. `leaselab tune{} --length {seconds}s` looks for settings that survive this outage, \
+        "{} for {seconds} s. `leaselab tune{} --length {seconds}s` looks for settings that survive this outage, \
          and says what they cost.",
-        names.host(outage.host),
+        match cut.merged[..] {
+            [] => format!("{:#} was without its storage", names.host(host)),
+            _ => "The storage was away".to_owned(),
+        },
         if names.0.lvm.is_empty() { "" } else { " --lvm" },
     );
     Some(Advice::new("Choose timeouts for such an outage", text, None))

@@ -1,7 +1,7 @@
 //! The *aftermath* of a violation that lasts, such as two owners: how the run goes on, until the violation ends.
 
 use model::{Event, Instant, Sink};
-use scenarios::{Case, Line, Replayed, Run, RunRequest, run_past_trace};
+use scenarios::{Case, Line, Origin, Replayed, Run, RunRequest, run_past_trace};
 
 /// A run that has ended at its violation.
 #[derive(Clone, Copy)]
@@ -46,6 +46,39 @@ impl Violated<'_> {
         let end = run_past_trace(self.run.filter(|_| go_on())?, case, &mut sink, &mut goes_on).ok()?;
         Some(Followed { sink, end, is_added: true })
     }
+}
+
+/// Says that a run differs from the trace that the user has given. `None`: it does not.
+pub(super) fn origin_sentence(origin: Origin, case: &Case<'_>) -> Option<String> {
+    let seed = case.seed;
+    Some(match origin {
+        Origin::Adapted => {
+            format!("The trace's requests and faults were repeated with {}, so times can differ.", super::engine(case))
+        }
+        Origin::OwnSeed => {
+            format!("This is another run than the one in the trace: its seed {seed} was simulated again.")
+        }
+        Origin::Searched => format!(
+            "This is another run than the one in the trace, which did not show the violation here. A search in its \
+             scenario found this one, with seed {seed}."
+        ),
+        _ => return None,
+    })
+}
+
+/// Says that leaselab has chosen the aftermath of a run that ends at the time `end`.
+pub(super) fn added_sentences(origin: Origin, case: &Case<'_>, end: &str) -> String {
+    let added =
+        "leaselab added what follows: no fault begins or ends, and programs end as late as the scenario allows.";
+    // A run that was transferred to another daemon follows no seed, even if its trace does. Any run of a real sanlock
+    // may be such a run.
+    if origin != Origin::Recorded || case.scenario.external.is_some() {
+        return format!("The repeated requests and faults end at {end}. {added}");
+    }
+    format!(
+        "This run was shrunk or edited, so its pauses and faults may be shorter than the scenario says. The trace ends \
+         at {end}. {added}"
+    )
 }
 
 /// Returns the actions that follow the violation of a replayed run up to `until`: the same that its account describes.

@@ -2,6 +2,7 @@
 //! summary for engineers ([`crate::story`]) its lines.
 
 use super::lvm::{Hazard, LateWrites, LvmNarrator};
+use super::together::Plural;
 use super::{Names, Phrase, SECOND};
 use lease_core::api::{DiskId, EngineEvent, Mode, Request, Signal, TakeoverReason};
 use model::action::{HostReport, Part};
@@ -157,6 +158,10 @@ pub struct Fact {
     pub(crate) kind: Kind,
     pub(super) role: Role,
     pub(crate) place: Place,
+    /// `None`: such an event is always told for each host.
+    pub(super) plural: Option<Plural>,
+    /// In a step about several hosts: each of them, with the place of its own fact. Otherwise empty.
+    pub(crate) merged: Vec<(Host, Place)>,
 }
 
 impl Fact {
@@ -173,6 +178,8 @@ impl Fact {
             kind,
             role: if matches!(kind, Kind::Fault | Kind::ServicesKilled) { Role::Fault } else { Role::Other },
             place: Place::LAST,
+            plural: None,
+            merged: Vec::new(),
         }
     }
 
@@ -189,6 +196,11 @@ impl Fact {
     /// Returns the fact with the lease or machine that it concerns. `None`: it concerns neither.
     pub(super) fn with_subject(self, subject: Option<Subject>) -> Fact {
         Fact { subject, ..self }
+    }
+
+    /// Returns the fact with the words that stand before and after the names of several hosts.
+    fn with_plural(self, before: &'static str, after: &'static str) -> Fact {
+        Fact { plural: Some(Plural(before, after)), ..self }
     }
 
     /// Labels a fault or a repair that the scenario does not contain, because it belongs to the test of the recovery.
@@ -301,6 +313,10 @@ impl Narrator {
             (fact.role, self.owes_fault) = (Role::Fault, false);
         }
 
+        // In an incident, each host's fact cites that host's log.
+        if self.is_incident {
+            fact.plural = None;
+        }
         // Logs do not show when an outage began, so the fact states the last renewal before it.
         if self.is_incident
             && fact.kind == Kind::StorageLost
@@ -320,12 +336,15 @@ impl Narrator {
         let fault = |text| Fact::new(Kind::Fault, text);
         Some(match action {
             Action::KillDaemon { .. } => Fact::new(Kind::DaemonKilled, format!("sanlock was killed on {}", who()))
+                .with_plural("sanlock was killed on ", "")
                 .with_detail("The programs there kept running."),
             Action::StartDaemon { .. } => {
                 Fact::new(Kind::DaemonStarted, format!("sanlock was started again on {}", who()))
+                    .with_plural("sanlock was started again on ", "")
                     .with_detail("It had no record of the leases that programs there held.")
             }
-            Action::KillWdmd { .. } => fault(format!("The watchdog daemon was killed on {}", who())),
+            Action::KillWdmd { .. } => fault(format!("The watchdog daemon was killed on {}", who()))
+                .with_plural("The watchdog daemon was killed on ", ""),
             Action::Garble { .. } => fault(format!("A program on {} sent sanlock an invalid message", who())),
             Action::LeaveChild { .. } => {
                 fault(format!("A program on {} ended, but its child kept using its leases", who()))
@@ -493,12 +512,13 @@ impl Narrator {
             }
             _ => {}
         }
+        let host_did = |kind, did| Some(Fact::new(kind, format!("{:#}{did}", who())).with_plural("", did));
         let (kind, text) = match event {
             Event::Down { by_watchdog: true, .. } => (Kind::Reset, format!("The watchdog reset {}", who())),
             // The scenario of an incident replays a reset as a power loss.
             Event::Down { .. } if self.is_incident => (Kind::Reset, format!("{:#} was reset", who())),
-            Event::Down { .. } => (Kind::PowerLost, format!("{:#} lost power", who())),
-            Event::Up { .. } if !self.booted.insert(host) => (Kind::Repaired, format!("{:#} booted again", who())),
+            Event::Down { .. } => return host_did(Kind::PowerLost, " lost power"),
+            Event::Up { .. } if !self.booted.insert(host) => return host_did(Kind::Repaired, " booted again"),
             Event::Up { .. } => (Kind::Joined, format!("{:#} booted", who())),
             Event::PathChanged { disk, state, .. } => return self.path_fact(names, at, host, *disk, *state),
             // The path of a search stalls threads only to keep them in order. That is no fault.
@@ -507,6 +527,7 @@ impl Narrator {
             {
                 return None;
             }
+            Event::Stalled { part: Part::Host, .. } => return host_did(Kind::Fault, " froze"),
             Event::Stalled { part: stalled, .. } => (Kind::Fault, format!("{} froze", part_name(stalled))),
             Event::Resumed { part: resumed, stood, .. } => {
                 (Kind::Repaired, format!("{} ran again after {}", part_name(resumed), length(*stood)))
@@ -523,17 +544,24 @@ impl Narrator {
         let (who, was_cut_off) = (names.host(host), self.broken_paths.iter().any(|(of, _)| *of == host));
         if state == PathState::Open {
             self.broken_paths.remove(&(host, disk));
-            return was_cut_off.then(|| Fact::new(Kind::Repaired, format!("The storage of {who} answered again")));
+            let repair = Fact::new(Kind::Repaired, format!("The storage of {who} answered again"));
+            return was_cut_off.then(|| repair.with_plural("The storage of ", " answered again"));
         }
         let (is_further, last_cut) = (self.broken_paths.insert((host, disk)), self.cut_at.insert(host, at));
-        let text = match state {
-            _ if !was_cut_off => return Some(Fact::new(Kind::StorageLost, format!("{who:#} lost its storage"))),
+        let minor = |text| Fact::new(Kind::MinorFault, text);
+        Some(match state {
+            _ if !was_cut_off => {
+                Fact::new(Kind::StorageLost, format!("{who:#} lost its storage")).with_plural("", " lost their storage")
+            }
             _ if last_cut == Some(at) => return None,
-            _ if is_further => format!("{who:#} lost a further storage"),
-            PathState::Hung => format!("The I/O of {who} to its lost storage began to hang"),
-            _ => format!("The I/O of {who} to its lost storage began to fail"),
-        };
-        Some(Fact::new(Kind::MinorFault, text))
+            _ if is_further => {
+                minor(format!("{who:#} lost a further storage")).with_plural("", " lost a further storage")
+            }
+            PathState::Hung => minor(format!("The I/O of {who} to its lost storage began to hang"))
+                .with_plural("The I/O of ", " to their lost storage began to hang"),
+            _ => minor(format!("The I/O of {who} to its lost storage began to fail"))
+                .with_plural("The I/O of ", " to their lost storage began to fail"),
+        })
     }
 
     /// Describes what happens to a client or a virtual machine: it gets or loses a lease, receives a signal, runs,

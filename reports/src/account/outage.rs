@@ -25,23 +25,18 @@ pub(super) type Downtime = (Instant, Instant);
 pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
     let (names, is_incident) = (Names(&case.setup), case.scenario.incident.is_some());
 
-    // Find the first loss, and the fault that caused it.
+    // Find the first loss of each machine, and the fault that caused it.
     let down = downtimes(&record.spans);
     let gave_up = record.facts.iter().find(|fact| fact.kind == Kind::LeasesLost);
-    let first_down = down.values().map(|times| times[0].0).min();
-    let ends_at_first_down =
-        |span: &&Span| Some(span.to) == first_down && matches!(span.subject(), Some(Subject::Machine(_)));
-    let first_loss = record.spans.iter().find(ends_at_first_down).map(|span| (span.to, Some(span.host)));
-    let cause = causing_fault(record, first_loss.or(gave_up.map(|fact| (fact.at, fact.host))));
-    let host = cause.and_then(|cause| cause.host);
-    let faulty_host = host.map_or(Phrase::general("a host"), |host| names.host(host));
-    let cause_words = cause.map(|cause| match cause.kind {
-        Kind::StorageLost => format!("{faulty_host} lost its storage"),
-        Kind::DaemonKilled => format!("sanlock ended on {faulty_host}"),
-        Kind::Reset => format!("{faulty_host} was reset"),
-        _ => format!("{faulty_host} lost power"),
-    });
-    let when = cause_words.as_ref().map_or(String::new(), |words| format!(" when {words}"));
+    let first_losses = first_losses(record, &down);
+    let causes = first_losses.iter().map(|span| causing_fault(record, Some((span.to, Some(span.host)))));
+    let causes = causes.collect::<Vec<_>>();
+    let cause = match causes.first() {
+        Some(cause) => *cause,
+        None => causing_fault(record, gave_up.map(|fact| (fact.at, fact.host))),
+    };
+    let faulty_host = cause.and_then(|cause| cause.host).map_or(Phrase::general("a host"), |host| names.host(host));
+    let when = cause.map_or(String::new(), |cause| when_words(names, record, cause, &causes));
 
     let mut harm = HarmIn::default();
     harm.add(&record.harm);
@@ -62,10 +57,7 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
         (Severity::Warning, "Outage", lost_machines_headline(names, record, &down) + &when)
     } else if is_incident && has_lost_leases {
         (Severity::Warning, "Outage", format!("Leases were lost{when}"))
-    } else if losses.is_empty()
-        && cause_words.is_some()
-        && record.facts.iter().any(|fact| fact.kind == Kind::MachineRuns)
-    {
+    } else if losses.is_empty() && cause.is_some() && record.facts.iter().any(|fact| fact.kind == Kind::MachineRuns) {
         (Severity::Good, "Nothing lost", format!("All VMs ran on{when}"))
     } else if is_incident {
         (Severity::Good, "Nothing lost", format!("No lease was lost in this replay{when}"))
@@ -99,7 +91,7 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
     }
 
     // List the steps, and the hosts that occur in them.
-    let steps = cause.map_or_else(Vec::new, |cause| consequences(record, cause));
+    let steps = cause.map_or_else(Vec::new, |cause| consequences(record, cause, &first_losses));
     let mut hosts = Vec::new();
     for host in steps.iter().filter_map(|step| step.host) {
         if !hosts.contains(&host) {
@@ -112,6 +104,33 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
     }
     finding.lead.extend((!losses.is_empty()).then(|| losses.join(". ") + "."));
     finding
+}
+
+/// Returns, for each machine that was `down`, the span with whose end that began. The earliest comes first.
+fn first_losses(record: &RunRecord, down: &BTreeMap<Subject, Vec<Downtime>>) -> Vec<Span> {
+    let ends_first = |span: &&Span| {
+        let times = span.subject().and_then(|machine| down.get(&machine));
+        times.is_some_and(|times| times[0].0 == span.to)
+    };
+    let mut spans = record.spans.iter().filter(ends_first).copied().collect::<Vec<_>>();
+    spans.sort_by_key(|span| span.to);
+    spans
+}
+
+/// Returns the end of a headline, which names the fault and all hosts that it hit. `causes` has the fault behind the
+/// loss of each machine. Unless all are of one kind, the words are only about the `first`.
+fn when_words(names: Names<'_>, record: &RunRecord, first: &Fact, causes: &[Option<&Fact>]) -> String {
+    let are_alike = causes.iter().all(|cause| cause.is_some_and(|cause| cause.kind == first.kind));
+    let others = if are_alike { causes } else { &[] };
+    let hosts = record.hosts_hit(others.iter().flatten().copied().chain([first]));
+    let who = names.hosts(&hosts);
+    let happened = match first.kind {
+        Kind::StorageLost => names.lost_storage(&hosts),
+        Kind::DaemonKilled => format!("sanlock ended on {who}"),
+        Kind::Reset => format!("{who} {} reset", if hosts.len() > 1 { "were" } else { "was" }),
+        _ => format!("{who} lost power"),
+    };
+    format!("{} when {happened}", if are_alike { "" } else { ", the first" })
 }
 
 /// Returns the times in which each machine could not work, whether it ran or not.
@@ -154,8 +173,9 @@ fn causing_fault(record: &RunRecord, loss: Option<(Instant, Option<model::setup:
     recent.max_by_key(|fact| (fact.kind != Kind::Reset, fact.at))
 }
 
-/// Returns the steps of an outage: its cause, and the four most important facts after it, in order of time.
-fn consequences(record: &RunRecord, cause: &Fact) -> Vec<Fact> {
+/// Returns the steps of an outage: its cause, and the four most important facts after it, in order of time. If other
+/// hosts have lost machines, too, adds why and how the first machines stopped, and when they ran again.
+fn consequences(record: &RunRecord, cause: &Fact, first_losses: &[Span]) -> Vec<Fact> {
     let later = || record.facts.iter().enumerate().filter(|(_, fact)| fact.at >= cause.at && *fact != cause);
     let on_same_host = |kind| later().find(|(_, fact)| fact.kind == kind && fact.host == cause.host);
     let on_other_host = |kind| later().find(|(_, fact)| fact.kind == kind && fact.host != cause.host);
@@ -174,7 +194,22 @@ fn consequences(record: &RunRecord, cause: &Fact) -> Vec<Fact> {
     ];
     // The keys are the indexes of the facts, so the map restores their order.
     let chosen = by_importance.into_iter().flatten().take(4).collect::<BTreeMap<_, _>>();
-    [cause].into_iter().chain(chosen.into_values()).cloned().collect()
+    let mut steps = [cause].into_iter().chain(chosen.into_values()).cloned().collect::<Vec<_>>();
+    if first_losses.iter().all(|span| Some(span.host) == cause.host) {
+        return steps;
+    }
+    for span in first_losses.iter().take(NAMED) {
+        let runs_again =
+            |fact: &&Fact| (fact.kind, fact.subject) == (Kind::MachineRuns, span.subject()) && fact.at >= span.to;
+        let (fault, end) = (causing_fault(record, Some((span.to, Some(span.host)))), record.closing(*span));
+        for fact in [fault, end.as_ref(), record.facts.iter().find(runs_again)].into_iter().flatten() {
+            if !steps.contains(fact) {
+                steps.push(fact.clone());
+            }
+        }
+    }
+    steps.sort_by_key(Fact::order);
+    steps
 }
 
 /// Returns, for each machine that was ever down, the times in which it ran on no host. A downtime that lasts beyond the

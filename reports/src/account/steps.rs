@@ -35,8 +35,16 @@ pub(super) struct Focus<'a> {
 pub(super) fn add_faults(finding: &mut Finding, facts: &[Fact], at: Instant, property: Option<Property>) {
     let focus = Focus { at, hosts: &finding.hosts, subject: finding.subject, property };
     let all = |role| facts.iter().filter(|fact| fact.role == role && fact.at <= at).cloned().collect::<Vec<_>>();
-    let (faults, odd_ios) = (all(Role::Fault), all(Role::OddIo));
     let is_concerned = |fact: &Fact| focus.hosts.is_empty() || fact.host.is_none_or(|host| focus.hosts.contains(&host));
+    // A fault of several hosts counts once. A host of the finding stands for them.
+    let (mut faults, odd_ios) = (Vec::<Fact>::new(), all(Role::OddIo));
+    for fault in all(Role::Fault) {
+        match faults.iter_mut().rev().take_while(|known| known.at == fault.at).find(|known| known.goes_with(&fault)) {
+            Some(known) if is_concerned(known) => {}
+            Some(known) => *known = fault,
+            None => faults.push(fault),
+        }
+    }
     let mut added = faults.clone();
     added.retain(|fault| faults.len() <= FAULTS_MAX || is_concerned(fault));
     if added.len() > FAULTS_MAX {
@@ -56,7 +64,7 @@ pub(super) fn add_faults(finding: &mut Finding, facts: &[Fact], at: Instant, pro
 
     // The record of a long run lacks its oldest facts, and that of any run the repeats of a failed I/O.
     let left_out =
-        faults.iter().chain(&odd_ios).filter(|fact| finding.steps.iter().all(|step| step.place != fact.place)).count();
+        faults.iter().chain(&odd_ios).filter(|fact| finding.steps.iter().all(|step| !step.goes_with(fact))).count();
     if left_out > 0 {
         let count = counted(left_out as u64, "more fault");
         finding.lead.push(format!("The run had at least {count}. Shrinking its trace removes the needless ones."));
@@ -94,7 +102,7 @@ pub(super) fn causes(facts: &[Fact], focus: &Focus<'_>, most: usize) -> Vec<Fact
             Kind::Fault | Kind::Joined => other.text == fact.text,
             _ => (other.kind, other.host) == (fact.kind, fact.host),
         };
-        if !chosen.iter().any(|other| is_like(&facts[*other])) {
+        if !chosen.iter().any(|other| is_like(&facts[*other]) || facts[*other].goes_with(fact)) {
             chosen.push(index);
         }
     }

@@ -11,6 +11,8 @@ use text::number::length;
 
 /// One day, in seconds.
 const DAY: u64 = 86_400;
+/// A sentence names this many hosts, and counts the others.
+const HOSTS_NAMED: usize = 8;
 
 /// The clock of an account.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -142,6 +144,30 @@ impl Names<'_> {
     pub fn host(self, host: Host) -> Phrase {
         let label = self.0.label(host);
         Phrase { words: if label.chars().count() <= 2 { "host " } else { "" }, name: label.to_owned() }
+    }
+
+    /// Names some hosts: `host A`, `hosts A and B`, `node1, node2 and node4`, or `all 6 hosts`.
+    pub(super) fn hosts(self, hosts: &[Host]) -> Phrase {
+        match hosts {
+            [] => return Phrase::general("a host"),
+            [one] => return self.host(*one),
+            [_, _, _, ..] if hosts.len() == self.0.hosts.len() => {
+                return Phrase { words: "all ", name: format!("{} hosts", hosts.len()) };
+            }
+            _ => {}
+        }
+        let mut labels = hosts.iter().take(HOSTS_NAMED).map(|host| self.0.label(*host).to_owned()).collect::<Vec<_>>();
+        let last = match hosts.len() - labels.len() {
+            0 => labels.pop().unwrap_or_default(),
+            more => format!("{more} more"),
+        };
+        let words = if self.host(hosts[0]).words.is_empty() { "" } else { "hosts " };
+        Phrase { words, name: format!("{} and {last}", labels.join(", ")) }
+    }
+
+    /// Says that these hosts lost their storage, within a sentence.
+    pub(super) fn lost_storage(self, hosts: &[Host]) -> String {
+        format!("{} lost {} storage", self.hosts(hosts), if hosts.len() > 1 { "their" } else { "its" })
     }
 
     /// Names the host that has this id in a lockspace. `None` unless exactly one host has it.

@@ -12,12 +12,12 @@ use crate::file::scenario::Scenario;
 use crate::run::case::Case;
 use crate::run::simulate::Verdict;
 use crate::study::campaign::Campaign;
-use crate::study::confirm::confirm;
+use crate::study::confirm::{Conclusion, confirm};
 use crate::study::guided::run_expedition;
 use crate::trace::record::record_while;
 use crate::trace::replay::replay_and_record;
 use crate::trace::transfer::transfer_to;
-use crate::trace::{Claim, Replay, Trace};
+use crate::trace::{Claim, Origin, Replay, Trace};
 use model::external::External;
 use model::history::Property;
 use std::borrow::Cow;
@@ -41,6 +41,12 @@ pub enum EngineUnderTest {
 /// returns the run that comes closest to the trace. Violations of other properties are ignored, unless the trace states
 /// that all hold. `go_on` can stop the search, whose result then proves nothing if it holds.
 pub fn retest(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool) -> Trace {
+    let (mut run, origin) = find_run(trace, engine, go_on);
+    run.origin = if run.digest == trace.digest { Origin::Recorded } else { origin };
+    run
+}
+
+fn find_run(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool) -> (Trace, Origin) {
     let (profile, mutant, external) = match engine {
         EngineUnderTest::Recorded => (trace.profile, trace.mutant, trace.scenario.external.clone()),
         EngineUnderTest::Profile(profile) => (*profile, None, None),
@@ -55,7 +61,7 @@ pub fn retest(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool)
     if trace.replay != Replay::ByActions {
         let run = record(&case);
         let found = (run.verdict == Claim::Holds).then(|| search_for_audit(&case, go_on)).flatten();
-        return found.map_or(run, |case| record(&case));
+        return found.map_or((run, Origin::OwnSeed), |case| (record(&case), Origin::Searched));
     }
 
     // A replay counts only if all choices fit. Otherwise I/Os hang, which could itself cause a violation.
@@ -66,7 +72,7 @@ pub fn retest(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool)
         let (replayed, run) = replay_and_record(&actions, &case, &mut ());
         let fits = replayed.skipped == 0 && replayed.by_itself == 0;
         if fits && (!replayed.verdict.holds() || trace.verdict == Claim::Holds) {
-            return run;
+            return (run, Origin::Recorded);
         }
     }
     // Recorded clients and managers do not react to other answers, so a deadline that they miss proves nothing. And the
@@ -74,22 +80,25 @@ pub fn retest(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool)
     let is_about_deadline = matches!(wanted, Some(Property::Progress | Property::Up));
     let has_other_agents = profile != trace.profile && !scenario.vms.is_empty();
     if (is_about_deadline || has_other_agents) && scenario.external.is_none() && scenario.check.is_none() {
-        return record(&case);
+        return (record(&case), Origin::OwnSeed);
     }
     // A run of the engine gets several attempts with real programs, whose timing differs more.
-    let adapted = match (&scenario.external, &trace.scenario.external) {
+    let (adapted, origin) = match (&scenario.external, &trace.scenario.external) {
         (Some(real), None) if profile == trace.profile && trace.verdict != Claim::Holds => {
-            let [_, with_real] = confirm(trace, real, SEEDS, go_on).runs;
-            with_real
+            let confirmation = confirm(trace, real, SEEDS, go_on);
+            let has_searched = confirmation.repeated > 1 || confirmation.seeds > 0;
+            let is_other = has_searched && confirmation.conclusion == Conclusion::Confirmed;
+            let [_, with_real] = confirmation.runs;
+            (with_real, if is_other { Origin::Searched } else { Origin::Adapted })
         }
-        _ => transfer_to(trace, Trace::head(&case, &Verdict::Holds, 0, 0), go_on),
+        _ => (transfer_to(trace, Trace::head(&case, &Verdict::Holds, 0, 0), go_on), Origin::Adapted),
     };
     // The seeds of a state space do nothing.
     if adapted.verdict != Claim::Holds || scenario.check.is_some() || !go_on() {
-        return adapted;
+        return (adapted, origin);
     }
     let simulated = record(&case);
-    if simulated.verdict == Claim::Holds { adapted } else { simulated }
+    if simulated.verdict == Claim::Holds { (adapted, origin) } else { (simulated, Origin::OwnSeed) }
 }
 
 /// Makes one expedition of a guided search with the scenario and the engine of a case. Returns the case of the first run

@@ -96,6 +96,22 @@ pub struct Trace {
     /// The route of a guided run, with which its seed can be simulated again.
     pub(crate) route: Route,
     pub(crate) replay: Replay,
+    pub(crate) origin: Origin,
+}
+
+/// How the run that [`retest`](crate::retest) returns is related to the trace that was tested. Files do not store this.
+#[doc(hidden)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Origin {
+    /// It has the actions of the trace. So has each run that no test has made.
+    Recorded,
+    /// The requests and faults of the trace were given to another daemon.
+    Adapted,
+    /// The seed of the trace was simulated again, and gave other events.
+    OwnSeed,
+    /// A search in the scenario of the trace has found it.
+    Searched,
 }
 
 /// How a replay comes to the result that a trace states.
@@ -190,6 +206,11 @@ impl Trace {
     #[doc(hidden)]
     pub fn way_of_replay(&self) -> Replay {
         self.replay
+    }
+
+    #[doc(hidden)]
+    pub fn origin(&self) -> Origin {
+        self.origin
     }
 
     /// Returns the case of the trace: the settings from which a replay builds the world before the first action.

@@ -257,6 +257,7 @@ impl<'a> Reader<'a> {
             setup,
             route,
             replay,
+            origin: super::Origin::Recorded,
         })
     }
 

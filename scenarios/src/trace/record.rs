@@ -208,6 +208,7 @@ impl Trace {
             setup: case.setup.clone(),
             route: case.route.clone(),
             replay: if verdict.needs_seed() { Replay::BySeed } else { Replay::ByActions },
+            origin: super::Origin::Recorded,
         }
     }
 }

@@ -4,7 +4,8 @@ use super::minimum::GateOptions;
 use super::plan::{OWN_ACTIONS, SEARCH, is_of_user};
 use super::{last_steps, regressions, stale};
 use crate::budget::Budget;
-use crate::campaigns::{Judged, Seeds, Subject};
+use crate::campaigns::{Judged, Seeds, Subject, violated_property};
+use crate::canary;
 use crate::commands::check::Answer;
 use crate::described::{self, DescribedRun, violating_case, wanted_past_others};
 use crate::interrupt;
@@ -18,10 +19,11 @@ use model::excuse::Excused;
 use model::history::Property;
 use reports::account::Account;
 use reports::harm::HarmIn;
-use reports::outcome::lacks_expected_violation;
-use reports::results::{CheckResult, Expectation};
+use reports::outcome::{self, lacks_expected_violation};
+use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use reports::tested::TestedIn;
-use scenarios::{Case, ProfileName, Run, Scenario, Tested, Trace};
+use scenarios::{Case, ProfileName, Run, RunRequest, Scenario, Tested, Trace};
+use std::sync::OnceLock;
 
 /// How many seeds of a scenario of the catalogue are searched for a worse violation. One bug in the engine can make a
 /// hundred verdicts wrong, and they then search for each other.
@@ -46,6 +48,8 @@ pub(crate) struct GateCheck<'a> {
     pub(crate) invocation: Invocation,
     /// Whether the verdict is undecided because of an interrupt. It then says nothing about the engine.
     pub(crate) interrupted: bool,
+    /// Keeps the result of [`GateCheck::account`].
+    pub(super) account: OnceLock<Option<Account>>,
 }
 
 impl<'a> GateCheck<'a> {
@@ -68,6 +72,7 @@ impl<'a> GateCheck<'a> {
             mutant: None,
             invocation: Invocation::default(),
             interrupted,
+            account: OnceLock::new(),
         }
     }
 
@@ -87,6 +92,14 @@ impl<'a> GateCheck<'a> {
     pub(super) fn search_on(&mut self, gate: GateOptions, progress: &Progress) {
         let subject = Subject { scenario: self.scenario, profile: self.profile };
         let options = gate.campaign(Seeds::Usual(0..0), self.profile);
+        // Such a scenario is there to do harm, so a worse violation says nothing about the engine.
+        let is_meant_to_harm = subject.expects_violation() && !is_own(self.scenario);
+        if self.judged.standing == Expectation::Unexpected {
+            self.add_first_violation();
+            if is_meant_to_harm {
+                return;
+            }
+        }
         let matters = self.answer.is_none()
             && (self.is_wrong() || self.scenario.profile.is_some())
             && !lacks_expected_violation(&self.judged);
@@ -96,6 +109,62 @@ impl<'a> GateCheck<'a> {
             let seeds = 0..most.min(subject.runs_within(OWN_ACTIONS, &self.judged));
             worse::search(subject, &mut self.judged, seeds, &options, Budget::start(None), progress);
         }
+    }
+
+    /// The run of a witness goes on to its expected violation. If an earlier violation of that run has made the verdict
+    /// wrong, this makes the verdict describe the earlier one.
+    fn add_first_violation(&mut self) {
+        let (judged, expected) = (&self.judged, self.scenario.expected(self.profile));
+        let described = judged.violations.iter().find(|it| Some(&it.property) == judged.property.as_ref());
+        let Some(described) = described.filter(|it| expected.names(&it.property)) else { return };
+        let first = Property::from_id(described.first_property()).filter(|first| !expected.names(first.id()));
+        if first.is_none() || self.answer.is_some() || judged.guided.is_some() {
+            return;
+        }
+        let case = Case { wanted: first, ..Case::new(self.scenario, self.profile, described.seed).with(self.mutant) };
+        let outcome = RunRequest::of(&case).go_on(|_| interrupt::may_go_on()).run().outcome;
+        if !outcome.verdict.holds() {
+            self.judged.add_violation(violated_property(&outcome, 1), expected);
+        }
+    }
+
+    /// Returns the account of the run that shows the violation. `None`: there is no such run.
+    pub(super) fn account(&self) -> Option<&Account> {
+        let replay = || Account::of_run(&*self.violating_run()?, &interrupt::may_go_on).ok();
+        self.account.get_or_init(replay).as_ref()
+    }
+
+    /// Says what has made the verdict wrong, as a sentence without its full stop: what happened in its run, or what was
+    /// not tested.
+    pub(super) fn headline(&self) -> String {
+        let judged = &self.judged;
+        let is_canary = self.scenario.name == canary::NAME && !is_own(self.scenario);
+        match judged.verdict {
+            _ if judged.unrepeatable.is_some() => outcome::headline(judged),
+            CampaignVerdict::Violated => {
+                let account = self.account().filter(|it| it.verdict.property() == judged.property.as_deref());
+                account.map_or_else(|| outcome::headline(judged), |account| account.finding.headline.clone())
+            }
+            _ if is_canary => "The self-test failed".to_owned(),
+            CampaignVerdict::NotExercised if self.tested.doubts(self.scenario).is_empty() => {
+                format!("Not tested: {} never happened", judged.not_exercised.join(", "))
+            }
+            CampaignVerdict::NotExercised => {
+                let (first, rest) = judged.why.split_at_checked(1).unwrap_or(("", &judged.why));
+                first.to_uppercase() + rest
+            }
+            _ => outcome::headline(judged),
+        }
+    }
+
+    /// Names the kind of a wrong verdict for a list. Only forbidden harm and untested limits need [`Self::headline`]:
+    /// their rule does not say what happened.
+    pub(super) fn title(&self) -> String {
+        let is_forbidden_harm = self.judged.property.as_deref() == Some(Property::Up.id()) && is_of_user(self.scenario);
+        if is_forbidden_harm || self.judged.verdict == CampaignVerdict::NotExercised {
+            return self.headline();
+        }
+        outcome::headline(&self.judged)
     }
 
     /// Returns the command that reproduces the verdict.
@@ -163,15 +232,15 @@ impl<'a> GateCheck<'a> {
         if let Some(text) = stale::failure(self) {
             return format!("{text}Again: {}\n", self.again());
         }
-        let account = self.violating_run().and_then(|run| Account::of_run(&*run, &interrupt::may_go_on).ok());
-        described::failure(&self.judged, self.profile, account.as_ref(), &self.again())
+        described::failure(&self.judged, self.profile, self.account(), &self.again())
             + &self.last_steps()
             + &self.crash_report()
     }
 
-    /// Empty for a user's own scenario, where the mistake is not in the code.
+    /// Empty for a user's own scenario, where the mistake is not in the code, unless it takes a fix out of the engine.
     fn last_steps(&self) -> String {
-        let is_of_code = !is_own(self.scenario) && self.answer.is_none() && self.retested.is_none();
+        let is_about_engine = !is_own(self.scenario) || !self.scenario.behaviours.without.is_empty();
+        let is_of_code = is_about_engine && self.answer.is_none() && self.retested.is_none();
         let case = violating_case(&self.judged, self.scenario, self.profile, self.mutant);
         case.filter(|_| is_of_code && !lacks_expected_violation(&self.judged)).map_or(String::new(), |case| {
             // The earlier violations of a real build are known ones.

@@ -18,7 +18,6 @@ use lease_core::mutants::Mutant;
 use model::checker::plan::Plan;
 use model::checker::search::Order;
 use model::excuse::Excused;
-use reports::outcome;
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use scenarios::conversations::{
     Conversation, Different, broken_timelines_in, conversations, conversations_of_sanlock_5,
@@ -254,7 +253,7 @@ impl<'a> Gate<'a> {
         let mut checked = GateCheck { mutant, invocation, ..checked };
         checked.search_on(self.options, &self.progress);
         if checked.is_wrong() {
-            let (name, what) = (&checked.scenario.name, outcome::headline(&checked.judged));
+            let (name, what) = (&checked.scenario.name, checked.title());
             let text = format!("first failure: {name} ({}): {what}\n  again: {}", checked.profile, checked.again());
             self.progress.add_failure(wrap::lines(&text, WIDTH).trim_end());
         }

@@ -9,7 +9,6 @@ use crate::misuse::Misuse;
 use crate::pages::{About, checks_page, page_of};
 use crate::selection::command_line;
 use page::{ChecksPage, Purpose};
-use reports::account::Account;
 use reports::outcome;
 use reports::results::CheckResult;
 use scenarios::Scenario;
@@ -23,13 +22,13 @@ const WITH_REMEDIES: usize = 3;
 /// Writes a page for each wrong verdict that has a run, and the index. Notes the paths of the pages in `judged`, which
 /// has copies of the verdicts of `checked` in their order. `other_answers` has a line for each
 /// differing answer that makes the gate red. Each of the `findings` gets a page, too. The index
-/// has the lines of `notes` below its headline.
+/// has the lines of `notes` below its headline, which is `red_headline` if the gate is red.
 pub(super) fn write(
     folder: &Path,
     checked: &[GateCheck<'_>],
     other_answers: &[String],
     findings: &[&Finding],
-    notes: &str,
+    (red_headline, notes): (Option<&str>, &str),
     judged: &mut [CheckResult],
     force: Force,
 ) -> Result<(), Misuse> {
@@ -41,7 +40,7 @@ pub(super) fn write(
         let Some(run) = checked.violating_run() else { continue };
         // The index shows the steps of the worst verdict.
         if rank == 0 {
-            worst = Account::of_run(&*run, &interrupt::may_go_on).ok();
+            worst = checked.account();
         }
         // A scenario and its traces have the same name, and a trace can state any.
         let name = format!("{}-{}-{}", checked.scenario.name.replace('/', "_"), checked.profile, run.head().seed);
@@ -60,19 +59,16 @@ pub(super) fn write(
     let named = |check: &GateCheck<'_>| Scenario { name: check.judged.scenario.clone(), ..check.scenario.clone() };
     let scenarios = &checked.iter().map(named).collect::<Vec<_>>();
     let harm = &super::checked::own_harm(checked);
-    let index =
-        ChecksPage { purpose, harm, other_answers, worst: worst.as_ref(), ..checks_page(judged, scenarios, &again) };
-    let command_of = |check: &CheckResult| {
-        checked
-            .iter()
-            .zip(&*judged)
-            .find(|(_, judged)| std::ptr::eq(*judged, check))
-            .map(|(checked, _)| checked.again())
-    };
+    let index = ChecksPage { purpose, harm, other_answers, worst, ..checks_page(judged, scenarios, &again) };
+    let check_of = |check: &CheckResult| checked.get(judged.iter().position(|judged| std::ptr::eq(judged, check))?);
+    let command_of = |check: &CheckResult| check_of(check).map(GateCheck::again);
+    let title_of = |check: &CheckResult| check_of(check).map_or_else(|| outcome::headline(check), GateCheck::title);
     // The test of a trace looks only at the property that it states.
     let only = if let [one] = checked { one.retested.as_ref().and_then(|run| run.wanted) } else { None };
     let index = ChecksPage { only, ..index };
-    Destination::new(&folder.join("index.html"), Content::Page, force)?.write_text(&index.text_with_section(
+    Destination::new(&folder.join("index.html"), Content::Page, force)?.write_text(&index.text_with_titles(
+        red_headline,
+        &title_of,
         &command_of,
         notes,
         &index_section(findings),

@@ -107,23 +107,32 @@ fn accepted_violations(checked: &[GateCheck<'_>]) -> Option<String> {
     ))
 }
 
-/// Returns the text for a gate with wrong verdicts: the account of the worst verdict, and how many verdicts there are
-/// of each kind. `of_findings` is the headline for the red findings, if there are any.
-pub(super) fn red(
-    checked: &[GateCheck<'_>],
-    different: &[Different],
-    of_findings: Option<String>,
-    seconds: u64,
-) -> String {
+/// Returns the wrong verdicts, the worst first. A stale one accuses the engine of nothing, and comes last.
+fn wrong_ones<'a, 'b>(checked: &'a [GateCheck<'b>]) -> Vec<&'a GateCheck<'b>> {
     let mut wrong = checked.iter().filter(|checked| checked.is_wrong()).collect::<Vec<_>>();
-    wrong.sort_by_key(|checked| outcome::worst_first(&checked.judged));
-    let headline = match (of_findings, stale::headline(&wrong).filter(|_| different.is_empty())) {
-        (Some(headline), _) if wrong.is_empty() => headline,
-        (Some(headline), Some(stale)) => format!("{headline}; {stale}"),
-        (None, Some(stale)) => stale,
-        (_, None) => outcome::headline_of_red_gate(wrong.len(), checked.len()),
-    };
-    let mut text = format!("RED after {seconds} s: {headline}.\n");
+    wrong.sort_by_key(|checked| (checked.is_stale(), outcome::worst_first(&checked.judged)));
+    wrong
+}
+
+/// Returns the headline of a red gate without its last full stop: the harm of the worst verdict, and how many verdicts
+/// are wrong. `of_findings` is the headline for the red findings, if there are any.
+pub(super) fn red_headline(checked: &[GateCheck<'_>], different: &[Different], of_findings: Option<String>) -> String {
+    let wrong = wrong_ones(checked);
+    let count = outcome::headline_of_red_gate(wrong.len(), checked.len());
+    match (of_findings, stale::headline(&wrong).filter(|_| different.is_empty()), wrong.first()) {
+        (Some(headline), _, None) => headline,
+        (Some(headline), Some(stale), _) => format!("{headline}; {stale}"),
+        (None, Some(stale), _) => stale,
+        (None, None, None) => count,
+        (_, None, Some(worst)) if worst.is_stale() => format!("{}. {count}", outcome::headline_of_red_gate(0, 0)),
+        (_, None, Some(worst)) => format!("{}. {count}", worst.headline()),
+    }
+}
+
+/// Returns the text below the headline of a red gate: the account of the worst verdict, and how many verdicts there
+/// are of each kind.
+pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different]) -> String {
+    let (wrong, mut text) = (wrong_ones(checked), String::new());
     if let Some(worst) = wrong.first() {
         let to_expect = if worst.is_stale() {
             String::new()
@@ -153,9 +162,9 @@ fn kinds(wrong: &[&GateCheck<'_>]) -> String {
         let kind = match &check.judged.property {
             _ if check.is_stale() => format!("A {}", check.stale_noun()),
             Some(code) if !outcome::lacks_expected_violation(&check.judged) => {
-                format!("{} ({code})", outcome::headline(&check.judged))
+                format!("{} ({code})", check.title())
             }
-            _ => outcome::headline(&check.judged),
+            _ => check.title(),
         };
         match kinds.iter_mut().find(|(known, ..)| *known == kind) {
             Some((.., count)) => *count += 1,

@@ -78,11 +78,12 @@ impl Writer<'_> {
         };
         let cause = facts.iter().rfind(is_fault).unwrap_or(loss);
         let (it, who) = (self.names.guarded(lock), self.names.host(old.host));
+        let hit = self.record.hosts_hit([cause]);
         let happened = match cause.kind {
-            Kind::StorageLost => format!("{who} lost its storage"),
-            Kind::PowerLost => format!("{who} lost power"),
-            Kind::ServicesKilled | Kind::DaemonKilled => format!("a lock service ended on {who}"),
-            _ => format!("{who} failed"),
+            Kind::StorageLost => self.names.lost_storage(&hit),
+            Kind::PowerLost => format!("{} lost power", self.names.hosts(&hit)),
+            Kind::ServicesKilled | Kind::DaemonKilled => format!("a lock service ended on {}", self.names.hosts(&hit)),
+            _ => format!("{} failed", self.names.hosts(&hit)),
         };
         let next = self
             .record
@@ -167,7 +168,7 @@ impl Writer<'_> {
         };
         let mut steps = Vec::<Fact>::new();
         for fact in self.record.facts.iter().filter(is_told).filter(|fact| self.is_of_scenario(fact.at)) {
-            if steps.len() < STEPS_MAX && steps.iter().all(|step| step.text != fact.text) {
+            if steps.len() < STEPS_MAX && steps.iter().all(|step| step.text != fact.text && !step.goes_with(fact)) {
                 steps.push(fact.clone());
             }
         }
