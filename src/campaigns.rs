@@ -47,7 +47,7 @@ impl fmt::Display for Subject<'_> {
 /// From this simulated time on, the progress of a single seed is shown.
 const LONG: Instant = Instant::from_secs(10_000);
 /// An action takes about this many times longer with a real sanlock than with the engine.
-pub(crate) const REAL_IS_SLOWER: u64 = 50;
+const REAL_IS_SLOWER: u64 = 50;
 
 impl<'a> Subject<'a> {
     pub(crate) fn expects_violation(&self) -> bool {
@@ -60,10 +60,10 @@ impl<'a> Subject<'a> {
         self.expects_violation() && is_own(self.scenario)
     }
 
-    /// Returns how many runs like those of `judged` cost as much time as so many `actions` of the engine.
-    pub(crate) fn runs_within(&self, actions: u64, judged: &CheckResult) -> u64 {
+    /// Returns how many runs with `of_run` actions each cost as much time as so many `actions` of the engine.
+    pub(crate) fn runs_within(&self, actions: u64, of_run: u64) -> u64 {
         let factor = if self.scenario.external.is_some() { REAL_IS_SLOWER } else { 1 };
-        actions / factor / (judged.counts.actions / judged.counts.seeds.max(1)).max(1)
+        actions / factor / of_run.max(1)
     }
 
     /// Describes a campaign over these seeds of the subject. `prepare` adjusts each case before it runs.

@@ -34,14 +34,14 @@ pub(crate) fn may_hide_one(judged: &CheckResult, options: &CampaignOptions) -> b
 
 /// Searches the violating seed of `judged` and then `seeds`, up to the first split brain, and adds the most harmful
 /// violation to `judged` if it is worse than all that this result has. A failure of leaselab's own checker is added, too.
-/// The search ends with `budget`. Returns how many of `seeds` were searched, or `None` if the search has found a split brain.
+/// The search ends with `budget`, or after about `actions_max` actions of the engine. Returns how many of `seeds` were searched, or `None` if the search has found a split brain.
 ///
 /// The exit status of released versions follows the first violation, so `standing` changes only for a scenario that
 /// names its profile.
 pub(crate) fn search(
     subject: Subject<'_>,
     judged: &mut CheckResult,
-    seeds: Range<u64>,
+    (mut seeds, actions_max): (Range<u64>, u64),
     options: &CampaignOptions,
     budget: Budget,
     progress: &Progress,
@@ -71,13 +71,21 @@ pub(crate) fn search(
             true => worst_unexpected(report, subject.scenario.expected(subject.profile)),
             false => report.worst_violation(),
         };
-        if let Some(property) = found.filter(|property| rule(*property).rank < rank && !is_split_brain(rank)) {
+        // The harm that a file forbids matters more to its author than any other rule, apart from a split brain.
+        let is_forbidden_harm = rank == rule(Property::Up).rank && subject.scenario.limits_harm();
+        let is_worse =
+            |found: u8| found < rank && !is_split_brain(rank) && (is_split_brain(found) || !is_forbidden_harm);
+        if let Some(property) = found.filter(|property| is_worse(rule(*property).rank)) {
             (rank, worst) = (rule(property).rank, Some((outcome.seed, property)));
             is_over.store(is_split_brain(rank), Ordering::Relaxed);
         }
     };
     progress.set_step(format!("{subject}: looking for a worse violation"));
-    judged.seed.and_then(|seed| run_seed(seed, Property::Exclusion)).iter().for_each(&mut note);
+    // The runs of the campaign have ended early, so only this one shows what a seed costs.
+    if let Some(whole) = judged.seed.and_then(|seed| run_seed(seed, Property::Exclusion)) {
+        note(&whole);
+        seeds.end = seeds.end.min(seeds.start.saturating_add(subject.runs_within(actions_max, whole.outcome.actions)));
+    }
     let for_two_owners = wanting(Property::Exclusion);
     let prepare = |case: &mut Case<'_>| for_two_owners.prepare(case);
     let campaign = subject.campaign(seeds, &for_two_owners, &prepare);

@@ -57,6 +57,7 @@ mod stories;
 mod stuck_states;
 #[path = "../support/mod.rs"]
 mod support;
+mod tested;
 mod timed_parts;
 mod tune;
 mod what_if;

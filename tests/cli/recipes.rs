@@ -3,7 +3,7 @@
 use crate::support::{depth, folder, is_misuse, leaselab, leaselab_in, read, root, stdout, unwrapped};
 
 /// Each recipe, with words of the headline as it is, and with its remedy. `None`: it has no remedy.
-const RECIPES: [(&str, &str, Option<&str>); 10] = [
+pub(crate) const RECIPES: [(&str, &str, Option<&str>); 10] = [
     ("controller-failover", "vm1 was killed", Some("VMs were down for up to 90 s")),
     ("migration-in-outage", "vm1 was killed", Some("VMs were down")),
     ("management-network-lost", "vm1 was down", Some("No rule was broken")),

@@ -63,7 +63,10 @@ fn a_setting_wins_over_the_file_and_keeps_its_demands() {
     let lvm = "[[volume_group]]\n[[volume]]\non = 'A'\nactive_within = '0s..9s'";
     assert_eq!(set(lvm, "io_timeout=20").lvm.volumes, parse(lvm).unwrap().lvm.volumes);
     assert_eq!(set(FAILOVER, "leases=caw").profile, Some(ProfileName::Sanlock51));
-    assert_eq!(set(FAILOVER, "io_timeout=20").script, parse(FAILOVER).unwrap().script);
+    assert_eq!(set(FAILOVER, "no_path_retry=20").script, parse(FAILOVER).unwrap().script);
+    // The join takes 20 s longer, and the events keep their lines.
+    let (old, new) = (&parse(FAILOVER).unwrap().script[0], &set(FAILOVER, "io_timeout=20").script[0]);
+    assert_eq!((new.line, new.at.low), (old.line, old.at.low + 20_000_000));
 }
 
 #[test]

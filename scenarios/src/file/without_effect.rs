@@ -47,18 +47,12 @@ impl Scenario {
         let storages = file.get("storage").and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
         let has = |table: &Value, key: &str| table.get(key).is_some();
         let of_cluster = file.get("cluster").is_some_and(|cluster| has(cluster, retries::KEY));
-        let follows_cluster = |storage: &Value| {
-            let is_multipath = storage.get("kind").is_none_or(|kind| kind.as_str() == Some("multipath"));
-            is_multipath && !has(storage, retries::KEY) && !has(storage, "fails_after")
-        };
         if self.vms.is_empty() && self.lvm.is_empty() {
             for key in [retries::KEY, "fails_after"] {
                 if key == retries::KEY && of_cluster || storages.iter().any(|storage| has(storage, key)) {
                     add(key, "only the I/O of VMs and volumes is queued, and the file has neither");
                 }
             }
-        } else if of_cluster && !storages.is_empty() && !storages.iter().any(follows_cluster) {
-            add("no_path_retry under [cluster]", "each [[storage]] has another kind, or a time of its own");
         }
         if self.vms.is_empty() && self.pool.is_none() && file.contains_key("manager") {
             add("[manager]", "the file has no [[vm]]");

@@ -1,7 +1,7 @@
 //! One verdict of the gate, and how to see it again.
 
 use super::minimum::GateOptions;
-use super::plan::{OWN_ACTIONS, SEARCH, is_of_user};
+use super::plan::{SEARCH, is_of_user};
 use super::{last_steps, regressions, stale};
 use crate::budget::Budget;
 use crate::campaigns::{Judged, Seeds, Subject, violated_property};
@@ -106,7 +106,7 @@ impl<'a> GateCheck<'a> {
         // A guided search for it would take seconds for each of the verdicts that one bug makes wrong.
         if matters && self.judged.guided.is_none() && worse::may_hide_one(&self.judged, &options) {
             let most = if is_own(self.scenario) { SEARCH } else { SEEDS_OF_CATALOGUE };
-            let seeds = 0..most.min(subject.runs_within(OWN_ACTIONS, &self.judged));
+            let seeds = (0..most, gate.depth.actions_of_search());
             worse::search(subject, &mut self.judged, seeds, &options, Budget::start(None), progress);
         }
     }

@@ -3,7 +3,7 @@
 //!
 //! The steps that find most bugs for their time come first. A subject that *must hold* expects no violation.
 
-use crate::campaigns::{REAL_IS_SLOWER, Subject};
+use crate::campaigns::Subject;
 use crate::selection::{is_changed, is_own};
 use model::checker::plan::Plan;
 use reports::results::CheckResult;
@@ -18,7 +18,7 @@ const FIRST_SEEDS: u64 = 4;
 /// If a scenario must hold, all its seeds together have about this many actions. So long scenarios get fewer seeds.
 const ACTIONS: u64 = 150_000;
 /// The same for a user's own scenario, under each profile. Users have few scenarios, and no others make up for them.
-pub(super) const OWN_ACTIONS: u64 = 3_000_000;
+const OWN_ACTIONS: u64 = 3_000_000;
 /// Scenarios in which each seed draws which kinds of faults it has get this many times the actions, because their seeds
 /// differ most.
 const MORE_OF_MIXED: u64 = 4;
@@ -62,6 +62,11 @@ impl Depth {
         if self == Depth::Quick { 1_000 } else { 20_000 }
     }
 
+    /// Returns how many actions the search for a worse violation gets in one scenario.
+    pub(super) fn actions_of_search(self) -> u64 {
+        if self == Depth::Quick { OWN_ACTIONS / PART_OF_QUICK } else { OWN_ACTIONS }
+    }
+
     pub(super) fn generated_seeds(self) -> u64 {
         if self == Depth::Quick { 700 } else { 9_000 }
     }
@@ -88,7 +93,7 @@ impl Depth {
         let deep_seeds = (ACTIONS * factor / actions.max(1)).clamp(SEEDS_MIN, SEEDS_MAX * factor);
         if is_of_user(scenario) {
             if scenario.external.is_some() {
-                let seeds = (OWN_ACTIONS / REAL_IS_SLOWER / actions.max(1)).clamp(SEEDS_MIN, SEEDS_MAX);
+                let seeds = subject.runs_within(OWN_ACTIONS, actions).clamp(SEEDS_MIN, SEEDS_MAX);
                 return if self == Depth::Deep { seeds } else { FIRST_SEEDS };
             }
             let own_seeds = (OWN_ACTIONS / actions.max(1)).clamp(SEEDS_MIN, SEEDS_MAX).max(deep_seeds);

@@ -182,14 +182,11 @@ fn search_on(finished: &mut Finished<'_>, options: &CampaignOptions, budget: Bud
         return;
     }
     let seeds = options.seeds.range();
-    let end = match (&options.seeds, options.budget) {
-        // The search always begins with the violating seed.
-        (Seeds::One(_), _) => seeds.start,
-        (_, Some(_)) => seeds.end,
-        (_, None) => seeds.end.min(seeds.start.saturating_add(subject.runs_within(WORSE_ACTIONS, judged))),
-    };
+    // The search always begins with the violating seed.
+    let seeds = if let Seeds::One(seed) = options.seeds { seed..seed } else { seeds };
+    let actions_max = if options.budget.is_some() { u64::MAX } else { WORSE_ACTIONS };
     let (first, progress) = (judged.property.clone(), Progress::new("seeds", None, options.is_quiet));
-    finished.searched_on = worse::search(*subject, judged, seeds.start..end, options, budget, &progress);
+    finished.searched_on = worse::search(*subject, judged, (seeds, actions_max), options, budget, &progress);
     if judged.property != first {
         finished.run = None;
     }
