@@ -172,6 +172,16 @@ impl Holders {
         self.all.values().flatten()
     }
 
+    /// Whether a host has anything that lies on this disk, or whose lockspace does. `None`: on any disk.
+    pub fn has_any(&self, host: Host, disk: Option<DiskId>, setup: &Setup) -> bool {
+        let needs = |it: Protected, disk| match it {
+            Protected::Lease(lease) if setup.lockspace(setup.resource(lease).lockspace).place.disk == disk => true,
+            _ => it.disk(setup) == disk,
+        };
+        let mut held = self.all.iter().filter(|(_, holders)| holders.iter().any(|holder| holder.host == host));
+        held.any(|(it, _)| disk.is_none_or(|disk| needs(*it, disk)))
+    }
+
     pub fn was_ever_held(&self, it: Protected) -> bool {
         self.all.contains_key(&it)
     }

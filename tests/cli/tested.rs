@@ -81,7 +81,7 @@ fn overtime_changes_nothing_before_the_duration_and_finds_the_harm() {
 }
 
 #[test]
-fn overtime_has_no_new_faults_and_is_left_out_if_the_cluster_is_at_rest() {
+fn overtime_has_no_new_faults_and_is_left_out_if_the_cluster_is_calm() {
     let limit = "[expect]\nmax_downtime = \"1000s\"\n";
     let random = format!("{DB}[faults.cut]\nevery = \"40s\"\nlasts = \"5s\"\n");
     let (free, limited) = (report(&random, &mut ()).outcome, report(&format!("{random}{limit}"), &mut ()).outcome);
@@ -125,7 +125,7 @@ fn another_io_timeout_meets_the_outage_at_each_moment() {
 }
 
 #[test]
-fn each_gap_makes_the_verdict_not_exercised() {
+fn each_blind_spot_makes_the_verdict_not_exercised() {
     let event = |rest: &str| format!("{DB}[[event]]\n{rest}\n");
     let lvm = "[run]\nprofile = \"sanlock_3_8_5\"\nduration = \"100s\"\nheal = false\n[[volume_group]]\n[[volume]]\non = \"A\"\n";
     for (kind, text) in [
@@ -137,14 +137,17 @@ fn each_gap_makes_the_verdict_not_exercised() {
         let folder = desk(kind, &text);
         let answer = run(&folder, "simulate my.toml --seeds 4 --json r.json", 3);
         let document = json(&folder.join("r.json"));
-        let gaps = document["tested"][0]["gaps"].as_array().unwrap();
-        assert!(gaps.iter().any(|gap| gap["kind"] == kind) && answer.starts_with("Not tested"), "{answer} {gaps:?}");
+        let blind_spots = document["tested"][0]["blind_spots"].as_array().unwrap();
+        assert!(
+            blind_spots.iter().any(|spot| spot["kind"] == kind) && answer.starts_with("Not tested"),
+            "{answer} {blind_spots:?}"
+        );
         assert_eq!(document["results"][0]["verdict"], "not exercised");
     }
 }
 
 #[test]
-fn the_parts_of_a_campaign_keep_its_gaps() {
+fn the_parts_of_a_campaign_keep_its_blind_spots() {
     let folder = desk("parts", &sample("vm-never-runs"));
     for part in 1..=2 {
         run(&folder, &format!("simulate my.toml --seeds 4 --shard {part}/2 --json {part}.json"), 3);
@@ -157,7 +160,24 @@ fn each_form_says_what_was_not_tested() {
     each_form_says(&desk("never", &sample("vm-never-runs")), 1, "db never ran");
     each_form_says(&desk("missed", &sample("fault-misses-the-vm")), 0, "No fault hit a host that ran a VM");
     let free = sample("run-ends-before-the-kill").replace("never = [\"kill\", \"reset\"]", "");
-    each_form_says(&desk("early", &free), 0, "Not tested to its end");
+    each_form_says(&desk("early", &free), 0, "Not fully tested");
+}
+
+#[test]
+fn a_fault_that_tests_nothing_gets_a_warning_although_another_hits() {
+    for (name, words) in [
+        ("unused-storage", "cut (line 17) hit no VM"),
+        ("outage-before-the-vm", "hit no VM"),
+        ("limit-is-used-up", "[limits] kept a fault from happening"),
+        ("late-restart", "the consequences of a fault were not over"),
+        ("late-report", "still lasted at the end"),
+    ] {
+        let answer = run(&desk(name, &sample(name)), "simulate my.toml --seeds 2", 0);
+        assert!(answer.contains(words), "{name}: {answer}");
+    }
+    let text = format!("{DB}[[event]]\nat = \"100s\"\ndo = \"cut\"\nlasts = \"5s\"\n[expect]\nnever = [\"kill\"]\n");
+    let answer = run(&desk("whole", &text), "gate my.toml --quick", 0);
+    assert!(!answer.contains("tested") && answer.contains("fewer than 1 in 13 seeds"), "{answer}");
 }
 
 #[test]

@@ -1,9 +1,8 @@
-//! The facts of a scenario file for which the released types have no field.
+//! The facts of a scenario file for which the released types have no field. `Scenario` can get none. But programs cannot
+//! name the type of the manager's settings, so the reader stores these facts there. Only `Scenario::extras` reads them.
 
 use crate::file::forbidden::Forbidden;
-use crate::file::scenario::Scenario;
-use crate::file::vms::ManagerPlan;
-use model::setup::{Host, HostSet};
+use model::setup::HostSet;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Extras {
@@ -12,24 +11,4 @@ pub(crate) struct Extras {
     pub(crate) forbidden: Forbidden,
     /// The hosts to which the file gives a `name`.
     pub(crate) named_hosts: HostSet,
-}
-
-// `Scenario` can get no new field. But programs cannot name the type of the manager's settings, so that has one.
-impl Scenario {
-    pub(crate) fn extras(&self) -> &Extras {
-        &self.manager.settings.extras
-    }
-
-    /// Whether the file gives this host its name. If not, leaselab has made one from its label.
-    #[doc(hidden)]
-    pub fn names_host(&self, host: Host) -> bool {
-        self.extras().named_hosts.contains(host)
-    }
-}
-
-impl Extras {
-    /// Stores them for the scenario that gets this `manager`.
-    pub(super) fn store(self, manager: &mut ManagerPlan) {
-        manager.settings.extras = self;
-    }
 }

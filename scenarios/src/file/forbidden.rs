@@ -1,7 +1,6 @@
 //! The harm that a scenario forbids: `never` and `max_downtime` of `[expect]`.
 
 use crate::file::reader::{BadScenario, Reader};
-use crate::file::scenario::Scenario;
 use model::harm::RunHarm;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -10,14 +9,6 @@ pub(crate) struct Forbidden {
     pub(crate) reset: bool,
     /// For how long each VM, volume or lease may be down in one run. `None`: for any time.
     pub(crate) downtime_micros_max: Option<u64>,
-}
-
-impl Scenario {
-    /// Whether the file has `never` or `max_downtime`.
-    #[doc(hidden)]
-    pub fn limits_harm(&self) -> bool {
-        self.extras().forbidden != Forbidden::default()
-    }
 }
 
 impl Forbidden {

@@ -190,7 +190,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         extras.asks_on_registered = connection.map_or(!lvm.is_empty(), |found| found.value);
         read_workload(table, has_vms, !lvm.is_empty())
     })?;
-    extras.store(&mut manager);
+    manager.settings.extras = extras;
     let (latency, mix, faults) = reader.table("faults", |table| read_faults(table, beyond, &hosts, has_vms, &lvm))?;
 
     // The hosted engine and the pool. The pool moves the leases of machines into its `xleases` volume.

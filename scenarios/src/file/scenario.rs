@@ -9,6 +9,7 @@ use crate::file::behaviours::Behaviours;
 use crate::file::check::CheckPlan;
 use crate::file::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
 use crate::file::commands::{AdminCommand, ClientCommand};
+use crate::file::extras::Extras;
 use crate::file::faults::{Fault, FaultWish, Mix, PerFault};
 use crate::file::incident::{IncidentClock, LoggedOutage};
 use crate::file::lvm::{LvmOrder, LvmPlan};
@@ -523,6 +524,22 @@ impl Scenario {
     pub fn sanlock_profile(&self) -> ProfileName {
         let is_new = self.profile == Some(ProfileName::Sanlock51) || self.needs_sanlock_5();
         if is_new { ProfileName::Sanlock51 } else { ProfileName::Sanlock385 }
+    }
+
+    pub(crate) fn extras(&self) -> &Extras {
+        &self.manager.settings.extras
+    }
+
+    /// Whether the file has `never` or `max_downtime`.
+    #[doc(hidden)]
+    pub fn limits_harm(&self) -> bool {
+        self.extras().forbidden != Default::default()
+    }
+
+    /// Whether the file gives this host its name. If not, leaselab has made one from its label.
+    #[doc(hidden)]
+    pub fn names_host(&self, host: model::setup::Host) -> bool {
+        self.extras().named_hosts.contains(host)
     }
 
     /// Whether a volume group leaves its kind of lease to sanlock, and so has compare-and-write leases under this

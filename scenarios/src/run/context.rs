@@ -216,9 +216,13 @@ impl<'a, A: Actors> Context<'a, A> {
         self.in_step = true;
         let result = self.world.step(self.now, &action, &mut self.run_sink);
         self.in_step = false;
-        if result.is_ok() {
-            self.actions += 1;
-            A::react(self);
+        match result {
+            Ok(()) => {
+                self.actions += 1;
+                A::react(self);
+            }
+            Err(Illegal::Spent(_)) => self.run_sink.exposure.is_limited |= self.phase == Phase::Safety,
+            Err(_) => {}
         }
         result
     }

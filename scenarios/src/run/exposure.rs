@@ -6,6 +6,7 @@ use model::holders::Holders;
 use model::setup::Host;
 use model::{Action, Event};
 use sim_disk::Ending;
+use std::collections::BTreeMap;
 
 #[derive(Clone)]
 pub(crate) struct Exposure {
@@ -13,16 +14,30 @@ pub(crate) struct Exposure {
     slow: u64,
     /// `None` until the first hit, or the end of the scenario's own faults.
     has_hit: Option<bool>,
+    /// For each event of the script that was a fault of a host: whether it has hit a holder.
+    of_events: BTreeMap<u16, bool>,
+    /// Whether `[limits]` has kept a fault from happening.
+    pub(super) is_limited: bool,
 }
 
 impl Exposure {
     /// Begins to follow a run in which an I/O without a fault takes up to so many microseconds.
     pub(super) fn new(latency: u64) -> Exposure {
-        Exposure { slow: 2 * latency, has_hit: None }
+        Exposure { slow: 2 * latency, has_hit: None, of_events: BTreeMap::new(), is_limited: false }
     }
 
     pub(super) fn has_hit_holder(&self) -> bool {
         self.has_hit == Some(true)
+    }
+
+    /// Notes an event of the script on one of its hosts.
+    pub(super) fn note_event(&mut self, index: u16, hits_holder: bool) {
+        *self.of_events.entry(index).or_default() |= hits_holder;
+    }
+
+    /// Returns the faults of the script that have happened, and have hit no holder.
+    pub(super) fn missed_events(&self) -> Vec<u16> {
+        self.of_events.iter().filter(|(_, has_hit)| !**has_hit).map(|(index, _)| *index).collect()
     }
 
     /// Ignores all further faults, which are those that the simulator adds to test the recovery.

@@ -1,8 +1,8 @@
 //! Decides when a run ends. If its scenario limits harm, it must not end while such harm is on its way. So it stays the
-//! same up to its duration, and then has *overtime*: it goes on without new faults, until the cluster is at rest or a
+//! same up to its duration, and then has *overtime*: it goes on without new faults, until the cluster is calm or a
 //! bound is reached.
 //!
-//! A cluster is *at rest* if no *disturbance* has happened for as long as its slowest timer needs to act on one. A
+//! A cluster is *calm* if no *disturbance* has happened for as long as its slowest timer needs to act on one. A
 //! disturbance is the beginning or the end of a fault, or one of its consequences, such as a kill or a boot. This rule
 //! needs no knowledge of which harm follows from which fault, so a new kind of fault cannot slip through it.
 
@@ -13,7 +13,9 @@ use crate::run::actors::Simulation;
 use crate::run::case::Case;
 use crate::run::report::OnItsWay;
 use lease_core::api::EngineEvent;
+use model::setup::Host;
 use model::{Event, Instant};
+use std::collections::BTreeSet;
 
 const SECOND: u64 = 1_000_000;
 /// The ends of faults are awaited for this many times the run's duration.
@@ -34,6 +36,10 @@ pub(crate) struct Overtime {
     scheduled: Vec<(u16, Instant)>,
     /// Whether the script has made a change for which it states no end.
     has_open_change: bool,
+    /// The events of the script that have a length, and when each ends.
+    lasting: Vec<(u16, Instant)>,
+    /// The hosts with a fault that only a repair ends.
+    unrepaired: BTreeSet<Host>,
 }
 
 impl Overtime {
@@ -41,10 +47,27 @@ impl Overtime {
         self.scheduled.push((event, at));
     }
 
-    /// Notes a fault or another command. `lasts` is its length in microseconds, if it has one.
-    pub(super) fn note_change(&mut self, at: Instant, lasts: Option<u64>) {
-        self.has_open_change |= lasts.is_none();
-        self.ends.extend([at, at.after_micros(lasts.unwrap_or(0))]);
+    /// Notes a random fault of this length, in microseconds.
+    pub(super) fn note_fault(&mut self, at: Instant, lasts: u64) {
+        self.ends.extend([at, at.after_micros(lasts)]);
+    }
+
+    /// Notes an event of the script on a host. `lasts` is its length in microseconds, if it has one.
+    pub(super) fn note_event(
+        &mut self,
+        at: Instant,
+        (index, host): (u16, Host),
+        command: &Command,
+        lasts: Option<u64>,
+    ) {
+        self.note_fault(at, lasts.unwrap_or(0));
+        match lasts {
+            Some(lasts) => self.lasting.push((index, at.after_micros(lasts))),
+            None if is_repair(command) => _ = self.unrepaired.remove(&host),
+            None if lasts_until_repair(command) => _ = self.unrepaired.insert(host),
+            None => {}
+        }
+        self.has_open_change |= lasts.is_none() && !is_repair(command);
     }
 
     pub(super) fn has_begun(&self) -> bool {
@@ -77,6 +100,21 @@ pub(super) fn is_repair(command: &Command) -> bool {
     matches!(command, Mend | PowerOn | Resume(_) | StartDaemon | Vm(VmCommand::SwitchOn | VmCommand::Resume(_)))
 }
 
+/// Whether a command is a fault that does not end by itself, unless its event has a length.
+pub(super) fn lasts_until_repair(command: &Command) -> bool {
+    use Command::{Cut, KillDaemon, KillWdmd, Refuse, Stall, StopClock, Vm};
+    matches!(
+        command,
+        Cut(..)
+            | KillDaemon
+            | KillWdmd
+            | Refuse { .. }
+            | Stall(_)
+            | StopClock
+            | Vm(VmCommand::CutLink | VmCommand::KillAgent)
+    )
+}
+
 /// Is called when the run's duration has passed, and then at each time that it returns. `None`: the scenario ends now.
 /// What was then still on its way is in `cx.on_its_way`.
 pub(super) fn next_look(cx: &mut Simulation<'_>) -> Option<Instant> {
@@ -84,15 +122,15 @@ pub(super) fn next_look(cx: &mut Simulation<'_>) -> Option<Instant> {
     let duration = cx.overtime.began.unwrap_or(cx.now);
     let timers = Timers::of(cx.case);
     let awaited = duration.after_micros(duration.0.saturating_mul(DURATIONS).max(timers.of_all));
-    let (rest, still_down) = (time_of_rest(cx, &timers, duration, awaited), undecided_downtimes(cx));
-    let is_open = rest > cx.now || !still_down.is_empty();
+    let (calm_at, still_down) = (time_of_calm(cx, &timers, duration, awaited), undecided_downtimes(cx));
+    let is_open = calm_at > cx.now || !still_down.is_empty();
     let bound = awaited.after_micros(2 * timers.of_all);
     if is_open && scenario.limits_harm() && cx.now < bound {
         if !cx.overtime.has_begun() {
             cx.overtime.began = Some(duration);
             end_random_faults(cx);
         }
-        return Some(if still_down.is_empty() { rest } else { cx.now.after_micros(LOOK) }.min(bound));
+        return Some(if still_down.is_empty() { calm_at } else { cx.now.after_micros(LOOK) }.min(bound));
     }
     cx.on_its_way = still_down;
     for (event, at) in &cx.overtime.scheduled {
@@ -100,12 +138,15 @@ pub(super) fn next_look(cx: &mut Simulation<'_>) -> Option<Instant> {
             cx.on_its_way.push(OnItsWay::Event(*event));
         }
     }
-    // Without overtime, few runs wait for the slowest timer of a manager. So only sanlock's own count then.
-    let last = cx.run_sink.disturbed_at;
-    let is_unsettled = match scenario.limits_harm() {
-        true => rest > cx.now,
-        false => is_failing(cx) && last.after_micros(timers.of_sanlock) > cx.now,
-    };
+    for (event, end) in &cx.overtime.lasting {
+        if *end > cx.now {
+            cx.on_its_way.push(OnItsWay::End(*event));
+        }
+    }
+    // Without overtime, few runs wait for the slowest timer of a manager. So that counts only while a fault lasts.
+    let is_recent = cx.run_sink.disturbed_at.after_micros(timers.of_sanlock) > cx.now;
+    let must_be_calm = scenario.limits_harm() || !cx.overtime.unrepaired.is_empty() || is_recent && is_failing(cx);
+    let is_unsettled = must_be_calm && calm_at > cx.now;
     if is_unsettled {
         cx.on_its_way.push(OnItsWay::Consequences);
     }
@@ -127,8 +168,8 @@ fn is_failing(cx: &Simulation<'_>) -> bool {
     meter.holders().all().any(|holder| holder.is_hindered || holder.is_killed) || meter.still_down().next().is_some()
 }
 
-/// Returns when the cluster is at rest if nothing else happens. A fault that ends after `awaited` counts as endless.
-fn time_of_rest(cx: &Simulation<'_>, timers: &Timers, duration: Instant, awaited: Instant) -> Instant {
+/// Returns when the cluster is calm if nothing else happens. A fault that ends after `awaited` counts as endless.
+fn time_of_calm(cx: &Simulation<'_>, timers: &Timers, duration: Instant, awaited: Instant) -> Instant {
     let Overtime { ends, scheduled, has_open_change, .. } = &cx.overtime;
     let is_awaited_repair =
         |(event, _): &&(u16, Instant)| is_repair(&cx.case.scenario.script[usize::from(*event)].command);

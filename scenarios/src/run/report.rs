@@ -17,6 +17,10 @@ pub struct RunReport {
     pub excused: Excused,
     /// Whether a fault of the scenario has hit a host that held a lease or ran a VM.
     pub has_hit_holder: bool,
+    /// The faults of the script, by their index, that have hit no such host. A cut must also hit its storage.
+    pub missed_events: Vec<u16>,
+    /// Whether `[limits]` has kept a fault from happening.
+    pub is_limited: bool,
     /// The VMs, or the volumes, or else the leases, that no host has ever had.
     pub unused: Vec<Protected>,
     /// What was left open when the scenario ended. Empty if a violation has ended the run before.
@@ -31,9 +35,11 @@ pub struct RunReport {
 pub enum OnItsWay {
     /// The event with this index in the script was due only after the run's duration.
     Event(u16),
+    /// The event with this index had a length, and still lasted.
+    End(u16),
     /// This was down, and had not yet reached the scenario's limit.
     Downtime(Protected),
-    /// The cluster was not at rest.
+    /// The cluster was not calm.
     Consequences,
 }
 
@@ -45,6 +51,8 @@ impl RunReport {
             breaks_limits: false,
             excused,
             has_hit_holder: false,
+            missed_events: Vec::new(),
+            is_limited: false,
             unused: Vec::new(),
             on_its_way: Vec::new(),
             is_expected: false,

@@ -38,7 +38,7 @@ impl<'a> RunRequest<'a> {
 
     pub fn run(self) -> RunReport {
         let (mut simulation, mut go_on) = self.begin();
-        run_while(&mut simulation, &mut go_on);
+        advance(&mut simulation, &mut go_on);
         simulation.into_report()
     }
 
@@ -50,7 +50,7 @@ impl<'a> RunRequest<'a> {
         if case.wanted == Some(Property::Exclusion) && case.route.is_plain() {
             simulation.world.check_only_exclusion();
         }
-        run_while(&mut simulation, &mut go_on);
+        advance(&mut simulation, &mut go_on);
         simulation.verdict
     }
 
@@ -81,7 +81,7 @@ impl<'a> RunRequest<'a> {
     }
 }
 
-fn run_while(simulation: &mut Simulation<'_>, go_on: &mut dyn FnMut(Instant) -> bool) {
+fn advance(simulation: &mut Simulation<'_>, go_on: &mut dyn FnMut(Instant) -> bool) {
     while simulation.verdict.is_none() && go_on(simulation.now) {
         simulation.run_until(simulation.actions + SLICE);
     }

@@ -92,7 +92,11 @@ pub(crate) fn step(cx: &mut Simulation<'_>, entry: Entry, index: u16) {
 fn run_and_count(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), Illegal> {
     let event = &cx.case.scenario.script[usize::from(index)];
     let actions_before = cx.actions;
+    let hits_holder = hits_holder(cx, &event.command, host);
     let result = carry_out(cx, index, event, host);
+    if let (Ok(()), Some(hits_holder)) = (&result, hits_holder) {
+        cx.run_sink.exposure.note_event(index, hits_holder);
+    }
     // The outcome of an I/O waits for its I/O, and is counted then.
     if matches!(event.command, Command::Io { .. }) {
         return result;
@@ -117,11 +121,22 @@ fn run_and_count(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), 
     result
 }
 
+/// Whether a command would now hit a host with a VM or a lease. `None`: it is no failure of a host or of its paths.
+fn hits_holder(cx: &Simulation<'_>, command: &Command, host: Host) -> Option<bool> {
+    let holders = cx.run_sink.meter.holders();
+    match command {
+        Command::Cut(_, only) => Some(holders.has_any(host, only.map(DiskId), &cx.case.setup)),
+        Command::Fault(Fault::CutAll) => Some(holders.all().next().is_some()),
+        Command::PowerLoss => Some(holders.has_any(host, None, &cx.case.setup)),
+        _ => overtime::lasts_until_repair(command).then(|| holders.has_any(host, None, &cx.case.setup)),
+    }
+}
+
 /// Carries out the command of a scripted event on one host, and draws how long it lasts. `index` is the place of the
 /// event in the script. Commands about the content of a disk apply to the first disk.
 fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: Host) -> Result<(), Illegal> {
     let lasts = event.lasts.map(|range| cx.draw_pause(|dice| &mut dice.script, range));
-    cx.overtime.note_change(cx.now, lasts.or(overtime::is_repair(&event.command).then_some(0)));
+    cx.overtime.note_event(cx.now, (index, host), &event.command, lasts);
     match &event.command {
         Command::PowerLoss => hosts::power_loss(cx, host, lasts),
         Command::PowerOn => cx.act(Action::PowerOn { host }),

@@ -1,5 +1,5 @@
 //! The one judge of "was this tested?". Runs without a violation prove a scenario's limits on harm only if its VMs have
-//! run, its faults have happened, and their consequences are over. A *gap* is a way in which the runs fall short of that.
+//! run, its faults have happened, and their consequences are over. A *blind spot* is a way in which the runs fall short of that.
 
 use crate::file::reader::{BadScenario, MistakeKind};
 use crate::file::scenario::Scenario;
@@ -10,6 +10,8 @@ use serde::{Deserialize, Serialize};
 
 /// From this latency on, the storage counts as slow. In microseconds.
 const SLOW: u64 = 1_000_000;
+/// How many blind spots get a warning. JSON has all.
+const WARNINGS_MAX: usize = 3;
 
 /// What some runs of one scenario have tested, as JSON has it.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -17,12 +19,12 @@ pub struct Tested {
     runs: u64,
     /// In how many of them a fault hit a host that held a lease or ran a VM.
     runs_with_hit: u64,
-    gaps: Vec<Gap>,
+    blind_spots: Vec<BlindSpot>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-struct Gap {
-    kind: GapKind,
+struct BlindSpot {
+    kind: SpotKind,
     /// The VM, the volume or the event that it is about. Empty: the whole cluster.
     of: String,
     runs: u64,
@@ -32,16 +34,20 @@ struct Gap {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum GapKind {
+enum SpotKind {
     /// A VM, or a volume that has a host, never ran.
     NeverRan,
-    /// A thing that clients take by chance was not used. That is a gap only if it holds for all runs.
+    /// A thing that clients take by chance was not used. That counts only if it holds for all runs.
     Unused,
-    /// An event's moment never came. That is a gap only if it holds for all runs.
+    /// An event's moment never came. That counts only if it holds for all runs.
     NeverHappened,
     LateEvent,
     StillDown,
-    NotAtRest,
+    NotCalm,
+    // The others are only warnings.
+    LateEnd,
+    MissedHolder,
+    Limited,
 }
 
 impl Tested {
@@ -56,8 +62,8 @@ impl Tested {
         if report.ends_campaign() || report.breaks_limits {
             return;
         }
-        for (kind, of) in gaps_of_run(scenario, report) {
-            self.add_gap(Gap { kind, of, runs: 1, seed: report.outcome.seed });
+        for (kind, of) in spots_of_run(scenario, report) {
+            self.add_spot(BlindSpot { kind, of, runs: 1, seed: report.outcome.seed });
         }
     }
 
@@ -102,15 +108,15 @@ impl Tested {
     pub fn merge(&mut self, later: &Tested) {
         self.runs += later.runs;
         self.runs_with_hit += later.runs_with_hit;
-        for gap in &later.gaps {
-            self.add_gap(gap.clone());
+        for spot in &later.blind_spots {
+            self.add_spot(spot.clone());
         }
     }
 
-    fn add_gap(&mut self, gap: Gap) {
-        match self.gaps.iter_mut().find(|known| known.kind == gap.kind && known.of == gap.of) {
-            Some(known) => known.runs += gap.runs,
-            None => self.gaps.push(gap),
+    fn add_spot(&mut self, spot: BlindSpot) {
+        match self.blind_spots.iter_mut().find(|known| known.kind == spot.kind && known.of == spot.of) {
+            Some(known) => known.runs += spot.runs,
+            None => self.blind_spots.push(spot),
         }
     }
 
@@ -121,14 +127,15 @@ impl Tested {
     /// Returns why the runs do not decide whether the scenario's limits on harm hold, each reason as a part of a sentence
     /// with the first seed that shows it. Empty: they decide that, or there are no limits.
     pub fn doubts(&self, scenario: &Scenario) -> Vec<(String, u64)> {
-        let is_late = |of: &str| self.gaps.iter().any(|gap| gap.kind == GapKind::LateEvent && gap.of == of);
-        let counts = |gap: &&Gap| match gap.kind {
-            GapKind::Unused => gap.runs == self.runs,
-            GapKind::NeverHappened => gap.runs == self.runs && !is_late(&gap.of),
-            _ => true,
+        let is_late = |of: &str| self.blind_spots.iter().any(|spot| spot.kind == SpotKind::LateEvent && spot.of == of);
+        let counts = |spot: &&BlindSpot| match spot.kind {
+            SpotKind::Unused => spot.runs == self.runs,
+            SpotKind::NeverHappened => spot.runs == self.runs && !is_late(&spot.of),
+            SpotKind::NeverRan | SpotKind::LateEvent | SpotKind::StillDown | SpotKind::NotCalm => true,
+            SpotKind::LateEnd | SpotKind::MissedHolder | SpotKind::Limited => false,
         };
-        let gaps = self.gaps.iter().filter(|_| scenario.limits_harm()).filter(counts);
-        gaps.map(|gap| (self.words(gap), gap.seed)).collect()
+        let blind_spots = self.blind_spots.iter().filter(|_| scenario.limits_harm()).filter(counts);
+        blind_spots.map(|spot| (self.words(spot), spot.seed)).collect()
     }
 
     /// For a caller that has written the scenario itself, and reports figures of its runs.
@@ -153,11 +160,8 @@ impl Tested {
         if self.has_runs() && (self.runs_with_hit == 0 || !has_faults(scenario)) {
             warnings.push(self.exposure(scenario));
         }
-        // Random faults go on to the end of each run, so some always have their consequences ahead.
-        if !scenario.limits_harm() && !has_random_faults(scenario) {
-            for gap in &self.gaps {
-                warnings.push(format!("Not tested to its end: {}.", self.words(gap)));
-            }
+        for spot in self.blind_spots.iter().filter(|spot| self.is_worth_a_warning(spot, scenario)).take(WARNINGS_MAX) {
+            warnings.push(format!("Not fully tested: {}.", self.words(spot)));
         }
         warnings.extend(scenario.without_effect());
         warnings
@@ -170,6 +174,20 @@ impl Tested {
             sentences.insert(0, self.exposure(scenario));
         }
         sentences
+    }
+
+    fn is_worth_a_warning(&self, spot: &BlindSpot, scenario: &Scenario) -> bool {
+        match spot.kind {
+            // With limits on harm, these decide the verdict.
+            SpotKind::NeverRan | SpotKind::Unused | SpotKind::StillDown => false,
+            SpotKind::LateEvent => !scenario.limits_harm(),
+            // Random faults go on to the end of each run, so some always have their consequences ahead.
+            SpotKind::NotCalm => !scenario.limits_harm() && !has_random_faults(scenario),
+            SpotKind::NeverHappened => spot.runs < self.runs && 2 * spot.runs > self.runs,
+            // If no fault at all has hit, another warning says so.
+            SpotKind::MissedHolder => spot.runs == self.runs && self.runs_with_hit > 0,
+            SpotKind::LateEnd | SpotKind::Limited => true,
+        }
     }
 
     fn exposure(&self, scenario: &Scenario) -> String {
@@ -205,17 +223,20 @@ impl Tested {
         if self.runs == 1 { "this run".to_owned() } else { format!("{runs} of {} runs", self.runs) }
     }
 
-    fn words(&self, gap: &Gap) -> String {
-        let (of, share) = (shown(&gap.of), self.share(gap.runs));
-        match gap.kind {
-            GapKind::NeverRan => format!("in {share}, {of} never ran"),
-            GapKind::Unused => format!("in {share}, no host ever had {of}"),
-            GapKind::NeverHappened => format!("in {share}, {of} never happened"),
-            GapKind::LateEvent => format!("in {share}, {of} was due only after the end (raise duration under [run])"),
-            GapKind::StillDown => {
+    fn words(&self, spot: &BlindSpot) -> String {
+        let (of, share) = (shown(&spot.of), self.share(spot.runs));
+        match spot.kind {
+            SpotKind::NeverRan => format!("in {share}, {of} never ran"),
+            SpotKind::Unused => format!("in {share}, no host ever had {of}"),
+            SpotKind::NeverHappened => format!("in {share}, {of} never happened"),
+            SpotKind::LateEvent => format!("in {share}, {of} was due only after the end (raise duration under [run])"),
+            SpotKind::StillDown => {
                 format!("in {share}, {of} was still down at the end, within its limit (raise duration under [run])")
             }
-            GapKind::NotAtRest => {
+            SpotKind::LateEnd => format!("in {share}, {of} still lasted at the end (raise duration under [run])"),
+            SpotKind::MissedHolder => format!("in {share}, {of} hit no VM, volume or lease"),
+            SpotKind::Limited => format!("in {share}, [limits] kept a fault from happening"),
+            SpotKind::NotCalm => {
                 format!("in {share}, the consequences of a fault were not over at the end (raise duration under [run])")
             }
         }
@@ -230,38 +251,45 @@ fn has_faults(scenario: &Scenario) -> bool {
     !scenario.script.is_empty() || has_random_faults(scenario)
 }
 
-/// Returns the gaps of one run, each once. Without limits on harm, only what was on its way counts.
-fn gaps_of_run(scenario: &Scenario, report: &RunReport) -> Vec<(GapKind, String)> {
+/// Returns the blind spots of one run, each once.
+fn spots_of_run(scenario: &Scenario, report: &RunReport) -> Vec<(SpotKind, String)> {
     let event = |index: usize| format!("{} (line {})", scenario.script[index].word, scenario.script[index].line);
-    let mut gaps = Vec::new();
+    let mut blind_spots = Vec::new();
     for open in &report.on_its_way {
-        gaps.push(match *open {
-            OnItsWay::Event(index) => (GapKind::LateEvent, event(usize::from(index))),
-            OnItsWay::Downtime(it) => (GapKind::StillDown, name(scenario, it)),
-            OnItsWay::Consequences => (GapKind::NotAtRest, String::new()),
+        blind_spots.push(match *open {
+            OnItsWay::Event(index) => (SpotKind::LateEvent, event(usize::from(index))),
+            OnItsWay::End(index) => (SpotKind::LateEnd, event(usize::from(index))),
+            OnItsWay::Downtime(it) => (SpotKind::StillDown, name(scenario, it)),
+            OnItsWay::Consequences => (SpotKind::NotCalm, String::new()),
         });
+    }
+    for index in &report.missed_events {
+        blind_spots.push((SpotKind::MissedHolder, event(usize::from(*index))));
+    }
+    if report.is_limited {
+        blind_spots.push((SpotKind::Limited, String::new()));
     }
     if scenario.limits_harm() {
         let missed = report.outcome.happened.iter().enumerate().filter(|(_, happened)| !**happened);
-        gaps.extend(missed.map(|(index, _)| (GapKind::NeverHappened, event(index))));
-        gaps.extend(report.unused.iter().filter_map(|it| gap_of_unused(scenario, report, *it)));
+        blind_spots.extend(missed.map(|(index, _)| (SpotKind::NeverHappened, event(index))));
+        blind_spots.extend(report.unused.iter().filter_map(|it| spot_of_unused(scenario, report, *it)));
     }
     let mut seen = Vec::new();
-    for gap in gaps {
-        if !seen.contains(&gap) {
-            seen.push(gap);
+    for spot in blind_spots {
+        if !seen.contains(&spot) {
+            seen.push(spot);
         }
     }
     seen
 }
 
-fn gap_of_unused(scenario: &Scenario, report: &RunReport, it: Protected) -> Option<(GapKind, String)> {
+fn spot_of_unused(scenario: &Scenario, report: &RunReport, it: Protected) -> Option<(SpotKind, String)> {
     let has_host = |lock| scenario.lvm.locked_volumes().any(|(known, volume)| known == lock && volume.on.is_some());
     match it {
         // Clients choose among the leases, so one is enough.
-        Protected::Lease(_) => (report.outcome.counts.grants == 0).then(|| (GapKind::Unused, "a lease".to_owned())),
-        Protected::Volume(lock) if !has_host(lock.0) => Some((GapKind::Unused, name(scenario, it))),
-        _ => Some((GapKind::NeverRan, name(scenario, it))),
+        Protected::Lease(_) => (report.outcome.counts.grants == 0).then(|| (SpotKind::Unused, "a lease".to_owned())),
+        Protected::Volume(lock) if !has_host(lock.0) => Some((SpotKind::Unused, name(scenario, it))),
+        _ => Some((SpotKind::NeverRan, name(scenario, it))),
     }
 }
 

@@ -40,6 +40,10 @@ pub(super) fn green(
     text += &allowed_harm(checked);
     let worlds = (worlds > 0).then(|| format!(", and model checking of {}", counted(worlds as u64, "world")));
     let _ = writeln!(text, "That took {runs}{}.", worlds.unwrap_or_default());
+    let limited = checked.iter().filter(|check| check.scenario.limits_harm()).map(|check| &check.judged);
+    if let Some(rarity) = limited.min_by_key(|judged| judged.counts.seeds).and_then(outcome::rarity) {
+        let _ = writeln!(text, "{rarity}");
+    }
     text += &accepted_violations(checked).unwrap_or_default();
     match &outcome::never_happened_in_each(checked.iter().map(|checked| &checked.judged))[..] {
         [] => {}
