@@ -105,7 +105,7 @@ fn simulate_explains_a_failover() {
               4. 3:47  db began to run on host B.
               5. 6:30  The storage of host A answered again.
 
-            A fault hit a host that ran a VM or held a lease in the run of seed 1.
+            A fault hit a host that ran a VM or held a lease in this run.
             Again: leaselab simulate vm-storage-loss --profile hardened --seed 1
         "#]],
     );

@@ -277,11 +277,11 @@ fn varied(text: &str, seconds: u64, never: &[&str]) -> String {
 #[test]
 fn a_green_gate_has_no_harm_in_longer_runs_and_the_commands_agree() {
     let config =
-        ProptestConfig { cases: depth(1, 8), max_shrink_iters: 0, failure_persistence: None, ..Default::default() };
+        ProptestConfig { cases: depth(2, 8), max_shrink_iters: 0, failure_persistence: None, ..Default::default() };
     let (mut runner, verdicts) = (TestRunner::new(config), RefCell::new(BTreeSet::new()));
     let settings = (5..45_u64, 4..60_u64, select(&[30, 60, 90][..]));
     let inputs = (settings, 100..500_u64, subsequence(&["kill", "reset", "downtime"][..], 1..=2));
-    for (name, ..) in crate::support::sample(crate::recipes::RECIPES, 4) {
+    for (name, ..) in crate::support::sample(crate::recipes::RECIPES.into_iter().rev(), 5) {
         let recipe = recipe(name);
         // A runner counts its cases, so each recipe needs a new one.
         let mut of_recipe = TestRunner::new_with_rng(runner.config().clone(), runner.new_rng());
@@ -306,6 +306,16 @@ fn gate_agrees(folder: &Path, text: &str, set: &str) -> Result<bool, TestCaseErr
     let seeds = result["seeds"].as_u64().expect("a number");
     let counted = leaselab_in(folder, &format!("simulate my.toml --count --seeds {seeds} --set {set} -q"));
     prop_assert_eq!(counted.status.success(), is_green, "{}", about);
+    // what-if draws the moment of an outage in its own way. So only harm in no seed, or in each, must be the same.
+    leaselab_in(folder, &format!("what-if my.toml --seeds {} --set {set} --json w.json", depth(3, 10)));
+    if let Some(breaking) = folder.join("w.json").exists().then(|| json(&folder.join("w.json"))) {
+        let breaking = breaking["columns"][1]["runs_breaking_limits"].as_u64().expect("the file has limits");
+        let is_harmed_at_once = result["violations"][0]["property"] == "I-UP" && seeds == 1;
+        prop_assert!(!is_green || breaking == 0, "{}", about);
+        prop_assert!(!is_harmed_at_once || breaking > 0, "{}", about);
+    } else {
+        prop_assert!(!is_green, "what-if has not decided: {}", about);
+    }
     if is_green {
         let scenario = Scenario::parse("my", "my.toml", text).expect("the gate has read it");
         let mut longer = scenario.to_judge_with(&set.parse().expect("the gate has read them")).expect("they fit");

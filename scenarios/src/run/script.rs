@@ -235,6 +235,9 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
         Command::Init(resource) => formatting::initialise(cx, ResourceIx(*resource)),
         Command::Fault(fault) => {
             let usual_length = cx.dice.script.within(fault.usual_length());
+            if lasts.is_none() {
+                cx.overtime.note_event(cx.now, (index, host), &event.command, Some(usual_length));
+            }
             injection::inject_into(cx, *fault, host, lasts.unwrap_or(usual_length))
         }
         // Nothing happens yet: the rule waits for a matching I/O.

@@ -72,9 +72,9 @@ impl Tested {
     pub fn add_compared(&mut self, scenario: &Scenario, report: &RunReport) {
         self.add(scenario, report);
         if report.is_whole_run() && !report.ends_campaign() && (report.breaks_limits || !scenario.limits_harm()) {
-            for (kind, of) in report.unused.iter().filter_map(|it| gap_of_unused(scenario, report, *it)) {
-                if kind == GapKind::NeverRan {
-                    self.add_gap(Gap { kind, of, runs: 1, seed: report.outcome.seed });
+            for (kind, of) in report.unused.iter().filter_map(|it| spot_of_unused(scenario, report, *it)) {
+                if kind == SpotKind::NeverRan {
+                    self.add_spot(BlindSpot { kind, of, runs: 1, seed: report.outcome.seed });
                 }
             }
         }
@@ -84,15 +84,16 @@ impl Tested {
     /// Settings with such a reason must not win a comparison.
     pub fn objections(&self, scenario: &Scenario) -> Vec<String> {
         let mut reasons = self.doubts(scenario).into_iter().map(|(doubt, _)| doubt).collect::<Vec<_>>();
-        for gap in &self.gaps {
-            let counts = match gap.kind {
-                GapKind::NeverRan => true,
+        for spot in &self.blind_spots {
+            let counts = match spot.kind {
+                SpotKind::NeverRan => true,
                 // Without limits there is no overtime, so a few runs end just after a late boot or join.
-                GapKind::NotAtRest => !has_random_faults(scenario) && 2 * gap.runs > self.runs,
-                _ => !has_random_faults(scenario),
+                SpotKind::NotCalm => !has_random_faults(scenario) && 2 * spot.runs > self.runs,
+                SpotKind::LateEvent => !has_random_faults(scenario),
+                _ => false,
             };
             if counts && !scenario.limits_harm() {
-                reasons.push(self.words(gap));
+                reasons.push(self.words(spot));
             }
         }
         let sentence = |reason: String| format!("{}{}.", reason[..1].to_uppercase(), &reason[1..]);
@@ -159,6 +160,10 @@ impl Tested {
         let mut warnings = Vec::new();
         if self.has_runs() && (self.runs_with_hit == 0 || !has_faults(scenario)) {
             warnings.push(self.exposure(scenario));
+        }
+        // A user cannot change a scenario of the catalogue, and each is tested for its own purpose.
+        if scenario.is_in_catalogue() {
+            return warnings;
         }
         for spot in self.blind_spots.iter().filter(|spot| self.is_worth_a_warning(spot, scenario)).take(WARNINGS_MAX) {
             warnings.push(format!("Not fully tested: {}.", self.words(spot)));
