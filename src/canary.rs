@@ -65,14 +65,14 @@ mod tests {
 
     #[test]
     fn gate_notices_missing_checks() {
-        let seen = run(&ProfileName::ENGINES, 2, false);
+        let seen = run(&ProfileName::ENGINES, 2, false, true);
         assert!(
             seen.iter()
                 .all(|judged| judged.standing == Expectation::Expected && judged.verdict == CampaignVerdict::Violated)
         );
         assert_eq!(describe(&seen).lines().count(), 2);
 
-        let blind = run(&ProfileName::ENGINES, 2, true);
+        let blind = run(&ProfileName::ENGINES, 2, true, true);
         assert_eq!(worst(&blind), Expectation::Unexpected);
         assert!(blind.iter().all(|judged| judged.standing == Expectation::Unexpected), "{blind:?}");
         assert_eq!(describe(&blind), "");

@@ -177,7 +177,7 @@ fn a_page_that_is_cut_off_is_called_so() {
         assert_misuse(&leaselab_in(here, "replay cut.html"), &["is cut off after"]);
     }
     // The first byte of a character.
-    std::fs::write(here.join("cut.html"), [page[..within("id=trace>")].as_bytes(), b"\xc3"].concat()).unwrap();
+    std::fs::write(here.join("cut.html"), [&page.as_bytes()[..within("id=trace>")], b"\xc3"].concat()).unwrap();
     assert_misuse(&leaselab_in(here, "replay cut.html"), &["is cut off after"]);
 
     write(here, "other.html", "<!doctype html>\n<p>Hello");

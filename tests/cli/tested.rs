@@ -130,6 +130,8 @@ fn each_blind_spot_makes_the_verdict_not_exercised() {
     let lvm = "[run]\nprofile = \"sanlock_3_8_5\"\nduration = \"100s\"\nheal = false\n[[volume_group]]\n[[volume]]\non = \"A\"\n";
     for (kind, text) in [
         ("never-ran", sample("vm-never-runs")),
+        ("not-started", sample("failed-handover")),
+        ("not-started", sample("failed-cold-move")),
         ("unused", format!("{lvm}[[volume]]\nname = \"spare\"\n[expect]\nnever = [\"kill\"]\n")),
         ("late-event", event("at = \"100s..400s\"\ndo = \"cut\"\nlasts = \"1s\"\n[expect]\nnever = [\"kill\"]")),
         ("still-down", event("at = \"100s\"\ndo = \"cut\"\n[expect]\nmax_downtime = \"24h\"")),

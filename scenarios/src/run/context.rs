@@ -7,11 +7,11 @@ use crate::file::faults::{Fired, PerFault, PlannedFault};
 use crate::file::random::{RandomStream, Range};
 use crate::file::scenario::{Anchor, Moment, Workload};
 use crate::run::case::Case;
+use crate::run::disturbances::Disturbances;
 use crate::run::guided::redraw::Draws;
 use crate::run::guided::tactic::Steering;
 use crate::run::marks::{Mark, PlacedMark};
 use crate::run::outcome::{AUDITED, Verdict};
-use crate::run::overtime::Overtime;
 use crate::run::queue::{Entry, EventQueue};
 use crate::run::report::OnItsWay;
 use crate::run::steps::{QueuedStep, Undo};
@@ -129,7 +129,7 @@ pub(crate) struct Context<'a, A> {
     pub(crate) fired: Fired,
     /// The scheduled ends of lasting faults.
     pub(crate) undos: Vec<(Entry, Undo)>,
-    pub(crate) overtime: Overtime,
+    pub(crate) disturbances: Disturbances,
     /// Empty until the scenario has ended.
     pub(crate) on_its_way: Vec<OnItsWay>,
     /// The host that stays away in the liveness phase.
@@ -171,7 +171,7 @@ impl<'a, A: Actors> Context<'a, A> {
             draws: Draws::default(),
             fired: Fired::NONE,
             undos: Vec::new(),
-            overtime: Overtime::default(),
+            disturbances: Disturbances::default(),
             on_its_way: Vec::new(),
             absent: None,
             marks: Vec::new(),
@@ -205,7 +205,7 @@ impl<'a, A: Actors> Context<'a, A> {
 
     /// Schedules the event with this index in the script.
     pub(crate) fn schedule_event(&mut self, index: u16, at: Instant) {
-        self.overtime.note_scheduled(index, at);
+        self.disturbances.note_scheduled(index, at);
         self.schedule_once(QueuedStep::Script(index), at);
     }
 

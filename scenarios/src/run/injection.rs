@@ -59,7 +59,7 @@ pub(crate) fn inject(cx: &mut Simulation<'_>, entry: Entry, fault: Fault) {
     {
         cx.fired.count(fault);
         if cx.case.scenario.limits_harm() {
-            cx.overtime.note_fault(cx.now, lasts);
+            cx.disturbances.note_fault(cx.now, lasts);
         }
     }
     schedule_next(cx, entry, fault);

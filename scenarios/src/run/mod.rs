@@ -13,6 +13,7 @@ pub(crate) mod case;
 pub(crate) mod clients;
 pub(crate) mod context;
 pub(crate) mod digest;
+mod disturbances;
 mod exposure;
 mod fencing;
 mod forbidden;

@@ -2,20 +2,16 @@
 //! same up to its duration, and then has *overtime*: it goes on without new faults, until the cluster is calm or a
 //! bound is reached.
 //!
-//! A cluster is *calm* if no *disturbance* has happened for as long as its slowest timer needs to act on one. A
-//! disturbance is the beginning or the end of a fault, or one of its consequences, such as a kill or a boot. This rule
-//! needs no knowledge of which harm follows from which fault, so a new kind of fault cannot slip through it.
+//! A cluster is *calm* if it has had no disturbance for as long as its slowest timer needs to act on one. This rule needs
+//! no knowledge of which harm follows from which fault, so it also covers a new kind of fault.
 
 use crate::file::faults::{PerFault, Trigger};
-use crate::file::scenario::{Command, Scenario};
-use crate::file::vms::VmCommand;
+use crate::file::scenario::Scenario;
 use crate::run::actors::Simulation;
 use crate::run::case::Case;
+use crate::run::disturbances::{Disturbances, is_repair};
 use crate::run::report::OnItsWay;
-use lease_core::api::EngineEvent;
-use model::setup::Host;
-use model::{Event, Instant};
-use std::collections::BTreeSet;
+use model::Instant;
 
 const SECOND: u64 = 1_000_000;
 /// The ends of faults are awaited for this many times the run's duration.
@@ -25,127 +21,40 @@ const LOOK: u64 = 10 * SECOND;
 /// The agents of a hosted engine act on a change within this time, in microseconds.
 const HOSTED_TIMERS: u64 = 900 * SECOND;
 
-/// What a run must remember to know when it may end.
-#[derive(Clone, Default)]
-pub(crate) struct Overtime {
-    /// The run's duration, once it has passed.
-    began: Option<Instant>,
-    /// When each lasting fault so far ends. Random faults count only if the scenario limits harm.
-    ends: Vec<Instant>,
-    /// The events of the script that were scheduled, and for when.
-    scheduled: Vec<(u16, Instant)>,
-    /// Whether the script has made a change for which it states no end.
-    has_open_change: bool,
-    /// The events of the script that have a length, and when each ends.
-    lasting: Vec<(u16, Instant)>,
-    /// The hosts with a fault that only a repair ends.
-    unrepaired: BTreeSet<Host>,
-}
-
-impl Overtime {
-    pub(super) fn note_scheduled(&mut self, event: u16, at: Instant) {
-        self.scheduled.push((event, at));
-    }
-
-    /// Notes a random fault of this length, in microseconds.
-    pub(super) fn note_fault(&mut self, at: Instant, lasts: u64) {
-        self.ends.extend([at, at.after_micros(lasts)]);
-    }
-
-    /// Notes an event of the script on a host. `lasts` is its length in microseconds, if it has one.
-    pub(super) fn note_event(
-        &mut self,
-        at: Instant,
-        (index, host): (u16, Host),
-        command: &Command,
-        lasts: Option<u64>,
-    ) {
-        self.note_fault(at, lasts.unwrap_or(0));
-        match lasts {
-            Some(lasts) => self.lasting.push((index, at.after_micros(lasts))),
-            None if is_repair(command) => _ = self.unrepaired.remove(&host),
-            None if lasts_until_repair(command) => _ = self.unrepaired.insert(host),
-            None => {}
-        }
-        self.has_open_change |= lasts.is_none() && !is_repair(command);
-    }
-
-    pub(super) fn has_begun(&self) -> bool {
-        self.began.is_some()
-    }
-}
-
-pub(super) fn is_disturbance(event: &Event) -> bool {
-    use EngineEvent::{Joined, Killing, Left};
-    matches!(
-        event,
-        Event::Up { .. }
-            | Event::Down { .. }
-            | Event::DaemonUp { .. }
-            | Event::DaemonDown { .. }
-            | Event::PathChanged { .. }
-            | Event::WriteAccess { .. }
-            | Event::Stalled { .. }
-            | Event::Resumed { .. }
-            | Event::KillpathRun { .. }
-            | Event::CpusRun { .. }
-            | Event::CpusStop { .. }
-            | Event::Engine { event: Joined { .. } | Killing { .. } | Left { .. }, .. }
-    )
-}
-
-/// Whether a command only ends a fault. Overtime has no other commands of the script.
-pub(super) fn is_repair(command: &Command) -> bool {
-    use Command::{Mend, PowerOn, Resume, StartDaemon, Vm};
-    matches!(command, Mend | PowerOn | Resume(_) | StartDaemon | Vm(VmCommand::SwitchOn | VmCommand::Resume(_)))
-}
-
-/// Whether a command is a fault that does not end by itself, unless its event has a length.
-pub(super) fn lasts_until_repair(command: &Command) -> bool {
-    use Command::{Cut, KillDaemon, KillWdmd, Refuse, Stall, StopClock, Vm};
-    matches!(
-        command,
-        Cut(..)
-            | KillDaemon
-            | KillWdmd
-            | Refuse { .. }
-            | Stall(_)
-            | StopClock
-            | Vm(VmCommand::CutLink | VmCommand::KillAgent)
-    )
-}
-
 /// Is called when the run's duration has passed, and then at each time that it returns. `None`: the scenario ends now.
 /// What was then still on its way is in `cx.on_its_way`.
 pub(super) fn next_look(cx: &mut Simulation<'_>) -> Option<Instant> {
     let scenario = cx.case.scenario;
-    let duration = cx.overtime.began.unwrap_or(cx.now);
+    let duration = cx.disturbances.began.unwrap_or(cx.now);
     let timers = Timers::of(cx.case);
     let awaited = duration.after_micros(duration.0.saturating_mul(DURATIONS).max(timers.of_all));
     let (calm_at, still_down) = (time_of_calm(cx, &timers, duration, awaited), undecided_downtimes(cx));
     let is_open = calm_at > cx.now || !still_down.is_empty();
     let bound = awaited.after_micros(2 * timers.of_all);
     if is_open && scenario.limits_harm() && cx.now < bound {
-        if !cx.overtime.has_begun() {
-            cx.overtime.began = Some(duration);
+        if !cx.disturbances.is_overtime() {
+            cx.disturbances.began = Some(duration);
             end_random_faults(cx);
         }
         return Some(if still_down.is_empty() { calm_at } else { cx.now.after_micros(LOOK) }.min(bound));
     }
     cx.on_its_way = still_down;
-    for (event, at) in &cx.overtime.scheduled {
+    if scenario.extras().forbidden.downtime_micros_max.is_some() {
+        cx.on_its_way.extend(cx.run_sink.starting.iter().copied().map(OnItsWay::Start));
+    }
+    for (event, at) in &cx.disturbances.scheduled {
         if *at > duration && !is_repair(&scenario.script[usize::from(*event)].command) {
             cx.on_its_way.push(OnItsWay::Event(*event));
         }
     }
-    for (event, end) in &cx.overtime.lasting {
+    for (event, end) in &cx.disturbances.lasting {
         if *end > cx.now {
             cx.on_its_way.push(OnItsWay::End(*event));
         }
     }
     // Without overtime, few runs wait for the slowest timer of a manager. So that counts only while a fault lasts.
     let is_recent = cx.run_sink.disturbed_at.after_micros(timers.of_sanlock) > cx.now;
-    let must_be_calm = scenario.limits_harm() || !cx.overtime.unrepaired.is_empty() || is_recent && is_failing(cx);
+    let must_be_calm = scenario.limits_harm() || !cx.disturbances.unrepaired.is_empty() || is_recent && is_failing(cx);
     let is_unsettled = must_be_calm && calm_at > cx.now;
     if is_unsettled {
         cx.on_its_way.push(OnItsWay::Consequences);
@@ -170,7 +79,7 @@ fn is_failing(cx: &Simulation<'_>) -> bool {
 
 /// Returns when the cluster is calm if nothing else happens. A fault that ends after `awaited` counts as endless.
 fn time_of_calm(cx: &Simulation<'_>, timers: &Timers, duration: Instant, awaited: Instant) -> Instant {
-    let Overtime { ends, scheduled, has_open_change, .. } = &cx.overtime;
+    let Disturbances { ends, scheduled, has_open_change, .. } = &cx.disturbances;
     let is_awaited_repair =
         |(event, _): &&(u16, Instant)| is_repair(&cx.case.scenario.script[usize::from(*event)].command);
     let changes = ends.iter().copied().chain(scheduled.iter().filter(is_awaited_repair).map(|(_, at)| *at));

@@ -37,6 +37,8 @@ pub enum OnItsWay {
     Event(u16),
     /// The event with this index had a length, and still lasted.
     End(u16),
+    /// The script has told this to start, it has not, and the scenario limits downtime.
+    Start(Protected),
     /// This was down, and had not yet reached the scenario's limit.
     Downtime(Protected),
     /// The cluster was not calm.

@@ -12,10 +12,11 @@ use crate::run::context::Phase;
 use crate::run::io_outcomes::Rule;
 use crate::run::management::operator;
 use crate::run::queue::Entry;
-use crate::run::{formatting, hosts, injection, lvm, overtime};
+use crate::run::{disturbances, formatting, hosts, injection, lvm};
 use lease_core::api::{DiskId, Request};
 use lease_core::format::Name;
 use model::action::Part;
+use model::holders::Protected;
 use model::setup::{Host, LockspaceIx, Process, ResourceIx};
 use model::{Action, Illegal, Instant};
 use sim_disk::PathState;
@@ -45,7 +46,7 @@ pub(crate) fn step(cx: &mut Simulation<'_>, entry: Entry, index: u16) {
     if cx.phase == Phase::Liveness && event.anchor != Anchor::Start {
         return cx.queue.remove(entry);
     }
-    if cx.overtime.has_begun() && !overtime::is_repair(&event.command) {
+    if cx.disturbances.is_overtime() && !disturbances::is_repair(&event.command) {
         return cx.queue.remove(entry);
     }
     let mut result = Ok(());
@@ -92,6 +93,7 @@ pub(crate) fn step(cx: &mut Simulation<'_>, entry: Entry, index: u16) {
 fn run_and_count(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), Illegal> {
     let event = &cx.case.scenario.script[usize::from(index)];
     let actions_before = cx.actions;
+    note_start_or_stop(cx, &event.command);
     let hits_holder = hits_holder(cx, &event.command, host);
     let result = carry_out(cx, index, event, host);
     if let (Ok(()), Some(hits_holder)) = (&result, hits_holder) {
@@ -121,6 +123,21 @@ fn run_and_count(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), 
     result
 }
 
+fn note_start_or_stop(cx: &mut Simulation<'_>, command: &Command) {
+    use VmCommand::{Resume, Run, ShutDown, Sleep, Start, Suspend};
+    let (it, is_start) = match *command {
+        Command::Vm(Start(vm) | Run(vm) | Resume(vm)) => (Protected::Machine(Process(vm)), true),
+        Command::Vm(ShutDown(vm) | Suspend(vm) | Sleep(vm)) => (Protected::Machine(Process(vm)), false),
+        Command::Lvm(LvmOrder::Run(verb, lock)) => (Protected::Volume(ResourceIx(lock)), verb.activates()),
+        _ => return,
+    };
+    if is_start && cx.run_sink.meter.holders().of(it).is_empty() {
+        cx.run_sink.starting.insert(it);
+    } else {
+        cx.run_sink.starting.remove(&it);
+    }
+}
+
 /// Whether a command would now hit a host with a VM or a lease. `None`: it is no failure of a host or of its paths.
 fn hits_holder(cx: &Simulation<'_>, command: &Command, host: Host) -> Option<bool> {
     let holders = cx.run_sink.meter.holders();
@@ -128,7 +145,7 @@ fn hits_holder(cx: &Simulation<'_>, command: &Command, host: Host) -> Option<boo
         Command::Cut(_, only) => Some(holders.has_any(host, only.map(DiskId), &cx.case.setup)),
         Command::Fault(Fault::CutAll) => Some(holders.all().next().is_some()),
         Command::PowerLoss => Some(holders.has_any(host, None, &cx.case.setup)),
-        _ => overtime::lasts_until_repair(command).then(|| holders.has_any(host, None, &cx.case.setup)),
+        _ => disturbances::lasts_until_repair(command).then(|| holders.has_any(host, None, &cx.case.setup)),
     }
 }
 
@@ -136,7 +153,7 @@ fn hits_holder(cx: &Simulation<'_>, command: &Command, host: Host) -> Option<boo
 /// event in the script. Commands about the content of a disk apply to the first disk.
 fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: Host) -> Result<(), Illegal> {
     let lasts = event.lasts.map(|range| cx.draw_pause(|dice| &mut dice.script, range));
-    cx.overtime.note_event(cx.now, (index, host), &event.command, lasts);
+    cx.disturbances.note_event(cx.now, (index, host), &event.command, lasts);
     match &event.command {
         Command::PowerLoss => hosts::power_loss(cx, host, lasts),
         Command::PowerOn => cx.act(Action::PowerOn { host }),
@@ -236,7 +253,7 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
         Command::Fault(fault) => {
             let usual_length = cx.dice.script.within(fault.usual_length());
             if lasts.is_none() {
-                cx.overtime.note_event(cx.now, (index, host), &event.command, Some(usual_length));
+                cx.disturbances.note_event(cx.now, (index, host), &event.command, Some(usual_length));
             }
             injection::inject_into(cx, *fault, host, lasts.unwrap_or(usual_length))
         }

@@ -6,16 +6,17 @@
 use crate::file::scenario::Moment;
 use crate::run::case::Case;
 use crate::run::digest::Digest;
+use crate::run::disturbances::is_disturbance;
 use crate::run::exposure::Exposure;
 use crate::run::guided::situation::Situation;
 use crate::run::losses::Losses;
-use crate::run::overtime::is_disturbance;
 use lease_core::api::{Coverage, DiskId, EngineEvent};
 use model::harm::HarmMeter;
-use model::holders::Protected;
+use model::holders::{Protected, Step};
 use model::setup::{Host, Process, Setup};
 use model::{Event, Instant, Notice, Remark, Sink};
 use sim_disk::IoId;
+use std::collections::BTreeSet;
 
 /// An event or notice to which the simulator reacts.
 #[derive(Clone, Copy)]
@@ -86,6 +87,8 @@ pub(crate) struct RunSink<'a> {
     pub(super) exposure: Exposure,
     /// The time of the last event that [`is_disturbance`].
     pub(super) disturbed_at: Instant,
+    /// What the script has told to start, and has not started yet. After a planned stop, that is no downtime.
+    pub(super) starting: BTreeSet<Protected>,
     pub(super) losses: Losses,
     /// How often the engines have reached each coverage mark.
     pub(super) coverage: [u64; Coverage::ALL.len()],
@@ -110,6 +113,7 @@ impl<'a> RunSink<'a> {
             meter: HarmMeter::default(),
             exposure: Exposure::new(case.scenario.latency.high),
             disturbed_at: Instant::START,
+            starting: BTreeSet::new(),
             losses: Losses::default(),
             coverage: [0; Coverage::ALL.len()],
         }
@@ -176,6 +180,9 @@ impl RunSink<'_> {
             self.disturbed_at = at;
         }
         for change in self.meter.follow(at, event, self.setup) {
+            if change.step == Step::Begins {
+                self.starting.remove(&change.it);
+            }
             if change.it.is_measured(self.setup) {
                 self.losses.on_change(at, change, self.meter.holders());
             }

@@ -43,6 +43,7 @@ enum SpotKind {
     NeverHappened,
     LateEvent,
     StillDown,
+    NotStarted,
     NotCalm,
     // The others are only warnings.
     LateEnd,
@@ -132,7 +133,11 @@ impl Tested {
         let counts = |spot: &&BlindSpot| match spot.kind {
             SpotKind::Unused => spot.runs == self.runs,
             SpotKind::NeverHappened => spot.runs == self.runs && !is_late(&spot.of),
-            SpotKind::NeverRan | SpotKind::LateEvent | SpotKind::StillDown | SpotKind::NotCalm => true,
+            SpotKind::NeverRan
+            | SpotKind::LateEvent
+            | SpotKind::StillDown
+            | SpotKind::NotStarted
+            | SpotKind::NotCalm => true,
             SpotKind::LateEnd | SpotKind::MissedHolder | SpotKind::Limited => false,
         };
         let blind_spots = self.blind_spots.iter().filter(|_| scenario.limits_harm()).filter(counts);
@@ -184,7 +189,7 @@ impl Tested {
     fn is_worth_a_warning(&self, spot: &BlindSpot, scenario: &Scenario) -> bool {
         match spot.kind {
             // With limits on harm, these decide the verdict.
-            SpotKind::NeverRan | SpotKind::Unused | SpotKind::StillDown => false,
+            SpotKind::NeverRan | SpotKind::Unused | SpotKind::StillDown | SpotKind::NotStarted => false,
             SpotKind::LateEvent => !scenario.limits_harm(),
             // Random faults go on to the end of each run, so some always have their consequences ahead.
             SpotKind::NotCalm => !scenario.limits_harm() && !has_random_faults(scenario),
@@ -238,6 +243,7 @@ impl Tested {
             SpotKind::StillDown => {
                 format!("in {share}, {of} was still down at the end, within its limit (raise duration under [run])")
             }
+            SpotKind::NotStarted => format!("in {share}, {of} was told to start, and never did"),
             SpotKind::LateEnd => format!("in {share}, {of} still lasted at the end (raise duration under [run])"),
             SpotKind::MissedHolder => format!("in {share}, {of} hit no VM, volume or lease"),
             SpotKind::Limited => format!("in {share}, [limits] kept a fault from happening"),
@@ -263,6 +269,7 @@ fn spots_of_run(scenario: &Scenario, report: &RunReport) -> Vec<(SpotKind, Strin
     for open in &report.on_its_way {
         blind_spots.push(match *open {
             OnItsWay::Event(index) => (SpotKind::LateEvent, event(usize::from(index))),
+            OnItsWay::Start(it) => (SpotKind::NotStarted, name(scenario, it)),
             OnItsWay::End(index) => (SpotKind::LateEnd, event(usize::from(index))),
             OnItsWay::Downtime(it) => (SpotKind::StillDown, name(scenario, it)),
             OnItsWay::Consequences => (SpotKind::NotCalm, String::new()),

@@ -1,7 +1,7 @@
 //! What a daemon did just before the first violation of a run. The account of the run leads with the harm, which may
 //! come much later and on another host. A developer needs the place of the mistake.
 //!
-//! A daemon works on several lockspaces and leases at once. Only the steps in the *area* of the violation are shown.
+//! A daemon works on several lockspaces and leases at once. Only the steps in the area of the violation are shown.
 
 use crate::interrupt::may_go_on;
 use lease_core::api::{DiskId, EngineEvent, LsId, Request, Task};
