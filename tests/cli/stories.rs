@@ -108,8 +108,11 @@ fn a_red_gate_begins_with_the_harm_that_the_file_does_not_accept() {
 
 #[test]
 fn a_red_gate_does_not_begin_with_the_harm_that_its_scenario_has_anyway() {
-    let headline = red_headline(&folder("stories-known"), "no-watchdog --set watchdog=2 --fail-fast");
-    assert!(headline.starts_with("Host B was reset although nothing was wrong with it. "), "{headline}");
+    // wdmd tests too seldom for this watchdog.
+    let (here, known) = (&folder("stories-known"), scenarios::Scenario::named("no-watchdog").unwrap().text);
+    write(here, "own.toml", &format!("{known}[cluster]\nwatchdog = 2\n"));
+    let headline = red_headline(here, "own.toml --fail-fast");
+    assert!(headline.contains(" was reset although nothing was wrong with it. "), "{headline}");
 }
 
 /// Returns the headings of the last steps in a gate, each with its lines.

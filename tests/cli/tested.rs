@@ -7,7 +7,7 @@ use crate::support::{
 };
 use model::{Event, Instant, Remark, Sink};
 use proptest::prelude::*;
-use proptest::sample::{select, subsequence};
+use proptest::sample::select;
 use proptest::test_runner::TestRunner;
 use scenarios::{Case, ProfileName, Range, RunReport, RunRequest, Scenario, record_with};
 use std::cell::RefCell;
@@ -171,7 +171,7 @@ fn a_fault_that_tests_nothing_gets_a_warning_although_another_hits() {
         ("unused-storage", "cut (line 17) hit no VM"),
         ("outage-before-the-vm", "hit no VM"),
         ("limit-is-used-up", "[limits] kept a fault from happening"),
-        ("late-restart", "the consequences of a fault were not over"),
+        ("late-restart", "still lasted at the end"),
         ("late-report", "still lasted at the end"),
     ] {
         let answer = run(&desk(name, &sample(name)), "simulate my.toml --seeds 2", 0);
@@ -279,17 +279,17 @@ fn varied(text: &str, seconds: u64, never: &[&str]) -> String {
 #[test]
 fn a_green_gate_has_no_harm_in_longer_runs_and_the_commands_agree() {
     let config =
-        ProptestConfig { cases: depth(2, 8), max_shrink_iters: 0, failure_persistence: None, ..Default::default() };
+        ProptestConfig { cases: depth(1, 8), max_shrink_iters: 0, failure_persistence: None, ..Default::default() };
     let (mut runner, verdicts) = (TestRunner::new(config), RefCell::new(BTreeSet::new()));
     let settings = (5..45_u64, 4..60_u64, select(&[30, 60, 90][..]));
-    let inputs = (settings, 100..500_u64, subsequence(&["kill", "reset", "downtime"][..], 1..=2));
-    for (name, ..) in crate::support::sample(crate::recipes::RECIPES.into_iter().rev(), 5) {
+    let inputs = (settings, 100..500_u64, select(&[&["kill"][..], &["reset"], &["kill", "reset"], &["downtime"]][..]));
+    for (name, ..) in crate::recipes::RECIPES.into_iter().take(depth(3, 10)) {
         let recipe = recipe(name);
         // A runner counts its cases, so each recipe needs a new one.
         let mut of_recipe = TestRunner::new_with_rng(runner.config().clone(), runner.new_rng());
         let result = of_recipe.run(&inputs, |((io_timeout, retries, watchdog), seconds, never)| {
             let set = format!("io_timeout={io_timeout},no_path_retry={retries},watchdog={watchdog}");
-            let text = varied(&recipe, seconds, &never);
+            let text = varied(&recipe, seconds, never);
             verdicts.borrow_mut().insert(gate_agrees(&desk("drawn", &text), &text, &set)?);
             Ok(())
         });

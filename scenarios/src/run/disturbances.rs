@@ -6,7 +6,7 @@ use crate::file::vms::VmCommand;
 use lease_core::api::EngineEvent;
 use model::setup::Host;
 use model::{Event, Instant};
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 /// What a run must remember to know when it may end.
 #[derive(Clone, Default)]
@@ -21,8 +21,8 @@ pub(crate) struct Disturbances {
     pub(super) has_open_change: bool,
     /// The events of the script that have a length, and when each ends.
     pub(super) lasting: Vec<(u16, Instant)>,
-    /// The hosts with a fault that only a repair ends.
-    pub(super) unrepaired: BTreeSet<Host>,
+    /// The hosts with a fault that only a repair ends, each with its latest such event.
+    pub(super) unrepaired: BTreeMap<Host, u16>,
 }
 
 impl Disturbances {
@@ -47,7 +47,7 @@ impl Disturbances {
         match lasts {
             Some(lasts) => self.lasting.push((index, at.after_micros(lasts))),
             None if is_repair(command) => _ = self.unrepaired.remove(&host),
-            None if lasts_until_repair(command) => _ = self.unrepaired.insert(host),
+            None if lasts_until_repair(command) => _ = self.unrepaired.insert(host, index),
             None => {}
         }
         self.has_open_change |= lasts.is_none() && !is_repair(command);

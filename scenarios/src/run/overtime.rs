@@ -52,12 +52,14 @@ pub(super) fn next_look(cx: &mut Simulation<'_>) -> Option<Instant> {
             cx.on_its_way.push(OnItsWay::End(*event));
         }
     }
-    // Without overtime, few runs wait for the slowest timer of a manager. So that counts only while a fault lasts.
-    let is_recent = cx.run_sink.disturbed_at.after_micros(timers.of_sanlock) > cx.now;
-    let must_be_calm = scenario.limits_harm() || !cx.disturbances.unrepaired.is_empty() || is_recent && is_failing(cx);
-    let is_unsettled = must_be_calm && calm_at > cx.now;
-    if is_unsettled {
-        cx.on_its_way.push(OnItsWay::Consequences);
+    if calm_at > cx.now {
+        // Without overtime, few runs wait for the slowest timer of a manager. So that counts only while a fault lasts.
+        let is_recent = cx.run_sink.disturbed_at.after_micros(timers.of_sanlock) > cx.now;
+        if scenario.limits_harm() || is_recent && is_failing(cx) {
+            cx.on_its_way.push(OnItsWay::Consequences);
+        } else {
+            cx.on_its_way.extend(cx.disturbances.unrepaired.values().copied().map(OnItsWay::End));
+        }
     }
     None
 }

@@ -35,7 +35,7 @@ pub struct RunReport {
 pub enum OnItsWay {
     /// The event with this index in the script was due only after the run's duration.
     Event(u16),
-    /// The event with this index had a length, and still lasted.
+    /// The event with this index still lasted, and its end or a slow timer was still to come.
     End(u16),
     /// The script has told this to start, it has not, and the scenario limits downtime.
     Start(Protected),

@@ -90,7 +90,7 @@ fn refers_to(key: &str, value: &DeValue<'_>, names: &BTreeSet<&str>) -> bool {
 
 /// Reads all hosts: one for each `[[host]]`, or else as many as `[cluster]` states, by default three. `max_hosts` is
 /// the largest possible host id. With `names_are_labels`, a host without a label has its name as its label. Also
-/// returns the release of LVM, if `[cluster]` states one. Adds each host that has the key `name` to `named`.
+/// returns the release of LVM, if `[cluster]` states one. Adds each host whose `name` is not the default to `named`.
 pub(super) fn read_hosts(
     reader: &mut Reader<'_>,
     allowed: Allowances,
@@ -135,10 +135,10 @@ pub(super) fn read_hosts(
         plan.ids = host.table("ids", |ids| read_host_ids(ids, lockspaces))?;
         plan.generation = host.number_or_default("generation")?;
         if let Some(name) = host.name("name")? {
-            plan.host_name = name.value;
-            if let Ok(index) = u8::try_from(index) {
+            if let (Ok(index), false) = (u8::try_from(index), plan.host_name == name.value) {
                 named.insert(Host(index));
             }
+            plan.host_name = name.value;
         }
         let profiles = [ProfileName::Sanlock385, ProfileName::Sanlock51, ProfileName::Hardened].map(|it| (it.id(), it));
         plan.profile = host.word("profile", &profiles)?.map(|found| found.value);
