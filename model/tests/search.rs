@@ -127,13 +127,14 @@ fn budgets_cut_and_are_said() {
     let space = Arc::new(Toy(Rows { turns: [20, 20, 20, 20, 5], bad: None }));
     let size = space.0.size();
     for options in every_way() {
-        let outcome = search(&*space, &Options { max_bytes: Some(4 << 20), ..options.clone() });
+        let (bytes, states) = depth((2 << 20, 5_000), (4 << 20, 50_000));
+        let outcome = search(&*space, &Options { max_bytes: Some(bytes), ..options.clone() });
         assert_eq!(outcome.stopped, Some(Stop::Memory));
-        assert!(outcome.bytes() < 6 << 20, "{} bytes", outcome.bytes());
-        let options = Options { max_states: Some(50_000), ..options };
+        assert!(outcome.bytes() < bytes * 3 / 2, "{} bytes", outcome.bytes());
+        let options = Options { max_states: Some(states), ..options };
         for outcome in [search(&*space, &options), under_stateright(&space, &options)] {
             assert_eq!(outcome.stopped, Some(Stop::States));
-            assert!((50_000..size).contains(&outcome.unique), "{} of {size} states", outcome.unique);
+            assert!((states..size).contains(&outcome.unique), "{} of {size} states", outcome.unique);
         }
         let raised = Arc::new(AtomicBool::new(true));
         let ours = explore(&*space, &options, &|_| (), &raised);
@@ -157,7 +158,7 @@ fn a_search_that_turns_depth_first_still_sees_every_state() {
         (outcome.stopped, outcome.unique, outcome.deepest)
     };
     assert_eq!(outcome(None, 1), (None, Tree::STATES, Some(3)));
-    for threads in [1, 3] {
+    for threads in sample([3, 1], 2) {
         assert_eq!(outcome(Some(12 << 20), threads), (None, Tree::STATES, Some(2)));
     }
 }

@@ -279,10 +279,10 @@ fn varied(text: &str, seconds: u64, never: &[&str]) -> String {
 #[test]
 fn a_green_gate_has_no_harm_in_longer_runs_and_the_commands_agree() {
     let config =
-        ProptestConfig { cases: depth(1, 8), max_shrink_iters: 0, failure_persistence: None, ..Default::default() };
+        ProptestConfig { cases: depth(2, 8), max_shrink_iters: 0, failure_persistence: None, ..Default::default() };
     let (mut runner, verdicts) = (TestRunner::new(config), RefCell::new(BTreeSet::new()));
     let settings = (5..45_u64, 4..60_u64, select(&[30, 60, 90][..]));
-    let inputs = (settings, 100..500_u64, select(&[&["kill"][..], &["reset"], &["kill", "reset"], &["downtime"]][..]));
+    let inputs = (settings, 100..500_u64, select(vec![&["kill"][..], &["reset"], &["kill", "reset"], &["downtime"]]));
     for (name, ..) in crate::recipes::RECIPES.into_iter().take(depth(3, 10)) {
         let recipe = recipe(name);
         // A runner counts its cases, so each recipe needs a new one.
@@ -290,7 +290,9 @@ fn a_green_gate_has_no_harm_in_longer_runs_and_the_commands_agree() {
         let result = of_recipe.run(&inputs, |((io_timeout, retries, watchdog), seconds, never)| {
             let set = format!("io_timeout={io_timeout},no_path_retry={retries},watchdog={watchdog}");
             let text = varied(&recipe, seconds, never);
-            verdicts.borrow_mut().insert(gate_agrees(&desk("drawn", &text), &text, &set)?);
+            let is_green = gate_agrees(&desk("drawn", &text), &text, &set)?;
+            println!("{name}, {seconds} s, never {never:?}, {set}: green: {is_green}");
+            verdicts.borrow_mut().insert(is_green);
             Ok(())
         });
         result.unwrap_or_else(|failure| panic!("{name}: {failure}"));
