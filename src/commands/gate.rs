@@ -275,7 +275,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         (true, _) => report::red(&checked, &different),
         (false, true) => format!("UNDECIDED: interrupted after {seconds} s, nothing wrong until then\n"),
         (false, false) => match &real {
-            Some(real) => real.green(&results, seconds),
+            Some(real) => real.green(&results, seconds) + &report::allowed_harm(&checked),
             None if !given.only.is_empty() => format!("GREEN after {seconds} s: no difference from the baseline.\n"),
             None => report::green(&checked, &selection, options.depth, further_runs + extra_runs, seconds),
         },

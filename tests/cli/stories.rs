@@ -45,7 +45,7 @@ fn an_outage_of_all_hosts_is_one_step_that_names_them() {
     assert!(text.starts_with("Two VMs went down when all 6 hosts lost their storage.\n"), "{text}");
     assert!(text.contains("db was paused on host B") && !text.contains("its storage"), "{text}");
 
-    let text = run(here, "simulate ROOT/tests/data/gate/kill-then-two-copies.toml --seed 0 --property I-ONE", 1);
+    let text = run(here, "simulate ROOT/tests/data/untested/kill-then-two-copies.toml --seed 0 --property I-ONE", 1);
     assert_eq!(text.matches("All 3 hosts lost their storage").count(), 1, "{text}");
     assert!(!text.contains("lost its storage") && !text.contains("more fault"), "{text}");
 }
@@ -91,17 +91,17 @@ fn red_headline(folder: &Path, arguments: &str) -> String {
 
 #[test]
 fn a_red_gate_begins_with_what_was_not_tested() {
-    let headline = red_headline(&folder("stories-untested"), "ROOT/tests/data/gate/vm-never-runs.toml");
+    let headline = red_headline(&folder("stories-untested"), "ROOT/tests/data/untested/vm-never-runs.toml");
     assert!(headline.ends_with("db never ran. 1 of 1 verdict went wrong"), "{headline}");
 }
 
 #[test]
 fn a_red_gate_begins_with_the_harm_that_the_file_does_not_accept() {
     let here = &folder("stories-accepted");
-    let headline = red_headline(here, "ROOT/tests/data/gate/accepted-and-forbidden.toml");
+    let headline = red_headline(here, "ROOT/tests/data/untested/accepted-and-forbidden.toml");
     assert_eq!(headline, "db was killed on node3. 1 of 1 verdict went wrong");
 
-    let both = read(&root().join("tests/data/gate/kill-then-two-copies.toml"));
+    let both = read(&root().join("tests/data/untested/kill-then-two-copies.toml"));
     write(here, "own.toml", &format!("{both}\nsanlock_3_8_5 = {{ I-UP = 0 }}\n"));
     assert_eq!(red_headline(here, "own.toml"), "Two copies of web wrote to one disk. 1 of 1 verdict went wrong");
 }

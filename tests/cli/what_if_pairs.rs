@@ -7,7 +7,7 @@ use scenarios::{Case, RandomStream, Scenario};
 use serde_json::Value;
 use std::path::Path;
 
-const DATA: &str = "ROOT/tests/data/gate";
+const DATA: &str = "ROOT/tests/data/untested";
 
 /// Returns the JSON, after it has checked that the terminal and the page have its sentences.
 fn what_if(folder: &Path, arguments: &str) -> Value {
@@ -158,7 +158,7 @@ fn a_fault_of_sanlocks_own_io_says_that_it_spares_the_vms() {
     assert_eq!(warnings("[[volume_group]]\n[[volume]]\n[faults.reads-fail]").len(), 1);
     assert!(warnings("[faults.reads-fail]").is_empty());
     // The verb that the warning names does stop the VM.
-    let text = read(&crate::support::root().join("tests/data/gate/writes-fail.toml"));
+    let text = read(&crate::support::root().join("tests/data/untested/writes-fail.toml"));
     let text = text.replace("do=\"writes-fail\"", "do=\"cut\"\nstate=\"failing\"");
     std::fs::write(folder.join("cut.toml"), text).expect("it can be written");
     assert_eq!(leaselab_in(&folder, "simulate cut.toml --seeds 2").status.code(), Some(1));

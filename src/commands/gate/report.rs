@@ -66,7 +66,7 @@ pub(super) fn green(
 }
 
 /// Names the harm in the user's scenarios that broke no rule. Empty: there is none.
-fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
+pub(super) fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
     match reports::harm::lines(&own_harm(checked), checked.iter().map(|check| &check.judged)).join("\n") {
         harm if harm.is_empty() => harm,
         harm => {
