@@ -76,7 +76,8 @@ async function check(browser, file, headline, view) {
   const width = await page.evaluate(() => document.documentElement.scrollWidth);
   expect(`no scrolling to the side, found ${width} pixels`, width <= view.viewport.width);
   expect('the colours that the reader has chosen', await isDark(page) === (view.colorScheme === 'dark'));
-  if (headline.startsWith('Two hosts')) await overlap(page);
+  // The index of a gate has the headline of its worst run, but no timeline.
+  if (headline.startsWith('Two hosts') && !file.endsWith('index.html')) await overlap(page);
   await marks(page);
   if (await page.locator('.story').count()) {
     const gap = (await page.locator('.tl').boundingBox()).y - box.y - box.height;
