@@ -41,8 +41,9 @@ const STORIES: [(&str, i32, &str); 43] = [
     ("simulate drawn-5.toml --seeds 2", 3, "not exercised"),
     ("simulate drawn-shrunk.toml", 0, "violated I-EX"),
     ("check world-lvm.toml", 0, "holds"),
-    ("simulate advised.toml --seed 0", 0, "holds"),
-    ("simulate lvm-release.toml --seed 0", 0, "holds"),
+    ("simulate tuned-outage.toml --seed 0", 0, "holds"),
+    // 0.4.0 said "holds", although the volume whose downtime the file limits is never active.
+    ("simulate lvm-release.toml --seed 0", 3, "not exercised"),
     ("simulate recipe-controller-failover.toml --seed 0", 1, "violated I-UP"),
     ("simulate recipe-endless-queue.toml --seed 0", 1, "violated I-UP"),
     ("simulate recipe-host-dies.toml --seed 0", 1, "violated I-UP"),
