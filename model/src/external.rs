@@ -167,6 +167,12 @@ pub trait ExternalHost: Send {
     /// Chooses the build with these formats for the programs that start from now on, if there are several builds.
     fn install(&mut self, _formats: Formats) {}
 
+    /// Whether wdmd has the watchdog device open although one of its lockspaces has expired.
+    #[doc(hidden)]
+    fn holds_device_after_expiry(&self, _now: Time) -> bool {
+        false
+    }
+
     /// Runs `sanlock` with these arguments. Returns its exit status and output. `None`: the daemon does not answer.
     fn run_client(&mut self, now: Time, arguments: &[&str]) -> Option<(i32, String)>;
 }

@@ -234,6 +234,10 @@ impl ExternalHost for RealHost {
         self.builds.iter().filter(|(own, _)| *own == formats).for_each(|(_, sandbox)| self.kernel.install(sandbox));
     }
 
+    fn holds_device_after_expiry(&self, now: Time) -> bool {
+        self.wdmd.as_ref().is_some_and(|wdmd| wdmd.holds_device_after_expiry(now.second()))
+    }
+
     /// Runs the `sanlock` command with these arguments on this host, and returns its exit status and output. `None`: a
     /// program has crashed, or the command would have to wait.
     fn run_client(&mut self, now: Time, arguments: &[&str]) -> Option<(i32, String)> {

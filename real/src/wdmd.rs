@@ -110,6 +110,12 @@ impl Wdmd {
         }
     }
 
+    /// Whether the device is open although an expiry has passed.
+    pub(crate) fn holds_device_after_expiry(&self, now: Second) -> bool {
+        let mut expiries = self.connections.values().filter_map(|(_, expiry)| *expiry);
+        !matches!(self.device, Device::Closed(_)) && expiries.any(|expiry| expiry != Second::NEVER && expiry <= now)
+    }
+
     /// Records a test that has failed, and returns its effect, with the earliest expiry that wdmd was told.
     fn fail_test(&mut self, now: Time) -> Effect {
         self.device = Device::Closed(now.second());

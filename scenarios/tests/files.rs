@@ -503,3 +503,38 @@ fn within_the_fault_model_only_a_fenced_host_is_marked_dead() {
     };
     assert_eq!((happens("50s"), happens("70s")), (false, true));
 }
+
+/// Runs a scenario of the catalogue under `hardened`, with the limits of the fault model.
+fn within_the_fault_model(text: &str) -> scenarios::Outcome {
+    let scenario = Scenario::parse("x", "x.toml", text).unwrap();
+    let case = scenarios::Case::new(&scenario, ProfileName::Hardened, 0);
+    scenarios::run_case(&scenarios::Case { limits: model::Limits::FAULT_MODEL, ..case }, &mut ())
+}
+
+#[test]
+fn within_the_fault_model_wdmd_does_not_die_with_the_device_open_after_an_expiry() {
+    let text = include_str!("../catalog/wdmd-killed-as-it-wakes.toml");
+    let is_killed = |text: &str| {
+        let outcome = within_the_fault_model(text);
+        assert!(matches!(outcome.verdict, scenarios::Verdict::Holds), "{}", outcome.verdict);
+        outcome.happened.last() == Some(&true)
+    };
+    assert!(!is_killed(text));
+    assert!(!is_killed(&text.replace("part = \"wdmd\"", "part = \"host\"")));
+    // This stall ends before the expiry.
+    assert!(is_killed(&text.replace("44s", "10s").replace("109000001us", "75000001us")));
+}
+
+#[test]
+fn within_the_fault_model_a_host_stays_off_while_its_mark_is_under_way() {
+    // The second event is the mark, and the fourth starts a process on the marked host.
+    let text = include_str!("../catalog/late-mark-between-two-scans.toml");
+    let is_back = |text: &str| within_the_fault_model(text).happened[3];
+    assert!(!is_back(text));
+    assert!(is_back(&text.replace("effect = \"90s\"", "effect = \"15s\"")));
+    // The read before the mark is slow, and would find the next generation.
+    let slow_read = text
+        .replace("io = \"write\"", "io = \"read\"")
+        .replace("at = \"155s\"\nhost = \"A\"", "at = \"75s\"\nhost = \"A\"");
+    assert!(!is_back(&slow_read.replace("starts = \"90s\"", "starts = \"72s\"")));
+}

@@ -555,8 +555,11 @@ impl Ledger {
 
     /// Returns the instance under which a lease was granted, if the ledger has it.
     pub(super) fn instance_behind(&self, hold: &Hold) -> Option<&HostInstance> {
-        let has_granted =
-            |instance: &&HostInstance| instance.lockspace == hold.lockspace && instance.generation == hold.generation;
+        // After a late dead mark, a join may claim the generation of the hold once more.
+        let has_granted = |instance: &&HostInstance| {
+            (instance.lockspace, instance.generation) == (hold.lockspace, hold.generation)
+                && instance.phase != Phase::Joining
+        };
         self.host(hold.host).instances.iter().rev().find(has_granted)
     }
 

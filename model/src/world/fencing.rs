@@ -2,16 +2,18 @@
 //!
 //! A host is *fenced* if it is off and none of its writes can still land, or if the lockspace's disk refuses all its
 //! I/O. A host of the second kind still runs, so it must not get its access back before it has gone down.
+//! Neither kind may boot while a mark is under way that could hit its next generation.
 
 use super::World;
 use super::storage::path_of;
 use crate::event::REVOKED;
 use crate::illegal::Illegal;
 use crate::setup::{Host, LockspaceIx};
-use lease_core::api::Request;
+use lease_core::api::{Request, Task};
 use lease_core::format::DeltaLease;
 use lease_core::numbers::HostId;
 use lease_core::profile::Formats;
+use sim_disk::Io;
 
 impl World {
     /// Returns the record that a host id has on disk. `None`: it is not intact.
@@ -59,6 +61,38 @@ impl World {
         let is_fenced = |(host, lockspace)| is_silent(host) || self.is_revoked(host, lockspace) || is_tested(lockspace);
         let all_fenced = self.hosts_to_mark(request).into_iter().all(is_fenced);
         self.limits.check_fault_model(!all_fenced, "a host is marked dead without fencing")
+    }
+
+    /// Refuses the boot of a host while a mark could still hit its next generation, unless the run may leave the fault
+    /// model.
+    pub(super) fn check_boot(&self, host: Host) -> Result<(), Illegal> {
+        let is_under_way = self.is_asked_to_mark(host) || self.has_plain_mark_in_flight(host);
+        self.limits.check_fault_model(is_under_way, "a host boots while its dead mark is under way")
+    }
+
+    /// Whether a daemon has not answered a request to mark `host`. A compare-and-write for the generation on disk does
+    /// not count, because it can hit no later one.
+    fn is_asked_to_mark(&self, host: Host) -> bool {
+        self.hosts.iter().flat_map(|state| state.asked.iter().flatten()).any(|open| {
+            let Request::MarkDead { host_id, generation, .. } = open.request else { return false };
+            let is_exact = |record: DeltaLease| record.format().is_caw() && record.owner_generation == generation;
+            self.hosts_to_mark(&open.request).into_iter().any(|(marked, lockspace)| {
+                marked == host && !self.record_on_disk(lockspace, host_id).is_some_and(is_exact)
+            })
+        })
+    }
+
+    /// Whether a plain write of a mark may still land on a record of `host`. Only for a mark does a worker write there.
+    fn has_plain_mark_in_flight(&self, host: Host) -> bool {
+        self.setup.hosts[usize::from(host.0)].memberships.iter().any(|member| {
+            let area = self.setup.lockspace(member.lockspace);
+            let disk = self.disk(area.place.disk);
+            let sector =
+                (area.place.offset + area.geometry.delta_offset(member.host_id)) / u64::from(disk.sector_size());
+            let is_mark = |io: &Io| io.start() == sector && io.comparison().is_none() && !io.is_whole();
+            self.in_flight(area.place.disk)
+                .any(|it| it.write && matches!(it.task, Task::Worker(_)) && disk.io(it.io).is_ok_and(is_mark))
+        })
     }
 
     /// Notes which running hosts a dead mark relies on to stay without their access.

@@ -30,7 +30,7 @@ impl World {
             }
             Action::PowerOn { host } => match self.existing_host(host)?.on {
                 true => Err(Illegal::On),
-                false => Ok(FREE),
+                false => self.check_boot(host).map(|()| FREE),
             },
             Action::LoseAbort { host } => {
                 self.powered_host(host)?;

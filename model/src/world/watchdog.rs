@@ -36,11 +36,13 @@ impl World {
             Action::KillWdmd { host } => {
                 let state = self.unpaused_host(host)?;
                 state.wdmd_due().ok_or(Illegal::NoWdmd)?;
-                // In these two states an expiry may have passed. The kernel would close the device, and so ping it
-                // after the expiry. No program can prevent that.
-                let ping_would_be_late =
-                    state.stalled_since(Part::Wdmd).is_some() || state.wdmd.as_ref().is_some_and(Wdmd::starves_device);
-                let what = "wdmd is killed while it is stalled, or holds the device open without feeding it";
+                // The kernel closes the device for wdmd, and so pings it. After an expiry, that delays the reset. A
+                // stall is one way to get there. Another is a join that arms wdmd less than one test before its expiry.
+                let now = self.clocks[usize::from(host.0)].at(at);
+                let ping_would_be_late = state.stalled_since(Part::Wdmd).is_some()
+                    || state.wdmd.as_ref().is_some_and(|wdmd| wdmd.holds_device_after_expiry(now.second()))
+                    || state.programs.as_ref().is_some_and(|programs| programs.lock().holds_device_after_expiry(now));
+                let what = "wdmd is killed while it is stalled, or has the device open after a lockspace has expired";
                 self.limits.check_fault_model(ping_would_be_late, what)?;
                 costs(Budget::WdmdKills)
             }

@@ -369,6 +369,18 @@ pub static ALL: &[Finding] = &[
     ),
     owners(
         Overridden,
+        "late-mark-between-two-scans",
+        "A late dead mark brings back a host's old record, and another host waits only for the io_timeout in it.",
+        &[
+            CLASSIC,
+            LATE_WRITE,
+            OUTAGE,
+            Setting("a longer io_timeout than before the reboot"),
+            Override("a fenced host boots although a command that marks it has timed out"),
+        ],
+    ),
+    owners(
+        Overridden,
         "caw-leave-frees-successor",
         "A leaving daemon frees the host id that another host has taken over.",
         &[CAW, DuplicateHostId, Event("a daemon that stalls for minutes while it leaves")],

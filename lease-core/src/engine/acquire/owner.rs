@@ -10,7 +10,7 @@ use crate::engine::io::{Cx, IoOutcome, Op};
 use crate::format::HostBlock;
 use crate::mutants::Mutant;
 use crate::numbers::Second;
-use crate::profile::{LateAnswer, Profile, RegressedLeader};
+use crate::profile::{LateAnswer, OwnerIoTimeout, Profile, RegressedLeader};
 use alloc::boxed::Box;
 
 impl Acquire {
@@ -62,6 +62,12 @@ impl Acquire {
             Some(stamp) => {
                 if record.timestamp != stamp || wait.seen_alive_at_last_check {
                     return self.fail_unless_released(task, Refusal::AcquireIdLive, cx);
+                }
+                // A late dead mark has brought back the record of an earlier generation. Neither its stamp nor its
+                // io_timeout is the owner's, and a second such mark can hide a renewal. So no wait proves anything.
+                let is_of_earlier_instance = record.is_marked_dead() && record.owner_generation < generation;
+                if is_of_earlier_instance && cx.config.profile.owner_io_timeout == OwnerIoTimeout::Largest {
+                    return self.fail_unless_released(task, Refusal::AcquireGenerationBack, cx);
                 }
                 let since = if cx.config.mutated(Mutant::OwnerAgeFromForeignStamp) {
                     Second(record.timestamp.0)

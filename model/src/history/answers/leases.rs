@@ -17,7 +17,7 @@ use lease_core::api::{Holding, Killpath, Mode, Orphan, Request, Terms};
 use lease_core::format::{Leader, Name};
 use lease_core::numbers::Lver;
 use lease_core::profile::{
-    ConvertDown, DeadShared, LocalHolders, LostRename, LvbPlace, NumHosts, Original, OrphanOnly,
+    ConvertDown, DeadShared, LocalHolders, LostRename, LvbPlace, NumHosts, Original, OrphanOnly, OwnerIoTimeout,
 };
 
 /// The longest path, and the longest arguments, of a killpath in bytes (daemon §5).
@@ -177,7 +177,10 @@ fn may_lose_on_disk(case: &Case<'_>, lockspace: &Name, terms: &Terms, why: Refus
         }
         // The daemon has seen a dead mark for an earlier generation of the owner.
         Refusal::AcquireGenerationBack => {
-            case.profile().original == Original::Sanlock5 && case.plain_resource().is_none_or(had_owner)
+            let profile = case.profile();
+            let may_refuse = profile.original == Original::Sanlock5
+                || profile.owner_io_timeout == OwnerIoTimeout::Largest && case.knows_sanlock_5();
+            may_refuse && case.plain_resource().is_none_or(had_owner)
         }
         Refusal::AcquireShRetry => terms.mode == Mode::Shared && case.plain_resource().is_none_or(had_owner),
         Refusal::Again => {

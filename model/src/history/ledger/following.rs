@@ -22,8 +22,7 @@ use lease_core::api::{
 };
 use lease_core::format::{DeltaLease, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Second};
-use lease_core::profile::ClientGone;
-use lease_core::profile::ThreadEnd;
+use lease_core::profile::{ClientGone, OwnerIoTimeout, ThreadEnd};
 use sim_disk::{Completion, IoId, PathState};
 
 impl Ledger {
@@ -454,7 +453,10 @@ impl Ledger {
         if need_not_wait {
             confirmation
         } else {
-            Times::of(config).until_claimable(found_io_timeout, by_another) + confirmation
+            // The mark may hide a later generation with any io_timeout.
+            let doubts = record.is_marked_dead() && config.profile.owner_io_timeout == OwnerIoTimeout::Largest;
+            let longest = if doubts { io_timeout.max(config.parameters.peer_io_timeout) } else { 0 };
+            Times::of(config).until_claimable(found_io_timeout.max(longest), by_another) + confirmation
         }
     }
 
