@@ -12,7 +12,7 @@ use lease_core::printable::quoted;
 use reports::scope::Skipped;
 use scenarios::{
     Scenario, catalogue, generated_like, generated_named, generated_template, generated_template_5, nearest,
-    seed_of_generated, worlds,
+    seed_of_generated, sequences, worlds,
 };
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -68,12 +68,13 @@ pub(crate) fn scenarios(words: &[String], kind: Kind) -> Result<Vec<Scenario>, M
     let mut found = Vec::new();
     for word in words {
         let path = Path::new(word);
-        // A name of the catalogue wins over a file of the same name. The names of the canary and of generated scenarios do not.
+        // A name of the catalogue wins over a file of the same name. The names of the canary, of generated scenarios
+        // and of sequences do not.
         if let Some(scenario) = Scenario::named(word) {
             found.push(kind.require(scenario)?);
         } else if word == canary::NAME && !path.exists() {
             found.push(kind.require(canary::scenario())?);
-        } else if let Some(scenario) = generated_named(word).filter(|_| !path.exists()) {
+        } else if let Some(scenario) = made_from_name(word).filter(|_| !path.exists()) {
             found.push(kind.require(scenario)?);
         } else if path.is_dir() {
             let folder = load_folder(path)?.into_iter().filter(|scenario| kind.accepts(scenario)).collect::<Vec<_>>();
@@ -176,10 +177,19 @@ fn load_file(path: &Path) -> Result<Scenario, Misuse> {
     Ok(scenario)
 }
 
-/// Whether a scenario is the user's own: it is not in the catalogue, not generated, and not the canary.
+/// Returns the generated scenario or the sequence with this name.
+pub(crate) fn made_from_name(name: &str) -> Option<Scenario> {
+    generated_named(name).or_else(|| sequences::named(name))
+}
+
+/// Whether a scenario is the user's own: it is not in the catalogue, not generated, no sequence, and not the canary.
 pub(crate) fn is_own(scenario: &Scenario) -> bool {
     let is_canary = scenario.name == canary::NAME && scenario.text == canary::scenario().text;
-    !(scenario.is_in_catalogue() || is_canary || is_generated(scenario) || has_file_of_catalogue(scenario))
+    !(scenario.is_in_catalogue()
+        || is_canary
+        || is_generated(scenario)
+        || is_sequence(scenario)
+        || has_file_of_catalogue(scenario))
 }
 
 /// Whether a scenario was taken from the catalogue. Options change the text of a scenario, but not its file.
@@ -191,6 +201,7 @@ fn has_file_of_catalogue(scenario: &Scenario) -> bool {
 pub(crate) fn is_changed(scenario: &Scenario) -> bool {
     match seed_of_generated(&scenario.name).filter(|_| is_generated(scenario)) {
         Some(seed) => generated_like(scenario, seed).text != scenario.text,
+        None if is_sequence(scenario) => sequences::named(&scenario.name).is_some_and(|it| it.text != scenario.text),
         None => !scenario.is_in_catalogue() && has_file_of_catalogue(scenario),
     }
 }
@@ -200,6 +211,10 @@ pub(crate) fn is_generated(scenario: &Scenario) -> bool {
     let has_such_a_name = seed_of_generated(&scenario.name).is_some()
         || [generated_template(), generated_template_5()].iter().any(|it| it.name == scenario.name);
     has_such_a_name && scenario.file == scenario.name && !Path::new(&scenario.file).is_file()
+}
+
+fn is_sequence(scenario: &Scenario) -> bool {
+    scenario.file == scenario.name && sequences::is_name(&scenario.name) && !Path::new(&scenario.file).is_file()
 }
 
 /// Returns the options of `simulate` that draw the series to which a generated scenario belongs.

@@ -314,6 +314,30 @@ mod shared {
     }
 
     #[test]
+    fn bytes_after_the_end_of_a_name_make_no_second_lease() {
+        both(|mut host| {
+            host.join().expect("joined");
+            host.acquire().expect("held");
+            let (lockspace, resource) = (name("LS"), Name::new(b"R1\0x").expect("is short"));
+            host.send(A, 2, Request::Acquire { lockspace, resource, place: at(MIB), terms: Terms::default() });
+            assert_eq!(host.until_reply(), Err(Refusal::Exists));
+        });
+    }
+
+    #[test]
+    fn a_share_is_not_joined_for_another_area_with_its_name() {
+        let mut host = LoneHost::new(Profile::HARDENED);
+        host.join().expect("joined");
+        host.acquire_as(1, SHARED).expect("shared");
+        host.send(
+            A,
+            2,
+            Request::Acquire { lockspace: name("LS"), resource: name("R1"), place: at(2 * MIB), terms: SHARED },
+        );
+        assert_eq!(host.until_reply(), Err(Refusal::Exists));
+    }
+
+    #[test]
     fn the_value_is_written_when_an_exclusive_hold_ends() {
         both(|mut host| {
             let (lockspace, resource) = (name("LS"), name("R1"));

@@ -76,6 +76,8 @@ enum Clients {
     Lvmlockd,
     Persistent,
     Sharing,
+    SharingPersistently,
+    Renaming,
     Converting,
     Adopting,
     Waiting,
@@ -130,6 +132,10 @@ impl Finding {
             Clients::Lvmlockd => "lvmlockd",
             Clients::Persistent => "those with persistent leases, such as lvmlockd",
             Clients::Sharing => "those that share a lease, such as lvmlockd",
+            Clients::SharingPersistently => {
+                "those with persistent shares in several processes of a host, so not lvmlockd"
+            }
+            Clients::Renaming => "those that use a lease under its new name, so not lvmlockd",
             Clients::Converting => "those that convert a lease, such as lvmlockd",
             Clients::Adopting => "those that adopt orphans, such as lvmlockd",
             Clients::Waiting => "those that wait for a silent owner, so not lvmlockd",

@@ -18,6 +18,7 @@ mod names;
 mod old_words;
 mod pool;
 mod request_lines;
+mod sequences;
 mod shrink;
 mod studies;
 mod traces;

@@ -220,7 +220,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
 
     // Write the pages and the report. The text below names the report only if it was written.
-    let Findings { mut checked, different, further_runs, further_excused: mut excused, .. } = findings;
+    let Findings { mut checked, different, further_runs, further_excused: mut excused, sequences, .. } = findings;
     for check in &mut checked {
         check.invocation = invocation.clone();
     }
@@ -277,7 +277,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         (false, false) => match &real {
             Some(real) => real.green(&results, seconds) + &report::allowed_harm(&checked),
             None if !given.only.is_empty() => format!("GREEN after {seconds} s: no difference from the baseline.\n"),
-            None => report::green(&checked, &selection, options.depth, further_runs + extra_runs, seconds),
+            None => {
+                report::green(&checked, &selection, options.depth, (further_runs + extra_runs, &sequences), seconds)
+            }
         },
     })?;
     screen.prose(&notes)?;

@@ -19,6 +19,21 @@ use crate::numbers::{HostId, Time};
 use crate::profile::{Formats, IdleWaits, LostRename, LvbPlace, OrphanOnly};
 use alloc::boxed::Box;
 
+/// Clears the bytes after the first zero in the name of a request's resource. sanlock compares names only up to there, and
+/// so does the check of a leader.
+fn clear_tail_of_name(request: &mut Request) {
+    if let Request::Acquire { resource, .. }
+    | Request::Convert { resource, .. }
+    | Request::Release { resource, .. }
+    | Request::Rename { resource, .. }
+    | Request::SetLvb { resource, .. }
+    | Request::GetLvb { resource, .. }
+    | Request::Examine { resource, .. } = request
+    {
+        *resource = Name::new(resource.text()).expect("a part of a name is no longer than the name");
+    }
+}
+
 impl Engine {
     /// Answers a request at once if that needs no disk I/O and no wait, or else queues it for a worker.
     #[inline(never)]
@@ -27,9 +42,10 @@ impl Engine {
         now: Time,
         id: RequestId,
         client: ClientId,
-        request: Request,
+        mut request: Request,
         out: &mut Orders,
     ) {
+        clear_tail_of_name(&mut request);
         let answer = match &request {
             Request::Inquire => self.inquire(client),
             Request::GetHosts { lockspace } => self.host_states(now, lockspace),
@@ -312,7 +328,7 @@ impl Engine {
             .filter(|lockspace_id| self.lockspace(*lockspace_id).admits_acquires(&self.config));
         let Some(lockspace_id) = admitting else { return CommandStart::Answered(Err(Refusal::LockspaceFailing)) };
         let holder = Holder { client, mode: terms.mode, persistent: terms.persistent, assumes_classic: false };
-        if let Some(lver) = self.resources.share_or_adopt(holder, &key, &terms, &self.config.profile) {
+        if let Some(lver) = self.resources.share_or_adopt(holder, (&key, place), &terms, &self.config.profile) {
             let cx = &mut Cx { now, config: &self.config, io: &mut self.io, out };
             cx.mark_joined_hold(terms.orphan);
             return CommandStart::Answered(Ok(Answer::Acquired { lver }));
@@ -325,6 +341,11 @@ impl Engine {
         // the client also wants the lock value block (paxos-lease §7).
         if terms.orphan == Orphan::Only && (profile.orphan_only == OrphanOnly::Refused || terms.lvb) {
             return CommandStart::Answered(Err(Refusal::NotFound));
+        }
+        if profile.lost_rename == LostRename::Told
+            && let Some(refusal) = self.refusal_for_another_name(&key, place)
+        {
+            return CommandStart::Answered(Err(refusal));
         }
         // With some geometries, the lock value block lies outside the resource's area (ondisk §7).
         let lvb_fits = self.lockspace(lockspace_id).geometry.lvb_fits();
@@ -339,6 +360,26 @@ impl Engine {
         let mut acquire = Box::new(Acquire::new(id, client, token, terms));
         acquire.start_area_read(Task::Worker(worker), &mut Cx { now, config: &self.config, io: &mut self.io, out });
         CommandStart::Running(Command::Acquire(acquire))
+    }
+
+    /// Returns why an acquire is refused whose area this host acquires, holds or releases under another name. `None`: it
+    /// does not. The host has only one block there, so a second claim would overwrite the votes and marks of the first.
+    /// The leader does not prevent that, because a late write can give it its old name again.
+    fn refusal_for_another_name(&self, key: &Key, place: Place) -> Option<Refusal> {
+        if self.resources.is_held_under_another_name(key, place) {
+            return Some(Refusal::LeaderResource);
+        }
+        let is_alias = |token: &Token| token.is_alias_of(key, place);
+        for command in self.workers.iter().flatten() {
+            match command {
+                Command::Acquire(acquire) if is_alias(&acquire.token) => return Some(Refusal::Busy),
+                Command::Release { release, .. } if is_alias(&release.token) => return Some(Refusal::Again),
+                _ => {}
+            }
+        }
+        let waiting = self.background.waiting.iter().map(|(.., release)| release);
+        let mut releases = self.background.running.as_deref().into_iter().chain(waiting);
+        releases.any(|release| is_alias(&release.token)).then_some(Refusal::Again)
     }
 
     /// Ends a client's share in a hold. If it was the last share, starts the command that releases the lease on disk

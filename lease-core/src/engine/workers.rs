@@ -203,7 +203,7 @@ impl Engine {
                         Holder { client, mode: terms.mode, persistent: terms.persistent, assumes_classic: false };
                     self.resources.mark_held(holder, won);
                     if leaves_orphan {
-                        self.resources.drop_persistent_share(client, &token.key);
+                        self.resources.drop_persistent_share(client, &token.key, self.config.profile.local_holders);
                     }
                     Ok(Answer::Acquired { lver })
                 } else {

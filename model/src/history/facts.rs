@@ -69,17 +69,8 @@ impl<'a> Facts<'a> {
     }
 
     pub(super) fn resource_of(&self, request: &Request) -> Option<ResourceIx> {
-        match request {
-            Request::Acquire { lockspace, resource, .. }
-            | Request::Release { lockspace, resource }
-            | Request::Convert { lockspace, resource, .. }
-            | Request::Rename { lockspace, resource, .. }
-            | Request::Call { lockspace, resource, .. }
-            | Request::GetLvb { lockspace, resource, .. }
-            | Request::SetLvb { lockspace, resource, .. }
-            | Request::ReadOwners { lockspace, resource, .. } => self.resource_named(lockspace, resource),
-            _ => None,
-        }
+        let (lockspace, resource) = names_in(request)?;
+        self.resource_named(lockspace, resource)
     }
 
     /// Returns the area that contains a byte of a disk, and the kind of record at that byte. `None` outside all areas.
@@ -111,13 +102,14 @@ impl<'a> Facts<'a> {
         DeltaLease::read_as(Formats::Sanlock5, self.bytes(host, lockspace.place.disk, offset)?, &lockspace.name).ok()
     }
 
-    /// Returns the leader of a resource as `host` would read it, if the record is intact.
+    /// Returns the leader of a resource as `host` would read it, if the record is intact and has any of its names.
     pub(super) fn leader(&self, host: Host, resource: ResourceIx) -> Option<Leader> {
-        let resource = self.resource(resource);
-        let space = &self.lockspace(resource.lockspace).name;
-        let bytes = self.bytes(host, resource.place.disk, resource.place.offset)?;
+        let area = self.resource(resource);
+        let space = &self.lockspace(area.lockspace).name;
+        let bytes = self.bytes(host, area.place.disk, area.place.offset)?;
         // With `HostId::NONE`, the leader is valid however few hosts it admits.
-        Leader::read_as(Formats::Sanlock5, bytes, space, &resource.name, HostId::NONE).ok()
+        let read_as = |name| Leader::read_as(Formats::Sanlock5, bytes, space, name, HostId::NONE).ok();
+        self.setup.all_names(resource).find_map(read_as)
     }
 
     /// Returns the block of a host id in a resource as `host` would read it, if the record is intact.
@@ -154,6 +146,21 @@ impl<'a> Facts<'a> {
             Some(lock) => Cow::Owned(lock.lock_words().to_owned() + &lock.name),
             None => text(&self.resource(resource).name),
         }
+    }
+}
+
+/// Returns the names of the lockspace and the resource in a request. `None`: it is about no single resource.
+pub(super) fn names_in(request: &Request) -> Option<(&Name, &Name)> {
+    match request {
+        Request::Acquire { lockspace, resource, .. }
+        | Request::Release { lockspace, resource }
+        | Request::Convert { lockspace, resource, .. }
+        | Request::Rename { lockspace, resource, .. }
+        | Request::Call { lockspace, resource, .. }
+        | Request::GetLvb { lockspace, resource, .. }
+        | Request::SetLvb { lockspace, resource, .. }
+        | Request::ReadOwners { lockspace, resource, .. } => Some((lockspace, resource)),
+        _ => None,
     }
 }
 

@@ -280,7 +280,8 @@ pub(super) fn check_released(
                 );
                 continue;
             }
-            if area.lockspace != instance.lockspace || claims(&facts.lockspace(area.lockspace).name, &area.name) {
+            let space = &facts.lockspace(area.lockspace).name;
+            if area.lockspace != instance.lockspace || facts.setup.all_names(resource).any(|name| claims(space, name)) {
                 continue;
             }
             let Some(claim) = find_claim(resource) else {

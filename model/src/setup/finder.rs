@@ -10,17 +10,30 @@ use std::sync::OnceLock;
 /// Up to this many names, comparing each is faster than a binary search, for which a name must be cleaned.
 const FEW: usize = 4;
 
-/// Sorted lists of the areas of a [`Setup`]. The first query creates them, so the areas must not change after that. A
-/// clone begins without lists.
+/// Finds the areas of a [`Setup`].
 #[derive(Default)]
-pub struct Finder(OnceLock<Lists>);
+pub struct Finder {
+    /// The first query creates these, so the areas must not change after that. A clone begins without them.
+    lists: OnceLock<Lists>,
+    /// The names that resources get by a rename. A lease is its place on the disk, so all its names stand for it.
+    new_names: Vec<(ResourceIx, Name)>,
+}
+
+impl Finder {
+    /// Returns a finder that also knows resources by the names that they get during a run. No name may stand for two
+    /// resources of one lockspace.
+    #[doc(hidden)]
+    pub fn with_new_names(new_names: Vec<(ResourceIx, Name)>) -> Finder {
+        Finder { lists: OnceLock::new(), new_names }
+    }
+}
 
 /// The areas of a setup, sorted in three ways. All names are without the bytes after their terminating zero.
 struct Lists {
     /// For each area: its disk, its first byte, and the first byte after it.
     places: Vec<(DiskId, u64, u64, Area)>,
     lockspaces: Vec<(Name, LockspaceIx)>,
-    /// For each resource: the name of its lockspace, and the name of the resource.
+    /// For each name of a resource: the name of its lockspace, and that name.
     resources: Vec<(Name, Name, ResourceIx)>,
 }
 
@@ -49,7 +62,10 @@ impl Lists {
             places: places.collect(),
             lockspaces: spaces.map(|(ix, area_setup)| (clean(&area_setup.name), ix)).collect(),
             resources: resources
-                .map(|(ix, area_setup)| (lockspace_name(area_setup.lockspace), clean(&area_setup.name), ix))
+                .flat_map(|(ix, area_setup)| {
+                    let space = lockspace_name(area_setup.lockspace);
+                    setup.all_names(ix).map(move |name| (space, clean(name), ix))
+                })
                 .collect(),
         };
         lists.places.sort_unstable();
@@ -62,7 +78,13 @@ impl Lists {
 impl Setup {
     /// Returns the sorted lists. The first call creates them.
     fn lists(&self) -> &Lists {
-        self.finder.0.get_or_init(|| Lists::new(self))
+        self.finder.lists.get_or_init(|| Lists::new(self))
+    }
+
+    /// Returns the first name of a resource, and those that it may get by a rename.
+    pub(crate) fn all_names(&self, resource: ResourceIx) -> impl Iterator<Item = &Name> {
+        let new_names = self.finder.new_names.iter().filter(move |(renamed, _)| *renamed == resource);
+        std::iter::once(&self.resource(resource).name).chain(new_names.map(|(_, name)| name))
     }
 
     /// Returns the area that contains this byte of a disk.
@@ -91,7 +113,7 @@ impl Setup {
         lockspaces.get(first).filter(|(other, _)| *other == name).map(|(_, ix)| *ix)
     }
 
-    /// Returns the resource called `name` in the lockspace called `lockspace`, if there is one.
+    /// Returns the resource in the lockspace called `lockspace` that is called `name`, at first or after a rename.
     pub fn resource_named(&self, lockspace: &Name, name: &Name) -> Option<ResourceIx> {
         let resources = &self.lists().resources;
         if resources.len() <= FEW {
@@ -107,16 +129,16 @@ impl Setup {
 }
 
 impl Clone for Finder {
-    /// Returns an empty finder, because the areas of a cloned setup may still change.
+    /// Returns a finder without lists, because the areas of a cloned setup may still change.
     fn clone(&self) -> Finder {
-        Finder::default()
+        Finder::with_new_names(self.new_names.clone())
     }
 }
 
 impl PartialEq for Finder {
-    /// Returns true, because a finder is only a cache and must not make two setups differ.
-    fn eq(&self, _: &Finder) -> bool {
-        true
+    /// Ignores the lists, which are only a cache.
+    fn eq(&self, other: &Finder) -> bool {
+        self.new_names == other.new_names
     }
 }
 

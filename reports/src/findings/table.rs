@@ -247,6 +247,33 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        clients: Clients::SharingPersistently,
+        ..owners(
+            Debatable,
+            "last-sharer-frees-an-orphan",
+            "A process with a persistent share ends, and leaves no orphan. Another process of its host frees the lease.",
+            &[Event("two processes of one host that share a lease, and no fault")],
+        )
+    },
+    Finding {
+        clients: Clients::Renaming,
+        ..owners(
+            Debatable,
+            "late-write-undoes-a-rename",
+            "A late write gives a renamed lease its old name again. A host holds it under both names, and frees it under one.",
+            &[CLASSIC, LATE_WRITE],
+        )
+    },
+    Finding {
+        clients: Clients::Renaming,
+        ..owners(
+            Debatable,
+            "repeated-rename-erases-a-share",
+            "A host repeats the release of a rename, and erases the share that it has taken under the new name.",
+            &[CLASSIC, Event("a write that is answered after its time-out")],
+        )
+    },
+    Finding {
         clients: Clients::Adopting,
         ..owners(
             Debatable,

@@ -20,6 +20,7 @@ pub(crate) mod known;
 pub mod language;
 pub(crate) mod lvm;
 pub(crate) mod nearest;
+pub(crate) mod new_names;
 pub(crate) mod parse;
 pub(crate) mod pool;
 pub(crate) mod profile;

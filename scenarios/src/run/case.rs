@@ -5,6 +5,7 @@ use crate::file::behaviours::SAFE_XLEASES;
 use crate::file::cluster::HostPlan;
 use crate::file::faults::{Fault, FaultPlan, Trigger};
 use crate::file::lvm::LvmPlan;
+use crate::file::new_names::NewNames;
 use crate::file::profile::ProfileName;
 use crate::file::random::{RandomStream, Range};
 use crate::file::route::Route;
@@ -318,9 +319,18 @@ fn lay_out(scenario: &Scenario, profile: ProfileName, hosts: Vec<HostSetup>) -> 
         pool,
         lvm,
         written: initial_records(scenario),
-        finder: Finder::default(),
+        finder: finder(scenario),
         hosts,
     }
+}
+
+/// Returns a finder that knows the names which the script gives to resources.
+fn finder(scenario: &Scenario) -> Finder {
+    let mut names = NewNames::default();
+    for event in &scenario.script {
+        names.note(&event.command, &scenario.lockspaces, &scenario.resources);
+    }
+    Finder::with_new_names(names.0.into_iter().map(|(resource, name)| (ResourceIx(resource), name)).collect())
 }
 
 /// Returns the volume groups and their locks. The sectors that stand for volumes and metadata begin at byte `start`.

@@ -243,9 +243,8 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
             // `true`: the process registers, and does not end its registration.
             notifications::ask_listen(cx, host, Process(*number), LockspaceIx(*lockspace), true)
         }
-        Command::Ask(process, request) => {
-            cx.act(Action::Ask { host, process: process.map(Process), request: request.clone() })
-        }
+        Command::Ask(Some(number), request) => commands::ask_as_written(cx, host, Process(*number), request),
+        Command::Ask(None, request) => cx.act(Action::Ask { host, process: None, request: request.clone() }),
         Command::HangUp(number) => processes::hang_up(cx, host, Process(*number)),
         Command::Garbage(number) => cx.act(Action::Garble { host, process: Process(*number) }),
         Command::Refuse { write } => injection::fail_ios(cx, host, *write, lasts),

@@ -22,7 +22,8 @@ use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use scenarios::conversations::{
     Conversation, Different, broken_timelines_in, conversations, conversations_of_sanlock_5,
 };
-use scenarios::{ProfileName, Scenario, map_in_parallel};
+use scenarios::sequences::{self, Search};
+use scenarios::{Case, ProfileName, Scenario, map_in_parallel};
 use std::collections::BTreeMap;
 use std::mem::discriminant;
 use text::wrap::{self, WIDTH};
@@ -83,6 +84,8 @@ pub(super) struct Findings<'a> {
     pub(super) further_runs: u64,
     /// What the checks have not judged in those runs.
     pub(super) further_excused: Excused,
+    /// How many sequences have run, by their number of steps.
+    pub(super) sequences: Vec<u64>,
     /// Says what could not be checked on this machine.
     pub(super) warning: Option<String>,
 }
@@ -226,6 +229,7 @@ impl<'a> Gate<'a> {
             Step::FirstSeeds(subject) => self.run_first_seeds(subject),
             Step::Generated(generated, depth) => self.run_generated(generated, depth),
             Step::Variants(all, depth) => self.store_search(variants::run(all, depth, self.options, &self.progress)),
+            Step::Sequences(selection) => self.run_sequences(selection),
             Step::Guided(selection) => self.store_search(guided::fixed(selection, self.options, &self.progress)),
             Step::Conversations => self.check_conversations(),
             Step::Ovirt => self.check_ovirt(),
@@ -322,6 +326,26 @@ impl<'a> Gate<'a> {
         }
         let mut judged = campaign.result();
         self.store_verdict(GateCheck::of_campaign(generated.subject_of(&mut judged.result), judged));
+    }
+
+    /// Runs all sequences up to the gate's length. Only the first violation becomes a verdict, which is about the
+    /// scenario of its sequence.
+    fn run_sequences(&mut self, selection: &'a Selection) {
+        self.progress.set_step("short sequences".to_owned());
+        let (profile, gate) = (ProfileName::Hardened, self.options);
+        let options = gate.campaign(Seeds::Range(0..1), profile);
+        let prepare = |case: &mut Case<'_>| options.prepare(case);
+        let found = Search::up_to(gate.depth.sequence_lengths())
+            .profile(profile)
+            .prepare(&prepare)
+            .run(gate.jobs, &interrupt::may_begin);
+        self.findings.sequences = found.runs;
+        self.findings.further_excused.add(&found.excused);
+        if let Some(scenario) = found.violated.first().and_then(|(name, _)| sequences::named(name)) {
+            let subject = Subject { scenario: selection.violated_sequence.get_or_init(|| scenario), profile };
+            let judged = campaigns::run_with(&[subject], &options, &self.progress).remove(0);
+            self.store_verdict(GateCheck::of_campaign(subject, judged));
+        }
     }
 
     /// Gives the commands of each recorded conversation to the engine, as the sanlock that answered and as `hardened`, and keeps

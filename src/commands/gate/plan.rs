@@ -71,6 +71,11 @@ impl Depth {
         if self == Depth::Quick { 700 } else { 9_000 }
     }
 
+    /// Returns the lengths up to which all sequences are run. Each further length has about ten times as many.
+    pub(super) fn sequence_lengths(self) -> scenarios::sequences::Lengths {
+        if self == Depth::Quick { [3, 2, 2, 2] } else { [4, 3, 3, 3] }
+    }
+
     /// Returns how many seeds are run for each timeline: a set of rules for the actions of oVirt's manager.
     pub(super) fn timeline_seeds(self) -> u64 {
         if self == Depth::Quick { 3 } else { 10 }
@@ -151,6 +156,8 @@ pub(super) struct Selection {
     pub(super) generated: Option<Generated>,
     /// The generated scenarios for sanlock 5, likewise.
     pub(super) generated_5: Option<Generated>,
+    /// The sequence in which the gate has found a violation. The sequences go with the catalogue, too.
+    pub(super) violated_sequence: OnceLock<Scenario>,
 }
 
 pub(super) struct Generated {
@@ -200,6 +207,7 @@ impl Selection {
             variants: variants(),
             generated,
             generated_5,
+            violated_sequence: OnceLock::new(),
         }
     }
 
@@ -222,6 +230,7 @@ impl Selection {
             variants: Vec::new(),
             generated: None,
             generated_5: None,
+            violated_sequence: OnceLock::new(),
         }
     }
 }
@@ -245,6 +254,8 @@ pub(super) enum Step<'a> {
     Generated(&'a Generated, Depth),
     /// The variants of the catalogue, with the seeds of a gate of this depth.
     Variants(&'a [Scenario], Depth),
+    /// All short sequences of requests, exits, faults and commands.
+    Sequences(&'a Selection),
     /// The guided searches in the general and the generated scenarios.
     Guided(&'a Selection),
     /// The conversations that were recorded with real daemons.
@@ -314,6 +325,9 @@ impl<'a> Steps<'a> {
         early.push(Step::Variants(&selection.variants, Depth::Quick));
 
         let mut late = generated(depth).filter(|_| depth == Depth::Deep).collect::<Vec<_>>();
+        if selection.is_catalogue {
+            late.push(Step::Sequences(selection));
+        }
         late.extend((selection.is_catalogue && depth == Depth::Deep).then_some(Step::Guided(selection)));
         late.extend(with_drawn_faults.into_iter().map(Step::MoreSeeds));
         late.extend((depth == Depth::Deep).then_some(Step::Variants(&selection.variants, depth)));
@@ -369,6 +383,8 @@ impl<'a> Step<'a> {
             Step::Generated(generated, _) => (generated.seeds(depth) - generated.seeds(Depth::Quick)) * USUAL_ACTIONS,
             Step::Variants(variants, Depth::Quick) => variants.len() as u64 * 2 * USUAL_ACTIONS,
             Step::Variants(variants, Depth::Deep) => variants.len() as u64 * 8 * USUAL_ACTIONS,
+            Step::Sequences(_) if depth == Depth::Quick => 1_000_000,
+            Step::Sequences(_) => 10_000_000,
             Step::Guided(_) => 15_000_000,
             Step::Conversations => 700_000,
             Step::Ovirt => 300_000 + 150_000 * depth.timeline_seeds(),

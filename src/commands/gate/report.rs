@@ -15,18 +15,19 @@ use scenarios::conversations::{Conversation, Different, conversations, conversat
 use scenarios::seed_of_generated;
 use std::fmt::Write as _;
 use std::path::Path;
-use text::number::counted;
+use text::number::{counted, grouped};
 
 /// How many kinds of wrong verdicts are listed.
 const KINDS_MAX: usize = 6;
 
 /// Returns the text for a gate in which everything is as expected. `extra_runs` is the number of runs that have no
-/// verdict: the guided ones, those of variants, and those of `--budget`.
+/// verdict: the guided ones, those of variants, and those of `--budget`. `sequences` has the number of the sequences
+/// with each number of steps.
 pub(super) fn green(
     checked: &[GateCheck<'_>],
     selection: &Selection,
     depth: Depth,
-    extra_runs: u64,
+    (extra_runs, sequences): (u64, &[u64]),
     seconds: u64,
 ) -> String {
     let runs = counted(checked.iter().map(|checked| checked.judged.counts.seeds).sum(), "run");
@@ -55,6 +56,11 @@ pub(super) fn green(
     text += &stale::replaced(checked);
     if extra_runs > 0 {
         let _ = writeln!(text, "A further search found no violation in {}.", counted(extra_runs, "run"));
+    }
+    if let [_, with_steps @ ..] = sequences {
+        let by_steps =
+            (1..).zip(with_steps).map(|(steps, runs)| format!("{} of {}", grouped(*runs), counted(steps, "step")));
+        let _ = writeln!(text, "No short sequence broke a rule: {}.", by_steps.collect::<Vec<_>>().join(", "));
     }
     if depth == Depth::Quick {
         if let large @ 1.. = selection.large.len() as u64 {

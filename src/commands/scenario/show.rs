@@ -3,9 +3,9 @@
 use crate::canary;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
-use crate::selection::did_you_mean;
+use crate::selection::{did_you_mean, made_from_name};
 use crate::traces;
-use scenarios::{Scenario, generated_named};
+use scenarios::Scenario;
 use std::path::Path;
 
 #[derive(clap::Args, Debug)]
@@ -19,7 +19,7 @@ pub(crate) struct Show {
 pub(super) fn run(arguments: &Show, screen: &mut Screen) -> Result<u8, Misuse> {
     let name = arguments.name.as_str();
     let canary = || (name == canary::NAME).then(canary::scenario);
-    let Some(scenario) = Scenario::named(name).or_else(canary).or_else(|| generated_named(name)) else {
+    let Some(scenario) = Scenario::named(name).or_else(canary).or_else(|| made_from_name(name)) else {
         if name == "-" || Path::new(name).exists() {
             return screen.say(&traces::scenario_text(Path::new(name))?).map(|()| 0);
         }

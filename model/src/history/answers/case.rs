@@ -5,7 +5,7 @@ use super::daemons::{Daemon, Lease, Space, is_command};
 use super::disks::Disks;
 use crate::excuse::Excuse;
 use crate::history::excusing::is_in_scope;
-use crate::history::facts::{Area, Facts};
+use crate::history::facts::{Area, Facts, names_in};
 use crate::history::ledger::{Ended, HostInstance, HostLedger, Ledger, PendingRequest, Phase};
 use crate::history::symptom::Symptom;
 use crate::history::violation::{Verdict, Violation};
@@ -217,9 +217,12 @@ impl<'a> Case<'a> {
         &self.facts.setup.hosts[usize::from(self.host.0)].config.parameters
     }
 
-    /// Returns what the daemon has of the resource that the request names.
+    /// Returns what the daemon has of the resource that the request names. If it holds the resource under another name,
+    /// nothing is known about this name.
     pub(super) fn lease(&self) -> &'a Lease {
-        self.daemon.lease(self.resource)
+        let lease = self.daemon.lease(self.resource);
+        let has_another_name = names_in(self.request).is_some_and(|(_, name)| lease.has_another_name(name));
+        if has_another_name { self.daemon.lease(None) } else { lease }
     }
 
     /// Returns the client's other commands that have no answer yet.
@@ -348,8 +351,8 @@ impl Case<'_> {
         self.facts.disks.get(usize::from(place.disk.0)).is_none_or(|disk| disk.sector_size() != geometry.sector())
     }
 
-    /// Returns the resource of the request if the model knows all about its area: the request names its place, only
-    /// daemons write there, and it has the sizes of its lockspace and disk.
+    /// Returns the resource of the request if the model knows all about its area: the request has its place and its
+    /// present name, only daemons write there, and it has the sizes of its lockspace and disk.
     pub(super) fn plain_resource(&self) -> Option<ResourceIx> {
         let (resource, setup) = (self.resource?, self.facts.setup);
         let area = setup.resource(resource);
@@ -359,7 +362,7 @@ impl Case<'_> {
         };
         let is_plain = place == area.place
             && !self.may_read_anything(Area::Resource(resource))
-            && self.disks.area(resource).nameless < self.asked
+            && self.disks.area(resource).has_had_name(names_in(self.request)?.1, self.asked)
             && area.geometry == setup.lockspace(area.lockspace).geometry
             && (setup.lockspace(area.lockspace).format == LeaseFormat::Sanlock3 || self.knows_sanlock_5())
             && !self.has_other_sectors(place, area.geometry)

@@ -9,10 +9,10 @@ use crate::history::facts::Facts;
 use crate::history::ledger::{HostLedger, Phase};
 use crate::instant::Instant;
 use crate::setup::{Host, LockspaceIx, Process, ResourceIx, Setup};
-use lease_core::api::{EngineEvent, EventChange, EventTerms, Mode, Request, TakeoverReason, Terms};
+use lease_core::api::{EngineEvent, EventChange, EventTerms, Mode, Orphan, Request, TakeoverReason, Terms};
 use lease_core::format::{HostEvent, Name};
 use lease_core::numbers::{Lver, Second};
-use lease_core::profile::{BusyOrphan, LateOrphan, Original};
+use lease_core::profile::{BusyOrphan, LateOrphan, LocalHolders, Original};
 use sim_disk::Completion;
 use std::collections::BTreeMap;
 
@@ -31,6 +31,10 @@ pub(super) struct Lease {
     /// Oldest first.
     pub(super) shares: Vec<Share>,
     pub(super) is_orphan: bool,
+    /// Whether a persistent share has ended beside the others, and the daemon still counts it.
+    pub(super) has_orphaned_share: bool,
+    /// The name under which the shares or the orphan were granted.
+    name: Name,
     /// The mode of the shares or of the orphan. The next two fields belong to them, too.
     pub(super) mode: Mode,
     pub(super) lver: Lver,
@@ -50,7 +54,17 @@ static STRANGER: Lease = Lease::new(Some(Instant::NEVER));
 impl Lease {
     const fn new(doubted: Option<Instant>) -> Lease {
         let (mode, lver) = (Mode::Exclusive, Lver(0));
-        Lease { shares: Vec::new(), is_orphan: false, mode, lver, has_value: false, is_unsettled: false, doubted }
+        Lease {
+            shares: Vec::new(),
+            is_orphan: false,
+            has_orphaned_share: false,
+            name: Name::EMPTY,
+            mode,
+            lver,
+            has_value: false,
+            is_unsettled: false,
+            doubted,
+        }
     }
 
     fn doubt(&mut self, at: Instant) {
@@ -63,6 +77,11 @@ impl Lease {
 
     pub(super) fn is_held(&self) -> bool {
         !self.shares.is_empty() || self.is_orphan
+    }
+
+    /// Whether the daemon holds the resource under another name than this one.
+    pub(super) fn has_another_name(&self, name: &Name) -> bool {
+        self.is_held() && !self.name.same(name)
     }
 
     /// Returns the oldest share of a client.
@@ -128,6 +147,7 @@ pub(super) enum Effect {
     /// `is_fresh`: the daemon can have held nothing of the resource before, whatever was in doubt.
     Granted {
         resource: ResourceIx,
+        name: Name,
         terms: Terms,
         lver: Lver,
         is_fresh: bool,
@@ -331,11 +351,14 @@ impl Daemon {
                 lease.doubt(at);
             }
             lease.shares.retain(|share| share.process != Some(process));
+            let instance = state.current(facts.resource(*resource).lockspace);
+            let is_usable = instance.is_some_and(|instance| instance.phase == Phase::Joined);
+            let stays = persistent && (is_usable || keeps_late_orphans);
             if lease.shares.is_empty() {
-                let instance = state.current(facts.resource(*resource).lockspace);
-                let is_usable = instance.is_some_and(|instance| instance.phase == Phase::Joined);
-                lease.is_orphan = persistent && (is_usable || keeps_late_orphans);
+                lease.is_orphan = std::mem::take(&mut lease.has_orphaned_share) || stays;
                 lease.is_unsettled |= !lease.is_orphan;
+            } else {
+                lease.has_orphaned_share |= stays && profile.local_holders == LocalHolders::Counted;
             }
         }
     }
@@ -371,8 +394,14 @@ impl Daemon {
     ) {
         match effect {
             Effect::None => {}
-            Effect::Granted { resource, terms: Terms { mode, persistent, lvb, .. }, lver, is_fresh } => {
+            Effect::Granted { resource, name, terms: Terms { mode, persistent, lvb, orphan, .. }, lver, is_fresh } => {
                 let lease = self.lease_mut(resource);
+                // The model follows one hold of each area.
+                if lease.has_another_name(&name) {
+                    lease.doubt(at);
+                }
+                lease.name = name;
+                lease.has_orphaned_share &= orphan == Orphan::Refused && !is_fresh;
                 if is_fresh {
                     lease.shares.clear();
                     (lease.is_orphan, lease.doubted) = (false, None);
@@ -400,6 +429,9 @@ impl Daemon {
                 let lease = self.lease_mut(resource);
                 let Some(index) = lease.shares.iter().position(|share| share.process == process) else { return };
                 lease.shares.remove(index);
+                if lease.shares.is_empty() {
+                    lease.is_orphan |= std::mem::take(&mut lease.has_orphaned_share);
+                }
                 lease.is_unsettled |= is_unsettled;
                 self.spare_if_free(process);
             }

@@ -33,7 +33,9 @@ pub(super) fn may_refuse(case: &Case<'_>, name: &Name, host_id: HostId, generati
     let has_reason = match why {
         Refusal::Invalid => !case.knows_sanlock_5() || !has_host_id(case, name, host_id),
         Refusal::NotFound => case.may_be_unlisted(name),
-        Refusal::LeaderVersion => record.is_none_or(|record| record.format() == LeaseFormat::Sanlock3),
+        Refusal::LeaderVersion | Refusal::Incompatible => {
+            record.is_none_or(|record| record.format() == LeaseFormat::Sanlock3)
+        }
         Refusal::HostGeneration => record.is_none_or(|record| record.owner_generation != generation),
         // Another host may have set the mark first.
         Refusal::CawMiscompare => record.is_none_or(|record| record.is_marked_dead()),

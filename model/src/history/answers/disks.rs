@@ -6,7 +6,7 @@ use crate::history::facts::{Area, Facts};
 use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx, Setup};
 use lease_core::api::{DiskId, Place};
-use lease_core::format::{DeltaLease, Geometry, Leader, ModeBlock, SectorKind};
+use lease_core::format::{DeltaLease, Geometry, Leader, ModeBlock, Name, SectorKind};
 use lease_core::numbers::{Generation, HostId};
 use lease_core::profile::Formats;
 
@@ -43,8 +43,10 @@ pub(super) struct AreaPast {
     pub(super) written: Instant,
     /// When a write to the request record last landed.
     pub(super) requested: Instant,
-    /// Until when the area had no leader with the resource's name. [`Instant::NEVER`]: it has none now.
-    pub(super) nameless: Instant,
+    /// The name in the leader. `None`: the area has no leader with a name of the resource.
+    name: Option<Name>,
+    /// When that name last changed.
+    pub(super) renamed: Instant,
 }
 
 /// The past of all areas.
@@ -67,7 +69,7 @@ impl Disks {
             unknown.mark(Instant::START, *place, 1, setup);
         }
         Disks {
-            areas: vec![AreaPast::default(); setup.resources.len()],
+            areas: setup.resources.iter().map(|it| AreaPast { name: Some(it.name), ..AreaPast::default() }).collect(),
             index_written: [Instant::START; 2],
             is_reformatted: false,
             unknown,
@@ -125,7 +127,10 @@ impl AreaPast {
     fn update_owners(&mut self, at: Instant, host: Host, resource: ResourceIx, kind: SectorKind, facts: &Facts<'_>) {
         self.written = at;
         let leader = facts.leader(host, resource);
-        self.nameless = if leader.is_some() { self.nameless.min(at) } else { Instant::NEVER };
+        let name = leader.as_ref().map(|leader| leader.resource_name);
+        if self.name != name {
+            (self.name, self.renamed) = (name, at);
+        }
         // An owner counts until its release lands, even if a late write of an older leader has hidden that owner until
         // then.
         if let Some(freed) = leader.as_ref().filter(|leader| kind == SectorKind::Leader && leader.timestamp.is_free()) {
@@ -145,6 +150,11 @@ impl AreaPast {
         self.owners.set_owner(owner, at);
         self.holders.set_owner(owner.filter(|_| is_holder), at);
         self.keepers.set_owner(owner.filter(|_| is_keeper), at);
+    }
+
+    /// Whether the leader has had this name all the time since `asked`.
+    pub(super) fn has_had_name(&self, name: &Name, asked: Instant) -> bool {
+        self.renamed < asked && self.name.is_some_and(|present| present.same(name))
     }
 
     /// Records whether the block of a host id says SHARED from now on.

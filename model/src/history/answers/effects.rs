@@ -13,11 +13,11 @@ impl Effect {
         };
         match (case.request, result, case.resource) {
             (_, Err(Refusal::Busy), _) if case.has_other_command() => Effect::None,
-            (Request::Acquire { terms, .. }, Ok(Answer::Acquired { lver }), Some(resource)) => {
+            (Request::Acquire { resource: name, terms, .. }, Ok(Answer::Acquired { lver }), Some(resource)) => {
                 // Workers begin requests in order, so all that was abandoned before this request has been decided.
                 let is_after_doubt = case.lease().doubted.is_none_or(|at| at.max(case.daemon.disturbed) < case.asked);
                 let is_fresh = (terms.mode, terms.orphan) == (Mode::Exclusive, Orphan::Refused) && is_after_doubt;
-                Effect::Granted { resource, terms: *terms, lver: *lver, is_fresh }
+                Effect::Granted { resource, name: *name, terms: *terms, lver: *lver, is_fresh }
             }
             (Request::Acquire { .. }, Ok(_), None) => Effect::StrangerGranted,
             // The clean-up may continue in the background (paxos-lease §9).
@@ -31,6 +31,7 @@ impl Effect {
             }
             // The conversion may have been won on disk.
             (Request::Convert { .. }, Err(Refusal::LockspaceFailing), Some(resource)) => Effect::Doubted(resource),
+            (Request::Release { .. } | Request::Rename { .. }, Err(Refusal::NotHeld), _) => Effect::None,
             // A release that has failed ends the share, too, and may continue in the background (paxos-lease §7.4).
             (Request::Release { .. } | Request::Rename { .. }, _, Some(resource)) => {
                 Effect::Released { resource, is_unsettled: result.is_err() || case.had_io_trouble() }

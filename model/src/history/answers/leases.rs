@@ -11,6 +11,7 @@ use crate::history::facts::Area;
 use crate::history::ledger::Hold;
 use crate::history::symptom::Symptom;
 use crate::history::violation::Verdict;
+use crate::instant::Instant;
 use crate::setup::ResourceIx;
 use lease_core::Refusal;
 use lease_core::api::{Holding, Killpath, Mode, Orphan, Request, Terms};
@@ -35,7 +36,7 @@ pub(super) fn granted(case: &Case<'_>, terms: &Terms, lver: Lver) -> Verdict {
         |(process, since): &(_, Option<_>)| *process == case.process && since.is_some_and(|at| at < case.asked);
     case.require(case.daemon.has_strangers || !case.daemon.killed.iter().any(is_killed), "it is killing the client")?;
     let (Some(resource), lease) = (case.resource, case.lease()) else { return Ok(()) };
-    if terms.orphan == Orphan::Only && !lease.is_orphan && !lease.is_in_doubt() {
+    if terms.orphan == Orphan::Only && !lease.is_orphan && !lease.has_orphaned_share && !lease.is_in_doubt() {
         let (label, name) = (case.label(), case.facts.resource_name(resource));
         let what = format!("{label} gives out {name} to be adopted, but nobody had left it behind");
         return Err(case.violation(Symptom::UntrueAnswer, what));
@@ -141,6 +142,10 @@ pub(super) fn may_refuse_acquire(case: &Case<'_>, lockspace: &Name, terms: &Term
         }
         Refusal::NotFound => terms.orphan == Orphan::Only && (lease.is_in_doubt() || !lease.is_held()),
         Refusal::Invalid => case.resource.is_some_and(|resource| is_invalid(case, resource, terms)),
+        // The daemon may hold the area under the name that it had in between.
+        Refusal::LeaderResource => {
+            lease.is_in_doubt() && case.resource.is_some_and(|it| case.disks.area(it).renamed > Instant::START)
+        }
         Refusal::LockspaceFailing => case.may_have_failed(lockspace),
         _ => false,
     };
@@ -277,7 +282,7 @@ pub(super) fn may_refuse_conversion(case: &Case<'_>, lockspace: &Name, mode: Mod
         }
         Refusal::Again => {
             mode == Mode::Exclusive
-                && (is_in_doubt || has_others)
+                && (is_in_doubt || has_others || lease.has_orphaned_share)
                 && case.profile().local_holders == LocalHolders::Counted
         }
         Refusal::LockspaceFailing => case.may_have_failed(lockspace),
@@ -304,7 +309,7 @@ pub(super) fn released(case: &Case<'_>, renamed: Option<&Name>) -> Verdict {
     };
     // Another host that completes the same version writes the old name again. Its write can land at any time.
     let own_id = case.state.current(case.facts.resource(resource).lockspace).map(|instance| instance.host_id);
-    let was_undone = |writer| case.disks.area(resource).nameless >= case.asked && own_id.is_some_and(|id| id != writer);
+    let was_undone = |writer| case.disks.area(resource).renamed >= case.asked && own_id.is_some_and(|id| id != writer);
     if case.is_resource_damaged()
         || case
             .facts

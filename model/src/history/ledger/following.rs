@@ -761,7 +761,9 @@ impl HostLedger {
             let lver = if let Answer::Acquired { lver } = answer { *lver } else { Lver(0) };
             // If the version differs, the orphan was released because of a request record, and this is a new lease.
             let adopts = terms.orphan != Orphan::Refused && self.orphans.contains(&(acquired, lver));
-            self.orphans.retain(|(orphan, _)| *orphan != acquired);
+            // A client that only joins the sharers of its host leaves an orphaned share among them as it is.
+            let joins = terms.orphan == Orphan::Refused && terms.mode == Mode::Shared;
+            self.orphans.retain(|(orphan, version)| *orphan != acquired || joins && [lver, Lver(0)].contains(version));
             self.client_mut(process).adopted = adopts.then_some(acquired);
             if terms.persistent {
                 self.client_mut(process).persistent.push((acquired, lver));

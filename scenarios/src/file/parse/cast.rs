@@ -4,6 +4,7 @@
 use super::{Read, areas};
 use crate::file::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
 use crate::file::lvm::LvmPlan;
+use crate::file::new_names::NewNames;
 use crate::file::pool::{HostedPlan, PoolPlan};
 use crate::file::random::Range;
 use crate::file::reader::{Names, Reader};
@@ -38,6 +39,8 @@ pub(super) struct Cast<'a> {
     pub(super) vms: Names<'a>,
     /// The index of each resource, by its lockspace and its name.
     pub(super) by_name: BTreeMap<(u8, &'a [u8]), u16>,
+    /// The names that the events so far have given to resources.
+    pub(super) new_names: NewNames,
     /// The sector size of the disk, in bytes.
     pub(super) sector: u32,
     /// Whether the scenario may leave the fault model.
@@ -61,6 +64,7 @@ impl<'a> Cast<'a> {
                 .map(|resource| (resource.lockspace, resource.name.as_bytes()))
                 .zip(0..)
                 .collect(),
+            new_names: NewNames::default(),
             sector,
             beyond,
         }

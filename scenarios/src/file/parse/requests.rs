@@ -52,6 +52,8 @@ impl Cast<'_> {
         let scope = HostScope { cast: self, host };
         let request = parse_request(text, &scope)?;
         match process {
+            // The other commands have the first name of their resource.
+            _ if scope.has_other_name(process, &request)? => Ok(Command::Ask(process, request)),
             Some(process) => scope.process_command(process, request),
             None => scope.agent_command(request),
         }
@@ -66,6 +68,33 @@ struct HostScope<'a> {
 }
 
 impl HostScope<'_> {
+    /// Whether a request that its sender can send has a name that an earlier event gives to a resource, or one with bytes
+    /// after its zero. Fails if it then has another place than that resource.
+    fn has_other_name(&self, process: Option<u16>, request: &Request) -> Result<bool, String> {
+        let (space, name, place) = match (process, request) {
+            (Some(_), Request::Acquire { lockspace, resource, place, .. })
+            | (None, Request::Call { lockspace, resource, place, .. }) => (lockspace, resource, Some(*place)),
+            (
+                Some(_),
+                Request::Release { lockspace, resource }
+                | Request::Convert { lockspace, resource, .. }
+                | Request::Rename { lockspace, resource, .. }
+                | Request::GetLvb { lockspace, resource }
+                | Request::SetLvb { lockspace, resource, .. },
+            ) => (lockspace, resource, None),
+            _ => return Ok(false),
+        };
+        let is_new = self.cast.new_names.find(self.lockspace_index(space)?, name, self.cast.plans.resources).is_some();
+        if !is_new && Name::new(name.text()) == Some(*name) {
+            return Ok(false);
+        }
+        match place {
+            Some(place) => self.resource_index_at(space, name, place)?,
+            None => self.resource_index(space, name)?,
+        };
+        Ok(true)
+    }
+
     /// Turns a request of a process into the command of a script. Returns an error if only agents can send it.
     fn process_command(&self, process: u16, request: Request) -> Result<Command, String> {
         let command = match request {
@@ -196,7 +225,9 @@ impl HostScope<'_> {
     }
 
     fn resource_index(&self, space: &Name, name: &Name) -> Result<u16, String> {
-        let index = self.cast.by_name.get(&(self.lockspace_index(space)?, name.text())).copied();
+        let (cast, lockspace) = (self.cast, self.lockspace_index(space)?);
+        let index = cast.by_name.get(&(lockspace, name.text())).copied();
+        let index = index.or_else(|| cast.new_names.find(lockspace, name, cast.plans.resources));
         index.ok_or_else(|| format!("expected a resource of {space}, found \"{name}\""))
     }
 

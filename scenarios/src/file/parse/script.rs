@@ -21,14 +21,16 @@ impl Cast<'_> {
     /// Reads all `[[event]]` tables, in the order of the file. Adds remarks about daemons that never start again.
     /// `procedures` receives the index of each event that names a procedure, with that name.
     pub(super) fn read_script(
-        &self,
+        &mut self,
         reader: &mut Reader<'_>,
         procedures: &mut Vec<(usize, String)>,
     ) -> Read<Vec<ScriptedEvent>> {
         let verbs = verbs().iter().map(|verb| (verb.name, verb)).collect::<Vec<_>>();
         let places = reader.array("event", |index, event| {
             procedures.extend(self.read_procedure(event)?.map(|name| (index, name)));
-            Ok((event.at(), self.read_event(event, &verbs)?))
+            let (at, event) = (event.at(), self.read_event(event, &verbs)?);
+            self.new_names.note(&event.command, self.plans.lockspaces, self.plans.resources);
+            Ok((at, event))
         })?;
         let (places, script): (Vec<_>, Vec<_>) = places.into_iter().unzip();
         self.check_dead_marks(reader, &script, &places)?;

@@ -73,6 +73,29 @@ pub(crate) fn client_command(
     Ok(())
 }
 
+/// Sends the request of a client as the script has it, such as one with the new name of a resource.
+pub(crate) fn ask_as_written(
+    cx: &mut Context<'_, impl HasClients>,
+    host: Host,
+    process: Process,
+    request: &Request,
+) -> Result<(), Illegal> {
+    let named = |lockspace, resource| cx.case.setup.resource_named(lockspace, resource);
+    let state = match request {
+        Request::Acquire { lockspace, resource, .. } => named(lockspace, resource).map(ClientState::Acquiring),
+        Request::Release { lockspace, resource } | Request::Rename { lockspace, resource, .. } => {
+            named(lockspace, resource).map(ClientState::Releasing)
+        }
+        _ => None,
+    };
+    let Some(state) = state else {
+        return cx.act(Action::Ask { host, process: Some(process), request: request.clone() });
+    };
+    let entry = cx.actors.clients().hosts[usize::from(host.0)].clients[usize::from(process.0)].entry;
+    processes::ask_about_hold(cx, entry, host, process, state, request.clone());
+    Ok(())
+}
+
 /// Carries out a command of an administrator. `lasts`: the pause between the end of a daemon that shuts down and
 /// its next start. See [`ask_shutdown`].
 pub(crate) fn admin_command(
