@@ -50,8 +50,8 @@ pub struct BallotPlan {
     pub late_writes: Option<u8>,
     /// Whether a late write of a block may be torn.
     pub torn_blocks: bool,
-    /// How many I/Os may end with an error, whether or not they have taken effect. This and the next four fields are
-    /// only for compare-and-write leases.
+    /// How many I/Os may end with an error, whether or not they have taken effect. This, `silent_hosts` and
+    /// `residue` are only for compare-and-write leases.
     pub errors: Option<u8>,
     /// Whether clients may also ask to share the resource.
     pub shared: bool,
@@ -89,13 +89,8 @@ impl BallotPlan {
     ///
     /// What was expected, and what was found.
     pub fn check_leases(&self, format: LeaseFormat, is_watched: bool) -> Result<(), (String, String)> {
-        let of_caw = [
-            ("errors", self.errors != Some(0)),
-            ("shared", self.shared),
-            ("conversions", self.conversions),
-            ("silent_hosts", self.silent_hosts),
-            ("residue", self.residue),
-        ];
+        let of_caw =
+            [("errors", self.errors != Some(0)), ("silent_hosts", self.silent_hosts), ("residue", self.residue)];
         let of_classic = [("torn_blocks", self.torn_blocks), ("broken", self.broken.is_some())];
         let (foreign, needed, found) = match format.is_caw() {
             true => (&of_classic[..], "classic", "compare-and-write"),

@@ -1,8 +1,8 @@
 //! A host is bound by what it has written into its own block of a resource. This is a part of I-AGREE and I-RESIDUE.
 //!
 //! * **The block only grows.** The proof of Disk Paxos, where the block is called `dblock[p]`, requires this. Ballot
-//!   numbers and versions grow. Only the vote of a higher ballot replaces a vote. A released value stays released as
-//!   long as the block votes for it. So each write is compared with the block that it replaces, when the write is
+//!   numbers and versions grow. Only the vote of a higher ballot replaces a vote. RELEASED stays for the rest of its
+//!   version. So each write is compared with the block that it replaces, when the write is
 //!   issued. A wrong write only does harm if another host is just between two reads, which random runs seldom produce.
 //! * **No decision after a damaged block.** A host that finds a damaged block does not know what it said, so it must
 //!   not decide anything.
@@ -77,6 +77,8 @@ fn forbidden_change(old: &HostBlock, new: &HostBlock) -> Option<&'static str> {
         Some("with another value than the one that stands there, of the same ballot")
     } else if same_version && voted && value(new) == value(old) && old.released() && !new.released() {
         Some("without RELEASED, which stands beside the same vote there")
+    } else if same_version && voted && old.released() && !new.released() {
+        Some("without RELEASED, which the block on disk has for this version")
     } else {
         None
     }

@@ -199,10 +199,16 @@ impl Acquire {
         self.block_to_retract(Refusal::DblockChecksum, profile).is_some() || self.leader_to_free(profile).is_some()
     }
 
-    /// Forgets the leader and the ballot from the previous read of the area, while the acquire reads the area again.
+    /// Forgets the leader and the ballot from the previous read of the area, while the acquire reads the area again,
+    /// and that leader once it has won.
     /// `damage`: whether blocks may be damaged. See
     /// [`Engine::forget_earlier_looks`](crate::Engine::forget_earlier_looks).
     pub(in crate::engine) fn forget_earlier_look(&mut self, profile: &Profile, damage: bool) {
+        // The winner of a ballot has no more use for the leader before its own.
+        let has_won = matches!(self.step, Step::Others(..) | Step::Share(_) | Step::ShareFree(_) | Step::Unshare(_));
+        if has_won && !self.token.is_caw() {
+            self.found = None;
+        }
         // A read that waits for an earlier write may time out, and then the acquire fails.
         let is_read_issued = matches!(&self.step, Step::Look(io) if io.slot().is_some());
         let has_found_sharers = self.ballot.as_ref().is_some_and(|ballot| !ballot.shared.is_empty());

@@ -1,5 +1,5 @@
 //! What a space without time needs for compare-and-write leases: the command itself, reads in pieces, failing I/O,
-//! clients that share the resource, and the invariants about them.
+//! and I-RESIDUE.
 //!
 //! A *swap* is a compare-and-write of the leader. It reads the leader and writes it in one step, so that step looks at
 //! the leader like a read, and its result is remembered under the leader that it has found. A block has no vote, only
@@ -14,9 +14,9 @@ use super::monitor::Broken;
 use super::parts::StepKey;
 use super::sizes::members;
 use super::step::EIO;
-use super::{BLOCKS, Ballots, Kind, LEADER, PARTS, REFEREE};
+use super::{BLOCKS, Ballots, Kind, LEADER, PARTS};
 use crate::history::Property;
-use lease_core::api::{Input, IoResult, Mode};
+use lease_core::api::{Input, IoResult};
 use lease_core::format::Sector;
 
 impl Ballots {
@@ -36,13 +36,8 @@ impl Ballots {
         if !self.context.eager {
             kinds.extend(members(self.unsampled_places(host, me)).map(|place| Kind::Piece(place as u8)));
         }
-        if self.plan.shared && host.may_ask() {
-            kinds.push(Kind::AskShared);
-        }
-        if host.client.is_holding() {
-            let may_convert = host.client != Client::Sharing || host.acquires != Some(0);
-            kinds.extend((self.plan.conversions && may_convert).then_some(Kind::Convert));
-            kinds.extend((self.plan.silent_hosts && host.is_at_rest()).then_some(Kind::FallSilent));
+        if self.plan.silent_hosts && host.client.is_holding() && host.is_at_rest() {
+            kinds.push(Kind::FallSilent);
         }
     }
 
@@ -108,30 +103,8 @@ impl Ballots {
         self.context.feed(host, NOON, Input::IoDone { slot, result: IoResult::Failed(EIO) }, effects);
     }
 
-    /// Checks the invariants that depend only on the state, after a step of the host `me`, and records a violation.
-    /// No step of another host can make them false for this one.
-    pub(super) fn check_claims(&self, parts: &mut [u32; PARTS], me: usize) {
-        if self.referees.get(parts[REFEREE]).monitor.broken.is_some() {
-            return;
-        }
-        let broken = self.find_conflict(parts, me).or_else(|| self.find_residue(parts, me));
-        if let Some(broken) = broken {
-            self.mark_broken(parts, broken);
-        }
-    }
-
-    /// I-EX: no client uses the resource beside one that has it exclusively.
-    fn find_conflict(&self, parts: &[u32; PARTS], me: usize) -> Option<Broken> {
-        let mine = self.hosts.get(parts[me]).uses?;
-        let conflicts = |theirs: Mode| theirs == Mode::Exclusive || mine == Mode::Exclusive;
-        let other = self.hosts_of(parts).find(|part| usize::from(part.me) != me && part.uses.is_some_and(conflicts))?;
-        let what =
-            format!("the clients of {} and {} both use the resource", self.label(other.me.into()), self.label(me));
-        Some(Broken { property: Some(Property::Exclusion), what })
-    }
-
     /// I-RESIDUE: if a host has nothing left to do, the disk claims no more for it than its client has.
-    fn find_residue(&self, parts: &[u32; PARTS], me: usize) -> Option<Broken> {
+    pub(super) fn find_residue(&self, parts: &[u32; PARTS], me: usize) -> Option<Broken> {
         let part = self.hosts.get(parts[me]);
         if !self.plan.residue || part.host.client != Client::Idle || !part.host.is_at_rest() {
             return None;

@@ -44,7 +44,7 @@ impl Ballots {
 
     /// Describes a block: its version, ballot number and vote. A ballot number appears as `round.host_id`.
     fn block_text(&self, block: &HostBlock) -> String {
-        if block.mode.shared() {
+        if block.mode.shared() && self.context.format.is_caw() {
             return format!("SHARED (life {})", block.mode.generation);
         }
         let stride = self.context.stride;
@@ -56,6 +56,9 @@ impl Ballots {
         }
         if block.released() {
             text.push_str(", RELEASED");
+        }
+        if block.mode.shared() {
+            let _ = write!(text, ", SHARED (life {})", block.mode.generation);
         }
         text
     }

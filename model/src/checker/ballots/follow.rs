@@ -96,10 +96,10 @@ impl Walk<'_, '_> {
         Ok(())
     }
 
-    /// Returns the workers that must run while these hosts join a lockspace with compare-and-write leases. A join that
+    /// Returns the workers that must run while these hosts join, if their clients do not ask at once. A join that
     /// is answered late would count as unanswered for I-PROG, and would hold up the client's first request.
     fn joining(&self, hosts: impl IntoIterator<Item = usize>) -> Vec<(Host, Task)> {
-        let hosts = hosts.into_iter().filter(|_| self.space.context.format.is_caw());
+        let hosts = hosts.into_iter().filter(|_| self.space.context.has_marks);
         hosts.map(|host| (Host(host as u8), Task::Worker(0))).collect()
     }
 
@@ -235,6 +235,10 @@ impl Walk<'_, '_> {
         let io = self.world_io(me, before, index)?;
         match &before.flights[index].op {
             op @ (FlightOp::Write(..) | FlightOp::Swap(..)) => {
+                // The check of the sharers of a classic lease follows its commit.
+                if matches!(op, FlightOp::Write(Position::Leader, ..)) {
+                    self.wait_for_dead_sharers(row)?;
+                }
                 if op.may_land() {
                     self.driver.land(io.disk, io.io, Landing::Whole)?;
                 }
@@ -243,12 +247,7 @@ impl Walk<'_, '_> {
                 let sampled = pieces.iter().find(|(position, _)| *position == Position::Leader);
                 let on_disk = &self.space.sectors.get(row.parts[LEADER]).sector;
                 self.wait_for_death(row, sampled.map_or(on_disk, |(_, leader)| leader))?;
-                // The same holds for dead sharers. The engine does not accept late answers to its reads about them.
-                for sharer in 0..self.space.host_count() {
-                    if let Sector::HostBlock(block) = &self.space.sectors.get(row.parts[BLOCKS + sharer]).sector {
-                        self.wait_until_dead(row, sharer, block.mode.generation)?;
-                    }
-                }
+                self.wait_for_dead_sharers(row)?;
                 // Samples what lies before, between and after the pieces.
                 let end = self.extent_of_io(&io).1 / u64::from(self.space.context.geometry().sector());
                 let mut cuts: Vec<u64> = pieces.iter().map(|(position, _)| self.sector_index(*position)).collect();
@@ -273,7 +272,11 @@ impl Walk<'_, '_> {
                     _ => self.sample(&io, 1, sectors - 1)?,
                 }
             }
-            FlightOp::Read(..) => {
+            FlightOp::Read(target, _) => {
+                // It may also follow the read that finds the commit of another host.
+                if *target == Target::Sector(Position::Leader) && !self.space.context.format.is_caw() {
+                    self.wait_for_dead_sharers(row)?;
+                }
                 self.driver.act(Action::Sample { disk: io.disk, io: io.io, sampling: Sampling::Whole })?
             }
         }
@@ -299,6 +302,17 @@ impl Walk<'_, '_> {
         let owner = self.space.context.ids.iter().position(|id| *id == leader.owner_id);
         let Some(owner) = owner.filter(|_| !leader.timestamp.is_free()) else { return Ok(()) };
         self.wait_until_dead(row, owner, leader.owner_generation)
+    }
+
+    /// Waits until every host considers the crashed sharers dead. That must happen before a host begins to check them,
+    /// because the engine does not accept late answers to those reads.
+    fn wait_for_dead_sharers(&mut self, row: &Row) -> Result<(), String> {
+        for sharer in 0..self.space.host_count() {
+            if let Sector::HostBlock(block) = &self.space.sectors.get(row.parts[BLOCKS + sharer]).sector {
+                self.wait_until_dead(row, sharer, block.mode.generation)?;
+            }
+        }
+        Ok(())
     }
 
     /// Waits until every host considers this generation of the host `owner` dead, if it has crashed or is silent.
@@ -357,7 +371,7 @@ impl Walk<'_, '_> {
     /// offset, length and direction. If several match, the late flights correspond to the older I/Os.
     fn world_io(&self, host: usize, state: &BallotHost, index: usize) -> Result<InFlight, String> {
         let flight = &state.flights[index];
-        let alike = |other: &&Flight| self.extent_of_flight(other) == self.extent_of_flight(flight);
+        let alike = |other: &&Flight| self.extent_of_flight(host, other) == self.extent_of_flight(host, flight);
         // `false` sorts first, so the late flights come first, as in the world's list.
         let mut equal_flights: Vec<(bool, usize)> = state
             .flights
@@ -371,7 +385,7 @@ impl Walk<'_, '_> {
         let found = self
             .resource_ios(host)
             .into_iter()
-            .filter(|io| self.extent_of_io(io) == self.extent_of_flight(flight))
+            .filter(|io| self.extent_of_io(io) == self.extent_of_flight(host, flight))
             .nth(nth);
         found.ok_or_else(|| format!("{} has no such I/O: {}", self.space.label(host), self.space.flight_text(flight)))
     }
@@ -402,14 +416,14 @@ impl Walk<'_, '_> {
         }
     }
 
-    /// Returns the byte offset and the length of an I/O of the path, and whether it is a write.
-    fn extent_of_flight(&self, flight: &Flight) -> (u64, u64, bool) {
+    /// Returns the byte offset and the length of an I/O of `host` on the path, and whether it is a write.
+    fn extent_of_flight(&self, host: usize, flight: &Flight) -> (u64, u64, bool) {
         let context = &self.space.context;
         let (place, geometry) = (context.place().offset, context.geometry());
         let sector = u64::from(geometry.sector());
         match &flight.op {
             FlightOp::Read(Target::Area, _) | FlightOp::Pieces(Target::Area, _) => (place, geometry.align(), false),
-            FlightOp::Read(Target::Blocks, _) | FlightOp::Pieces(..) => (place, context.ballot_length(), false),
+            FlightOp::Read(Target::Blocks, _) | FlightOp::Pieces(..) => (place, context.ballot_length(host), false),
             FlightOp::Read(Target::Sector(position), _) => (self.sector_offset(*position), sector, false),
             FlightOp::Read(Target::Delta(host), _) => (context.delta_offset(*host), sector, false),
             FlightOp::Write(position, ..) => (self.sector_offset(*position), sector, true),
@@ -422,7 +436,7 @@ impl Walk<'_, '_> {
     /// world, that takes time. The host has caught up when it has the same I/Os in flight as `wanted`.
     fn catch_up(&mut self, me: usize, wanted: &BallotHost) -> Result<(), String> {
         let host = Host(me as u8);
-        let mut wanted_ios: Vec<_> = wanted.flights.iter().map(|flight| self.extent_of_flight(flight)).collect();
+        let mut wanted_ios: Vec<_> = wanted.flights.iter().map(|flight| self.extent_of_flight(me, flight)).collect();
         wanted_ios.sort_few();
         for _ in 0..LOOKS {
             if self.driver.world.violation().is_some() || wanted.engine.is_none() {

@@ -18,6 +18,7 @@ use lease_core::api::{
 };
 use lease_core::format::{DeltaLease, Geometry, HostBlock, Leader, LeaseFormat, Name, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Numbers, Second, Span, Stamp, Time, Visit};
+use lease_core::profile::NumHosts;
 use std::sync::Arc;
 
 /// The time that all clocks show. It is long after everything that a host may have seen before.
@@ -134,7 +135,10 @@ impl FlightOp {
             FlightOp::Read(Target::Sector(position), sectors) => {
                 sectors.iter_mut().for_each(|sector| each(position.host(), sector));
             }
-            FlightOp::Read(_, sectors) => sectors.iter_mut().for_each(|sector| each(None, sector)),
+            // The blocks follow the leader.
+            FlightOp::Read(_, sectors) => {
+                (0_u8..).zip(sectors).for_each(|(index, sector)| each(index.checked_sub(1), sector));
+            }
             FlightOp::Write(position, sector, _) => each(position.host(), sector),
             FlightOp::Pieces(_, pieces) => {
                 pieces.iter_mut().for_each(|(position, sector)| each(position.host(), sector))
@@ -198,6 +202,8 @@ pub(super) struct ResourceContext {
     pub(super) eager: bool,
     /// A ballot number is a multiple of this number plus the host id.
     pub(super) stride: u64,
+    /// Whether blocks may have the mark of a sharer. True for each compare-and-write lease.
+    pub(super) has_marks: bool,
     /// Whether a block may be reset to zeros.
     pub(super) may_zero: bool,
     /// Whether versions keep their values. They must if an initialisation may set them back to the lowest one.
@@ -209,6 +215,8 @@ pub(super) struct ResourceContext {
     /// Whether blocks on disk are never overwritten by blocks of a lower version, and engines evaluate blocks in the
     /// same step that samples them.
     pub(super) blocks_grow: bool,
+    /// Whether engines promise that RELEASED stays in a block for the rest of its version, and the disk keeps it.
+    pub(super) keeps_released: bool,
     /// Whether engines check the flag RELEASED even in blocks of earlier versions.
     pub(super) flags_outlive: bool,
 }
@@ -247,11 +255,13 @@ impl ResourceContext {
         place.offset + geometry.delta_offset(self.ids[usize::from(host)])
     }
 
-    /// Returns the number of bytes that a ballot reads. A resource with `num_hosts` 0 has blocks for all possible
-    /// hosts.
-    pub(super) fn ballot_length(&self) -> u64 {
+    /// Returns the number of bytes that a host reads for a ballot or for the marks. A resource with `num_hosts` 0 has
+    /// blocks for all possible hosts, and a hardened ballot reads all of them anyway.
+    pub(super) fn ballot_length(&self, host: usize) -> u64 {
         let (geometry, num_hosts) = (self.geometry(), self.setup.resources[usize::from(self.resource.0)].num_hosts);
-        geometry.ballot_length(if num_hosts == 0 { geometry.max_hosts() } else { num_hosts })
+        let reads_all =
+            self.setup.hosts[host].config.profile.num_hosts == NumHosts::OnlyRaised && !self.format.is_caw();
+        geometry.ballot_length(if num_hosts == 0 || reads_all { geometry.max_hosts() } else { num_hosts })
     }
 
     pub(super) fn kind(&self, position: Position) -> SectorKind {
@@ -295,8 +305,8 @@ impl ResourceContext {
         Position::Block(host.expect("an engine writes its own block and the leader") as u8)
     }
 
-    /// Returns what a read of these bytes covers.
-    fn read_target(&self, offset: u64, length: u64) -> Target {
+    /// Returns what a read of these bytes covers. `is_in_ballot`: whether the reader has a ballot under way.
+    fn read_target(&self, offset: u64, length: u64, is_in_ballot: bool) -> Target {
         let (place, geometry) = (self.place(), self.geometry());
         let (_, lockspace_place, lockspace_geometry) = self.lockspace();
         let delta =
@@ -307,8 +317,8 @@ impl ResourceContext {
         if offset != place.offset || length == u64::from(geometry.sector()) {
             return Target::Sector(self.position_at(offset));
         }
-        // A long read from the start of the resource covers the whole area, or only what a ballot needs.
-        if length == geometry.align() { Target::Area } else { Target::Blocks }
+        // A long read from the start of the resource is a look at the area, or serves a ballot or the marks.
+        if length == geometry.align() && !is_in_ballot { Target::Area } else { Target::Blocks }
     }
 
     /// Returns an engine that has just joined, with its clock at noon. The engine really executes the join. This
@@ -438,7 +448,8 @@ impl ResourceContext {
             };
             match output {
                 Output::Read { task, slot, offset, length, .. } => {
-                    let op = match self.read_target(offset, length) {
+                    let is_in_ballot = host.engine.as_ref().is_some_and(|engine| engine.ballots().next().is_some());
+                    let op = match self.read_target(offset, length, is_in_ballot) {
                         target @ (Target::Area | Target::Blocks) if self.format.is_caw() => {
                             FlightOp::Pieces(target, Vec::new())
                         }
@@ -518,10 +529,10 @@ impl ResourceContext {
         self.feed(host, NOON, Input::Request { id: REQUEST, client: CLIENT, request }, effects);
     }
 
-    /// Whether an idle client asks at once, so that its request is no step of its own. Not with a compare-and-write
-    /// lease: there it may choose a mode, and I-RESIDUE is about clients that do not ask again.
+    /// Whether an idle client asks at once, so that its request is no step of its own. Not where blocks have marks:
+    /// there it may choose a mode, and I-RESIDUE is about clients that do not ask again.
     pub(super) fn asks_at_once(&self) -> bool {
-        self.eager && !self.format.is_caw()
+        self.eager && !self.has_marks
     }
 
     /// Lets the client ask for the resource, and counts that against its allowed acquires.
@@ -587,8 +598,7 @@ impl ResourceContext {
                 // Host ids count from 1, and the first block is sector 2.
                 runs[id.0 as usize + 1].1 = block;
             }
-            let length = if target == Target::Area { geometry.align() } else { self.ballot_length() };
-            let rest = (length / u64::from(unit)).saturating_sub(runs.len() as u64) as u32;
+            let rest = (geometry.align() / u64::from(unit)).saturating_sub(runs.len() as u64) as u32;
             if rest > 0 {
                 runs.push((rest, Arc::default()));
             }

@@ -22,13 +22,19 @@ pub(super) fn slot(leader: &Leader, context: &ResourceContext) -> u32 {
     // `bit(n).trailing_zeros()` is n. It also asserts that n fits into five bits.
     let generations =
         [leader.owner_generation, leader.write_generation].map(|generation| bit(generation.0).trailing_zeros());
-    // Bits 21-22: owner. 20: free. 18-19: writer. 13-17 and 8-12: their generations. 0-7: version.
-    PRESENT | hosts << 18 | generations[0] << 13 | generations[1] << 8 | bit(leader.lver.0).trailing_zeros()
+    let short_hold = u32::from(leader.short_hold()) << 23;
+    // Bit 23: SHORT_HOLD. 21-22: owner. 20: free. 18-19: writer. 13-17 and 8-12: their generations. 0-7: version.
+    PRESENT
+        | short_hold
+        | hosts << 18
+        | generations[0] << 13
+        | generations[1] << 8
+        | bit(leader.lver.0).trailing_zeros()
 }
 
 /// The bits of a slot with the version.
 pub(super) const LVER: u32 = 0xff;
-/// The bits of a slot with all other data of the leader.
+/// The bits of a slot with the other data of the leader that a canonical state may drop.
 pub(super) const CONTENT: u32 = 0x7f_ff00;
 /// Marks a leader that a read of the area has sampled, if the read has not completed.
 pub(super) const SAMPLED: u32 = 1 << 30;
@@ -81,7 +87,8 @@ impl LeaderDetail {
     }
 }
 
-/// Clears the version, owner and writer of a leader. Keeps what an engine copies into the next leader: names and sizes.
+/// Clears the version, owner and writer of a leader. Keeps what an engine copies into the next leader: names, sizes
+/// and flags.
 pub(super) fn forget(leader: &mut Leader) {
     leader.lver = Lver(0);
     (leader.owner_id, leader.owner_generation, leader.timestamp) = (HostId::NONE, Generation(0), Stamp::FREE);

@@ -11,7 +11,8 @@
 //! |---|---|
 //! | `host` | one host: engine, client, I/O in flight |
 //! | `step` | the steps of one host |
-//! | `caw` | what compare-and-write leases add: swaps, reads in pieces, errors, sharers |
+//! | `caw` | what compare-and-write leases add: swaps, reads in pieces, errors |
+//! | `sharing` | shared holds and conversions |
 //! | `canon`, `leaders` | which states count as the same |
 //! | `sets`, `brief`, `renaming` | the numbers in a state, and how they are replaced |
 //! | `parts`, `row` | the parts of a state, and the state as a row of their ids |
@@ -35,6 +36,7 @@ mod parts;
 mod renaming;
 mod row;
 mod sets;
+mod sharing;
 mod sizes;
 mod step;
 #[cfg(test)]
@@ -62,7 +64,7 @@ use crate::world::World;
 use lease_core::api::Mode;
 use lease_core::format::{HostBlock, Leader, Sector};
 use lease_core::numbers::{Generation, Lver};
-use lease_core::profile::{OutstandingWrite, RegressedLeader, Retract};
+use lease_core::profile::{OutstandingWrite, OwnVote, Profile, RegressedLeader, Retract};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -221,9 +223,11 @@ impl Ballots {
         let format = setup.lockspaces[usize::from(lockspace.0)].format;
         plan.check_leases(format, setup.hosts.iter().any(|host| host.config.parameters.is_watched()))
             .map_err(|(expected, found)| format!("expected {expected}, found {found}"))?;
-        let any_profile = |is_so: &dyn Fn(&lease_core::profile::Profile) -> bool| {
-            setup.hosts.iter().any(|host| is_so(&host.config.profile))
-        };
+        let any_profile = |is_so: &dyn Fn(&Profile) -> bool| setup.hosts.iter().any(|host| is_so(&host.config.profile));
+        let has_marks = format.is_caw() || plan.shared || plan.conversions;
+        // Several behaviours of sharers write zeros or an older block. Only `hardened` is known to have none of them.
+        let marks_erase_votes = has_marks && !format.is_caw() && any_profile(&|profile| *profile != Profile::HARDENED);
+        let writes_fail = plan.late_writes != Some(0);
         // Derives from plan and profiles what can happen. That decides how much a canonical state may forget.
         let context = ResourceContext {
             resource: ResourceIx(0),
@@ -231,15 +235,22 @@ impl Ballots {
             format,
             eager: plan.reductions.partial_order,
             stride: setup.resources[0].geometry.max_hosts(),
-            may_zero: plan.broken.is_some() || any_profile(&|profile| profile.retract == Retract::Zeroed),
+            has_marks,
+            may_zero: plan.broken.is_some()
+                || marks_erase_votes
+                || any_profile(&|profile| profile.retract == Retract::Zeroed),
             absolute: plan.broken == Some(BrokenDisk::Initialised),
-            writes_fail: plan.late_writes != Some(0),
-            damage: plan.torn_blocks,
+            writes_fail,
+            // Only a late write is torn.
+            damage: plan.torn_blocks && writes_fail,
             blocks_grow: plan.broken.is_none()
                 && !format.is_caw()
+                && !marks_erase_votes
                 && plan.reductions.completion
                 && plan.reductions.memory
                 && !any_profile(&|profile| !blocks_only_grow(profile)),
+            keeps_released: plan.broken.is_none()
+                && !any_profile(&|profile| !blocks_only_grow(profile) || profile.own_vote != OwnVote::Kept),
             flags_outlive: any_profile(&|profile| profile.regressed_leader == RegressedLeader::Believed),
             setup,
         };
@@ -454,11 +465,12 @@ impl Ballots {
             return parts;
         }
         parts[usize::from(action.host)] = stepped.host;
-        let mut fell_back = false;
+        let (mut fell_back, mut lost_release) = (false, false);
         if stepped.place != NOWHERE {
             let place = usize::from(stepped.place);
             let (before, after) = (|| self.sectors.get(parts[place]), self.sectors.get(stepped.sector));
             fell_back = self.context.blocks_grow && before().sets.falls_back_to(&after.sets);
+            lost_release = self.context.keeps_released && loses_release(&before().sector, &after.sector);
             parts[place] = match &after.sector {
                 // A torn block remembers the numbers of the last intact one, because its host continues from these.
                 Sector::Other(_) => match before().sector {
@@ -473,8 +485,12 @@ impl Ballots {
             };
         }
         self.update_monitor(&mut parts, stepped, action, scratch);
-        if self.context.format.is_caw() {
+        if self.context.has_marks {
             self.check_claims(&mut parts, action.host.into());
+        }
+        if lost_release {
+            let what = format!("{} has taken RELEASED back within one version", self.label(action.host.into()));
+            self.mark_broken(&mut parts, Broken { property: Some(Property::Agreement), what });
         }
         if fell_back {
             let what = "a block of a higher version was overwritten, which was taken for impossible".to_owned();
@@ -505,11 +521,18 @@ impl Ballots {
 
 /// Whether the engine never overwrites a block with one of a lower version. For that, it must read the area only after
 /// its own writes have ended, trust blocks that are ahead of the leader, and retract a vote without removing it.
-fn blocks_only_grow(profile: &lease_core::profile::Profile) -> bool {
+fn blocks_only_grow(profile: &Profile) -> bool {
     profile.regressed_leader == RegressedLeader::Overruled
         && profile.outstanding_write == OutstandingWrite::Awaited
         && profile.retract == Retract::VoteReleased
         && !profile.is_mutated()
+}
+
+/// Whether a block with a vote and RELEASED is replaced by one of the same version that does not. Others may have begun the next
+/// version because of that flag. The harm needs three hosts and a read of the blocks in pieces, which these spaces lack.
+fn loses_release(before: &Sector, after: &Sector) -> bool {
+    let (Sector::HostBlock(before), Sector::HostBlock(after)) = (before, after) else { return false };
+    before.lver == after.lver && before.bal.0 != 0 && before.released() && !after.released()
 }
 
 /// Returns all subsets of a set of bits, the empty one first.
@@ -655,8 +678,9 @@ impl Space for Ballots {
     fn reached(&self) -> Vec<(&'static str, bool)> {
         let reached = self.reached.load(Ordering::Relaxed);
         let own = if self.context.format.is_caw() { Leases::Caw } else { Leases::Classic };
-        let situations =
-            monitor::SITUATIONS.iter().enumerate().filter(|(_, (_, leases))| [own, Leases::Both].contains(leases));
+        let applies =
+            |leases| [own, Leases::Both].contains(&leases) || leases == Leases::Marked && self.context.has_marks;
+        let situations = monitor::SITUATIONS.iter().enumerate().filter(|(_, (_, leases))| applies(*leases));
         situations.map(|(index, (name, _))| (*name, reached >> index & 1 == 1)).collect()
     }
 }

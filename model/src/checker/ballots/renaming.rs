@@ -246,8 +246,8 @@ impl Renaming {
     }
 
     /// Returns a block with its numbers renamed. A block whose version is superseded, or not above the floor, loses its
-    /// vote. It keeps its ballot number, and the RELEASED flag if a host may still check that flag. sanlock 3.8.5
-    /// checks the flag in blocks of any version (`flags_outlive`).
+    /// vote. It keeps its ballot number, its mark, and the RELEASED flag if a host may still check that flag. sanlock
+    /// 3.8.5 checks the flag in blocks of any version (`flags_outlive`).
     pub(super) fn apply_to_block(&self, block: HostBlock, context: &ResourceContext) -> HostBlock {
         // The block of a compare-and-write lease has only a mark.
         if context.format.is_caw() {
@@ -261,12 +261,12 @@ impl Renaming {
             let lver = Lver(u64::from(Sets::highest_upto(self.awaited, block.lver.0 as u32)));
             let keeps_flag = block.released() && lver != Lver(0);
             let (lver, flags) = if keeps_flag { (lver, HostBlock::RELEASED) } else { (Lver(0), 0) };
-            block = HostBlock { mbal: block.mbal, lver, flags, ..HostBlock::default() };
+            block = HostBlock { mbal: block.mbal, lver, flags, mode: block.mode, ..HostBlock::default() };
         } else if block.lver.0 <= floor {
             let keeps_flag = block.released() && (block.lver.0 == floor || context.flags_outlive);
             let lver = if keeps_flag && block.lver.0 == floor { block.lver } else { Lver(0) };
             let flags = if keeps_flag { HostBlock::RELEASED } else { 0 };
-            block = HostBlock { mbal: block.mbal, lver, flags, ..HostBlock::default() };
+            block = HostBlock { mbal: block.mbal, lver, flags, mode: block.mode, ..HostBlock::default() };
         }
         // A block with nothing but a forgotten ballot number is the same as an empty one.
         if has_only_ballot_number(&block) && context.ballot_bit(block.mbal) & self.telling == 0 {

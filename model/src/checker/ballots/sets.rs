@@ -21,7 +21,7 @@ pub(super) struct Sets {
     pub(super) decided: u32,
     /// Versions in blocks, on disk and on the way there.
     pub(super) blocks: u32,
-    /// Versions in blocks that contain more than a ballot number and the RELEASED flag.
+    /// Versions in blocks that contain more than a ballot number, a mark and the RELEASED flag.
     pub(super) votes: u32,
     /// Versions in blocks on disk.
     pub(super) standing: u32,
@@ -180,8 +180,13 @@ impl Sets {
         block.visit_of(HostId::NONE, &mut Gather { sets: &mut of_block, context });
         // `Gather` puts every version into `live`, but those of blocks have their own set.
         of_block.blocks = std::mem::take(&mut of_block.live);
-        let only_released =
-            HostBlock { mbal: block.mbal, lver: block.lver, flags: HostBlock::RELEASED, ..HostBlock::default() };
+        let only_released = HostBlock {
+            mbal: block.mbal,
+            lver: block.lver,
+            flags: HostBlock::RELEASED,
+            mode: block.mode,
+            ..HostBlock::default()
+        };
         if *block != only_released {
             of_block.votes = of_block.blocks;
         }
@@ -216,7 +221,7 @@ impl Sets {
     }
 }
 
-/// Whether a block has no version, no vote and no flags, and so at most a ballot number.
+/// Whether a block has no version, no vote, no mark and no flags, and so at most a ballot number.
 pub(super) fn has_only_ballot_number(block: &HostBlock) -> bool {
     *block == HostBlock { mbal: block.mbal, ..HostBlock::default() }
 }

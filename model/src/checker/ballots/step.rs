@@ -76,6 +76,7 @@ impl Ballots {
         if host.may_ask() && !self.context.asks_at_once() {
             kinds.push(Kind::Ask);
         }
+        self.add_sharing_steps(host, &mut kinds);
         if self.context.format.is_caw() {
             self.add_caw_steps(host, me, &mut kinds);
         }
@@ -127,7 +128,7 @@ impl Ballots {
     fn needs_lives(&self, op: &FlightOp) -> bool {
         match op {
             FlightOp::Read(Target::Area, _) | FlightOp::Pieces(Target::Area, _) => true,
-            FlightOp::Read(Target::Sector(Position::Block(_)) | Target::Delta(_), _) => self.context.format.is_caw(),
+            FlightOp::Read(Target::Sector(Position::Block(_)) | Target::Delta(_), _) => self.context.has_marks,
             _ => false,
         }
     }

@@ -3,6 +3,7 @@
 mod canonical;
 mod caw;
 mod properties;
+mod sharing;
 
 use super::host::Position;
 use super::sizes::HOSTS;

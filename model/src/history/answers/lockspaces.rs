@@ -14,7 +14,7 @@ use lease_core::Refusal;
 use lease_core::api::{EventChange, EventTerms, Place, Request, Setting};
 use lease_core::format::{DeltaLease, HostEvent, Name};
 use lease_core::numbers::{Generation, HostId};
-use lease_core::profile::Original;
+use lease_core::profile::{Original, Rejoin};
 
 /// For how many io_timeouts an event is in progress (delta-lease §7).
 const EVENT_LIFETIME: u64 = 6;
@@ -89,7 +89,9 @@ pub(super) fn may_refuse_join(case: &Case<'_>, name: &Name, host_id: HostId, pla
         Refusal::HostIdBusy | Refusal::CawMiscompare => failed().is_none_or(|instance| {
             let record = case.ledger.last_record(instance.lockspace, host_id);
             let stays_owned = |lease: DeltaLease| {
-                !lease.format().has_timeout() && !lease.timestamp.is_free() && !lease.is_marked_dead()
+                // A classic mark may be a late one, which says nothing about the clients of a killed daemon.
+                let is_doubted = !lease.format().is_caw() && case.profile().rejoin == Rejoin::AfterReboot;
+                !lease.format().has_timeout() && !lease.timestamp.is_free() && (!lease.is_marked_dead() || is_doubted)
             };
             record.is_some_and(|record| {
                 record.at >= instance.began || (instance.began..=case.at).contains(&record.marked)

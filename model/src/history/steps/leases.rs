@@ -13,6 +13,7 @@ use crate::setup::ResourceIx;
 use lease_core::api::{Mode, Task};
 use lease_core::format::SectorKind;
 use lease_core::numbers::{HostId, Lver};
+use lease_core::profile::NumHosts;
 
 /// What one daemon has read and written of one resource.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -65,7 +66,7 @@ impl Lease {
             if is_whole || thread.look.is_none_or(|look| look.leader != leader) {
                 let table_as_of = own.and_then(|own| actor.table_as_of(own));
                 let (at, clock) = (actor.at, actor.now);
-                thread.look = Some(Look { resource, leader, at, clock, last_block: 0, released: None, table_as_of });
+                thread.look = Some(Look { resource, leader, at, clock, released: None, table_as_of });
             }
         }
         let mut is_shared = false;
@@ -76,7 +77,6 @@ impl Lease {
                 self.voted = self.voted.max((block.version, block.voted));
             }
             if let Some(look) = &mut thread.look {
-                look.last_block = look.last_block.max(id.0);
                 if id == look.leader.owner.0 && block.is_released {
                     look.released = Some(block.version);
                 }
@@ -162,8 +162,10 @@ impl Lease {
         if block.voted < block.promised {
             let max_hosts = actor.facts.resource(self.resource).geometry.max_hosts();
             // A leader that was written late may state too few hosts. Only `hardened` looks beyond them.
-            let hosts = look.map_or(0, |it| it.leader.hosts.max(if actor.is_hardened() { it.last_block } else { 0 }));
-            self.ballot = Some(Ballot::new(thread.task, &block, hosts.min(max_hosts)));
+            let profile = &actor.facts.setup.hosts[usize::from(actor.host.0)].config.profile;
+            let reads_all = actor.is_hardened() && profile.num_hosts == NumHosts::OnlyRaised;
+            let hosts = if reads_all { max_hosts } else { look.map_or(0, |it| it.leader.hosts.min(max_hosts)) };
+            self.ballot = Some(Ballot::new(thread.task, &block, hosts));
             if block.is_released {
                 return Ok(());
             }

@@ -20,8 +20,6 @@ pub(super) struct Look {
     /// When the thread got the leader together with the blocks.
     pub(super) at: Instant,
     pub(super) clock: Time,
-    /// The highest host id that has a block.
-    pub(super) last_block: u64,
     /// The version for which the owner's block says RELEASED.
     pub(super) released: Option<Lver>,
     /// The daemon's table of hosts surely had all that was read before this time.

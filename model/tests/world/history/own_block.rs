@@ -64,6 +64,12 @@ fn the_own_block_only_grows() {
         s.write_block(A, released(vote));
         s.write_block(A, vote);
     });
+    breaks(Property::Agreement, "RELEASED is lost with a vote for another host", |s| {
+        s.join(A, 1);
+        let vote = s.vote(A, 2);
+        s.write_block(A, released(vote));
+        s.write_block(A, HostBlock { bal: promise(vote).mbal, inp: HostId(2), ..promise(vote) });
+    });
     check_in(two_hosts(), Some(Property::Agreement), "3.8.5 writes zeros", |s| voted(s, |_| HostBlock::default()));
 }
 

@@ -646,10 +646,9 @@ pub static SECTIONS: &[Section] = sections! {
         "torn_blocks": Flag, NO;
         /// How many I/Os may fail in all, whether or not they have taken effect. Needs `leases = "caw"`.
         "errors": NumberOrUnlimited(0, 8), Is("0");
-        /// Whether clients may also ask to share the lease. Needs `leases = "caw"`.
+        /// Whether clients may also ask to share the lease.
         "shared": Flag, NO;
-        /// Whether clients may convert their holds. A conversion to exclusive counts under `acquires`. Needs
-        /// `leases = "caw"`.
+        /// Whether clients may convert their holds. A conversion to exclusive counts under `acquires`.
         "conversions": Flag, NO;
         /// Whether a host may stop renewing while its client goes on, which counts as a crash. Needs `leases = "caw"`,
         /// `timeout = false` and `watchdog = false`.

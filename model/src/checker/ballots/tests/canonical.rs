@@ -285,3 +285,19 @@ fn canonical_states_stand_for_every_state_of_a_small_world() {
 fn canonical_states_stand_for_all_that_comes_of_a_vote_that_another_host_decided() {
     assert_eq!(compare_every_state(TORN, Ballots::where_another_decided), 30_949);
 }
+
+// No block can be damaged here. So a leader that its owner could only free after a damaged block is forgotten, and the
+// engine must not keep a ballot for that clean-up either.
+#[test]
+fn canonical_states_stand_for_every_state_if_no_write_is_late_enough_to_tear() {
+    assert_eq!(
+        compare_every_state(BallotPlan { late_writes: Some(0), ..TORN }, Ballots::where_the_last_asks_once),
+        3_322
+    );
+}
+
+#[test]
+fn canonical_states_stand_for_every_state_of_a_small_world_with_sharers() {
+    let plan = BallotPlan { acquires: Some(1), shared: true, conversions: true, ..CALM };
+    assert_eq!(compare_every_state(plan, |space| space.initial()[0]), 5_758);
+}
