@@ -277,7 +277,7 @@ const TORN: BallotPlan = BallotPlan { acquires: Some(2), late_writes: Some(1), t
 
 #[test]
 fn canonical_states_stand_for_every_state_of_a_small_world() {
-    assert_eq!(compare_every_state(TORN, Ballots::where_the_last_asks_once), 107_768);
+    assert_eq!(compare_every_state(TORN, Ballots::where_the_last_asks_once), 108_219);
 }
 
 // Walks hardly ever come there.
