@@ -33,7 +33,7 @@ pub(super) use holdings::compare_holdings;
 use super::EventContext;
 use super::facts::Facts;
 use super::kinds::{Kind, Kinds};
-use super::ledger::{Ledger, io_succeeded};
+use super::ledger::{Ledger, PendingRequest, io_succeeded};
 use super::property::Property;
 use super::violation::Verdict;
 use crate::action::{Action, Part};
@@ -239,7 +239,11 @@ fn judge_refusal(case: &Case<'_>, why: Refusal) -> Verdict {
         }
         Request::Release { lockspace, .. } => leases::may_refuse_release(case, lockspace, false, why),
         Request::Rename { lockspace, .. } => leases::may_refuse_release(case, lockspace, true, why),
-        Request::Inquire => why == Refusal::Busy && case.has_other_command(),
+        Request::Inquire => {
+            // sanlock gives an inquiry to a worker, too, where an earlier one may still wait.
+            let inquires = |asked: &PendingRequest| asked.process == case.process && asked.request == Request::Inquire;
+            why == Refusal::Busy && (case.has_other_command() || case.state.requests.iter().any(inquires))
+        }
         Request::SetLvb { value, .. } => leases::may_refuse_value(case, value.len(), why),
         Request::GetLvb { .. } => leases::may_refuse_value(case, 0, why),
         Request::SetKillpath(killpath) => leases::may_refuse_killpath(case, killpath, why),

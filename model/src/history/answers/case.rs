@@ -396,8 +396,11 @@ impl Case<'_> {
                     && !self.may_read_anything(Area::Lockspace(lockspace))
             })
         };
+        let only_reads = matches!(self.request, Request::ReadLockspace { .. });
         self.is_io_error(why)
             || match (area(), why) {
+                // sanlock reads the sector of any host id, and finds no record of this lockspace behind its area.
+                (Some(area), _) if only_reads && host_id.0 > area.geometry.max_hosts() && is_about_record(why) => true,
                 (Some(_), Refusal::LeaderMagic | Refusal::LeaderSectorSize) => {
                     self.is_io_error(Refusal::AioTimeout) && self.excuses(Excuse::OtherSectorSize)
                 }

@@ -41,7 +41,9 @@ pub(super) fn may_refuse(case: &Case<'_>, name: &Name, host_id: HostId, generati
         Refusal::CawMiscompare => record.is_none_or(|record| record.is_marked_dead()),
         _ => {
             let lockspace = case.facts.lockspace_named(name);
-            super::case::is_about_record(why) && lockspace.is_some_and(|it| case.may_read_anything(Area::Lockspace(it)))
+            let is_damaged = || lockspace.is_some_and(|it| case.may_read_anything(Area::Lockspace(it)));
+            // 5.1.1 reads the sector of any host id, also outside the area.
+            super::case::is_about_record(why) && (!has_host_id(case, name, host_id) || is_damaged())
         }
     };
     has_reason || case.is_io_error(why)

@@ -147,6 +147,8 @@ pub(super) fn may_refuse_acquire(case: &Case<'_>, lockspace: &Name, terms: &Term
             lease.is_in_doubt() && case.resource.is_some_and(|it| case.disks.area(it).renamed > Instant::START)
         }
         Refusal::LockspaceFailing => case.may_have_failed(lockspace),
+        // A shutdown ends the wait for an owner (paxos-lease §3).
+        Refusal::NotHeld => case.daemon.may_end,
         _ => false,
     };
     // A daemon does not go to the disk for what it holds.

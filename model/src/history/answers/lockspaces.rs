@@ -19,6 +19,9 @@ use lease_core::profile::{Original, Rejoin};
 /// For how many io_timeouts an event is in progress (delta-lease §7).
 const EVENT_LIFETIME: u64 = 6;
 
+/// How many threads for lockspaces the engine can number.
+const LOCKSPACE_THREADS: usize = 255;
+
 /// How many clients may receive the events of one lockspace (delta-lease §7).
 const LISTENERS_MAX: usize = 32;
 
@@ -84,6 +87,8 @@ pub(super) fn may_refuse_join(case: &Case<'_>, name: &Name, host_id: HostId, pla
         Refusal::Exists => has_same(LISTED),
         Refusal::InProgress => has_same(&[Standing::Adding]),
         Refusal::Again => has_same(&[Standing::Removing]),
+        // A join that has timed out keeps its thread until its I/O has ended, so a long outage can use up all threads.
+        Refusal::Busy => known().count() + case.state.under_way.len() >= LOCKSPACE_THREADS,
         Refusal::WatchdogError => case.parameters().use_watchdog && !case.daemon.has_wdmd,
         // The record must have changed since the join began, or have an owner that does not expire.
         Refusal::HostIdBusy | Refusal::CawMiscompare => failed().is_none_or(|instance| {
