@@ -1,99 +1,37 @@
-//! Generated scenarios: what they are drawn from, that they find mistakes, and that a find is shrunk.
+//! Generated scenarios: their names, that they find mistakes, and that a find is shrunk.
 
-use crate::depth::is_deep;
-use scenarios::language::{FAULT, Kind, verbs};
 use scenarios::{
-    Case, Fault, ProfileName, Scenario, generated, generated_like, generated_named, generated_template,
-    generated_template_5, keys, seed_of_generated, shrink_scenario, simulate,
+    Case, Fault, ProfileName, Scenario, close_case_seeds, generated, generated_like, generated_named,
+    generated_template, generated_template_5, seed_of_generated, shrink_scenario, simulate,
 };
-use std::collections::BTreeSet;
-use toml::{Table, Value};
 
-/// What is never drawn, with the reason. An entry also stands for all that is within it. Faults and verbs beyond the
-/// fault model need no entry.
-const NEVER_DRAWN: [(&str, &str); 11] = [
-    ("check host.renewal_interval host.failure_age", "they belong to model checking"),
-    ("incident host.label event.procedure run.bound", "they change no run, or only when it is judged"),
-    (
-        "expect.hardened expect.sanlock_3_8_5 expect.sanlock_5_1 expect.without_leases expect.bugs expect.pinned",
-        "`hardened` must hold in each seed",
-    ),
-    ("expect.never expect.max_downtime", "faults do harm under each engine"),
-    ("behaviours run.profile host.profile faults.NAME.only", "the command line chooses the engine"),
-    ("host.no_path_retry storage.no_path_retry", "the reader turns them into `kind` or `fails_after`"),
-    ("host.device host.use_watchdog", "assumption A2"),
-    ("limits.damage event.snapshot event.join-as.offset", "assumptions A5 and A8"),
-    ("event.leave-child", "it breaks I-EX under each engine: see `child-works-on-unannounced`"),
-    ("event.drop-group", "it breaks I-LV under each engine: see `lvm-storage-lost-dropped`"),
-    ("faults.repeat-report event.repeat-report", "it breaks I-BELIEF under each engine: `vm-believed-on-two-hosts`"),
-];
-
-/// Returns the name of a key in this test: `host.id`, `event.cut.state`, or `event.cut` for the verb itself.
-fn path(table: &str, verb: Option<&str>, key: &str) -> String {
-    // A host gets a key of `[cluster]` as it gets its own.
-    let table = if table == "cluster" { "host" } else { table };
-    let parts = [table, verb.unwrap_or(""), if verb.is_some() && key == "do" { "" } else { key }];
-    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(".")
-}
-
-/// Adds the paths of all keys within a table, and of their texts: `event.cut.state.gone`.
-fn collect(name: &str, table: &Table, drawn: &mut BTreeSet<String>) {
-    let verb = table.get("do").and_then(Value::as_str);
-    for (key, value) in table {
-        for path in [path(name, None, key), path(name, verb, key)] {
-            drawn.extend(value.as_str().map(|word| format!("{path}.{word}")));
-            drawn.insert(path);
-        }
-        let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-        let inner = if name == "faults" { FAULT } else { key };
-        items.iter().filter_map(Value::as_table).for_each(|table| collect(inner, table, drawn));
-    }
-}
-
-/// Returns the paths of all keys and words within the fault model.
-fn language() -> BTreeSet<String> {
-    let is_beyond = |word: &str| {
-        Fault::named(word).is_some_and(Fault::beyond) || verbs().iter().any(|it| it.name == word && it.is_beyond())
-    };
-    let mut paths = BTreeSet::new();
-    for key in keys() {
-        let path = path(key.table, key.verb, key.key);
-        let words = if let Kind::Word(words) = key.row.kind { words } else { &[] };
-        let all = words.iter().map(|(word, _)| format!("{path}.{word}")).chain([path.clone()]);
-        paths.extend(all.filter(|path| !path.split('.').any(is_beyond)));
-    }
-    paths
-}
-
-/// Seeds that draw rare parts of the language. They only save time: the test goes on with others if a part is missing.
-const RARE_SEEDS: &[u64] = &[205, 208, 305, 331, 337, 377, 418, 450, 479, 485, 732, 907];
-
+/// The quick gate of a real build has no more than these.
 #[test]
-fn all_of_the_language_is_drawn() {
-    let never_drawn = || NEVER_DRAWN.iter().flat_map(|(paths, _)| paths.split(' '));
-    let is_within = |path: &str, excused: &str| format!("{path}.").starts_with(&format!("{excused}."));
-    let mut missing = language();
-    let wanted = Vec::from_iter(missing.iter().filter(|path| !never_drawn().any(|excused| is_within(path, excused))));
-
-    let mut drawn = BTreeSet::new();
-    let template = generated_template_5();
-    for seed in RARE_SEEDS.iter().copied().chain(0..5_000) {
-        collect("", &generated(seed).text.parse().unwrap(), &mut drawn);
-        if seed < 500 {
-            collect("", &generated_like(&template, seed).text.parse().unwrap(), &mut drawn);
-        }
-        if !is_deep() && wanted.iter().all(|path| drawn.contains(*path)) {
-            break;
+fn the_first_close_cases_have_all_that_is_close() {
+    let cases = close_case_seeds().take(36).map(generated).collect::<Vec<_>>();
+    let kinds: [fn(&Scenario) -> Vec<&String>; 3] = [
+        |case| case.hosts.iter().map(|it| &it.host_name).collect(),
+        |case| case.lockspaces.iter().map(|it| &it.name).collect(),
+        |case| case.resources.iter().map(|it| &it.name).collect(),
+    ];
+    let relations: [fn(&str, &str) -> bool; 3] = [
+        |one, other| one.starts_with(other),
+        |one, other| one.eq_ignore_ascii_case(other),
+        |one, other| one.len() >= 47 && one.len() == other.len() && other.starts_with(&one[..one.len() - 1]),
+    ];
+    for (kind, names) in kinds.iter().enumerate() {
+        for (relation, are_near) in relations.iter().enumerate() {
+            let has_pair = |names: Vec<&String>| names.iter().any(|a| names.iter().any(|b| a != b && are_near(a, b)));
+            assert!(cases.iter().map(names).any(has_pair), "no names of kind {kind} have relation {relation}");
         }
     }
-
-    missing.retain(|path| !drawn.contains(path));
-    for excused in never_drawn() {
-        let before = missing.len();
-        missing.retain(|path| !is_within(path, excused));
-        assert!(missing.len() < before, "{excused} is drawn, or is not in the language");
-    }
-    assert!(missing.is_empty(), "draw these in scenarios/src/generate/, or list them with a reason: {missing:#?}");
+    let neighbours = || cases.iter().flat_map(|case| case.script.iter().zip(case.script.iter().skip(1)));
+    assert!(
+        neighbours().any(|(one, next)| one.word == "release" && (one.host, &one.command) == (next.host, &next.command))
+    );
+    assert!(neighbours().any(|(one, next)| one.lasts.is_some_and(|lasts| one.at.low + lasts.low + 1 == next.at.low)));
+    let hosts = || cases.iter().flat_map(|case| &case.hosts);
+    assert!(hosts().any(|host| host.watchdog.is_some_and(|watchdog| host.io_timeout.low >= 4 * watchdog.low)));
 }
 
 #[test]

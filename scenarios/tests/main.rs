@@ -25,4 +25,5 @@ mod traces;
 mod variants;
 mod vms;
 mod waits;
+mod what_can_happen;
 mod windows;

@@ -8,8 +8,8 @@ use super::draft::{Draft, Table};
 use super::focus::Focus;
 use super::leases::Leases;
 
-const MIB: u64 = 1 << 20;
-const LABELS: [&str; 4] = ["A", "B", "C", "D"];
+pub(super) const MIB: u64 = 1 << 20;
+pub(super) const LABELS: [&str; 4] = ["A", "B", "C", "D"];
 
 /// Host names that begin alike, and two of the greatest length that differ only in their last byte.
 const HOST_NAMES: [&str; 5] = [
@@ -40,7 +40,7 @@ pub(super) struct Host {
     /// In seconds.
     pub(super) io_timeout: u64,
     /// In seconds.
-    kill_grace: u64,
+    pub(super) kill_grace: u64,
 }
 
 impl Host {
@@ -317,11 +317,11 @@ impl Cluster {
 }
 
 /// Returns the highest host id in an area with this sector size and area size.
-fn max_id((sector, align): (u64, u64)) -> u64 {
+pub(super) fn max_id((sector, align): (u64, u64)) -> u64 {
     if sector == 512 { 2_000 } else { 250 * align / MIB }
 }
 
-fn with_sizes(table: Table, sizes: Option<(u64, u64)>) -> Table {
+pub(super) fn with_sizes(table: Table, sizes: Option<(u64, u64)>) -> Table {
     let Some((sector, align)) = sizes else { return table };
     table.text("sector", sector).text("align", format_args!("{}M", align / MIB))
 }

@@ -20,10 +20,14 @@ pub(super) enum Focus {
     Failover,
     Pool,
     HostedEngine,
+    Repetitions,
+    Return,
+    Namesakes,
+    Limits,
 }
 
-/// Each focus, in how many of 50 scenarios it is drawn, and their title.
-const ALL: [(Focus, u64, &str); 14] = [
+/// Each focus, in how many of 50 scenarios it is drawn, and their title. Close cases have seeds of their own.
+const ALL: [(Focus, u64, &str); 18] = [
     (Focus::Ballots, 6, "Hosts contend for a lease while their I/O is slow, late or lost."),
     (Focus::Sharing, 5, "Clients share leases, convert them, and hand values on."),
     (Focus::Takeover, 6, "A host that holds a lease fails, and more goes wrong during the takeover."),
@@ -38,6 +42,14 @@ const ALL: [(Focus, u64, &str); 14] = [
     (Focus::Failover, 1, "A VM loses its host, and must be back when the settings say so."),
     (Focus::Pool, 2, "A pool manager changes the leases of VMs while hosts fail."),
     (Focus::HostedEngine, 1, "The manager's VM runs under a hosted engine while hosts fail."),
+    (
+        Focus::Repetitions,
+        0,
+        "Two processes of one host send requests and repeat them, and another host asks in between.",
+    ),
+    (Focus::Return, 0, "A host goes and comes back between two scans of another, which then asks for its leases."),
+    (Focus::Namesakes, 0, "Hosts find their host ids in use under names that are nearly their own."),
+    (Focus::Limits, 0, "An owner with timeouts at their limits has one fault in the instant after another."),
 ];
 
 impl Focus {
@@ -57,7 +69,7 @@ impl Focus {
 
     /// Whether the run may end with a liveness phase. VMs have none, and a host whose id is taken never gets a lease.
     pub(super) fn may_heal(self) -> bool {
-        !self.has_vms() && self != Focus::OneHostId
+        !self.has_vms() && !matches!(self, Focus::OneHostId | Focus::Namesakes)
     }
 
     /// Whether clients hold their leases so briefly that a few seconds have many ballots.
@@ -100,6 +112,7 @@ impl Author<'_> {
             Focus::Vms | Focus::VmsWithoutLeases | Focus::Failover | Focus::Pool | Focus::HostedEngine => {
                 self.add_vms()
             }
+            Focus::Repetitions | Focus::Return | Focus::Namesakes | Focus::Limits => return self.write_close_case(),
         };
         self.add_events_of_sanlock_5();
         if self.focus != Focus::Failover {

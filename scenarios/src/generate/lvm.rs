@@ -118,6 +118,13 @@ impl Author<'_> {
         let verb = dice.word("power-loss cut cut path-fails");
         let lasts = 2 * self.dead_age();
         self.draft.add(event(loss, verb).text("host", "A").time("lasts", lasts));
+        // The procedure `remove-and-drop`, when the host has given its locks up.
+        if self.lock_args.is_none() && verb != "power-loss" && self.newer_dice.one_in(2) {
+            let failed = loss + 8 * self.n;
+            self.draft.add(event(failed, "unmap-volume").text("host", "A"));
+            let dropped = failed + self.newer_dice.pick(&[1, 5]) * SECOND;
+            self.draft.add(event(dropped, "drop-group").text("host", "A").text("group", GROUPS[0]));
+        }
         self.draft.add(Table::new("[run]").time("duration", loss + lasts + 4 * self.n + 20 * SECOND));
         "A volume loses its host, and must be active again when the settings say so."
     }

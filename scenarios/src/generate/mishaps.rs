@@ -16,22 +16,33 @@ pub(super) struct When {
     pub(super) of: Option<&'static str>,
     pub(super) nth: u64,
     pub(super) at: u64,
+    /// So many microseconds later still.
+    pub(super) micros: u64,
 }
 
 impl When {
     /// Returns the first such moment of a host.
     pub(super) fn first(after: &'static str, host: &Host) -> When {
-        When { after, of: Some(host.label), nth: 1, at: 0 }
+        When { after, of: Some(host.label), nth: 1, at: 0, micros: 0 }
     }
 
     pub(super) fn later(self, millis: u64) -> When {
         When { at: self.at + millis, ..self }
     }
 
+    /// Returns the next instant that a run has. What was held up until this one has not run by then.
+    pub(super) fn next_instant(self) -> When {
+        When { micros: self.micros + 1, ..self }
+    }
+
     /// Begins an event at this time that needs no host.
     pub(super) fn event(self) -> Table {
         let event = Table::new("[[event]]").text("after", self.after).maybe_text("of", self.of);
-        event.maybe("nth", (self.nth > 1).then_some(self.nth)).maybe_time("at", (self.at > 0).then_some(self.at))
+        let event = event.maybe("nth", (self.nth > 1).then_some(self.nth));
+        match self.micros {
+            0 => event.maybe_time("at", (self.at > 0).then_some(self.at)),
+            micros => event.text("at", format_args!("{}us", 1_000 * self.at + micros)),
+        }
     }
 
     pub(super) fn on(self, host: &Host, verb: &str) -> Table {
@@ -113,7 +124,7 @@ impl Author<'_> {
         let is_any = verb == "any" || Fault::named(verb).is_some_and(|fault| !is_possible(&fault));
         let any = || dice.pick(&Fault::ALL.iter().copied().filter(is_possible).collect::<Vec<_>>()).id();
         let verb = if is_any { any() } else { verb };
-        let is_long = matches!(self.focus, Focus::Takeover | Focus::Fencing) && !dice.one_in(4);
+        let is_long = matches!(self.focus, Focus::Takeover | Focus::Fencing | Focus::Limits) && !dice.one_in(4);
         let lasts = match is_long {
             true => dice.pick(&[1, 1, 1, 2]) * cluster.long_time(dice, host),
             false => cluster.any_time(dice, host),

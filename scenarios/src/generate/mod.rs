@@ -14,12 +14,16 @@
 //! | `requests.rs` | requests of scripted clients and administrators |
 //! | `vms.rs` | VMs, their manager, pools and hosted engines |
 //! | `lvm.rs` | whole scenarios with volume groups, for a share of the seeds of both series |
+//! | `close_cases.rs`, `edges.rs` | small scenarios with repetitions, near-equal names, values at their limits and quick successions, for another share |
 //!
-//! To draw a new key of the language, add it where its table is drawn. A test names each key that is never drawn.
+//! To draw a new key of the language, add it where its table is drawn. `scenarios/tests/what_can_happen.rs` names each
+//! key that no search draws.
 
+mod close_cases;
 mod cluster;
 mod dice;
 mod draft;
+mod edges;
 mod focus;
 mod leases;
 mod lvm;
@@ -33,6 +37,7 @@ mod workload;
 
 use crate::file::behaviours::Behaviours;
 use crate::file::scenario::Scenario;
+pub use close_cases::close_case_seeds;
 use cluster::Cluster;
 use dice::Dice;
 use draft::{Draft, Table};
@@ -85,7 +90,8 @@ pub fn seed_of_generated(name: &str) -> Option<u64> {
 
 /// Draws the text of a scenario, and reads it as any other file is read.
 fn draw(seed: u64, behaviours: &Behaviours, is_for_real_programs: bool, is_for_sanlock_5: bool) -> Scenario {
-    let (mut draft, title) = lvm::draw(seed, is_for_real_programs, is_for_sanlock_5)
+    let (mut draft, title) = close_cases::draw(seed, is_for_real_programs, is_for_sanlock_5)
+        .or_else(|| lvm::draw(seed, is_for_real_programs, is_for_sanlock_5))
         .unwrap_or_else(|| draw_leases(seed, is_for_real_programs, is_for_sanlock_5));
     for (key, names) in [("with", &behaviours.with), ("without", &behaviours.without)] {
         if !names.is_empty() {

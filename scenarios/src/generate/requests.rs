@@ -66,7 +66,14 @@ impl Author<'_> {
         }
     }
 
-    fn client_request(&mut self, when: When, host: &Host, process: u64, verb: &str, resource: &Resource) -> Table {
+    pub(super) fn client_request(
+        &mut self,
+        when: When,
+        host: &Host,
+        process: u64,
+        verb: &str,
+        resource: &Resource,
+    ) -> Table {
         let (dice, cluster) = (self.dice, self.cluster);
         let event = when.on(host, verb).with("process", process);
         let about = event.clone().text("resource", cluster.resource_key(resource));
@@ -134,7 +141,7 @@ impl Author<'_> {
         }
     }
 
-    fn administrator_request(&mut self, when: When, host: &Host, verb: &str) -> Table {
+    pub(super) fn administrator_request(&mut self, when: When, host: &Host, verb: &str) -> Table {
         let (dice, cluster) = (self.dice, self.cluster);
         let (resource, other) = (dice.among(&cluster.resources), dice.among(&cluster.hosts));
         let (lockspace, other_id) = (cluster.lockspaces[resource.lockspace], other.ids[resource.lockspace]);

@@ -98,7 +98,7 @@ impl Author<'_> {
 
         // A first event, and others that follow it or each other.
         let length = 2 * dead + 30 * SECOND;
-        let mut when = When { after: "vm-up", of: None, nth: 1, at: dice.pick(&[0, SECOND, 10 * SECOND]) };
+        let mut when = When { after: "vm-up", of: None, nth: 1, at: dice.pick(&[0, SECOND, 10 * SECOND]), micros: 0 };
         let mut host = &cluster.hosts[0];
         for _ in 0..dice.between(2, if focus == Focus::Pool { 8 } else { 5 }) {
             let verbs =

@@ -169,7 +169,8 @@ fn the_gate_judges_sanlock_5_by_its_own_release() {
     let Some(program) = sanlock_5() else { return };
     let here = &folder("five-reference");
     // In each of these checks, 5.1.1 does something that 3.8.5 does not.
-    let runs = "add-and-remove-races:1 child-works-on:1 failed-acquire-leaves-a-vote:1 generated-0:0 generated-1:1";
+    let runs = "add-and-remove-races:1 child-works-on:1 failed-acquire-leaves-a-vote:1 generated-0:0 generated-1:1 \
+                generated5-114:114 generated5-331:331 generated5-387:387 generated-758:758";
     let only = runs.replace(' ', " --only ");
     let command = format!("gate --only conversation-a-host-joins-34e9 --only {only} --sanlock {program}");
     says(here, &command, 0, "1 conversation as 5.1.1 did");

@@ -9,7 +9,10 @@ use crate::selection::is_generated;
 use lease_core::printable::shown;
 use real::{Drill, Sanlock, drills};
 use scenarios::conversations::{Conversation, conversations, conversations_of_sanlock_5, profile_like};
-use scenarios::{Case, ProfileName, Scenario, generated_like, generated_template, nearest, seed_of_generated};
+use scenarios::{
+    Case, ClientCommand, Command, ProfileName, Scenario, close_case_seeds, generated_like, generated_named,
+    generated_template, generated_template_5, nearest, seed_of_generated,
+};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
@@ -22,9 +25,14 @@ const SAMPLE: usize = 10;
 const QUICK_COST: u64 = 60_000;
 /// About how long the recovery phase of a run takes, in simulated seconds.
 const RECOVERY_SECONDS: u64 = 250;
-/// How many generated scenarios the quick and the deep gate draw.
+/// The quick and the deep gate draw the generated scenarios of so many seeds.
 const GENERATED_QUICK: u64 = 10;
 const GENERATED_DEEP: u64 = 50;
+/// They also draw so many close cases, which are small and made to meet a daemon's comparisons and limits.
+const CLOSE_QUICK: usize = 36;
+const CLOSE_DEEP: usize = 120;
+/// The quick gate leaves a close case with a higher [`cost`] to the deep gate.
+const CLOSE_QUICK_COST: u64 = 1_000;
 /// The size of the field for a name.
 const NAME_BYTES: usize = 48;
 /// How many runs are made twice, to see that a seed gives the same run each time.
@@ -65,19 +73,22 @@ pub(super) struct Plan {
     /// The profile of the build's release.
     pub(super) profile: ProfileName,
     pub(super) scenarios: Vec<Arc<Scenario>>,
-    /// The template of the generated scenarios. `None`: the user has named the scenarios, so none is generated.
-    template: Option<Scenario>,
+    /// The templates of the generated scenarios: the first series, and that of sanlock 5 if the build has its formats.
+    /// Empty: the user has named the scenarios, so none is generated.
+    templates: Vec<Scenario>,
 }
 
 impl Plan {
     /// Takes scenarios that the `build` can run.
     pub(super) fn new(scenarios: Vec<Scenario>, is_catalogue: bool, build: &Sanlock) -> Plan {
         let drills = drills().into_iter().filter(|drill| drill.suits(build)).collect();
-        let template = is_catalogue.then(|| Scenario { external: Some(build.external()), ..generated_template() });
         let (profile, mut conversations) = (profile_like(&build.external()), conversations());
         conversations.extend(conversations_of_sanlock_5().into_iter().filter(|it| it.profiles()[0] == profile));
         conversations.retain(|it| build.has_index() || !it.needs_index());
-        Plan { scenarios: scenarios.into_iter().map(Arc::new).collect(), template, drills, conversations, profile }
+        let series = usize::from(is_catalogue) * if profile == ProfileName::Sanlock51 { 2 } else { 1 };
+        let templates = [generated_template(), generated_template_5()].into_iter().take(series);
+        let templates = templates.map(|template| Scenario { external: Some(build.external()), ..template }).collect();
+        Plan { scenarios: scenarios.into_iter().map(Arc::new).collect(), templates, drills, conversations, profile }
     }
 
     /// Returns the profile under which the engine does in a scenario what the build's release does.
@@ -87,7 +98,7 @@ impl Plan {
 
     /// Returns the checks that need no time budget.
     pub(super) fn minimum(&self, depth: Depth) -> Vec<Check> {
-        let is_catalogue = self.template.is_some();
+        let is_catalogue = !self.templates.is_empty();
         let mut by_cost = self.scenarios.iter().collect::<Vec<_>>();
         by_cost.sort_by_key(|scenario| cost(scenario));
         let (quick, others) = if is_catalogue { choose_quick(&by_cost) } else { (by_cost.clone(), Vec::new()) };
@@ -102,8 +113,12 @@ impl Plan {
         checks.extend(quick.into_iter().enumerate().map(|(index, scenario)| {
             Check::Run(Seed { scenario: Arc::clone(scenario), seed: SEEDS.start, is_repeated: index < REPEATED })
         }));
+        let (cheap, costly) =
+            self.close_cases(0..CLOSE_QUICK).partition::<Vec<_>, _>(|run| cost(&run.scenario) <= CLOSE_QUICK_COST);
+        checks.extend(cheap.into_iter().map(Check::Run));
         checks.extend((0..GENERATED_QUICK).filter_map(|seed| self.generated(seed)));
         if depth == Depth::Deep {
+            checks.extend(costly.into_iter().chain(self.close_cases(CLOSE_QUICK..CLOSE_DEEP)).map(Check::Run));
             checks.extend(troubled.into_iter().map(Check::Drill));
             checks.extend(rest.into_iter().filter(|_| is_catalogue).map(conversation));
             let (long, short) = others.into_iter().partition::<Vec<_>, _>(|scenario| is_long(scenario));
@@ -125,11 +140,24 @@ impl Plan {
         seeds.zip(GENERATED_DEEP..).flat_map(|(check, seed)| [check].into_iter().chain(self.generated(seed)))
     }
 
-    /// Returns the run of the scenario that this seed draws. `None` without a template, or if it is left out.
+    /// Returns the run of the scenario that this seed draws in the first series. `None` without a template, if it is left
+    /// out, or if it is among the close cases of the plan.
     fn generated(&self, seed: u64) -> Option<Check> {
-        let scenario = Arc::new(generated_like(self.template.as_ref()?, seed));
+        let is_close = close_case_seeds().take(CLOSE_DEEP).any(|close| close == seed);
+        self.drawn(self.templates.first().filter(|_| !is_close)?, seed).map(Check::Run)
+    }
+
+    /// Returns the runs of the close cases with these numbers. The series of the build share them.
+    fn close_cases(&self, numbers: Range<usize>) -> impl Iterator<Item = Seed> {
+        let all = close_case_seeds().take(CLOSE_DEEP).flat_map(|seed| self.templates.iter().map(move |it| (it, seed)));
+        all.take(numbers.end).skip(numbers.start).filter_map(|(template, seed)| self.drawn(template, seed))
+    }
+
+    /// Returns the run of the scenario that this seed draws. `None`: the build cannot run it, or it cannot be judged.
+    fn drawn(&self, template: &Scenario, seed: u64) -> Option<Seed> {
+        let scenario = Arc::new(generated_like(template, seed));
         let is_possible = Case::new(&scenario, self.profile_in(&scenario), seed).lacks().is_none();
-        (is_possible && can_be_judged(&scenario)).then(|| Check::run(&scenario, seed))
+        (is_possible && can_be_judged(&scenario)).then_some(Seed { scenario, seed, is_repeated: false })
     }
 
     /// Returns the check that `--only` names.
@@ -137,7 +165,10 @@ impl Plan {
         let run = name.rsplit_once(':').and_then(|(scenario, seed)| {
             let seed = seed.parse().ok()?;
             let listed = self.scenarios.iter().find(|it| name_of_run(it, seed) == name).cloned();
-            let drawn = || Some(Arc::new(generated_like(self.template.as_ref()?, seed_of_generated(scenario)?)));
+            let drawn = || {
+                let template = self.template_of(&generated_named(scenario)?)?;
+                Some(Arc::new(generated_like(template, seed_of_generated(scenario)?)))
+            };
             Some(Check::run(&listed.or_else(drawn)?, seed))
         });
         let held =
@@ -159,14 +190,19 @@ impl Plan {
     /// Whether a run of this scenario counts for the common verdict of all generated scenarios. Returns their template
     /// if so.
     pub(super) fn template_of(&self, scenario: &Scenario) -> Option<&Scenario> {
-        self.template.as_ref().filter(|_| is_generated(scenario))
+        self.templates.get(usize::from(scenario.needs_sanlock_5())).filter(|_| is_generated(scenario))
     }
 }
 
-/// Whether the engine can tell what is known of 3.8.5 in a generated scenario. It cannot if a resource's name fills its
-/// field, or if its value (LVB) lies in the next area: real daemons then violate I-ANS and I-LVB where it does not.
+/// Whether the engine can tell what is known of 3.8.5 in a generated scenario. It cannot if a client lists leases with a
+/// name that fills its field, or if a value (LVB) lies in the next area: real daemons then violate I-ANS and I-LVB where
+/// it does not.
 fn can_be_judged(scenario: &Scenario) -> bool {
-    scenario.resources.iter().all(|resource| resource.name.len() < NAME_BYTES && resource.geometry.lvb_fits())
+    let resources = scenario.resources.iter().map(|resource| &resource.name);
+    let has_full_name = resources.chain(scenario.lockspaces.iter().map(|it| &it.name)).any(|it| it.len() == NAME_BYTES);
+    let inquires = scenario.workload.inquire.high > 0
+        || scenario.script.iter().any(|event| matches!(event.command, Command::Client(_, ClientCommand::Inquire)));
+    !(has_full_name && inquires) && scenario.resources.iter().all(|resource| resource.geometry.lvb_fits())
 }
 
 /// Whether a scenario is about VMs or pools. These take long, and ask little of the daemon that others do not.
