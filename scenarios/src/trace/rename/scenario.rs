@@ -14,6 +14,9 @@ use toml::de::{DeTable, DeValue};
 /// This replaces the opening comment of a scenario.
 const STORY: &str = "# A run whose names were replaced.\n";
 
+/// Completes a request whose place does not matter.
+const ANY_PLACE: &str = " place=d0:0";
+
 /// Writes the file of a scenario again with other names, and parses it. Returns the new scenario and the replacements.
 /// `setup` is the cluster of the old scenario.
 pub(super) fn renamed(old: &Scenario, setup: &Setup) -> Result<(Scenario, Renaming), BadTrace> {
@@ -147,6 +150,16 @@ impl Rewriter<'_> {
         names.renamed_action(action, self.setup).text(&setup)
     }
 
+    /// Returns the value of `do` with the new names. `None`: it is no request.
+    fn renamed_request(&self, text: &str) -> Option<String> {
+        if let Ok(action) = Action::parse(text, self.setup) {
+            return Some(self.request_text(&action));
+        }
+        // A scenario knows the place of a lease that has got a new name, but the text of an action must state one.
+        let action = Action::parse(&format!("{text}{ANY_PLACE}"), self.setup).ok()?;
+        Some(self.request_text(&action).replace(ANY_PLACE, ""))
+    }
+
     /// Returns the string `text` of `key` in `section` with the new names. The string may be a name itself, a request
     /// (`do`), or the hexadecimal sector at `offset` (`bytes`). Other words, numbers and durations stay.
     fn renamed_text(&self, section: &str, key: &str, offset: u64, text: &str) -> String {
@@ -166,9 +179,7 @@ impl Rewriter<'_> {
                 return known.cloned().unwrap_or_else(|| names.unlisted_replacement(text));
             }
             // A command that is no request contains no name.
-            (_, "do") => {
-                return Action::parse(text, self.setup).map_or(text.to_owned(), |action| self.request_text(&action));
-            }
+            (_, "do") => return self.renamed_request(text).unwrap_or_else(|| text.to_owned()),
             (_, "bytes") => {
                 let bytes = parse_hex(text).map(|bytes| names.renamed_sector(self.setup, (DiskId(0), offset), &bytes));
                 return bytes.iter().flat_map(|bytes| bytes.iter()).map(|byte| format!("{byte:02x}")).collect();
