@@ -76,10 +76,11 @@ impl Lease {
             if me.is_some_and(|me| me.0 == id) {
                 self.voted = self.voted.max((block.version, block.voted));
             }
-            if let Some(look) = &mut thread.look {
-                if id == look.leader.owner.0 && block.is_released {
-                    look.released = Some(block.version);
-                }
+            if let Some(look) = &mut thread.look
+                && id == look.leader.owner.0
+                && block.is_released
+            {
+                look.released = Some(block.version);
             }
         }
         if !is_whole {
