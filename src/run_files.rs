@@ -111,7 +111,11 @@ impl RunFiles {
         let again = crate::selection::command_line();
         let index = page::ChecksPage { only, harm: &scope.harm, ..checks_page(judged, scenarios, &again) };
         let command_of = |check: &CheckResult| self.commands.borrow().get(check.page.as_ref()?).cloned();
-        let text = || index.text_with_section(&command_of, &reports::tested::lines(&scope.tested), &Default::default());
+        let mut notes = reports::tested::lines(&scope.tested);
+        if let ([proof], [check]) = (&scope.searches[..], judged) {
+            notes += &if check.property.is_none() { proof.lines() } else { proof.checker_line() };
+        }
+        let text = || index.text_with_section(&command_of, &notes, &Default::default());
         let fill = |file: &mut File| file.write_all(text().as_bytes());
         match self.pages.write("index.html", fill) {
             Ok(Some(file)) => screen.say(&format!("Page: {}\n", shown(&file)))?,

@@ -100,8 +100,9 @@ pub(crate) fn crash_report(verdict: &Verdict) -> String {
 
 /// Checks that the programs can take the place of the daemons in a trace. The error says what they lack.
 pub(crate) fn can_run(trace: &Trace, sanlock: &Sanlock) -> Result<(), String> {
-    let scenario = Scenario { external: Some(sanlock.external()), ..trace.scenario.clone() };
-    Case { scenario: &scenario, ..trace.case() }.lacks().map_or(Ok(()), Err)
+    let mut trace = trace.clone();
+    trace.scenario.external = Some(sanlock.external());
+    trace.case().lacks().map_or(Ok(()), Err)
 }
 
 /// Gives the real programs to all scenarios that can have them. Returns these scenarios, and the others.

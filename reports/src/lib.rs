@@ -75,6 +75,8 @@ pub mod outcome;
 pub mod parts;
 #[doc(hidden)]
 pub mod procedures;
+#[doc(hidden)]
+pub mod proof;
 mod released;
 pub mod results;
 #[doc(hidden)]

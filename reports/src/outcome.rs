@@ -75,9 +75,10 @@ pub fn headline_about(judged: &CheckResult, only: Option<Property>) -> String {
             [one] => format!("Not tested: {one} never happened"),
             several => format!("Not tested: {} faults or events never happened", several.len()),
         },
-        CampaignVerdict::Holds if judged.standing == Expectation::Expected => match judged.searched {
-            Some(_) => format!("No rule is broken in any of {extent}"),
-            None => format!("{} in {extent}", nothing_broken(only)),
+        CampaignVerdict::Holds if judged.standing == Expectation::Expected => match (&judged.searched, only) {
+            (Some(_), None) => format!("No rule is broken in any of {extent}"),
+            (Some(_), Some(property)) => format!("The rule {property} is not broken in any of {extent}"),
+            (None, _) => format!("{} in {extent}", nothing_broken(only)),
         },
         // From here on, no violation was found, and the result does not simply hold as expected.
         _ if judged.expected == CampaignVerdict::Violated => {

@@ -3,6 +3,7 @@
 
 use crate::excuses::ExcusedIn;
 use crate::harm::HarmIn;
+use crate::proof::Proof;
 use crate::results::CheckResult;
 use crate::tested::TestedIn;
 use model::checker::StuckReason;
@@ -34,6 +35,10 @@ pub struct Scope {
     /// have none.
     #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
     pub stuck: Vec<Stuck>,
+    /// What each search has covered.
+    #[doc(hidden)]
+    #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
+    pub searches: Vec<Proof>,
     /// What the checks have not judged, for each result of a campaign.
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

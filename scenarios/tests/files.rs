@@ -128,11 +128,11 @@ fn mistakes_in_a_world_to_be_checked_are_told_like_all_others() {
     assert!(unknown.ends_with(", drained_release), found \"magic\""), "{unknown}");
     check(
         "[check]",
-        "x.toml:2: [check] world: expected one of ballots, host-ids, leases, machines, cluster, pool, lvm, found nothing",
+        "x.toml:2: [check] world: expected one of ballots, host-ids, leases, machines, contender, cluster, pool, lvm, found nothing",
     );
     check(
         "[check]\nworld = \"seeds\"",
-        "x.toml:3: [check] world: expected one of ballots, host-ids, leases, machines, cluster, pool, lvm, found \"seeds\"",
+        "x.toml:3: [check] world: expected one of ballots, host-ids, leases, machines, contender, cluster, pool, lvm, found \"seeds\"",
     );
     check(
         "[check]\nworld = \"cluster\"",

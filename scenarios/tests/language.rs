@@ -96,6 +96,7 @@ fn places(key: &Key) -> Vec<Place> {
         "check" => vec![
             place("[cluster]\nhosts = 2\n[[resource]]\nnum_hosts = 2", &[("world", "'ballots'")]),
             place("", &[("world", "'leases'")]),
+            place("[cluster]\nhosts = 2", &[("world", "'contender'")]),
             place("[cluster]\nhosts = 2\n[[vm]]", &[("world", "'cluster'")]),
             place("[[vm]]\nlease = 'R1'", &[("world", "'pool'")]),
             place("[cluster]\nhosts = 2\n[[volume_group]]\n[[volume]]\non = 'A'", &[("world", "'lvm'")]),

@@ -1,18 +1,20 @@
 //! `check`: searches all states of small state spaces.
 //!
-//! It can also show the states in a browser, with the Explorer of stateright, another model checker.
+//! It can also show the states in a browser, with the Explorer of stateright.
 
 mod output;
+mod releases;
 mod root_causes;
 mod search;
 mod stuck;
 
-pub(crate) use output::{brief_text, verbose_text};
+use output::brief_text;
+pub(crate) use output::verbose_text;
 #[cfg(feature = "mutants")]
 pub(crate) use search::PathForm;
-pub(crate) use search::{Answer, SearchOptions, Subject, search};
+pub(crate) use search::{Answer, CheckerChoice, SearchOptions, Subject, is_for_stateright, search};
 
-use crate::arguments::{Detail, Jobs, ResultFiles, bytes, duration, is_same_name};
+use crate::arguments::{Detail, Jobs, ResultFiles, bytes, duration, is_same_name, property};
 use crate::colour;
 use crate::interrupt;
 use crate::invocation::Invocation;
@@ -28,14 +30,18 @@ use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
 use model::checker::plan::Reductions;
 use model::checker::search::Order;
+use model::history::Property;
 use reports::account::Account;
-use reports::results::{CheckResult, worst};
+use reports::results::{CampaignVerdict, CheckResult, worst};
 use reports::scope::{Scope, Skipped};
 use reports::{outcome, table};
 use scenarios::{Behaviours, CheckPlan, ProfileName, Scenario, UnknownBehaviour};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
+
+/// With less memory than this, stateright searches only if the user asks for it.
+const STATERIGHT_MEMORY: u64 = 1 << 30;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
@@ -47,13 +53,17 @@ pub(crate) struct Arguments {
     /// wherever a scenario has leases
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
+    /// Look only for violations of this rule, such as I-EX for two owners, and search on past all others
+    #[arg(long, value_name = "PROPERTY", value_parser = property, conflicts_with = "root_causes")]
+    property: Option<Property>,
     #[command(flatten)]
     jobs: Jobs,
     /// Search breadth-first to the end. That needs more memory, but a search that is stopped has then seen every order
     /// of more steps
     #[arg(long)]
     bfs: bool,
-    /// Search with the model checkers of the stateright library, as a second opinion. They ignore --max-memory
+    /// Search with stateright, whatever the kind and size of the world. It ignores --max-memory. By default it searches the
+    /// worlds of ballots and of a contender, unless they are large
     #[arg(long)]
     stateright: bool,
     /// The memory that a search may use (512M, 16G)
@@ -106,6 +116,18 @@ impl Arguments {
     /// `hardened` if the scenario can run under it, otherwise `without_leases`.
     fn profile_of(&self, world: &Scenario) -> ProfileName {
         self.profile.unwrap_or_else(|| world.usual_profile())
+    }
+
+    /// Only our own search keeps to a small limit of memory, and says how far a stopped search is complete.
+    fn checker(&self, plan: &CheckPlan) -> CheckerChoice {
+        let may_be_stopped = self.bfs || self.budget.is_some() || plan.states.is_some();
+        if self.stateright {
+            CheckerChoice::Stateright
+        } else if may_be_stopped || self.max_memory < STATERIGHT_MEMORY {
+            CheckerChoice::Own
+        } else {
+            CheckerChoice::Fitting
+        }
     }
 
     #[cfg(feature = "mutants")]
@@ -193,9 +215,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         threads: arguments.jobs.number(),
         order: if arguments.bfs { Order::BreadthFirst } else { Order::DepthFirst },
         nearest_first: !arguments.bfs && !arguments.stateright,
-        under_stateright: arguments.stateright,
+        checker: CheckerChoice::Own,
         max_bytes: arguments.max_memory,
         budget: arguments.budget.map(|budget| (watch, budget)),
+        tested_states: search::TESTED_STATES,
         stuck: arguments.stuck_states,
         // With any change of the state space, the file's number of states no longer applies.
         as_written: changes == Changes::default(),
@@ -213,21 +236,28 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let outputs = Outputs::new(&arguments.files, None)?;
     // `--quiet` allows one headline, which must speak of all searches.
     let only_sums_up = screen.is_quiet && selected.len() > 1;
-    let (mut judged, mut steps, mut stuck) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut judged, mut steps, mut scope) = (Vec::new(), Vec::new(), Scope::default());
     let mut ways_to_repeat = Vec::new();
     for (scenario, plan) in &selected {
-        let subject = Subject { scenario, plan, profile: arguments.profile_of(scenario), mutant: arguments.mutant() };
-        let mut answer = search(&subject, &search_options)?;
+        let (profile, mutant) = (arguments.profile_of(scenario), arguments.mutant());
+        let subject = Subject { scenario, plan, profile, mutant, only: arguments.property };
+        let mut answer =
+            search(&subject, &SearchOptions { checker: arguments.checker(plan), ..search_options.clone() })?;
+        let is_plain_hardened = profile == ProfileName::Hardened && mutant.is_none() && changes == Changes::default();
+        if is_plain_hardened && answer.judged.verdict == CampaignVerdict::Holds {
+            answer.proof.releases = releases::sentences(&subject, &search_options, selected.len() == 1)?;
+        }
         let again = reproducing_command(scenario, arguments, &changes);
         if !only_sums_up {
-            print_answer(&answer, &again, arguments.detail, screen)?;
+            print_answer(&answer, &again, arguments, screen)?;
         }
         if let Some(trace) = answer.trace().cloned() {
             write_run_files(&mut answer.judged, &trace, &again, &Invocation::default(), &run_files, screen)?;
         }
         screen.say(if selected.len() > 1 && !only_sums_up { "\n" } else { "" })?;
         steps.push(answer.complete_up_to_steps);
-        stuck.extend(answer.stuck.iter().flat_map(|stuck| stuck.for_json(&answer.judged)));
+        scope.searches.push(answer.proof.clone());
+        scope.stuck.extend(answer.stuck.iter().flat_map(|stuck| stuck.for_json(&answer.judged)));
         ways_to_repeat.push((subject.profile, answer.trace().cloned(), again));
         judged.push(answer.judged);
     }
@@ -236,23 +266,22 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if only_sums_up {
         screen
             .with_headline(colour::severity(&judged))
-            .prose(&format!("{}.", outcome::headline_of_all(&judged, None)))?;
+            .prose(&format!("{}.", outcome::headline_of_all(&judged, arguments.property)))?;
     }
     if judged.len() > 1 && arguments.detail.verbose {
         screen.table(&table::worlds(&judged))?;
     }
     run_files.write_verdicts(
-        &Scope::default(),
+        &scope,
         &judged,
         &selected.into_iter().map(|(scenario, _)| scenario).collect::<Vec<_>>(),
-        None,
+        arguments.property,
         screen,
     )?;
     explain_missing_files(&judged, arguments, screen)?;
     scope::print_skipped(&skipped, arguments.detail.verbose, screen)?;
     screen.prose(&table::verdict_line(&judged))?;
-    let mut scope = Scope::without(skipped);
-    scope.stuck = stuck;
+    scope.skipped = skipped;
     let outputs = outputs.describing(&judged, |index| {
         let (profile, trace, again) = &ways_to_repeat[index];
         let account = trace.as_ref().and_then(|trace| Account::of_run(trace, &crate::interrupt::may_go_on).ok());
@@ -285,10 +314,12 @@ fn explain_missing_files(judged: &[CheckResult], arguments: &Arguments, screen: 
 }
 
 /// Prints the result of one search. `again` is the command that reproduces its violation.
-fn print_answer(answer: &Answer, again: &str, detail: Detail, screen: &mut Screen) -> Result<(), Misuse> {
+fn print_answer(answer: &Answer, again: &str, arguments: &Arguments, screen: &mut Screen) -> Result<(), Misuse> {
     let is_violated = answer.judged.property.is_some();
-    screen.with_headline(colour::severity(std::slice::from_ref(&answer.judged))).prose(&brief_text(answer))?;
-    if detail.verbose {
+    screen
+        .with_headline(colour::severity(std::slice::from_ref(&answer.judged)))
+        .prose(&brief_text(answer, arguments.property))?;
+    if arguments.detail.verbose {
         screen.lines(&format!("\n{}", verbose_text(answer)))?;
     }
     if is_violated { screen.say(&format!("Again: {again}\n")) } else { Ok(()) }
@@ -341,7 +372,8 @@ fn serve(
         std::process::exit(0);
     });
     screen.say(&format!("{} ({profile}): http://{address}/ (Ctrl-C ends it)\n", scenario.name))?;
-    let Err(error) = search::serve(&Subject { scenario, plan, profile, mutant: None }, address)?;
+    let Err(error) =
+        search::serve(&Subject { scenario, plan, profile, mutant: None, only: arguments.property }, address)?;
     Err(Misuse::new(format_args!("--serve {address}: expected an address to listen at, found: {error}")))
 }
 
@@ -353,6 +385,7 @@ fn reproducing_command(scenario: &Scenario, arguments: &Arguments, changes: &Cha
         false => lease_core::printable::quoted(&scenario.file),
     };
     let mut command = format!("leaselab check {word} --profile {}", arguments.profile_of(scenario));
+    command.extend(arguments.property.map(|property| format!(" --property {property}")));
     let Changes { behaviours: Behaviours { with, without }, reductions } = changes;
     for (flag, names) in [("--with", with), ("--without", without), ("--no-reduction", reductions)] {
         for name in names {

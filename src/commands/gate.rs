@@ -220,7 +220,15 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
 
     // Write the pages and the report. The text below names the report only if it was written.
-    let Findings { mut checked, different, further_runs, further_excused: mut excused, sequences, .. } = findings;
+    let Findings {
+        mut checked,
+        different,
+        further_runs,
+        further_excused: mut excused,
+        sequences,
+        bounded_searches,
+        ..
+    } = findings;
     for check in &mut checked {
         check.invocation = invocation.clone();
     }
@@ -277,9 +285,13 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         (false, false) => match &real {
             Some(real) => real.green(&results, seconds) + &report::allowed_harm(&checked),
             None if !given.only.is_empty() => format!("GREEN after {seconds} s: no difference from the baseline.\n"),
-            None => {
-                report::green(&checked, &selection, options.depth, (further_runs + extra_runs, &sequences), seconds)
-            }
+            None => report::green(
+                &checked,
+                bounded_searches,
+                options.depth,
+                (further_runs + extra_runs, &sequences),
+                seconds,
+            ),
         },
     })?;
     screen.prose(&notes)?;
@@ -310,6 +322,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let mut scope = Scope::without(impossible);
     scope.findings = listed.iter().map(|finding| finding.for_json()).collect();
     (scope.harm, scope.tested) = (checked::own_harm(&checked), tested);
+    scope.searches = checked.iter().filter_map(|check| Some(check.answer.as_ref()?.proof.clone())).collect();
     let with_runs = checked.iter().filter(|checked| checked.excused.answers > 0);
     scope.excused = with_runs.map(|it| ExcusedIn::new(&it.judged.scenario, it.judged.profile, &it.excused)).collect();
     let outputs = outputs.describing(&judged, |index| Some(checked[index].failure()));

@@ -236,6 +236,7 @@ fn listing(kinds: &[Kind]) -> Listing {
             beyond: world.beyond,
             hosts: world.hosts.len(),
             kind: match check.plan {
+                _ if world.contender().is_some() => "contender",
                 Plan::Ballots(_) => "ballots",
                 Plan::HostIds(_) => "host-ids",
                 Plan::Leases(_) => "leases",

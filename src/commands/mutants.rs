@@ -364,15 +364,17 @@ impl Hunt<'_> {
                 threads: 1,
                 order: Order::DepthFirst,
                 nearest_first: false,
-                under_stateright: false,
+                checker: check::CheckerChoice::Own,
                 max_bytes: WORLDS_MEMORY,
                 // A bug in the engine may make a small state space infinite, so each gets a third of the time left.
                 budget: Some((Stopwatch::start(), left / 3)),
+                tested_states: 0,
                 stuck: false,
                 as_written: false,
                 shows_progress: !self.is_quiet,
             };
-            let subject = check::Subject { scenario, plan, profile: ProfileName::Hardened, mutant: Some(mutant) };
+            let subject =
+                check::Subject { scenario, plan, profile: ProfileName::Hardened, mutant: Some(mutant), only: None };
             let Answer { judged, found, .. } = check::search(&subject, &search_options)?;
             // An assertion only shows that the state space cannot represent the mutant. That does not count as caught.
             let Some(property) = judged.property.filter(|property| Property::from_id(property).is_some()) else {

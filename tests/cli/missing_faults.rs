@@ -95,7 +95,8 @@ fn each_view_of_a_search_names_the_fault() {
     for file in ["out.xml", "out.html"] {
         assert!(read(&here.join(file)).contains(sentence), "{file}");
     }
-    let gate = leaselab_in(here, "gate world.toml --json gate.json");
+    // The deep gate searches the world under each profile, and names several searches only on request.
+    let gate = leaselab_in(here, "gate world.toml --verbose --json gate.json");
     assert_eq!(gate.status.code(), Some(0), "{gate:?}");
     assert!(unwrapped(&stdout(&gate)).contains(&format!("world (hardened): {sentence}")), "{gate:?}");
     let results = json(&here.join("gate.json"))["results"].as_array().unwrap().clone();

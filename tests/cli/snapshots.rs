@@ -191,6 +191,19 @@ fn check_counts_the_states_of_a_world_that_holds() {
             status 0
             No rule is broken in any of 28,868 states.
             check-ballots-2 (hardened): complete: no violation in any of 28868 states
+            Searched by the model checker stateright.
+            It has looked for: two owners (I-EX), ballot broken (I-AGREE), owner not on disk
+            (I-DUR).
+            world: ballots; hosts A, B; acquires without limit; no crash; no late write
+            tick: none, there is no time
+            This world leaves out: time, renewals and watchdogs (each host is told who is
+            alive); crashes; writes that land after their timeout; I/O errors; a read that
+            sees the blocks at different moments; shared leases; a third host; a second
+            process on a host.
+            sanlock 3.8.5 breaks a rule here (ballot broken):
+            leaselab check check-ballots-2 --profile sanlock_3_8_5
+            sanlock 5.1.1 breaks a rule here (ballot broken):
+            leaselab check check-ballots-2 --profile sanlock_5_1
             1 of 1 verdicts as expected
         "#]],
     );
@@ -217,6 +230,8 @@ fn check_explains_a_violation() {
 
             check-ballots-2-crashes (hardened): I-AGREE is violated, but no violation was
             expected
+            Searched by the model checker stateright, and leaselab's own model checker
+            agrees.
             The shortest path has 12 steps; --verbose shows more of it.
             Again: leaselab check check-ballots-2-crashes --profile hardened --without own_vote
             0 of 1 verdicts as expected, 1 UNEXPECTED

@@ -39,6 +39,11 @@ impl<'a> Driver<'a> {
         self.at
     }
 
+    /// Sets the time of the next action, unless that is later already. The caller has done what is due before.
+    pub(super) fn skip_to(&mut self, to: Instant) {
+        self.at = self.at.max(to);
+    }
+
     /// Carries out an action [`STEP`] later, after everything that is due by then.
     pub(super) fn act(&mut self, action: Action) -> Result<(), String> {
         self.advance_to(self.at.after_micros(STEP.micros()))?;
@@ -46,7 +51,7 @@ impl<'a> Driver<'a> {
     }
 
     /// Carries out an action without letting time pass. Does nothing once an invariant is violated.
-    fn act_now(&mut self, action: &Action) -> Result<(), String> {
+    pub(super) fn act_now(&mut self, action: &Action) -> Result<(), String> {
         if self.world.violation().is_some() {
             return Ok(());
         }

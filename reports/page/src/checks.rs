@@ -141,7 +141,9 @@ impl ChecksPage<'_> {
         );
         let origin = real.map_or(origin.clone(), |check| format!("{origin}, with the {}", check.engine()));
         let runs = self.judged.iter().map(|check| check.counts.seeds).sum();
-        let extent = format!("{}, {}", counted(self.judged.len() as u64, "verdict"), counted(runs, "run"));
+        let states = self.judged.iter().filter_map(|check| Some(check.searched.as_ref()?.unique_states)).sum();
+        let work = if runs == 0 && states > 0 { counted(states, "state") } else { counted(runs, "run") };
+        let extent = format!("{}, {work}", counted(self.judged.len() as u64, "verdict"));
         Document { tone: tone(severity), about: [&origin, &extent], status, headline: &headline, lead: &lead, body }
             .text()
     }

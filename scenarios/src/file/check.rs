@@ -4,7 +4,7 @@
 //!
 //! ```toml
 //! [check]
-//! world = "ballots"          # or "host-ids", "leases", "machines", "cluster", "pool", "lvm": see model::checker
+//! world = "ballots"          # or "host-ids", "leases", "machines", "contender", "cluster", "pool", "lvm": see model::checker
 //! crashes = "unlimited"      # or a number; each key has a default
 //! without = ["memory"]       # reductions to switch off; the default is none
 //! unique = { hardened = 499_429 }  # the number of states
@@ -255,6 +255,28 @@ impl CheckPlan {
     }
 }
 
+/// Checks that a cluster fits the world of a contender. If not, returns what was expected and what was found.
+pub(crate) fn check_contender_cluster(
+    hosts: &[HostPlan],
+    lockspaces: &[LockspacePlan],
+    resources: &[ResourcePlan],
+) -> Result<(), (String, String)> {
+    if hosts.len() != 2 {
+        return Err(("2 hosts in such a world: the owner and the contender".to_owned(), hosts.len().to_string()));
+    }
+    if lockspaces.len() != 1 {
+        return Err(("one lockspace in such a world".to_owned(), lockspaces.len().to_string()));
+    }
+    // With a watchdog, the owner of such a lease would be reset although the world lets it go on for ever.
+    if !lockspaces[0].format.has_timeout() && hosts[0].join_watchdog {
+        return Err(("watchdog = false on the owner of leases without a timeout".to_owned(), "a watchdog".to_owned()));
+    }
+    if resources[0].geometry != lockspaces[0].geometry {
+        return Err(("a resource with the sizes of its lockspace".to_owned(), "other sizes".to_owned()));
+    }
+    Ok(())
+}
+
 /// Returns the profiles under which this kind of state space can be searched.
 const fn profiles_of(plan: &Plan) -> &'static [ProfileName] {
     match plan {
@@ -349,7 +371,7 @@ fn describe_timed_faults(plan: &TimedPlan) -> String {
     let mut words = vec![whose, "crashes and rejoins without limit"];
     let faults = [
         (plan.jitter, "clocks advance in any order within a tick"),
-        (plan.slow_io, "lockspace I/O takes any time"),
+        (plan.slow_io, "joins and renewals take any time"),
         (plan.stalls, "daemons and wdmd stall for any time"),
         (plan.daemon_kills, "daemons are killed"),
         (plan.late_renewals, "renewal writes land late"),

@@ -2,6 +2,7 @@
 //! name the type of the manager's settings, so the reader stores these facts there. Only `Scenario::extras` reads them.
 
 use crate::file::forbidden::Forbidden;
+use model::checker::contender::ContenderPlan;
 use model::setup::HostSet;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -9,6 +10,8 @@ pub(crate) struct Extras {
     /// Whether processes send their requests about leases on their registered connections, and not on second ones.
     pub(crate) asks_on_registered: bool,
     pub(crate) forbidden: Forbidden,
+    /// Set in `world = "contender"`. `CheckPlan::plan` then says what the paths of that world do in the simulator.
+    pub(crate) contender: Option<ContenderPlan>,
     /// The hosts to which the file gives a `name`.
     pub(crate) named_hosts: HostSet,
 }

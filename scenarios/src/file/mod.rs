@@ -37,3 +37,4 @@ pub(crate) mod typography;
 pub(crate) mod variants;
 pub(crate) mod vms;
 mod without_effect;
+mod world;

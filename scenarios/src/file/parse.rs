@@ -45,7 +45,7 @@ mod requests;
 mod script;
 
 use crate::file::behaviours::Behaviours;
-use crate::file::check::CheckPlan;
+use crate::file::check::{CheckPlan, check_contender_cluster};
 use crate::file::cluster::HostPlan;
 use crate::file::extras::Extras;
 use crate::file::faults::{Fault, FaultWish, Mix, PerFault, Trigger, current_name};
@@ -143,10 +143,13 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     let mut manager = reader.table("manager", vms::read_manager)?;
     let mut extras = Extras { forbidden: expect.forbidden, ..Extras::default() };
     let mut check = match has_check {
-        true => Some(reader.table("check", |table| Ok((table.at(), CheckPlan::read(table, beyond, &manager)?)))?),
+        true => Some(
+            reader.table("check", |table| Ok((table.at(), CheckPlan::read(table, beyond, &manager, &mut extras)?)))?,
+        ),
         false => None,
     };
-    let shared_host_ids = check.as_ref().is_some_and(|(_, check)| check.is_about_host_ids());
+    let shared_host_ids =
+        extras.contender.is_some() || check.as_ref().is_some_and(|(_, check)| check.is_about_host_ids());
     let allowed = Allowances { beyond, has_check, shared_host_ids };
 
     // The cluster: disks, areas, hosts and machines.
@@ -248,6 +251,9 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     if let Some((at, check)) = &check {
         check
             .check_cluster(&hosts, &lockspaces, &resources, &vms)
+            .and_then(|()| {
+                extras.contender.map_or(Ok(()), |_| check_contender_cluster(&hosts, &lockspaces, &resources))
+            })
             .map_err(|(expected, found)| reader.error(*at, "[check]", expected, found))?;
         let sanlock_5_1 = expect.sanlock_5_1.as_ref().unwrap_or(&expect.sanlock);
         let results = [&expect.sanlock, sanlock_5_1, &expect.hardened, &expect.without_leases];

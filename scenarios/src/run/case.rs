@@ -221,7 +221,12 @@ fn draw_hosts(scenario: &Scenario, profile: ProfileName, seed: u64) -> (Vec<Host
                     },
                     failure_age: plan.failure_age,
                     renewal_read_extend: plan.read_extend,
-                    workers: plan.workers,
+                    // A world has one worker only in order to be small, and sanlock needs two.
+                    workers: if scenario.check.is_some() && scenario.external.is_some() {
+                        plan.workers.max(2)
+                    } else {
+                        plan.workers
+                    },
                     ..Parameters::default()
                 },
             },

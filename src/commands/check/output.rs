@@ -6,6 +6,7 @@
 use super::search::{Answer, Counterexample, PathForm};
 use super::stuck::StuckStates;
 use model::checker::search::Order;
+use model::history::Property;
 use reports::account::Account;
 use reports::outcome;
 use reports::searched::Searched;
@@ -18,13 +19,15 @@ const FIRST_STEPS: usize = 8;
 const LAST_STEPS: usize = 30;
 
 /// Returns the text that `check` always prints about a search: the answer and its cause. If nothing was found, it also
-/// has the faults that never happened and the limits of the state space.
-pub(crate) fn brief_text(answer: &Answer) -> String {
+/// says what that proves. `only` is the property that was searched for, if all others were ignored.
+pub(crate) fn brief_text(answer: &Answer, only: Option<Property>) -> String {
     let judged = &answer.judged;
     let account = answer.trace().and_then(|trace| Account::of_run(trace, &|| true).ok());
-    let mut text = account.map_or_else(|| format!("{}.\n", outcome::headline(judged)), |account| account.text() + "\n");
+    let mut text = account
+        .map_or_else(|| format!("{}.\n", outcome::headline_about(judged, only)), |account| account.text() + "\n");
     text += &outcome::never_happened(judged).map_or(String::new(), |sentence| sentence + "\n");
     text += &outcome::line(judged);
+    text.extend(answer.found.as_ref().map(|_| answer.proof.checker_line()));
     match &answer.found {
         Some(Counterexample { steps, shortest, form: PathForm::Trace(_) }) => {
             let _ = writeln!(
@@ -38,8 +41,7 @@ pub(crate) fn brief_text(answer: &Answer) -> String {
             let _ = writeln!(text, "{}", judged.why);
             write_path(&mut text, found);
         }
-        // Without a violation, say what limits the search.
-        None => text.extend(answer.bounds.iter().map(|line| format!("{line}\n"))),
+        None => text += &answer.proof.lines(),
     }
     text + &answer.stuck.as_ref().map_or(String::new(), stuck_text)
 }
@@ -69,6 +71,7 @@ pub(crate) fn verbose_text(answer: &Answer) -> String {
     let property = judged.property.as_ref().map(|property| format!(" {property}")).unwrap_or_default();
     let _ = writeln!(text, "{} ({}): {}{property}", judged.scenario, judged.profile, judged.verdict);
     let _ = writeln!(text, "  {}", judged.why);
+    let _ = write!(text, "  {}", answer.proof.checker_line());
     if let Some(searched) = &judged.searched {
         for line in statistics_lines(searched, judged.seconds, answer.order) {
             let _ = writeln!(text, "  {line}");

@@ -1,8 +1,8 @@
 //! Searches a state space, judges the result, and follows the path to a violation. `check`, `gate` and `mutants` use
 //! this. The search itself is in `model`; this module adds the time limit, interrupts and the progress display.
 //!
-//! To *follow* a path is to repeat it in the simulator, which gives an ordinary trace. stateright is another model
-//! checker, which can search the same spaces as a second opinion.
+//! To *follow* a path is to repeat it in the simulator, which gives an ordinary trace. Both stateright and
+//! leaselab's own checker can search each space.
 
 use super::stuck::StuckStates;
 use crate::interrupt;
@@ -12,6 +12,7 @@ use crate::stopwatch::Stopwatch;
 use lease_core::mutants::Mutant;
 use model::checker::ballots::Ballots;
 use model::checker::cluster::Cluster;
+use model::checker::contender::Contender;
 use model::checker::faults::PlannedFault;
 use model::checker::lvm::Lvm;
 use model::checker::plan::Plan;
@@ -19,6 +20,8 @@ use model::checker::pool::Pool;
 use model::checker::search::{OnProgress, Options, Order, Outcome, Path, Progress, Stop};
 use model::checker::timed::Timed;
 use model::checker::{Finding, FollowError, Searched as Whole, Space, stateright};
+use model::history::Property;
+use reports::proof::{Checker, Proof};
 use reports::results::CheckResult;
 use reports::searched::{Owners, Search, SearchExtent, Searched};
 use reports::story::Story;
@@ -34,6 +37,13 @@ use std::time::Duration;
 /// How often a thread checks whether the search must end.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
+/// The largest world that stateright searches unless the user asks for it. It needs about ten times the memory of our
+/// own search, and cannot be given a limit.
+const STATERIGHT_STATES: u64 = 500_000;
+
+/// In how many states of a contender `check` tests that the engine uses nothing that the search erases.
+pub(crate) const TESTED_STATES: u64 = 50_000;
+
 /// A scenario with a state space, and the profile of its engines.
 #[derive(Clone, Copy)]
 pub(crate) struct Subject<'a> {
@@ -43,6 +53,39 @@ pub(crate) struct Subject<'a> {
     pub(crate) profile: ProfileName,
     /// The deliberate bug in its hosts, if any.
     pub(crate) mutant: Option<Mutant>,
+    /// The only property that counts. `None`: all do.
+    pub(crate) only: Option<Property>,
+}
+
+impl Subject<'_> {
+    fn title(&self) -> String {
+        format!("{} ({})", self.scenario.name, self.profile)
+    }
+
+    /// Returns the file's number of states, which applies only to the unchanged state space.
+    fn expected_states(&self, options: &SearchOptions) -> Option<u64> {
+        let is_unchanged = options.as_written && self.mutant.is_none();
+        self.plan.unique(self.profile).filter(|_| is_unchanged)
+    }
+
+    fn may_fit_stateright(&self) -> bool {
+        let states = self.plan.unique(self.scenario.usual_profile());
+        is_for_stateright(self.scenario) && !self.plan.long && states.is_none_or(|states| states <= STATERIGHT_STATES)
+    }
+}
+
+/// Whether this is a world of Disk Paxos or of a contender, the two kinds that stateright decides.
+pub(crate) fn is_for_stateright(world: &Scenario) -> bool {
+    matches!(world.check, Some(CheckPlan { plan: Plan::Ballots(_), .. })) || world.contender().is_some()
+}
+
+/// Which checker is to search.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum CheckerChoice {
+    Own,
+    Stateright,
+    /// stateright for the worlds that it is there for, and our own search if they turn out too large.
+    Fitting,
 }
 
 /// The options of a search.
@@ -53,12 +96,13 @@ pub(crate) struct SearchOptions {
     /// Whether a search that may not reach its end takes the nearest states first instead. It can then say up to how
     /// many steps it is complete.
     pub(crate) nearest_first: bool,
-    /// Whether stateright searches instead of our own checker.
-    pub(crate) under_stateright: bool,
+    pub(crate) checker: CheckerChoice,
     /// The memory that a search may use.
     pub(crate) max_bytes: u64,
     /// A running stopwatch, and the time on it at which searches must end. `None`: no limit.
     pub(crate) budget: Option<(Stopwatch, Duration)>,
+    /// See [`TESTED_STATES`]. A search that misses an expected violation tests that many in any case.
+    pub(crate) tested_states: u64,
     /// Whether to count the states from which no client can acquire the lease.
     pub(crate) stuck: bool,
     /// Whether the state space is exactly the one in the scenario file, whose number of states is known.
@@ -85,8 +129,9 @@ pub(crate) struct Answer {
     pub(crate) complete_up_to_steps: Option<u64>,
     /// The path to a violation, if one was found.
     pub(crate) found: Option<Counterexample>,
-    /// A line about each limit that keeps the search finite.
-    pub(crate) bounds: Vec<String>,
+    pub(crate) proof: Proof,
+    /// Whether the engine uses a value that the search has erased, so that the search proves nothing.
+    uses_erased_value: bool,
     /// The stuck states, if the user has asked for them and the search was complete.
     pub(super) stuck: Option<StuckStates>,
 }
@@ -129,6 +174,12 @@ pub(crate) fn search(subject: &Subject<'_>, search_options: &SearchOptions) -> R
     with_space(subject, |space, case| match space {
         AnySpace::Ballots(space) => search_space(space, stateright::run_ballots, subject, case, search_options),
         AnySpace::Timed(space) => search_space(space, stateright::run_timed, subject, case, search_options),
+        AnySpace::Contender(space) => {
+            let answer = search_space(space, stateright::run_contender, subject, case, search_options);
+            let Some(plan) = subject.scenario.contender().filter(|_| answer.uses_erased_value) else { return answer };
+            let whole = Contender::forgetting_nothing(&Arc::new(case.setup.clone()), plan).watching(subject.only);
+            search_space(Arc::new(whole), stateright::run_contender, subject, case, search_options)
+        }
         AnySpace::Cluster(space) => search_space(space, stateright::run, subject, case, search_options),
         AnySpace::Pool(space) => search_space(space, stateright::run, subject, case, search_options),
         AnySpace::Lvm(space) => search_space(space, stateright::run, subject, case, search_options),
@@ -141,6 +192,7 @@ pub(crate) fn serve(subject: &Subject<'_>, address: SocketAddr) -> Result<io::Re
     with_space(subject, |space, _| match space {
         AnySpace::Ballots(space) => stateright::serve(space, address),
         AnySpace::Timed(space) => stateright::serve(space, address),
+        AnySpace::Contender(space) => stateright::serve(space, address),
         AnySpace::Cluster(space) => stateright::serve(space, address),
         AnySpace::Pool(space) => stateright::serve(space, address),
         AnySpace::Lvm(space) => stateright::serve(space, address),
@@ -153,6 +205,8 @@ enum AnySpace {
     Ballots(Arc<Ballots>),
     /// Host ids, leases or virtual machines, with time.
     Timed(Arc<Timed>),
+    /// A host that waits for an owner.
+    Contender(Arc<Contender>),
     /// Virtual machines and their manager, without leases.
     Cluster(Arc<Cluster>),
     /// oVirt's pool manager and its tasks.
@@ -164,9 +218,9 @@ enum AnySpace {
 /// Builds the state space of a subject, and calls `work` with the space and the case (the cluster that the scenario
 /// describes). Fails if the scenario does not allow this profile or is invalid.
 fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &Case<'_>) -> R) -> Result<R, Misuse> {
-    let Subject { scenario, plan, profile, mutant } = subject;
+    let Subject { scenario, plan, profile, mutant, only } = subject;
     // A scenario with a state space contains no ranges, so the seed does not matter.
-    let case = Case::new(scenario, *profile, 0).with(*mutant);
+    let case = Case { wanted: *only, ..Case::new(scenario, *profile, 0).with(*mutant) };
     let bad = |what: String| Misuse::new(format_args!("{}: {what}", scenario.file));
     if !scenario.can_run_under(*profile) {
         let possible = scenario.profiles().map(ProfileName::id).collect::<Vec<_>>().join(" or ");
@@ -176,82 +230,151 @@ fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &Case<'_>) -
     let setup = Arc::new(case.setup.clone());
     // A panic of the engine is a finding of the search, so it is not printed.
     all_quietly(|| {
-        let space = match plan.plan {
-            Plan::Ballots(plan) => AnySpace::Ballots(Arc::new(Ballots::new(setup, plan).map_err(bad)?)),
-            Plan::HostIds(plan) => AnySpace::Timed(Arc::new(Timed::host_ids(setup, plan))),
-            Plan::Leases(plan) => AnySpace::Timed(Arc::new(Timed::leases(setup, plan))),
-            Plan::Machines(plan) => {
-                let libvirt = scenario.behaviours.libvirt(*profile);
-                AnySpace::Timed(Arc::new(Timed::machines(setup, plan, libvirt)))
+        let timed = |space: Timed| AnySpace::Timed(Arc::new(space.watching(*only)));
+        let space = match (scenario.contender(), plan.plan) {
+            (Some(plan), _) => AnySpace::Contender(Arc::new(Contender::new(&setup, plan).watching(*only))),
+            (_, Plan::Ballots(plan)) => {
+                AnySpace::Ballots(Arc::new(Ballots::new(setup, plan).map_err(bad)?.watching(*only)))
             }
-            Plan::Pool(plan) => AnySpace::Pool(Arc::new(Pool::new(setup, plan).map_err(bad)?)),
-            Plan::Lvm(plan) => {
-                AnySpace::Lvm(Arc::new(Lvm::of_release(setup, plan, scenario.lvm.release).map_err(bad)?))
-            }
-            Plan::Cluster(plan) => AnySpace::Cluster(Arc::new(Cluster::new(setup, plan))),
+            (_, Plan::HostIds(plan)) => timed(Timed::host_ids(setup, plan)),
+            (_, Plan::Leases(plan)) => timed(Timed::leases(setup, plan)),
+            (_, Plan::Machines(plan)) => timed(Timed::machines(setup, plan, scenario.behaviours.libvirt(*profile))),
+            (_, Plan::Pool(plan)) => AnySpace::Pool(Arc::new(Pool::new(setup, plan).map_err(bad)?.watching(*only))),
+            (_, Plan::Lvm(plan)) => AnySpace::Lvm(Arc::new(
+                Lvm::of_release(setup, plan, scenario.lvm.release).map_err(bad)?.watching(*only),
+            )),
+            (_, Plan::Cluster(plan)) => AnySpace::Cluster(Arc::new(Cluster::new(setup, plan).watching(*only))),
         };
+        let watched = space.watched();
+        if let Some(only) = only.filter(|only| !watched.contains(only)) {
+            let ids = watched.iter().map(|property| property.id()).collect::<Vec<_>>().join(", ");
+            return Err(bad(format!("expected a --property that this world can break ({ids}), found {only}")));
+        }
         Ok(work(space, &case))
     })
 }
 
-/// Searches one state space and judges the result. After a violation, looks for a shortest path and follows it in the
-/// simulator. Without a violation, counts the stuck states if the user has asked for that. `under_stateright` is the
-/// search to use with `--stateright`.
+impl AnySpace {
+    fn watched(&self) -> &'static [Property] {
+        match self {
+            AnySpace::Ballots(space) => space.watched(),
+            AnySpace::Timed(space) => space.watched(),
+            AnySpace::Contender(space) => space.watched(),
+            AnySpace::Cluster(space) => space.watched(),
+            AnySpace::Pool(space) => space.watched(),
+            AnySpace::Lvm(space) => space.watched(),
+        }
+    }
+}
+
+/// stateright's search of one kind of space.
+type UnderStateright<S> = fn(Arc<S>, &Options, Arc<AtomicBool>) -> Outcome<S>;
+
+/// How the states of a space were visited, and what was found.
+struct Visit<S: Space> {
+    outcome: Outcome<S>,
+    options: Options,
+    /// See [`Answer::order`].
+    order: Option<Order>,
+    /// The checker that has come to the verdict first.
+    checker: Checker,
+    /// Whether our own search has found the violation again, by a shortest path.
+    is_shortest: bool,
+    /// Whether our own search has seen all states without the violation that was found first.
+    is_contradicted: bool,
+}
+
+/// Visits the states of a space with the chosen checker. After a violation, looks for a shortest path.
+fn visit<S: Whole>(
+    space: &Arc<S>,
+    under_stateright: UnderStateright<S>,
+    subject: &Subject<'_>,
+    search_options: &SearchOptions,
+) -> Visit<S> {
+    let title = subject.title();
+    // One thread and breadth-first order find an expected violation by a shortest path, and by the same path each time.
+    let expects_violation = matches!(subject.scenario.expected(subject.profile), Expected::Violated(_));
+    let mut options = Options {
+        threads: if expects_violation { 1 } else { search_options.threads },
+        order: if expects_violation { Order::BreadthFirst } else { search_options.order },
+        max_bytes: Some(search_options.max_bytes),
+        max_states: subject.plan.states,
+        first_finding_only: true,
+    };
+    let by_stateright = |options: &Options| {
+        with_stop_flag(search_options, &title, |stop, _| under_stateright(Arc::clone(space), options, Arc::clone(stop)))
+    };
+    let mut decided = None;
+    if search_options.checker == CheckerChoice::Stateright {
+        decided = Some(by_stateright(&options));
+    } else if search_options.checker == CheckerChoice::Fitting && subject.may_fit_stateright() {
+        let limited = Options { order: Order::BreadthFirst, max_states: Some(STATERIGHT_STATES), ..options.clone() };
+        decided = Some(by_stateright(&limited)).filter(|outcome| outcome.stopped != Some(Stop::States));
+        if decided.is_some() {
+            options.order = limited.order;
+        }
+    }
+    let checker = if decided.is_some() { Checker::Stateright } else { Checker::Leaselab };
+    let may_not_end = subject.expected_states(search_options).is_none()
+        || subject.plan.states.is_some()
+        || search_options.budget.is_some();
+    let nearest_first = search_options.nearest_first && may_not_end && !expects_violation && decided.is_none();
+    let outcome = decided.unwrap_or_else(|| {
+        with_stop_flag(search_options, &title, |stop, progress| match nearest_first {
+            true => space.explore_nearest_first(&options, progress, stop),
+            false => space.explore(&options, progress, stop),
+        })
+    });
+    let order = (!nearest_first).then_some(options.order);
+    let is_shortest = checker == Checker::Leaselab && options.order == Order::BreadthFirst && options.threads == 1;
+    let first = Visit { outcome, options, order, checker, is_shortest, is_contradicted: false };
+    if first.outcome.findings.is_empty() || is_shortest {
+        return first;
+    }
+    let options = Options { threads: 1, order: Order::BreadthFirst, ..first.options.clone() };
+    let outcome = with_stop_flag(search_options, &title, |stop, progress| space.explore(&options, progress, stop));
+    match outcome.findings.is_empty() {
+        // If memory or time were not enough for the shortest path, the path that was found first has to do.
+        true => Visit { is_contradicted: outcome.is_complete(), ..first },
+        false => Visit { outcome, order: Some(options.order), options, is_shortest: true, ..first },
+    }
+}
+
+/// Searches one state space and judges the result. Follows the path to a violation in the simulator. Without a
+/// violation, counts the stuck states if the user has asked for that.
 fn search_space<S: Whole>(
     space: Arc<S>,
-    under_stateright: fn(Arc<S>, &Options, Arc<AtomicBool>) -> Outcome<S>,
+    under_stateright: UnderStateright<S>,
     subject: &Subject<'_>,
     case: &Case<'_>,
     search_options: &SearchOptions,
 ) -> Answer {
-    let Subject { scenario, plan, profile, mutant } = subject;
-
-    // Search.
-    let expected = scenario.expected(*profile);
-    // One thread and breadth-first order find an expected violation by a shortest path, and by the same path each time.
-    let expects_violation = matches!(expected, Expected::Violated(_));
-    let first_options = Options {
-        threads: if expects_violation { 1 } else { search_options.threads },
-        order: if expects_violation { Order::BreadthFirst } else { search_options.order },
-        max_bytes: Some(search_options.max_bytes),
-        max_states: plan.states,
-        first_finding_only: true,
+    let Subject { scenario, plan, profile, mutant, only } = subject;
+    // A file that expects the violation of another property says nothing about this one.
+    let expected = match scenario.expected(*profile) {
+        expected @ Expected::Violated(_) if only.is_some_and(|only| !expected.names(only.id())) => &Expected::Holds,
+        expected => expected,
     };
-    // The file's number of states applies only to the unchanged state space.
-    let expected_states = plan.unique(*profile).filter(|_| search_options.as_written && mutant.is_none());
-    let may_not_end = expected_states.is_none() || plan.states.is_some() || search_options.budget.is_some();
-    let nearest_first = search_options.nearest_first && may_not_end && !expects_violation;
-    let mut order = (!nearest_first).then_some(first_options.order);
-    let title = format!("{} ({profile})", scenario.name);
+    let expects_violation = matches!(expected, Expected::Violated(_));
     let watch = Stopwatch::start();
-    let mut options = first_options.clone();
-    let mut outcome = with_stop_flag(search_options, &title, |stop, progress| match search_options.under_stateright {
-        true => under_stateright(Arc::clone(&space), &options, Arc::clone(stop)),
-        false if nearest_first => space.explore_nearest_first(&options, progress, stop),
-        false => space.explore(&options, progress, stop),
-    });
-
-    // If a violation was found by a path that may be longer than necessary, search again for a shortest one.
-    let is_shortest = |options: &Options| options.order == Order::BreadthFirst && options.threads == 1;
-    let mut shortest = is_shortest(&options) && !search_options.under_stateright;
-    if !outcome.findings.is_empty() && !shortest {
-        options = Options { threads: 1, order: Order::BreadthFirst, ..first_options.clone() };
-        let again = with_stop_flag(search_options, &title, |stop, progress| space.explore(&options, progress, stop));
-        match again.findings.is_empty() {
-            // Memory or time were not enough for the shortest path. Then the path that was found first has to do.
-            true => options = first_options,
-            false => (outcome, shortest, order) = (again, true, Some(options.order)),
-        }
-    }
+    let Visit { outcome, options, order, checker, is_shortest: shortest, is_contradicted } =
+        visit(&space, under_stateright, subject, search_options);
     let seconds = watch.elapsed().as_secs_f64();
     let missing_faults = PlannedFault::all_of(&plan.plan).into_iter().filter(|fault| !space.has_happened(*fault));
     let missing_faults = missing_faults.map(|fault| fault.name().to_owned()).collect();
-    let counts_stuck = search_options.stuck && outcome.is_complete() && outcome.findings.is_empty();
-    let stuck = counts_stuck.then(|| StuckStates::count(&*space, &options, search_options, &title));
+    let has_seen_all = outcome.is_complete() && outcome.findings.is_empty();
+    let tested_states = if expects_violation { TESTED_STATES } else { search_options.tested_states };
+    let erased = if has_seen_all { space.test_canonical_states(tested_states).err() } else { None };
+    let counts_stuck = search_options.stuck && has_seen_all;
+    let stuck = counts_stuck.then(|| StuckStates::count(&*space, &options, search_options, &subject.title()));
 
     // Follow the path to the violation in the simulator.
     let found = first_path(&*space, &outcome).map(|path| counterexample(&*space, &path, case, shortest));
     let breach = match &found {
+        _ if is_contradicted => {
+            let what = format!("{} has found a violation, and a second search has not", checker.words());
+            Some((scenarios::Verdict::CHECKER.to_owned(), what))
+        }
         // The scenario says that the simulator can follow the path to its expected violation. If it cannot, the search
         // and the simulator disagree about what can happen, so one of them has a bug.
         Some(Counterexample { form: PathForm::Words { why, .. }, steps, .. })
@@ -264,30 +387,36 @@ fn search_space<S: Whole>(
     };
 
     // Collect the counts, and judge them.
-    let extent = match &outcome.stopped {
-        None => SearchExtent::ToItsEnd,
-        Some(Stop::States) => SearchExtent::ToItsBound(plan.states.unwrap_or(outcome.unique)),
-        Some(stop) => SearchExtent::Cut(stop_reason(stop, search_options)),
+    let extent = match (&outcome.stopped, &erased) {
+        // A tick that is long beside its timeouts lets each of its joins fail.
+        (None, None) if has_seen_all && scenario.contender().is_some() && outcome.owning.hosts[1] == 0 => {
+            SearchExtent::Cut("the contender never gets the lease, so try a shorter tick: the search ended".to_owned())
+        }
+        (None, None) => SearchExtent::ToItsEnd,
+        (None, Some(step)) => SearchExtent::Cut(format!(
+            "the engine uses a value that this world erases (in the step \"{step}\"), so it proves nothing: the search ended"
+        )),
+        (Some(Stop::States), _) => SearchExtent::ToItsBound(plan.states.unwrap_or(outcome.unique)),
+        (Some(stop), _) => SearchExtent::Cut(stop_reason(stop, search_options)),
     };
     let complete_up_to_steps = outcome.deepest.filter(|_| !outcome.is_complete() && breach.is_none());
     let bytes = outcome.bytes() + space.bytes();
     let labels = case.setup.hosts.iter().map(|host| host.label.clone());
-    let mut world = plan.words(&case.setup);
-    let bounds_of_space = space.bounds().iter().map(|bound| bound.describe(outcome.is_complete())).collect::<Vec<_>>();
-    world.extend_from_slice(&bounds_of_space);
+    let mut world = scenario.world_words(plan, &case.setup);
+    world.extend(space.bounds().iter().map(|bound| bound.describe(outcome.is_complete())));
     // A compare-and-write is aborted at its timeout, so `late_writes` can happen without its worst effect.
     let lands_none =
         space.has_happened(PlannedFault::LateWrite) && space.reached().contains(&("late write lands", false));
     let untested = lands_none.then(|| "Not tested: writes timed out, but none landed after its timeout.".to_owned());
-    let bounds = untested.into_iter().chain(plan.bound_words()).chain(bounds_of_space).collect();
+    let bounds = world.iter().cloned().chain(untested).collect();
     let searched = Searched {
-        complete: outcome.is_complete(),
+        complete: outcome.is_complete() && erased.is_none(),
         unique_states: outcome.unique,
         generated_states: outcome.generated,
         bytes_per_state: bytes as f64 / outcome.unique.max(1) as f64,
         threads: options.threads,
         seconds,
-        expected_states,
+        expected_states: subject.expected_states(search_options),
         // `with_odds` computes this below.
         collision_odds: 0.0,
         owning: Owners::new(&outcome.owning, labels),
@@ -312,7 +441,12 @@ fn search_space<S: Whole>(
     if let Some(Counterexample { form: PathForm::Trace(trace), .. }) = &found {
         judged.digest = Some(trace.digest);
     }
-    Answer { judged, order, complete_up_to_steps, found, bounds, stuck }
+    let mut proof = Proof::new(&judged, checker, only.as_ref().map_or(space.watched(), std::slice::from_ref));
+    (proof.bounds, proof.left_out) = (bounds, scenario.left_out_of_world(&case.setup));
+    if checker == Checker::Stateright && found.is_some() && shortest {
+        proof.confirmed_by = Some(Checker::Leaselab);
+    }
+    Answer { judged, order, complete_up_to_steps, found, proof, uses_erased_value: erased.is_some(), stuck }
 }
 
 /// Runs `work`, and passes it a stop flag and a callback for its progress, which is shown with `title`. Another thread

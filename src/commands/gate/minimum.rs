@@ -9,15 +9,15 @@ use super::plan::{Depth, Generated, SEARCH, Selection, Step, Steps, USUAL_ACTION
 use super::{domains, guided, pool, variants, xleases};
 use crate::campaigns::{self, CampaignOptions, GrowingCampaign, Judged, Seeds, Subject};
 use crate::canary;
-use crate::commands::check::{self, Answer};
+use crate::commands::check::{self, Answer, CheckerChoice, is_for_stateright};
 use crate::interrupt;
 use crate::invocation::Invocation;
 use crate::misuse::{Misuse, plain};
 use crate::progress::Progress;
 use lease_core::mutants::Mutant;
-use model::checker::plan::Plan;
 use model::checker::search::Order;
 use model::excuse::Excused;
+use reports::proof::Checker;
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use scenarios::conversations::{
     Conversation, Different, broken_timelines_in, conversations, conversations_of_sanlock_5,
@@ -86,6 +86,8 @@ pub(super) struct Findings<'a> {
     pub(super) further_excused: Excused,
     /// How many sequences have run, by their number of steps.
     pub(super) sequences: Vec<u64>,
+    /// How many searches of worlds have ended at their bound, without a violation.
+    pub(super) bounded_searches: u64,
     /// Says what could not be checked on this machine.
     pub(super) warning: Option<String>,
 }
@@ -241,7 +243,7 @@ impl<'a> Gate<'a> {
             }
             Step::World(subject) => self.check_world(subject)?,
             Step::MoreSeeds(subject) => self.run_more_seeds(subject),
-            Step::Probe(world) => self.probe(world)?,
+            Step::Probe(subject) => self.probe(subject)?,
             Step::Domains => self.check_domains(),
         }
         Ok(())
@@ -388,37 +390,52 @@ impl<'a> Gate<'a> {
         }
     }
 
-    /// Searches the first states of a world that is too large for the gate. That proves nothing, so a verdict is stored
-    /// only if there is a violation. One thread visits the same states each time.
-    fn probe(&mut self, scenario: &'a Scenario) -> Result<(), Misuse> {
-        let subject = Subject { scenario, profile: scenario.usual_profile() };
-        let answer = self.search(subject, Some(self.options.depth.probed_states()), &search_options(1, false))?;
-        if answer.judged.verdict == CampaignVerdict::Violated {
-            self.store_verdict(GateCheck::of_search(subject, answer));
+    /// Searches the first states of a world. A search that ends at its bound proves nothing, so it is only counted. One
+    /// thread visits the same states each time.
+    fn probe(&mut self, subject: Subject<'a>) -> Result<(), Misuse> {
+        let states = self.options.depth.states_of_probe(subject);
+        let answer = self.search(subject, Some(states), &search_options(1, false))?;
+        match answer.judged.verdict {
+            CampaignVerdict::Undecided => self.findings.bounded_searches += 1,
+            _ => self.store_verdict(GateCheck::of_search(subject, answer)),
         }
         Ok(())
     }
 
-    /// Searches a world to its end, and stores the verdict. In the deep gate, the model checker stateright searches the
-    /// small worlds of ballots, too, and a different result makes the verdict wrong.
+    /// Searches a world to its end, and stores the verdict. stateright decides the worlds of Disk Paxos and of a
+    /// contender. In the deep gate our own search then repeats the small ones, and a different result makes the verdict
+    /// wrong.
     fn check_world(&mut self, subject: Subject<'a>) -> Result<(), Misuse> {
         let plan = subject.scenario.check.as_ref().expect("it is a world");
-        let known_states = plan.unique(subject.scenario.usual_profile());
+        let known_states = plan.unique(subject.profile);
+        let usual_states = plan.unique(subject.scenario.usual_profile());
         // A bug in the engine may make a small state space infinite.
-        let states_max = plan.states.or(known_states.map(|states| states * GROWTH_MAX));
-        let may_be_long =
-            known_states.is_none_or(|states| states > Depth::Deep.states_max()) && !subject.expects_violation();
-        let options = search_options(self.options.jobs, may_be_long && !self.options.is_quiet);
-        let mut answer = self.search(subject, states_max, &options)?;
-        let needs_second_opinion = self.options.depth == Depth::Deep
-            && matches!(plan.plan, Plan::Ballots(_))
-            && answer.judged.standing == Expectation::Expected
+        let states_max = plan.states.or(known_states
+            .or(usual_states.filter(|_| subject.expects_violation()))
+            .map(|states| states * GROWTH_MAX));
+        let is_large = usual_states.is_none_or(|states| states > Depth::Deep.states_max());
+        let may_be_long = is_large && !subject.expects_violation();
+        let own = search_options(self.options.jobs, may_be_long && !self.options.is_quiet);
+        let checker = match is_for_stateright(subject.scenario) {
+            true if usual_states.is_some() && !plan.long => CheckerChoice::Stateright,
+            true if plan.states.is_none() => CheckerChoice::Fitting,
+            _ => CheckerChoice::Own,
+        };
+        // In depth-first order, each of stateright's waiting states has its whole path.
+        let order = if checker == CheckerChoice::Stateright { Order::BreadthFirst } else { own.order };
+        let tested_states = self.options.depth.probed_states();
+        let mut answer =
+            self.search(subject, states_max, &check::SearchOptions { checker, order, tested_states, ..own })?;
+        let needs_second_search = self.options.depth == Depth::Deep
+            && answer.proof.checker == Checker::Stateright
+            && answer.judged.verdict == CampaignVerdict::Holds
             && answer.states() <= Depth::Deep.states_max();
-        if needs_second_opinion {
-            let other =
-                self.search(subject, states_max, &check::SearchOptions { under_stateright: true, ..options })?;
-            if let Some(why) = difference(&answer, &other).filter(|_| !interrupt::interrupted()) {
-                (answer.judged.standing, answer.judged.why) = (Expectation::Unexpected, why);
+        if needs_second_search {
+            let ours = self.search(subject, states_max, &own)?;
+            match difference(&ours, &answer) {
+                None => answer.proof.confirmed_by = Some(Checker::Leaselab),
+                Some(_) if interrupt::interrupted() => {}
+                Some(why) => (answer.judged.standing, answer.judged.why) = (Expectation::Unexpected, why),
             }
         }
         // A deliberate bug turns off the reductions that shrink a state space, so a search may reach its limit although
@@ -442,7 +459,7 @@ impl<'a> Gate<'a> {
         let mut plan = scenario.check.clone().expect("it is a world");
         plan.states = states;
         let mutant = self.options.mutant_of(profile).filter(|mutant| mutant.is_in_small_worlds());
-        check::search(&check::Subject { scenario, plan: &plan, profile, mutant }, options)
+        check::search(&check::Subject { scenario, plan: &plan, profile, mutant, only: None }, options)
     }
 }
 
@@ -461,16 +478,17 @@ fn search_options(threads: usize, shows_progress: bool) -> check::SearchOptions 
         threads,
         order: Order::DepthFirst,
         nearest_first: false,
-        under_stateright: false,
+        checker: CheckerChoice::Own,
         max_bytes: WORLDS_MEMORY,
         budget: None,
+        tested_states: 0,
         stuck: false,
         as_written: true,
         shows_progress,
     }
 }
 
-/// Says how the result of stateright, a second model checker, differs from that of our search. `None` if they agree.
+/// Says how the result of stateright differs from that of our search. `None` if they agree.
 /// Each search stops at its first violation, so the numbers of states are compared only without a violation.
 fn difference(ours: &Answer, stateright: &Answer) -> Option<String> {
     let [ours, theirs] = [ours, stateright].map(|answer| match answer.judged.verdict {
@@ -492,8 +510,9 @@ mod tests {
     fn searched(name: &str, under_stateright: bool) -> Answer {
         let scenario = &world(name);
         let (plan, profile) = (scenario.check.as_ref().unwrap(), scenario.usual_profile());
-        let options = check::SearchOptions { under_stateright, ..search_options(1, false) };
-        check::search(&check::Subject { scenario, plan, profile, mutant: None }, &options).unwrap()
+        let checker = if under_stateright { CheckerChoice::Stateright } else { CheckerChoice::Own };
+        let options = check::SearchOptions { checker, ..search_options(1, false) };
+        check::search(&check::Subject { scenario, plan, profile, mutant: None, only: None }, &options).unwrap()
     }
 
     #[test]
@@ -509,7 +528,7 @@ mod tests {
     fn the_first_states_of_a_world_give_a_verdict_only_with_a_violation() {
         let large = ["check-ballots-3", "check-broken-early-takeover"].map(world);
         let mut gate = Gate::new(GateOptions::new(Depth::Deep, 1), &Invocation::default());
-        large.iter().for_each(|world| gate.probe(world).unwrap());
+        large.iter().for_each(|scenario| gate.probe(Subject { scenario, profile: ProfileName::Hardened }).unwrap());
         let is_judged =
             large.each_ref().map(|world| gate.findings.checked.iter().any(|it| it.scenario.name == world.name));
         assert_eq!(is_judged, [false, true]);

@@ -39,6 +39,10 @@ const PART_OF_VARIANTS: u64 = 4;
 const PART_WITHOUT_TIMEOUT: u64 = 12;
 /// A general scenario has at least so many kinds of faults.
 const GENERAL_FAULTS: usize = 8;
+/// A world of host ids may have this many times the states of another, because it has no lease and they cost less.
+const CHEAPER_WITHOUT_LEASE: u64 = 4;
+/// The world of Disk Paxos with three hosts that the deep gate searches to its end, although it is large.
+const THREE_HOSTS: &str = "check-ballots-3-one";
 /// How many seeds are searched for an expected violation, and for a fault that has not fired.
 pub(super) const SEARCH: u64 = 400;
 
@@ -47,19 +51,26 @@ pub(super) const SEARCH: u64 = 400;
 pub(crate) enum Depth {
     /// Every scenario, with few seeds and states.
     Quick,
-    /// More seeds and states, guided searches, stateright, and storage domains in files.
+    /// More seeds and states, each expectation of each world, guided searches, and storage domains in files.
     Deep,
 }
 
 impl Depth {
     /// Returns the number of states in the largest state space that is searched to its end.
     pub(super) fn states_max(self) -> u64 {
-        if self == Depth::Quick { 50_000 } else { 160_000 }
+        if self == Depth::Quick { 50_000 } else { 220_000 }
     }
 
     /// Returns how many states a probe searches of a world that is too large for a complete search.
     pub(super) fn probed_states(self) -> u64 {
         if self == Depth::Quick { 1_000 } else { 20_000 }
+    }
+
+    /// Returns how many states a probe searches under one profile. It goes further where it is likely to come to a
+    /// verdict: in a small world, and towards an expected violation.
+    pub(super) fn states_of_probe(self, subject: Subject<'_>) -> u64 {
+        let may_decide = subject.expects_violation() || has_few_states(subject.scenario, self);
+        if may_decide { self.states_max() } else { self.probed_states() }
     }
 
     /// Returns how many actions the search for a worse violation gets in one scenario.
@@ -193,10 +204,14 @@ impl Generated {
 
 impl Selection {
     /// Takes the whole catalogue: all scenarios to simulate and the small worlds for a verdict, and the large worlds
-    /// for a probe. A large world that expects a violation is left out.
+    /// for a probe. The quick gate leaves out a large world that expects a violation.
     pub(super) fn catalogue(depth: Depth) -> Selection {
-        let (small, mut large) = worlds().into_iter().partition::<Vec<_>, _>(|world| is_small(world, depth));
-        large.retain(|world| !matches!(world.expected(world.usual_profile()), Expected::Violated(_)));
+        let is_searched =
+            |world: &Scenario| has_few_states(world, depth) || depth == Depth::Deep && world.name == THREE_HOSTS;
+        let (small, mut large) = worlds().into_iter().partition::<Vec<_>, _>(is_searched);
+        large.retain(|world| {
+            depth == Depth::Deep || !matches!(world.expected(world.usual_profile()), Expected::Violated(_))
+        });
         let [generated, generated_5] = [generated_template(), generated_template_5()]
             .map(|template| Some(Generated { template, violated: OnceLock::new() }));
         Selection {
@@ -220,7 +235,7 @@ impl Selection {
     /// Takes the scenarios that the user has named. The deep gate searches their worlds to the end, however large.
     pub(super) fn named(scenarios: Vec<Scenario>, depth: Depth) -> Selection {
         let is_judged =
-            |scenario: &Scenario| depth == Depth::Deep || scenario.check.is_none() || is_small(scenario, depth);
+            |scenario: &Scenario| depth == Depth::Deep || scenario.check.is_none() || has_few_states(scenario, depth);
         let (scenarios, large) = scenarios.into_iter().partition(is_judged);
         Selection {
             scenarios,
@@ -238,9 +253,10 @@ impl Selection {
 /// Whether a world is small enough for a gate of this depth to search it to its end. A world that is marked as long
 /// never is. If the number of states is known, it must be within [`Depth::states_max`]. Otherwise, a violation must be
 /// expected under each profile, because a search ends there soon.
-fn is_small(world: &Scenario, depth: Depth) -> bool {
+fn has_few_states(world: &Scenario, depth: Depth) -> bool {
     let Some(plan) = world.check.as_ref().filter(|plan| !plan.long) else { return false };
     match plan.unique(world.usual_profile()) {
+        Some(states) if matches!(plan.plan, Plan::HostIds(_)) => states <= CHEAPER_WITHOUT_LEASE * depth.states_max(),
         Some(states) => states <= depth.states_max(),
         None => world.profiles().all(|profile| matches!(world.expected(profile), Expected::Violated(_))),
     }
@@ -268,8 +284,8 @@ pub(super) enum Step<'a> {
     World(Subject<'a>),
     /// The remaining seeds of a scenario that must hold.
     MoreSeeds(Subject<'a>),
-    /// The first states of a large world.
-    Probe(&'a Scenario),
+    /// The first states of a world.
+    Probe(Subject<'a>),
     /// The commands for storage domains, on files in a temporary folder.
     Domains,
 }
@@ -305,6 +321,10 @@ impl<'a> Steps<'a> {
         let (with_drawn_faults, scripted) =
             main.iter().partition::<Vec<Subject<'a>>, _>(|it| draws_faults(it.scenario));
         let (first_searches, other_searches) = searches(&selection.scenarios).partition::<Vec<_>, _>(is_early_search);
+        let is_probed = |subject: &Subject<'_>| match depth {
+            Depth::Quick => subject.profile == subject.scenario.usual_profile(),
+            Depth::Deep => true,
+        };
 
         let mut early = main.into_iter().map(Step::FirstSeeds).collect::<Vec<_>>();
         let generated = |depth| {
@@ -331,25 +351,29 @@ impl<'a> Steps<'a> {
         late.extend((selection.is_catalogue && depth == Depth::Deep).then_some(Step::Guided(selection)));
         late.extend(with_drawn_faults.into_iter().map(Step::MoreSeeds));
         late.extend((depth == Depth::Deep).then_some(Step::Variants(&selection.variants, depth)));
-        late.extend(other_searches.into_iter().filter(|_| depth == Depth::Deep).map(Step::World));
+        for subject in other_searches.into_iter().filter(|_| depth == Depth::Deep) {
+            // The catalogue does not state how large a world is under a sanlock that holds in it.
+            let may_be_large = selection.is_catalogue && is_holding_sanlock(&subject);
+            late.push(if may_be_large { Step::Probe(subject) } else { Step::World(subject) });
+        }
         late.extend(scripted.into_iter().chain(other_profiles).map(Step::MoreSeeds));
-        late.extend(selection.large.iter().map(Step::Probe));
+        late.extend(searches(&selection.large).filter(is_probed).map(Step::Probe));
         late.extend((selection.is_catalogue && depth == Depth::Deep).then_some(Step::Domains));
         Steps { early, late }
     }
 }
 
-/// Returns each world with each profile under which it is searched. If 3.8.5 is expected to hold as well, the search
-/// under `hardened` is enough, except in the world of a storage pool, where the profile also selects how vdsm (oVirt's
-/// host agent) works.
+/// Returns each world with each profile for which it expects a result.
 fn searches(scenarios: &[Scenario]) -> impl Iterator<Item = Subject<'_>> {
     let worlds = scenarios.iter().filter(|scenario| scenario.check.is_some());
-    let all = worlds.flat_map(|scenario| scenario.judged_profiles().map(move |profile| Subject { scenario, profile }));
-    all.filter(|subject| {
-        let has_vdsm = matches!(subject.scenario.check, Some(CheckPlan { plan: Plan::Pool(_), .. }));
-        let is_named = subject.scenario.profile.is_some();
-        !subject.profile.is_sanlock() || subject.expects_violation() || has_vdsm || is_named
-    })
+    worlds.flat_map(|scenario| scenario.judged_profiles().map(move |profile| Subject { scenario, profile }))
+}
+
+/// Whether a sanlock is expected to hold in a world that is there for another profile. In the world of a storage pool,
+/// the profile also selects how vdsm (oVirt's host agent) works, so the world is there for each.
+fn is_holding_sanlock(subject: &Subject<'_>) -> bool {
+    let has_vdsm = matches!(subject.scenario.check, Some(CheckPlan { plan: Plan::Pool(_), .. }));
+    subject.profile.is_sanlock() && !subject.expects_violation() && !has_vdsm && subject.scenario.profile.is_none()
 }
 
 /// Whether a search is an early step, which the quick gate runs, too. The world must be small. The profile must be the
@@ -357,7 +381,7 @@ fn searches(scenarios: &[Scenario]) -> impl Iterator<Item = Subject<'_>> {
 fn is_early_search(subject: &Subject<'_>) -> bool {
     let usual = Subject { profile: subject.scenario.usual_profile(), ..*subject };
     let adds_something = subject.profile == usual.profile || subject.expects_violation() != usual.expects_violation();
-    adds_something && is_small(subject.scenario, Depth::Quick)
+    adds_something && !is_holding_sanlock(subject) && has_few_states(subject.scenario, Depth::Quick)
 }
 
 /// The actions of a seed that has not been run yet: the median of the catalogue.
@@ -371,8 +395,8 @@ impl<'a> Step<'a> {
         let state_cost = |world: &Scenario| match world.check.as_ref().map(|check| check.plan) {
             Some(Plan::Pool(_)) => 200,
             Some(Plan::Lvm(_)) => 15,
-            // stateright searches these, too.
-            Some(Plan::Ballots(_)) if depth == Depth::Deep => 9,
+            _ if world.contender().is_some() => 15,
+            Some(Plan::Ballots(_)) => 7,
             _ => 3,
         };
         match self {
@@ -399,7 +423,7 @@ impl<'a> Step<'a> {
             Step::MoreSeeds(subject) => {
                 depth.seeds(subject, actions(subject)).saturating_sub(depth.first_seeds(subject)) * actions(subject)
             }
-            Step::Probe(world) => depth.probed_states() * state_cost(world),
+            Step::Probe(subject) => depth.states_of_probe(subject) * state_cost(subject.scenario),
             Step::Domains => 9_000_000,
         }
     }

@@ -1,7 +1,7 @@
 //! The output of a gate: about one screen of text for a person, and a file with all details.
 
 use super::checked::{GateCheck, own_harm};
-use super::plan::{Depth, Selection};
+use super::plan::Depth;
 use super::stale;
 use crate::answers::witness_command;
 use crate::campaigns::Subject;
@@ -9,6 +9,7 @@ use crate::commands::check;
 use crate::selection::is_own;
 use crate::selection::{command_line, is_generated};
 use lease_core::printable::shown;
+use reports::proof::Checker;
 use reports::results::CheckResult;
 use reports::{outcome, table};
 use scenarios::conversations::{Conversation, Different, conversations, conversations_of_sanlock_5};
@@ -25,13 +26,12 @@ const KINDS_MAX: usize = 6;
 /// with each number of steps.
 pub(super) fn green(
     checked: &[GateCheck<'_>],
-    selection: &Selection,
+    bounded_searches: u64,
     depth: Depth,
     (extra_runs, sequences): (u64, &[u64]),
     seconds: u64,
 ) -> String {
     let runs = counted(checked.iter().map(|checked| checked.judged.counts.seeds).sum(), "run");
-    let worlds = checked.iter().filter(|checked| checked.answer.is_some()).count();
     let verdicts = match checked.len() {
         0 => "no violation was found".to_owned(),
         1 => "the verdict is as expected".to_owned(),
@@ -39,8 +39,7 @@ pub(super) fn green(
     };
     let mut text = format!("GREEN after {seconds} s: {verdicts}.\n");
     text += &allowed_harm(checked);
-    let worlds = (worlds > 0).then(|| format!(", and model checking of {}", counted(worlds as u64, "world")));
-    let _ = writeln!(text, "That took {runs}{}.", worlds.unwrap_or_default());
+    let _ = writeln!(text, "That took {runs}{}.", searches_text(checked));
     let limited = checked.iter().filter(|check| check.scenario.limits_harm()).map(|check| &check.judged);
     if let Some(rarity) = limited.min_by_key(|judged| judged.counts.seeds).and_then(outcome::rarity) {
         let _ = writeln!(text, "{rarity}");
@@ -62,13 +61,29 @@ pub(super) fn green(
             (1..).zip(with_steps).map(|(steps, runs)| format!("{} of {}", grouped(*runs), counted(steps, "step")));
         let _ = writeln!(text, "No short sequence broke a rule: {}.", by_steps.collect::<Vec<_>>().join(", "));
     }
+    if bounded_searches > 0 {
+        let searches =
+            if bounded_searches == 1 { "1 search".to_owned() } else { format!("{bounded_searches} searches") };
+        let states = grouped(depth.probed_states());
+        let _ = writeln!(text, "In {searches} of larger worlds, the gate has stopped after {states} states or more.");
+    }
     if depth == Depth::Quick {
-        if let large @ 1.. = selection.large.len() as u64 {
-            let _ = writeln!(text, "Of {}, only the first states were searched.", counted(large, "larger world"));
-        }
         text += "This was the quick gate. Run it without --quick before you merge.\n";
     }
     text
+}
+
+/// Says which checker has decided how many worlds, as the end of a sentence. Empty if the gate has searched none.
+fn searches_text(checked: &[GateCheck<'_>]) -> String {
+    let mut parts = Vec::new();
+    for checker in [Checker::Stateright, Checker::Leaselab] {
+        let answers = checked.iter().filter_map(|check| check.answer.as_ref());
+        let worlds = answers.filter(|answer| answer.proof.checker == checker).count() as u64;
+        if worlds > 0 {
+            parts.push(format!("{} by {}", counted(worlds, "world"), checker.words()));
+        }
+    }
+    if parts.is_empty() { String::new() } else { format!(", and model checking of {}", parts.join(" and of ")) }
 }
 
 /// Names the harm in the user's scenarios that broke no rule. Empty: there is none.

@@ -168,6 +168,8 @@ impl Kind {
 pub struct Ballots {
     context: ResourceContext,
     plan: BallotPlan,
+    /// The only property that counts. `None`: all do.
+    only: Option<Property>,
     hosts: Interner<HostPart>,
     sectors: Interner<SectorPart>,
     /// The states of the monitor.
@@ -260,6 +262,7 @@ impl Ballots {
         Ok(Ballots {
             context,
             plan,
+            only: None,
             hosts: Interner::new(),
             sectors: Interner::new(),
             referees: Interner::new(),
@@ -277,6 +280,13 @@ impl Ballots {
             reached: AtomicU32::new(0),
             happened: Happened::default(),
         })
+    }
+
+    /// Lets the search go on past the violations of other properties than this one. `None`: all count.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn watching(self, only: Option<Property>) -> Ballots {
+        Ballots { only, ..self }
     }
 
     /// Describes how many values are interned and how many transitions are computed, for measurements.
@@ -488,7 +498,7 @@ impl Ballots {
         if self.context.has_marks {
             self.check_claims(&mut parts, action.host.into());
         }
-        if lost_release {
+        if lost_release && super::counts(self.only, Property::Agreement) {
             let what = format!("{} has taken RELEASED back within one version", self.label(action.host.into()));
             self.mark_broken(&mut parts, Broken { property: Some(Property::Agreement), what });
         }

@@ -7,6 +7,7 @@
 use super::host::{BallotHost, Client};
 use super::monitor::Broken;
 use super::{Ballots, Kind, PARTS, REFEREE};
+use crate::checker::counts;
 use crate::history::Property;
 use lease_core::api::Mode;
 
@@ -28,7 +29,8 @@ impl Ballots {
         if self.referees.get(parts[REFEREE]).monitor.broken.is_some() {
             return;
         }
-        let broken = self.find_conflict(parts, me).or_else(|| self.find_residue(parts, me));
+        let conflict = self.find_conflict(parts, me).filter(|_| counts(self.only, Property::Exclusion));
+        let broken = conflict.or_else(|| self.find_residue(parts, me).filter(|_| counts(self.only, Property::Residue)));
         if let Some(broken) = broken {
             self.mark_broken(parts, broken);
         }

@@ -22,7 +22,7 @@ use self::state::{ClusterStep, Copied, Fault, Step, Turn};
 use super::faults::{Happened, PlannedFault};
 use super::plan::ClusterPlan;
 use super::small::{self, Reached};
-use super::{Bound, Finding, FollowError, Space};
+use super::{Bound, Finding, FollowError, Space, counts};
 use crate::checker::intern::content_hash;
 use crate::event::Sink;
 use crate::history::Property;
@@ -59,6 +59,8 @@ mod situations {
 pub struct Cluster {
     setup: Arc<Setup>,
     plan: ClusterPlan,
+    /// The only property that counts. `None`: all do.
+    only: Option<Property>,
     /// Each action that a state may have, in the order in which a search tries them.
     candidates: Vec<Action>,
     reached: Reached,
@@ -71,7 +73,14 @@ impl Cluster {
         assert!(setup.hosts.len() == HOSTS && !setup.vms.is_empty(), "such a world has {HOSTS} hosts and a VM");
         let of_host = |host| ClusterStep::ALL.map(|what| Action { host, what });
         let candidates = (0..HOSTS as u8).rev().flat_map(of_host).collect();
-        Cluster { setup, plan, candidates, reached: Reached::default(), happened: Happened::default() }
+        Cluster { setup, plan, only: None, candidates, reached: Reached::default(), happened: Happened::default() }
+    }
+
+    /// Lets the search go on past the violations of other properties than this one. `None`: all count.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn watching(self, only: Option<Property>) -> Cluster {
+        Cluster { only, ..self }
     }
 
     /// Notes the faults that happen when an action with these `situations` is taken in `state`.
@@ -104,7 +113,8 @@ impl Space for Cluster {
     /// Returns the state after an action, and notes its faults and the situations that it has reached. `None` if the
     /// action is not possible or changes nothing.
     fn next(&self, state: &State, action: Action) -> Option<State> {
-        let (next, situations) = state.after(&self.plan, action)?;
+        let (mut next, situations) = state.after(&self.plan, action)?;
+        next.wrong = next.wrong.filter(|property| counts(self.only, *property));
         self.reached.note(situations);
         self.note_faults(state, action, situations);
         Some(next)

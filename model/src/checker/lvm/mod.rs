@@ -71,6 +71,8 @@ impl Situation {
 pub struct Lvm {
     setup: Arc<Setup>,
     plan: LvmPlan,
+    /// The only property that counts. `None`: all do.
+    only: Option<Property>,
     release: LvmRelease,
     /// The locks of the volumes.
     volumes: Vec<ResourceIx>,
@@ -108,7 +110,7 @@ impl Lvm {
         }
         let parts = Parts::new(Arc::clone(&setup), release);
         let (candidates, reached, happened) = Default::default();
-        let mut space = Lvm { setup, plan, release, volumes, parts, candidates, reached, happened };
+        let mut space = Lvm { setup, plan, only: None, release, volumes, parts, candidates, reached, happened };
         space.candidates = space.all_actions();
         Ok(space)
     }
@@ -172,6 +174,13 @@ impl Lvm {
         }
         state
     }
+
+    /// Lets the search go on past the violations of other properties than this one. `None`: all count.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn watching(self, only: Option<Property>) -> Lvm {
+        Lvm { only, ..self }
+    }
 }
 
 impl Space for Lvm {
@@ -189,7 +198,8 @@ impl Space for Lvm {
 
     /// Returns the state after an action. `None` if the action is not possible or changes nothing.
     fn next(&self, state: &State, action: Action) -> Option<State> {
-        let next = state.after(self, action, &mut |_, _, _| ()).filter(|next| next != state)?;
+        let mut next = state.after(self, action, &mut |_, _, _| ()).filter(|next| next != state)?;
+        next.wrong = next.wrong.filter(|property| super::counts(self.only, *property));
         self.note_faults(state, action.step, &next);
         Some(next)
     }

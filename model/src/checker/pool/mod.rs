@@ -39,6 +39,8 @@ pub struct Pool {
     setup: Arc<Setup>,
     pool: PoolSetup,
     plan: PoolPlan,
+    /// The only property that counts. `None`: all do.
+    only: Option<Property>,
     /// The lease in the definition of the machine.
     lease: Lease,
     /// The tasks that a pool manager may begin: to add or remove either lease, and to rebuild the index.
@@ -79,7 +81,7 @@ impl Pool {
         let of_host = |host| steps().map(move |step| Action { host, step });
         let candidates = (0..setup.hosts.len() as u8).map(Host).flat_map(of_host).collect();
         let (known, reached, happened) = Default::default();
-        Ok(Pool { setup, pool, plan, lease, tasks, candidates, known, reached, happened })
+        Ok(Pool { setup, pool, plan, only: None, lease, tasks, candidates, known, reached, happened })
     }
 
     /// Locks what the threads of a search share: the stores and the computed steps.
@@ -102,6 +104,13 @@ impl Pool {
     fn hosts(&self) -> impl Iterator<Item = Host> {
         (0..self.setup.hosts.len() as u8).map(Host)
     }
+
+    /// Lets the search go on past the violations of other properties than this one. `None`: all count.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn watching(self, only: Option<Property>) -> Pool {
+        Pool { only, ..self }
+    }
 }
 
 impl Space for Pool {
@@ -119,7 +128,8 @@ impl Space for Pool {
 
     /// Returns the state after an action. `None` if the action is not possible or changes nothing.
     fn next(&self, state: &State, action: Action) -> Option<State> {
-        let next = state.after(self, action).filter(|next| next != state)?;
+        let mut next = state.after(self, action).filter(|next| next != state)?;
+        next.wrong = next.wrong.filter(|property| super::counts(self.only, *property));
         let is_false = action.step == Step::Confirm && state.has_role[usize::from(action.host.0)];
         self.happened.note_if(PlannedFault::FalseConfirmation, is_false);
         Some(next)

@@ -5,6 +5,7 @@
 //! is where the volume's index says, and no other lease is there.
 
 use super::{HANDED_ON, INTERRUPTED, Pool, WRITES_BESIDE_MACHINE};
+use crate::checker::counts;
 use crate::checker::plan::Starts;
 use crate::history::Property;
 use crate::pool::election::{Elected, Role};
@@ -108,7 +109,7 @@ impl State {
             Step::End | Step::Begin(_) | Step::Write if has_role => {
                 self.change_store(space, action)?;
                 self.has_role[me] = step != Step::End;
-                if step == Step::Write && self.last != Some(host) {
+                if step == Step::Write && self.last != Some(host) && counts(space.only, Property::PoolManager) {
                     self.wrong = Some(Property::PoolManager);
                 }
             }

@@ -77,7 +77,9 @@ impl Timed {
             }
             // With the reduction `completion`, taking effect is a step of its own only while the daemon cannot receive
             // the result. A compare-and-write cannot land after its timeout, so it must be able to land before.
-            if has_no_effect_yet && (!daemon_runs || !plan.reductions.completion || io.expected.is_some()) {
+            let is_of_race = self.setting.joins_race && engine.is_some_and(|engine| engine.generation().0 == 0);
+            if has_no_effect_yet && (!daemon_runs || !plan.reductions.completion || io.expected.is_some() || is_of_race)
+            {
                 push(HostStep::Land(slot));
             }
             if daemon_runs && engine.is_some_and(|engine| engine.gave_up(io.slot)) {

@@ -177,7 +177,7 @@ impl Timed {
         }
         if let Some(message) = effect.panicked {
             next.finding = ViolationKind::Panicked(message);
-        } else if let Some(property) = situations::violated(effect.situations) {
+        } else if let Some(property) = situations::violated(effect.situations, self.only) {
             next.finding = ViolationKind::Violated(property);
         }
         // The machine starts on this host, which makes the copies on all other hosts outdated.

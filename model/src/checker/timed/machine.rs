@@ -49,13 +49,14 @@ pub(super) mod situations {
 
     /// Returns the property that the step itself has violated, if there is one. Does not check the state after the
     /// step.
-    pub(crate) fn violated(situations: u32) -> Option<Property> {
+    pub(crate) fn violated(situations: u32, only: Option<Property>) -> Option<Property> {
         let violations = [
             (OLD_GENERATION, Property::Generations),
             (OUTDATED_MEMORY, Property::Image),
             (OLD_WRITE, Property::OneCopy),
         ];
-        violations.into_iter().find(|(bit, _)| situations & bit != 0).map(|(_, property)| property)
+        let mut found = violations.into_iter().filter(|(bit, _)| situations & bit != 0).map(|(_, property)| property);
+        found.find(|property| crate::checker::counts(only, *property))
     }
 
     /// How many of the first `NAMES` a space without machines can reach.

@@ -52,6 +52,7 @@ mod row;
 mod setting;
 mod summary;
 mod symmetry;
+mod walks;
 
 #[cfg(test)]
 mod tests;
@@ -207,6 +208,8 @@ impl Looks {
 /// A state space with time.
 pub struct Timed {
     setting: Setting,
+    /// The only property that counts. `None`: all do.
+    only: Option<Property>,
     /// The disk before any host has written to it.
     formatted: Disk,
     hosts: [Interner<Part<HostState>>; HOSTS],
@@ -278,6 +281,7 @@ impl Timed {
         let (setting, formatted) = Setting::new(setup, plan, leases, libvirt);
         let mut timed = Timed {
             setting,
+            only: None,
             formatted,
             hosts: std::array::from_fn(|_| Interner::new()),
             leases: std::array::from_fn(|_| Interner::new()),
@@ -301,6 +305,13 @@ impl Timed {
         timed
     }
 
+    /// Lets the search go on past the violations of other properties than this one. `None`: all count.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn watching(self, only: Option<Property>) -> Timed {
+        Timed { only, ..self }
+    }
+
     /// Describes in one line how many values are interned and how many transitions are computed, for measurements.
     pub fn sizes(&self) -> String {
         let hosts: Vec<usize> = self.hosts.iter().take(self.hosts()).map(Interner::len).collect();
@@ -319,7 +330,7 @@ impl Timed {
     fn forgetting_nothing(&self) -> Timed {
         let mut plan = self.setting.plan;
         plan.reductions.memory = false;
-        Timed::new(Arc::clone(&self.setting.setup), plan, self.setting.leases, self.setting.libvirt)
+        Timed::new(Arc::clone(&self.setting.setup), plan, self.setting.leases, self.setting.libvirt).watching(self.only)
     }
 
     /// Lets the ideal observers join a cluster in which all hosts are off and all areas are formatted. Passes each step
@@ -559,6 +570,10 @@ impl Space for Timed {
         let may_be_reached = self.setting.generations_may_return || self.setting.plan.late_for_ever;
         let what = format!("at most {JOINS_BESIDE_OLD_WRITES} joins of a host id beside an outstanding older write");
         (may_be_reached || reached).then_some(Bound { what, reached }).into_iter().collect()
+    }
+
+    fn test_canonical_states(&self, _states: u64) -> Result<(), String> {
+        (0..walks::WALKS).try_for_each(|seed| self.walk(seed))
     }
 
     fn has_happened(&self, fault: PlannedFault) -> bool {

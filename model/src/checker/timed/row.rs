@@ -146,11 +146,12 @@ impl Timed {
             state.ticked = 0;
         }
         if state.finding == ViolationKind::Nothing {
-            state.finding = if self.setting.leases && state.owners.count_ones() > 1 {
+            let counts = |property| crate::checker::counts(self.only, property);
+            state.finding = if self.setting.leases && state.owners.count_ones() > 1 && counts(Property::Exclusion) {
                 ViolationKind::Violated(Property::Exclusion)
-            } else if host_id_owned_twice {
+            } else if host_id_owned_twice && counts(Property::HostId) {
                 ViolationKind::Violated(Property::HostId)
-            } else if misses_deadline {
+            } else if misses_deadline && counts(Property::Deadline) {
                 ViolationKind::Violated(Property::Deadline)
             } else {
                 ViolationKind::Nothing

@@ -43,6 +43,10 @@ pub(super) struct Setting {
     /// Whether an old record may return to the disk, or two hosts share a host id. Only then must a state contain the
     /// generation under which each host has joined. Otherwise the generation on disk only grows.
     pub(super) generations_may_return: bool,
+    /// Whether the reduction `completion` must spare the I/O of joins. If an I/O can be in time although it takes ticks, a
+    /// late answer also postpones the deadline of the next I/O, and two joins of one host id race with those deadlines.
+    /// A stall of the daemon makes such a delay by itself.
+    pub(super) joins_race: bool,
     /// Whether all hosts have the same io_timeout.
     pub(super) alike: bool,
     /// The exchanges of hosts that change nothing.
@@ -69,6 +73,7 @@ impl Setting {
         let generations_may_return = plan.late_renewals || layout.slots.len() < setup.hosts.len();
         let io_timeouts = || setup.hosts.iter().map(|host| u64::from(host.memberships[0].io_timeout));
         let alike = io_timeouts().all(|n| n == u64::from(setup.lockspaces[0].io_timeout));
+        let joins_race = layout.slots.len() < setup.hosts.len() && io_timeouts().any(|n| n > 1) && !plan.stalls;
         // The limits of ages, in seconds.
         let late_within_of = |index: usize| {
             let (host, n) = (&setup.hosts[index], u64::from(setup.hosts[index].memberships[0].io_timeout));
@@ -107,6 +112,7 @@ impl Setting {
             joins,
             release,
             generations_may_return,
+            joins_race,
             alike,
             exchanges,
             constant: [const { None }; SLOTS],

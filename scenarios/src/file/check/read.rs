@@ -1,21 +1,38 @@
 //! Reads the table `[check]`, which defines a state space for the model checker.
 
 use super::{CheckPlan, lvm, profiles_of};
+use crate::file::extras::Extras;
 use crate::file::profile::ProfileName;
 use crate::file::random::Range;
 use crate::file::reader::{BadScenario, Located, Reader};
 use crate::file::vms::ManagerPlan;
+use model::checker::contender::{ContenderPlan, SlowReads};
 use model::checker::plan::{BallotPlan, BrokenDisk, ClusterPlan, Plan, PoolPlan, Reductions, Starts, TimedPlan};
 
 type Read<T> = Result<T, BadScenario>;
 
-/// The value of the key `world`: the kind of the state space, named as the variants of `Plan`.
+/// What the simulator needs in order to follow a path of a contender's world.
+const PATHS_OF_A_CONTENDER: TimedPlan = TimedPlan {
+    role: false,
+    jitter: false,
+    stalls: true,
+    late_renewals: false,
+    slow_io: true,
+    daemon_kills: true,
+    pauses_with_clock: false,
+    late_for_ever: false,
+    lost_ticks: 0,
+    reductions: Reductions::ALL,
+};
+
+/// The value of the key `world`: the kind of the state space, named as the variants of `Plan` are.
 #[derive(Clone, Copy, PartialEq)]
 enum Kind {
     Ballots,
     HostIds,
     Leases,
     Machines,
+    Contender,
     Cluster,
     Pool,
     Lvm,
@@ -24,12 +41,18 @@ enum Kind {
 impl CheckPlan {
     /// Reads the table `[check]`: the kind of the state space with its faults, and then the keys that all kinds have.
     /// `beyond`: whether the scenario leaves the fault model.
-    pub(crate) fn read(table: &mut Reader<'_>, beyond: bool, manager: &ManagerPlan) -> Read<CheckPlan> {
+    pub(crate) fn read(
+        table: &mut Reader<'_>,
+        beyond: bool,
+        manager: &ManagerPlan,
+        extras: &mut Extras,
+    ) -> Read<CheckPlan> {
         let kinds = [
             ("ballots", Kind::Ballots),
             ("host-ids", Kind::HostIds),
             ("leases", Kind::Leases),
             ("machines", Kind::Machines),
+            ("contender", Kind::Contender),
             ("cluster", Kind::Cluster),
             ("pool", Kind::Pool),
             ("lvm", Kind::Lvm),
@@ -38,7 +61,7 @@ impl CheckPlan {
             return Err(table.error(
                 table.at(),
                 "world",
-                "one of ballots, host-ids, leases, machines, cluster, pool, lvm",
+                "one of ballots, host-ids, leases, machines, contender, cluster, pool, lvm",
                 "nothing",
             ));
         };
@@ -47,6 +70,10 @@ impl CheckPlan {
             Kind::HostIds => Plan::HostIds(read_timed_plan(table, beyond)?),
             Kind::Leases => Plan::Leases(read_timed_plan(table, beyond)?),
             Kind::Machines => Plan::Machines(read_timed_plan(table, beyond)?),
+            Kind::Contender => {
+                extras.contender = Some(read_contender_plan(table)?);
+                Plan::Leases(PATHS_OF_A_CONTENDER)
+            }
             Kind::Cluster => Plan::Cluster(read_cluster_plan(table, manager)?),
             Kind::Pool => Plan::Pool(read_pool_plan(table)?),
             Kind::Lvm => Plan::Lvm(lvm::read(table, beyond)?),
@@ -54,7 +81,7 @@ impl CheckPlan {
         // Only a state space with time has a tick.
         let tick = match kind.value {
             Kind::Ballots | Kind::Cluster | Kind::Pool | Kind::Lvm => 1,
-            Kind::HostIds | Kind::Leases | Kind::Machines => table.number_or_default("tick")?,
+            Kind::HostIds | Kind::Leases | Kind::Machines | Kind::Contender => table.number_or_default("tick")?,
         };
         let states = table.number("states")?.map(|found| found.value);
         let long = table.flag("long")?;
@@ -123,6 +150,25 @@ fn read_ballot_plan(table: &mut Reader<'_>, beyond: bool) -> Read<BallotPlan> {
         broken,
         reductions: Reductions::ALL,
     })
+}
+
+fn read_contender_plan(table: &mut Reader<'_>) -> Read<ContenderPlan> {
+    let mut plan = ContenderPlan::default();
+    plan.tick = table.number_or_default("tick")?;
+    plan.shared = table.flag("shared")?;
+    plan.conversions = table.flag("conversions")?;
+    plan.rejoins = table.flag("rejoins")?;
+    let kinds = [("all", SlowReads::All), ("scans", SlowReads::Scans), ("looks", SlowReads::Looks)];
+    plan.slow_reads = table.word_or_default("slow_reads", &kinds)?;
+    if plan.conversions && !plan.shared {
+        return Err(table.error(
+            table.at(),
+            "conversions",
+            "shared = true, for only a sharer converts",
+            "no such line",
+        ));
+    }
+    Ok(plan)
 }
 
 /// Reads the keys for `world = "cluster"`. The rest of the plan comes from `[manager]`.

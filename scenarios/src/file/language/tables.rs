@@ -617,6 +617,8 @@ pub static SECTIONS: &[Section] = sections! {
             ("host-ids", "The host ids, renewals and watchdogs of 1 to 3 hosts, with time."),
             ("leases", "All that `host-ids` has, and one lease."),
             ("machines", "All that `leases` has, and one `[[vm]]` whose lease it is."),
+            ("contender", "Two hosts and one lease, with time. The first host is an ideal owner. The second one wants \
+                its lease, or also its host id, and reads its record slowly."),
             ("cluster", "Two hosts, one `[[vm]]` without a lease on the first of them, and the manager. Of \
                 `[manager]`, only `power_management` and `unanswered_start` count."),
             ("pool", "The pool manager, one `[[vm]]` with a lease, and 1 or 2 hosts."),
@@ -666,7 +668,7 @@ pub static SECTIONS: &[Section] = sections! {
     "check-timed" in ["check"] {
         /// How many seconds of a real cluster one tick stands for.
         "tick": Number(1, 60), Is("1");
-        /// Whether an I/O may take any time, even longer than its timeout.
+        /// Whether the I/O of joins and renewals may take any time, even longer than its timeout. That of a lease takes none.
         "slow_io": Flag, Is("true");
         /// Whether only the first host has faults. The other hosts never fail, and may take the lease over.
         "role": Flag, NO;
@@ -684,6 +686,17 @@ pub static SECTIONS: &[Section] = sections! {
         "late_for_ever": Flag, NO;
         /// How many ticks in a row a clock may lose. More than 0 needs `beyond = true`.
         "lost_ticks": Number(0, 8), Is("0");
+    }
+    "check-contender" in ["check"] {
+        /// Whether the owner may once leave the lockspace or reboot, and join again.
+        "rejoins": Flag, NO;
+        /// Which of the contender's reads of the owner's record take any time. One kind alone makes a world some ten
+        /// times smaller.
+        "slow_reads": Word(&[
+            ("all", "Every such read."),
+            ("scans", "Those of its join and its renewals."),
+            ("looks", "Those of its acquires."),
+        ]), Is("\"all\"");
     }
     "check-constants" in ["cluster"] {
         /// The time from one renewal to the next, in multiples of the io_timeout.

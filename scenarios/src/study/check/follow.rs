@@ -27,7 +27,8 @@ pub fn follow<S: Space>(
     sink: &mut dyn Sink,
 ) -> Result<(Replayed, Trace), FollowError> {
     let mut world = World::new(Arc::new(case.setup.clone()), case.limits)
-        .with_registered_requests(case.scenario.extras().asks_on_registered);
+        .with_registered_requests(case.scenario.extras().asks_on_registered)
+        .watching(case.wanted);
     let mut nobody = ();
     let mut recorder = Recorder::new(&case.setup, Detail::Binding, &mut nobody);
     // An assertion of the engine ends this pass. The replay below shows whether it is the one at the end of the path.
@@ -60,8 +61,8 @@ pub struct Followed<S: Space> {
     pub walked: Result<(Replayed, Trace), FollowError>,
 }
 
-/// Follows a path to a violation in the simulator's world. If the world cannot follow it, tries other paths to a
-/// violation of the same invariant. A state space contains less information about time than the world. So of several
+/// Follows a path to a violation in the simulator's world. If the world does not come to that violation, tries
+/// other paths to a violation of the same invariant. A state space contains less information about time than the world. So of several
 /// paths that are equal in the state space, the world may be able to follow only some.
 pub fn follow_to<S: Searched>(space: &S, path: &Path<S>, case: &Case<'_>, sink: &mut dyn Sink) -> Followed<S> {
     // A torn write of a state space damages its block, and the world allows damage only beyond the fault model. A path
@@ -73,31 +74,28 @@ pub fn follow_to<S: Searched>(space: &S, path: &Path<S>, case: &Case<'_>, sink: 
         Ok(walked) => walked.map(|(_, trace)| trace.verdict),
         Err(why) => Err(FollowError { step: path.actions.len(), why }),
     };
-    // Returns the verdict of the world, and the case in which it has followed the path.
-    let try_out = |path: &Path<S>| match (try_in(path, case), &beyond) {
-        (Err(_), Some(beyond)) => try_in(path, beyond).map(|verdict| (verdict, beyond)),
-        (walked, _) => walked.map(|verdict| (verdict, case)),
+    let finding = path.end(space).and_then(|end| space.finding(&end));
+    let (property, wanted) = match finding {
+        Some(Finding::Violated(property)) => (Some(property), Claim::Violated(property)),
+        _ => (None, Claim::Asserted),
     };
-    let (chosen, case) = match try_out(path) {
-        Ok((_, case)) => (path.clone(), case),
-        Err(error) => {
-            // Look for another path with the same finding. If there is none, report the error of the given path.
-            let Some(finding) = path.end(space).and_then(|end| space.finding(&end)) else {
-                return Followed { path: path.clone(), walked: Err(error) };
-            };
-            let wanted = match finding {
-                Finding::Violated(property) => Claim::Violated(property),
-                Finding::Panicked => Claim::Asserted,
-            };
-            let mut found = None;
-            space.other_paths(finding, STATES, WAYS, &mut |other| {
-                let followed = try_out(other).ok().filter(|(verdict, _)| *verdict == wanted);
-                found = followed.map(|(_, case)| (other.clone(), case));
-                found.is_some()
-            });
-            let Some(found) = found else { return Followed { path: path.clone(), walked: Err(error) } };
-            found
-        }
+    let plain: Vec<&Case<'_>> = [case].into_iter().chain(&beyond).collect();
+    // The world has more checks than a space. If one of them ends the run early, the run must go on to the finding.
+    let going_on: Vec<Case<'_>> = plain.iter().map(|case| Case { wanted: property, ..(*case).clone() }).collect();
+    let case_with_finding =
+        |path: &Path<S>| plain.iter().copied().chain(&going_on).find(|case| try_in(path, case) == Ok(wanted));
+    let mut found = case_with_finding(path).map(|case| (path.clone(), case));
+    if let (None, Some(finding)) = (&found, finding) {
+        space.other_paths(finding, STATES, WAYS, &mut |other| {
+            found = case_with_finding(other).map(|case| (other.clone(), case));
+            found.is_some()
+        });
+    }
+    // Failing that, the given path will do with any violation.
+    let with_any = || plain.iter().find(|case| try_in(path, case).is_ok()).map(|case| (path.clone(), *case));
+    let Some((chosen, case)) = found.or_else(with_any) else {
+        let error = try_in(path, plain[plain.len() - 1]).expect_err("it has failed before");
+        return Followed { path: path.clone(), walked: Err(error) };
     };
     // The trials had no sink, so follow the chosen path once more.
     let walked = follow(space, &chosen, case, sink);

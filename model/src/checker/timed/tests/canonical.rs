@@ -1,21 +1,20 @@
 //! Checks that canonical numbers change nothing. Both tests work on raw values, where every clock, stamp, generation
 //! and version continues to grow, and compare the results with the space.
 //!
-//! *Walks*: the canonical form of the state after a raw step must be the state to which the space leads.
+//! The walks are those of `timed/walks.rs`.
 //! *Re-concretisation*: a canonical state represents many raw ones. The test draws one of them, and all its actions
 //! must lead where the space says. Each test finds mistakes that the other cannot see.
 
 use super::machines::{SAFE, machines};
 use super::{ROLE, setup};
 use crate::checker::Space;
-use crate::checker::intern::mix;
 use crate::checker::plan::TimedPlan;
 use crate::checker::timed::canon::{Kind, Number};
-use crate::checker::timed::disk::{Disk, SLOTS};
-use crate::checker::timed::host::{HostState, Io, IoKind};
-use crate::checker::timed::machine::{Machine, situations};
+use crate::checker::timed::disk::SLOTS;
+use crate::checker::timed::host::{Io, IoKind};
 use crate::checker::timed::setting::HOSTS;
-use crate::checker::timed::{ALL_HOSTS, Action, HostStep, Looks, State, Timed, ViolationKind, canon};
+use crate::checker::timed::walks::{Die, Raw, choose};
+use crate::checker::timed::{Action, State, Timed, canon};
 use crate::depth::depth;
 use crate::setup::WdmdProfile;
 use lease_core::api::Slot;
@@ -24,88 +23,6 @@ use lease_core::numbers::{Generation, HostId, Lver, Numbers, Second, Span, Stamp
 use lease_core::profile::Profile;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-
-/// A state with raw values.
-#[derive(Clone)]
-struct Raw {
-    hosts: Vec<HostState>,
-    disk: Disk,
-    now: [u64; HOSTS],
-    ticked: u8,
-    wrong: ViolationKind,
-}
-
-/// A small random generator.
-struct Die(u64);
-
-impl Die {
-    fn below(&mut self, sides: u64) -> u64 {
-        self.0 = mix(self.0);
-        self.0 % sides
-    }
-}
-
-impl Raw {
-    fn of(space: &Timed, state: &State) -> Raw {
-        let leases = std::array::from_fn(|slot| space.lease(state, slot).clone());
-        Raw {
-            hosts: (0..space.hosts()).map(|index| space.host(state, index).clone()).collect(),
-            disk: Disk { leases, resource: space.resource(state).clone() },
-            now: space.fixed_seconds(),
-            ticked: state.ticked,
-            wrong: state.finding,
-        }
-    }
-
-    fn one(&mut self, space: &Timed, index: usize, mut what: HostStep) {
-        if let HostStep::ReceiveMemory { from, memory } = &mut what {
-            let source = self.hosts[usize::from(*from)].on.as_ref().expect("a stopped copy is on a host that is on");
-            *memory = source.client.guest;
-        }
-        self.now[index] += u64::from(what == HostStep::Tick);
-        let (host, now) = (self.hosts[index].clone(), Second(self.now[index]));
-        let mut machine = Machine::new(&space.setting, index, host, self.disk.view(), now, Looks::EVERYWHERE);
-        machine.run(what);
-        if let Some(property) = situations::violated(machine.situations) {
-            self.wrong = ViolationKind::Violated(property);
-        }
-        let starts_copy = machine.situations & situations::GRANTED != 0 && space.setting.libvirt.is_some();
-        (self.disk, self.hosts[index]) = (machine.disk.to_disk(), machine.host);
-        for (_, other) in self.hosts.iter_mut().enumerate().filter(|(other, _)| starts_copy && *other != index) {
-            if let Some(on) = &mut other.on {
-                on.client.guest.outdated = on.client.guest.ran;
-            }
-        }
-        if what == HostStep::Crash || self.hosts[index].on.is_none() {
-            // After a boot, the clock shows another second.
-            self.now[index] += 1;
-        }
-        if matches!(what, HostStep::Tick | HostStep::Miss) {
-            self.ticked |= 1 << index;
-        }
-    }
-
-    fn step(&mut self, space: &Timed, state: &State, action: Action) {
-        if action.host != ALL_HOSTS {
-            return self.one(space, usize::from(action.host), action.what);
-        }
-        for index in (0..space.hosts()).filter(|index| space.ticks(state, *index)) {
-            self.one(space, index, HostStep::Tick);
-        }
-    }
-
-    fn canonical(&self, space: &Timed) -> State {
-        let Raw { mut hosts, mut disk, now, ticked, wrong } = self.clone();
-        for (index, host) in hosts.iter_mut().enumerate() {
-            canon::canonicalise_host(&space.setting, index, host, Second(now[index]));
-        }
-        canon::canonicalise_resource(&space.setting, &mut disk.resource);
-        let state = space.row_of(hosts, disk, &now);
-        let state =
-            State { ticked, finding: if wrong == ViolationKind::Nothing { state.finding } else { wrong }, ..state };
-        space.finish_row(state, &space.summaries(&state), space.disk_hash(&state.leases, state.resource))
-    }
-}
 
 /// Replaces canonical numbers by raw ones.
 struct Spread<'a> {
@@ -250,19 +167,6 @@ fn worlds() -> Vec<(&'static str, Timed)> {
     ]
 }
 
-/// Prefers ordinary actions to crashes, stalls and releases, so that a walk gets far.
-fn choose(actions: &[Action], die: &mut Die) -> Action {
-    let dull = |action: &Action| {
-        matches!(
-            action.what,
-            HostStep::Crash | HostStep::StopDaemon | HostStep::StopWdmd | HostStep::KillDaemon | HostStep::Release
-        )
-    };
-    let lively: Vec<Action> = actions.iter().copied().filter(|action| !dull(action)).collect();
-    let from = if lively.is_empty() || die.below(12) == 0 { actions } else { &lively };
-    from[die.below(from.len() as u64) as usize]
-}
-
 fn agree(name: &str, space: &Timed, raw: &Raw, before: &State, action: Action) -> State {
     let expected = space.next(before, action).expect("it is enabled");
     let found = raw.canonical(space);
@@ -289,21 +193,7 @@ fn agree(name: &str, space: &Timed, raw: &Raw, before: &State, action: Action) -
 fn raw_walks_agree_with_canonical_ones() {
     for (name, space) in worlds() {
         for seed in 0..depth(3, 12) {
-            let mut die = Die(seed);
-            let mut state = space.initial()[0];
-            let mut raw = Raw::of(&space, &state);
-            let mut actions = Vec::new();
-            for _ in 0..400 {
-                actions.clear();
-                space.actions(&state, &mut actions);
-                if actions.is_empty() {
-                    break;
-                }
-                let action = choose(&actions, &mut die);
-                raw.step(&space, &state, action);
-                state = agree(name, &space, &raw, &state, action);
-                raw.ticked = state.ticked;
-            }
+            assert_eq!(space.walk(seed), Ok(()), "{name}");
         }
     }
 }
