@@ -167,7 +167,7 @@ pub trait ExternalHost: Send {
     /// Chooses the build with these formats for the programs that start from now on, if there are several builds.
     fn install(&mut self, _formats: Formats) {}
 
-    /// Whether wdmd has the watchdog device open although one of its lockspaces has expired.
+    /// Whether wdmd has the watchdog device open although a lockspace has expired of which it has heard too late.
     #[doc(hidden)]
     fn holds_device_after_expiry(&self, _now: Time) -> bool {
         false

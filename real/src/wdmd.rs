@@ -26,6 +26,9 @@ enum Device {
     Closed(Second),
 }
 
+/// The longest time between two tests of wdmd, in seconds.
+const TEST_INTERVAL_MAX: u64 = 10;
+
 /// A running wdmd.
 #[derive(Default)]
 pub(crate) struct Wdmd {
@@ -34,6 +37,8 @@ pub(crate) struct Wdmd {
     /// The lockspace of each connection, and the expiry in its last TEST_LIVE. `None`: it has had none. An expiry stays
     /// in force when its connection closes.
     connections: BTreeMap<FileId, (LsId, Option<Second>)>,
+    /// The expiries that have arrived less than one test before their time, by connection.
+    late_expiries: BTreeMap<FileId, Second>,
     device: Device,
     /// A test that has failed while the device was closed, and was not reported yet.
     failed_test: Option<Effect>,
@@ -72,6 +77,11 @@ impl Wdmd {
             Note::Received { file, bytes, .. } => {
                 let Some([renewal, expire]) = decode_test_live(&bytes) else { return Ok(()) };
                 let Some((lockspace, expiry)) = self.connections.get_mut(&file) else { return Ok(()) };
+                if expire != Second::NEVER && expire <= now.second().after(TEST_INTERVAL_MAX) {
+                    self.late_expiries.insert(file, expire);
+                } else {
+                    self.late_expiries.remove(&file);
+                }
                 // The first message arms the connection.
                 let message = match expiry.replace(expire).is_some() {
                     _ if expire == Second::NEVER => WatchdogMessage::Disarm,
@@ -110,10 +120,10 @@ impl Wdmd {
         }
     }
 
-    /// Whether the device is open although an expiry has passed.
+    /// Whether the device is open although an expiry has passed that arrived too late for a test. With any other
+    /// expiry, an open device is a bug of wdmd.
     pub(crate) fn holds_device_after_expiry(&self, now: Second) -> bool {
-        let mut expiries = self.connections.values().filter_map(|(_, expiry)| *expiry);
-        !matches!(self.device, Device::Closed(_)) && expiries.any(|expiry| expiry != Second::NEVER && expiry <= now)
+        !matches!(self.device, Device::Closed(_)) && self.late_expiries.values().any(|expiry| *expiry <= now)
     }
 
     /// Records a test that has failed, and returns its effect, with the earliest expiry that wdmd was told.
