@@ -168,6 +168,8 @@ fn explanation(name: &Name, [kind, kind_id]: [&str; 2], line: &str) -> Explanati
         see: name.commands.iter().map(|(command, shows)| (lasting(command), *shows)).collect(),
         io_timeout: None,
         watchdog: None,
+        sequel: None,
+        clock: None,
     }
 }
 

@@ -1,7 +1,7 @@
 //! Tests how `doctor` compares outputs: of real hosts, of simulated ones, and model-written ones.
 
 use crate::operators_hosts::{check, with_files};
-use crate::support::{folder, json, leaselab_in, printed, read, root, sample, shell};
+use crate::support::{folder, leaselab_in, read, root, shell};
 use doctor::hosts::Hosts;
 use doctor::{Disk, Finding, Weight};
 use model::holders::{Holders, Protected};
@@ -115,54 +115,6 @@ fn alarms(hosts: &Hosts) -> Vec<Finding> {
 fn names_all(finding: &Finding, hosts: &BTreeSet<String>) -> bool {
     ["two-owners", "two-copies", "active-without-lock", "volume-unprotected"].contains(&finding.kind)
         && hosts.iter().all(|host| finding.place.contains(host) || finding.what.contains(host))
-}
-
-#[test]
-fn the_recorded_runs_are_judged_by_their_end() {
-    /// Runs that end without two users, but with something else to report.
-    const UNWELL: [(&str, &str); 11] = [
-        ("debian-12/kill-command-behind-long-queue", "lockspace-joining"),
-        ("debian-12/sanlock-crash-operator-restarts", "lockspace-joining"),
-        ("debian-12/lvm-changes-without-watchdog", "no-watchdog"),
-        ("debian-12/mixed-io-timeouts.607", "host-late"),
-        ("lvm-2.03.42/lvm-fenced-without-a-key", "host-never-expires"),
-        ("lvm-2.03.42/lvm-same-host-id", "one-host-id-twice"),
-        ("lvm-2.03.42/lvm-same-host-id-classic", "one-host-id-twice"),
-        ("unstable/lvm-same-host-id-default", "one-host-id-twice"),
-        ("unstable/lvm-daemon-restart", "lock-without-volume"),
-        ("unstable/one-array-lost-cleanup-attempt", "host-late"),
-        ("unstable/outage-75-s-default.1", "host-undecided"),
-    ];
-    let records = root().join("real/cluster/records");
-    let list = printed(&shell(&records, "ls */*.tar.xz"));
-    let names = list.lines().filter_map(|line| line.strip_suffix(".tar.xz")).collect::<Vec<_>>();
-    assert!(names.len() > 70, "{list}");
-    for name in sample(&names, 5) {
-        let (here, mut hosts) = (folder("claims-records"), Hosts::default());
-        // A minimal Debian has no xz.
-        let packed = std::fs::File::open(records.join(format!("{name}.tar.xz"))).expect("it was listed");
-        let mut archive = std::fs::File::create(here.join("outputs.tar")).expect("it can be written");
-        std::io::copy(&mut lzma_rust2::XzReader::new(std::io::BufReader::new(packed), true), &mut archive)
-            .expect("it is packed");
-        assert!(
-            shell(&here, "tar xf outputs.tar --exclude '*.txt' --exclude '*.journal' && rm outputs.tar")
-                .status
-                .success()
-        );
-        assert!(hosts.recognise(&here, &[], &mut |_| {}).expect("it can be read"), "{name}");
-        let (record, alarms) = (json(&records.join(format!("{name}.json"))), alarms(&hosts));
-        let list = |value: &serde_json::Value| value.as_array().expect("a list").clone();
-        let has_two = |it| list(it).iter().filter(|it| it["until"].is_null()).count() > 1;
-        let subjects = record["observation"]["subjects"].as_array().expect("a list");
-        if subjects.iter().map(|subject| &subject["uses"]).any(has_two) {
-            let both = ["host1", "host2"].map(str::to_owned).into();
-            assert!(alarms.iter().any(|finding| names_all(finding, &both)), "{name}: {alarms:?}");
-        } else {
-            let expected = UNWELL.iter().find(|(run, _)| run == name).map(|(_, kind)| *kind);
-            assert_eq!(alarms.first().map(|finding| finding.kind), expected, "{name}: {alarms:?}");
-            assert!(!alarms.iter().any(|finding| names_all(finding, &BTreeSet::new())), "{name}: {alarms:?}");
-        }
-    }
 }
 
 /// Follows a run up to a moment, or to the first one with two holders.

@@ -9,6 +9,8 @@ mod conventions;
 mod doctor;
 mod doctor_claims;
 mod doctor_disks;
+mod doctor_records;
+mod doctor_state;
 mod documents;
 mod excuses;
 mod explain;

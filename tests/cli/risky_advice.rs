@@ -437,6 +437,15 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         },
     },
     Advice {
+        words: "and then give up the locks. Start them again",
+        evidence: "sanlock or lvmlockd has given up the group's lockspace",
+        source: "lvmlockd(8), \"sanlock lease storage failure\"",
+        input: |folder, evidence| {
+            let status = format!("daemon n1\ns lvm_vg:1:/d:0\n    renew_fail={}\n", u8::from(evidence));
+            text(folder, "doctor status", "status", &status)
+        },
+    },
+    Advice {
         words: "to free it, deactivate this host's shared volumes",
         evidence: "an orphan of the global lock or of a group's lock",
         source: "the recorded run lvm-reset-by-a-reboot",

@@ -3,6 +3,7 @@
 //! A *hit* is a match of an entry in a line, with the values that the pattern's names took.
 
 use crate::beginning::has_epoch;
+use crate::course::{Courses, Mark, Sequel};
 use crate::line::{Head, Line};
 use crate::mention::{self, Mentions};
 use crate::nearest::nearest;
@@ -10,8 +11,8 @@ use crate::pattern::NamedValues;
 use crate::procedures::{Instructions, Names, Procedure};
 use crate::recognise::{Doubt, Hit, Recogniser, find_code, find_lvm_code};
 use crate::table::{
-    Condition, Entry, IN_WORDS_OF_LVM, Key, NO_EXPIRY, NOTHING_TO_UNLOCK, Role, STARTED_AGAIN, See, Severity, Source,
-    UNKNOWN_ENDING, has_meaning_in,
+    Condition, EXPECTED, Entry, HOST_RESET, IN_WORDS_OF_LVM, Key, NO_EXPIRY, NOTHING_TO_UNLOCK, Role, STARTED_AGAIN,
+    See, Severity, Source, UNKNOWN_ENDING, has_meaning_in,
 };
 use crate::template::{Values, depends_on, fill};
 use crate::timing::{IoTimeout, Timings, Watchdog};
@@ -43,6 +44,11 @@ pub struct Answer {
     pub explanations: Vec<Explanation>,
     /// The lines that were not recognised.
     pub unknown: Unknown,
+    /// The lockspaces that were lost, and that no later line shows as joined again. An empty name stands for those that
+    /// no line names.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub lost: BTreeSet<String>,
 }
 
 impl Answer {
@@ -94,6 +100,14 @@ pub struct Explanation {
     pub io_timeout: Option<IoTimeout>,
     /// The watchdog timeout that was used to compute times. `None`: no time depends on it.
     pub watchdog: Option<Watchdog>,
+    /// What has ended the trouble. `None`: no later line shows an end.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub sequel: Option<Sequel>,
+    /// When sanlock or wdmd logged the last line, in seconds since the host booted.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub clock: Option<u64>,
 }
 
 /// Lines that were not recognised.
@@ -112,6 +126,11 @@ pub struct Unknown {
 pub struct Explainer {
     recogniser: Recogniser,
     timings: Timings,
+    courses: Courses,
+    /// How many lines were counted.
+    counted: u64,
+    /// Whether the journal has marked a boot, and no line has followed yet.
+    has_boot_mark: bool,
     /// The recognised lines.
     kinds: BTreeMap<Kind, MessageGroup>,
     /// The last heading in the output of a command.
@@ -164,6 +183,8 @@ struct MessageGroup {
     hit: Hit,
     /// The run of the daemon to which the last line belongs (`timing.rs`).
     run: usize,
+    /// The place of the last line.
+    at: Mark,
     /// The mentions of all these lines.
     mentions: BTreeSet<Mentions>,
 }
@@ -177,6 +198,9 @@ impl Explainer {
         Explainer {
             recogniser: Recogniser::new(),
             timings,
+            courses: Courses::default(),
+            counted: 0,
+            has_boot_mark: false,
             kinds: BTreeMap::new(),
             heading: None,
             unknown: Unknown::default(),
@@ -209,6 +233,12 @@ impl Explainer {
         let line = Line::new(text);
         if line.len() == 0 {
             return self.finish_line();
+        }
+        // journalctl puts such a line between two boots.
+        if head.is_none() && (text.starts_with("-- Boot ") || text == "-- Reboot --") {
+            self.finish_line();
+            self.has_boot_mark = true;
+            return;
         }
         let head =
             head.or_else(|| has_epoch(&line).then(|| Head { program: Some("lvmlockd".to_owned()), ..Head::default() }));
@@ -258,6 +288,11 @@ impl Explainer {
         let mut head = head.unwrap_or_default();
         let is_full = self.kinds.len() >= KINDS_MAX;
         head.host.take_if(|_| is_full);
+        self.counted += 1;
+        let at = Mark { line: self.counted, day: head.day };
+        if is_logged {
+            self.follow_boot(at, &text, &mut head, &hits);
+        }
         for mut hit in hits {
             match (hit.entry.role, &self.heading) {
                 (Role::Heading, _) => self.heading = Some(hit.clone()),
@@ -273,22 +308,45 @@ impl Explainer {
                 hit.entry = &STARTED_AGAIN;
             }
             self.follow_unlock(&mut hit);
-            let kind = Kind {
-                id: hit.entry.id,
-                number: hit.code.or(hit.signal()).filter(|_| !is_full),
-                is_of_lvm: hit.has_lvm_code(),
-                has_unknown_ending: hit.ending.is_some(),
-                host: head.host.clone(),
-            };
-            let of_new_kind = (0, self.kinds.len(), BTreeSet::new());
-            let (count, first, mut mentions) =
-                self.kinds.remove(&kind).map_or(of_new_kind, |group| (group.count, group.first, group.mentions));
-            if mentions.len() < LISTED_MAX {
-                mentions.insert(mention::mentions(&hit));
-            }
-            let (text, head) = (text.clone(), head.clone());
-            self.kinds.insert(kind, MessageGroup { count: count + 1, first, text, head, hit, run, mentions });
+            let lockspace = hit.space.as_deref().and_then(|tag| self.timings.name(run, tag));
+            self.courses.of_mut(head.host.as_deref()).note(at, &head, &hit, lockspace);
+            self.add_to_kind(at, &text, &head, hit, run);
         }
+    }
+
+    /// Notes a boot if this line is the first one after it, and counts a reset if that has caused it.
+    fn follow_boot(&mut self, at: Mark, text: &str, head: &mut Head, hits: &[Hit]) {
+        let is_boot = hits.iter().any(|hit| self.courses.of_mut(head.host.as_deref()).is_boot(head, hit));
+        if !(std::mem::take(&mut self.has_boot_mark) || is_boot) {
+            return;
+        }
+        if head.host.is_some() {
+            head.host = self.courses.usual_name(head.host.as_deref());
+        }
+        if self.courses.of_mut(head.host.as_deref()).boot(at) {
+            let reset = Hit::new(&HOST_RESET, 0..0);
+            let run = self.timings.note(head, &reset);
+            self.add_to_kind(at, text, &Head { clock: None, ..head.clone() }, reset, run);
+        }
+    }
+
+    /// Makes a line the last one of its kind.
+    fn add_to_kind(&mut self, at: Mark, text: &str, head: &Head, hit: Hit, run: usize) {
+        let kind = Kind {
+            id: hit.entry.id,
+            number: hit.code.or(hit.signal()).filter(|_| self.kinds.len() < KINDS_MAX),
+            is_of_lvm: hit.has_lvm_code(),
+            has_unknown_ending: hit.ending.is_some(),
+            host: head.host.clone(),
+        };
+        let of_new_kind = (0, self.kinds.len(), BTreeSet::new());
+        let (count, first, mut mentions) =
+            self.kinds.remove(&kind).map_or(of_new_kind, |group| (group.count, group.first, group.mentions));
+        if mentions.len() < LISTED_MAX {
+            mentions.insert(mention::mentions(&hit));
+        }
+        let (text, head) = (text.to_owned(), head.clone());
+        self.kinds.insert(kind, MessageGroup { count: count + 1, first, text, head, hit, run, at, mentions });
     }
 
     /// Tells lvmlockd's answer to a needless unlock from a refused lock. Only the request shows the difference.
@@ -314,16 +372,20 @@ impl Explainer {
         let mut kinds = self.kinds.values().collect::<Vec<_>>();
         kinds.sort_by_key(|kind| kind.first);
         let mut explanations = kinds.into_iter().map(|kind| self.explain(kind)).collect::<Vec<_>>();
-        explanations.sort_by_key(|explanation| explanation.severity);
+        explanations.sort_by_key(|explanation| (explanation.severity, explanation.id != HOST_RESET.id));
         let mut unknown = self.unknown.clone();
         if let (Some(first), true) = (&unknown.first, explanations.is_empty()) {
             unknown.nearest = nearest(first);
         }
-        Answer { format: "leaselab-explain", version: 1, explanations, unknown }
+        Answer { format: "leaselab-explain", version: 1, explanations, unknown, lost: self.courses.lost() }
     }
 
     /// Returns the entry that explains a kind of message, given what the other lines say.
-    fn entry_of(&self, MessageGroup { hit, run, .. }: &MessageGroup) -> &'static Entry {
+    fn entry_of(&self, MessageGroup { head, hit, run, at, .. }: &MessageGroup) -> &'static Entry {
+        let is_expected = self.courses.of(head.host.as_deref()).is_some_and(|course| course.expects(*at, hit));
+        if let Some(entry) = EXPECTED.iter().find(|entry| is_expected && entry.id == hit.entry.id) {
+            return entry;
+        }
         let holds = |condition: Condition| match condition {
             Condition::NoTimeout => self.timings.has_no_timeout(*run, hit),
             Condition::DaemonReplaced => self.timings.is_over(*run),
@@ -337,14 +399,23 @@ impl Explainer {
 
     /// Builds the explanation of one kind of message: fills the texts of its entry with the values of its last line.
     fn explain(&self, kind: &MessageGroup) -> Explanation {
-        let MessageGroup { count, text, head, hit, run, mentions, .. } = kind;
+        let MessageGroup { count, text, head, hit, run, at, mentions, .. } = kind;
         let entry = self.entry_of(kind);
         let reason = Reason::of(hit, text);
-        let Texts { means, mut next, advice, procedures, see } = Texts::choose(entry, hit, reason.as_ref());
+        let Texts { means, mut next, mut advice, mut procedures, see } = Texts::choose(entry, hit, reason.as_ref());
         let simulation = entry.simulation.or(reason.as_ref().and_then(|reason| reason.entry?.simulation));
         if entry.severity != Severity::Loss && depends_on(next, &["8N"]) && self.timings.has_no_timeout(*run, hit) {
             next = NO_EXPIRY;
         }
+        let sequel = self.courses.of(head.host.as_deref()).and_then(|course| course.sequel(*at, entry.id));
+        if let Some(sequel) = sequel.filter(|_| entry.severity != Severity::Routine && entry.id != HOST_RESET.id) {
+            // Advice that races against a deadline comes too late, and would now stop a healthy host.
+            if entry.is_drastic || depends_on(next, &["8N", "W"]) {
+                (advice, procedures) = ("", &[]);
+            }
+            next = sequel.sentence();
+        }
+        let of_wdmd = || hit.value("now").or(hit.value("last")).filter(|_| hit.source == Source::Wdmd)?.parse().ok();
 
         // The first value of a name counts.
         let mut named: NamedValues = mention::described(hit, &self.timings.lockspaces(*run, hit));
@@ -398,6 +469,8 @@ impl Explainer {
             see: see.iter().copied().map(See::words).chain(simulation).collect(),
             io_timeout: uses(&["N"]).then_some(io_timeout),
             watchdog: uses(&["W", "G"]).then_some(watchdog),
+            sequel,
+            clock: head.clock.or_else(of_wdmd),
         }
     }
 

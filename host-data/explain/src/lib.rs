@@ -14,6 +14,7 @@
 //! ```
 
 mod beginning;
+mod course;
 mod ending;
 mod explainer;
 mod line;
@@ -33,6 +34,8 @@ pub mod text;
 mod timing;
 pub mod weak_points;
 
+#[doc(hidden)]
+pub use course::{OF_A_LOSS, OF_AN_OUTAGE, Sequel};
 pub use explainer::{Answer, Explainer, Explanation, Unknown};
 pub use line::Head;
 pub use question::search;

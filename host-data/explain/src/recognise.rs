@@ -74,7 +74,7 @@ pub(crate) enum Doubt {
 
 impl Hit {
     /// Creates a hit on these words. If the entry is a result code, the hit gets its number.
-    fn new(entry: &'static Entry, words: Range<usize>) -> Hit {
+    pub(crate) fn new(entry: &'static Entry, words: Range<usize>) -> Hit {
         let code = match entry.key {
             Key::Code { number, .. } | Key::LvmCode { number, .. } => Some(number),
             _ => None,
@@ -259,6 +259,8 @@ impl Recogniser {
             let known_codes = hits.iter().filter_map(|hit| hit.code).collect::<Vec<_>>();
             let codes = code_hits(line, &matched_words, owner_of_codes(line)).into_iter();
             hits.extend(codes.filter(|hit| hit.code.is_none_or(|code| !known_codes.contains(&code))));
+        } else if hits.is_empty() {
+            hits = own_codes_in_log(line, program);
         }
         if head.is_none() && (hits.is_empty() || line.shown().ends_with('?')) {
             let is_free = |word: &usize| !hits.iter().any(|hit| hit.words.contains(word));
@@ -318,6 +320,22 @@ fn owner_of_codes(line: &Line) -> Option<Source> {
         (false, true) => Some(Source::Lvm),
         _ => None,
     }
+}
+
+/// Finds sanlock's own result codes in an unknown message of a log. `program` has logged it.
+fn own_codes_in_log(line: &Line, program: Option<&str>) -> Vec<Hit> {
+    let is_of_sanlock = match program {
+        Some("sanlock") => true,
+        Some(program) if !USERS_OF_LEASES.iter().any(|user| program.contains(user)) => false,
+        _ => beginning::is_tag(line.small(0)) || owner_of_codes(line) == Some(Source::Sanlock),
+    };
+    if !is_of_sanlock {
+        return Vec::new();
+    }
+    let mut hits = code_hits(line, &[], Some(Source::Sanlock));
+    // A log has many other numbers, so a code needs its minus.
+    hits.retain(|hit| hit.code.is_some_and(|code| code < -200) && line.small(hit.words.start).starts_with('-'));
+    hits
 }
 
 /// Finds result codes and signals by their numbers, names and descriptions, except in the word ranges `taken`.

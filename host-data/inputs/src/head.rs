@@ -96,22 +96,25 @@ impl<'a> Line<'a> {
         // The kernel's head: an uptime or a date in brackets.
         if let Some(rest) = text.strip_prefix('[') {
             let (inside, message) = rest.split_once("] ")?;
-            let uptime = inside.trim().parse::<f64>().ok().filter(|uptime| uptime.is_finite());
+            // `journalctl -o short-delta` adds the time since the previous line, as in `< 0.000123 >`.
+            let uptime = inside.split('<').next()?.trim().parse::<f64>().ok().filter(|uptime| uptime.is_finite());
             let wall = if uptime.is_none() { Some(calendar.read(inside)?.0) } else { None };
             let mut line =
                 Line { wall, uptime, program: Some("kernel"), text: message.trim_start(), ..Line::default() };
             // After this head, `journalctl -o short-monotonic` continues like the system's log.
             if uptime.is_some()
-                && let Some(inner) = syslog_head(line.text).filter(|inner| inner.host.is_some())
+                && let Some(outer) = syslog_head(line.text).filter(|outer| outer.host.is_some())
             {
-                line = Line { uptime, ..inner };
+                line = Line { uptime, ..outer }.with_nested_sanlock(calendar);
             }
             return Some(line);
         }
         // A priority, as syslog sends it: `<13>Dec 17 ...`.
         let text = text.strip_prefix('<').and_then(|rest| rest.split_once('>')).map_or(text, |(_, rest)| rest);
         // All other heads begin with a date, except vdsm's old one.
-        let Some((wall, end)) = calendar.read(text) else { return old_vdsm_head(text, calendar) };
+        let Some((wall, end)) = calendar.read(text) else {
+            return old_vdsm_head(text, calendar).or_else(|| Some(unix_head(text)?.with_nested_sanlock(calendar)));
+        };
         let rest = text[end..].trim_start();
         if let Some(line) = sanlock_head(rest, Some(wall)) {
             return Some(line);
@@ -122,15 +125,17 @@ impl<'a> Line<'a> {
             return Some(line);
         }
         match syslog_head(rest) {
-            // Messages of sanlock in the system's log have their own head, with the year.
-            Some(outer) => Some(match Line::read_nested_sanlock(outer.text, calendar) {
-                Some(inner) if inner.thread.is_some() => {
-                    Line { host: outer.host, program: outer.program, wall: inner.wall.or(Some(wall)), ..inner }
-                }
-                _ => Line { wall: Some(wall), ..outer },
-            }),
+            Some(outer) => Some(Line { wall: Some(wall), ..outer }.with_nested_sanlock(calendar)),
             // A date alone, as in vdsm.log.
             None => Some(Line { wall: Some(wall), text: rest, ..Line::default() }),
+        }
+    }
+
+    /// Removes the head that sanlock's messages have within the system's log. Its date has the year.
+    fn with_nested_sanlock(self, calendar: &mut Calendar) -> Line<'a> {
+        match Line::read_nested_sanlock(self.text, calendar) {
+            Some(inner) => Line { host: self.host, program: self.program, wall: inner.wall.or(self.wall), ..inner },
+            None => self,
         }
     }
 
@@ -172,6 +177,14 @@ fn old_vdsm_head<'a>(text: &'a str, calendar: &mut Calendar) -> Option<Line<'a>>
     let is_level = !level.is_empty() && level.bytes().all(|byte| byte.is_ascii_uppercase());
     let (wall, end) = is_level.then(|| calendar.read(rest))??;
     Some(Line { wall: Some(wall), text: &rest[end..], ..Line::default() })
+}
+
+/// Reads the head of `journalctl -o short-unix`: `1773032406.123456 node1 sanlock[1816]: message`. Its time is left out,
+/// because it is not local. `None`: the text does not begin like that.
+fn unix_head(text: &str) -> Option<Line<'_>> {
+    let (time, rest) = text.split_once(' ')?;
+    let is_time = time.find('.') == Some(10) && time.parse::<f64>().is_ok();
+    syslog_head(rest).filter(|line| is_time && line.host.is_some())
 }
 
 /// Reads the head of the system's log after its date: `node1 sanlock[1816]: message`. The host may be missing.

@@ -147,6 +147,7 @@ impl Lvm {
     /// Adds what another file of the same host says.
     pub(crate) fn absorb(&mut self, other: Lvm) {
         self.locks.groups.extend(other.locks.groups);
+        self.locks.given_up.extend(other.locks.given_up);
         self.logged.extend(other.logged);
         self.kills.extend(other.kills);
         self.kill_commands.extend(other.kill_commands);

@@ -34,6 +34,8 @@ pub struct Status {
     pub daemon: Keys,
     /// The names of processes by their pids.
     pub processes: BTreeMap<i64, String>,
+    /// The processes that sanlock has asked to end or has tried to kill: each pid, and how often.
+    pub signalled: BTreeMap<i64, u64>,
     /// The lockspaces.
     pub lockspaces: Vec<Joined>,
     /// The resources.
@@ -161,8 +163,10 @@ enum LastLine {
     Daemon,
     Lockspace,
     Lease,
-    /// A process, or a thread of the daemon.
-    Process,
+    /// The process with this pid.
+    Process(i64),
+    /// A thread of the daemon.
+    Thread,
     /// A host in the output of `host_status`.
     Seen,
 }
@@ -214,7 +218,7 @@ impl Answers {
                 let (pid, name) = rest.split_once(' ').unwrap_or((rest, ""));
                 let pid = pid.parse().ok()?;
                 self.current_status().processes.insert(pid, name.trim().to_owned());
-                self.last = LastLine::Process;
+                self.last = LastLine::Process(pid);
             }
             // A lockspace.
             "s" if rest.contains(':') => {
@@ -233,8 +237,8 @@ impl Answers {
                 self.last = LastLine::Lease;
             }
             // The threads of the daemon, which `-D` lists since 3.9.
-            "worker" if rest.parse::<u32>().is_ok() => self.last = LastLine::Process,
-            "resource_thread" if rest.is_empty() => self.last = LastLine::Process,
+            "worker" if rest.parse::<u32>().is_ok() => self.last = LastLine::Thread,
+            "resource_thread" if rest.is_empty() => self.last = LastLine::Thread,
             // `gets -h 1` lists the hosts below their lockspace.
             "h" => {
                 let words = rest.split_whitespace().collect::<Vec<_>>();
@@ -339,11 +343,14 @@ impl Answers {
         self.unfamiliar.extend(unfamiliar);
         let last = self.last;
         let status = self.current_status();
+        if let (LastLine::Process(pid), "kill_count", Ok(count @ 1..)) = (last, key, value.parse::<u64>()) {
+            status.signalled.insert(pid, count);
+        }
         let keys = match last {
             LastLine::Daemon => Some(&mut status.daemon),
             LastLine::Lockspace => status.lockspaces.last_mut().map(|joined| &mut joined.keys),
             LastLine::Lease => status.leases.last_mut().map(|lease| &mut lease.keys),
-            LastLine::Process | LastLine::Seen | LastLine::Nothing => None,
+            LastLine::Process(_) | LastLine::Thread | LastLine::Seen | LastLine::Nothing => None,
         };
         if let Some(keys) = keys {
             // A key that comes again belongs to a line in between that was not understood.

@@ -9,11 +9,12 @@ mod within;
 use crate::findings::Finding;
 use crate::status::daemon::number;
 use crate::status::file::File;
+use crate::status::lockspace::Health;
 use inputs::claims::{self, Claim, GLOBAL_LOCK, GROUP_LOCK, Terms, Thing, Witness};
 use inputs::lvm::Listed;
 use inputs::status::Seen;
 use lease_core::printable::shown;
-pub(crate) use origin::Origin;
+pub(crate) use origin::{Origin, short};
 pub use scope::Scope;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,6 +39,10 @@ struct Host<'a> {
     is_lvmlockd_down: bool,
     /// The names of the processes with leases that are not LVM's.
     clients: BTreeSet<&'a str>,
+    /// The lockspaces that sanlock has given up.
+    lost: BTreeSet<&'a str>,
+    /// Whether it has left a lockspace or joined one again, which a client may have outlived.
+    has_rejoined: bool,
     seen: Vec<&'a Seen>,
     /// When outputs were collected, in seconds since 1970.
     dates: BTreeSet<u64>,
@@ -111,6 +116,10 @@ impl<'a> Table<'a> {
                 host.claims.extend(claims::of_status(status));
                 let leases = status.leases.iter().filter(|lease| !is_group(&lease.lockspace));
                 host.clients.extend(leases.map(|lease| status.processes.get(&lease.pid).map_or("", String::as_str)));
+                let lost = status.lockspaces.iter().filter(|joined| Health::of(status, joined) == Health::Lost);
+                host.lost.extend(lost.map(|joined| joined.name.as_str()));
+                host.has_rejoined |= status.lockspaces.is_empty()
+                    || status.lockspaces.iter().any(|joined| number(&joined.keys, "host_generation") != Some(1));
                 host.uptimes.extend(number(&status.daemon, "monotime"));
             }
             table.volumes.extend(lvm.volumes.iter().map(|(uuid, listed)| (uuid.as_str(), listed)));

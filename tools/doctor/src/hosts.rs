@@ -8,7 +8,7 @@ pub use crate::status::Process;
 use crate::status::file::{Context, File, own_name};
 use crate::{logs, peers};
 use images::disk::Disk;
-use inputs::status::{Outputs, Status};
+use inputs::status::{Outputs, Seen, Status};
 use inputs::{Source, Unreadable};
 use lease_core::printable::shown;
 use std::collections::BTreeSet;
@@ -16,6 +16,9 @@ use std::path::Path;
 
 /// A longer text is a log, and is not searched for outputs. `host_status -D` has less than 1 MiB for 2000 hosts.
 const OUTPUTS_MAX: usize = 4 << 20;
+
+/// A larger file with a log is read only if the user names it.
+const SEARCHED_MAX: u64 = 8 << 20;
 
 /// The kinds of findings whose advice writes to the shared storage.
 const WRITING: [&str; 3] = ["host-never-expires", "two-global-locks", "hosted-down-in-maintenance"];
@@ -32,10 +35,18 @@ pub struct Hosts {
     logs: Vec<logs::Log>,
 }
 
-/// Returns what a file says by being empty. `None`: it has text, or its name does not tell the command.
+/// Returns what a file says by being empty, or by the shell's word that its command is not installed. `None`: it has
+/// other text, or its name does not tell the command.
 fn empty_output(source: &Source) -> Option<Outputs> {
-    let path = source.path().filter(|path| path.metadata().is_ok_and(|it| it.is_file() && it.len() < 64))?;
-    Outputs::of_empty_file(path).filter(|_| source.read_text().is_ok_and(|text| text.trim().is_empty()))
+    let path = source.path().filter(|path| path.metadata().is_ok_and(|it| it.is_file() && it.len() < 256))?;
+    let is_missing = |line: &str| {
+        line.ends_with("not found") || line.starts_with("timeout: ") && line.ends_with("No such file or directory")
+    };
+    Outputs::of_empty_file(path).filter(|_| source.read_text().is_ok_and(|text| text.trim().lines().all(is_missing)))
+}
+
+fn is_sanlock_log(source: &Source) -> bool {
+    source.name.ends_with("sanlock.log")
 }
 
 impl Hosts {
@@ -101,36 +112,56 @@ impl Hosts {
             let what = format!("only its first {} MiB were read", text.len() >> 20);
             log.cut = Some(Finding::open("log-cut", shown(&file.name).to_string(), what).advise("give it as a file"));
         }
+        self.logs.retain(|other| !other.is_only_searched || other.name != log.name);
         self.logs.push(log);
         self.read_logs.insert(file.name);
         Ok(true)
     }
 
-    /// Adds the configurations and the outputs in a folder. Returns whether there are any. Logs are left out, because
-    /// those of a support archive cover months. Only a folder with nothing else, as of a host that is down, has its
-    /// sanlock.log read.
+    /// Adds the configurations, the outputs and the logs in a folder. Returns whether there are any. The logs are only
+    /// searched, because they may cover months. But a folder with nothing else, as of a host that is down, has its
+    /// sanlock.log judged in full, or else all its logs.
     fn recognise_folder(&mut self, folder: &Path, news: &mut dyn FnMut(&str)) -> Result<bool, Unreadable> {
         let mut is_known = self.add_configurations(folder).is_ok();
         let mut logs = Vec::new();
         for source in inputs::sources(folder, None)? {
             news(&source.name);
-            let start = Outputs::read(&Source::text("", None, source.beginning()));
+            let beginning = source.beginning();
+            let start = Outputs::read(&Source::text("", None, &beginning));
             if start.is_ok_and(|start| !start.is_empty() && start.log.is_empty()) {
                 self.add(&source, Outputs::read(&source)?, news)?;
                 is_known = true;
             } else if let Some(outputs) = empty_output(&source) {
                 self.add(&source, outputs, news)?;
-            } else if source.name.ends_with("sanlock.log") {
-                logs.extend(source.path().map(Path::to_owned));
+            } else if is_sanlock_log(&source) || logs::begins_like_a_log(&beginning) {
+                logs.push(source);
             }
         }
-        self.unread_logs.extend(logs.iter().map(|log| log.display().to_string()));
-        if !is_known {
-            for log in &logs {
-                is_known |= self.recognise(log, &[], news)?;
+        let (has_state, has_sanlock_log) = (is_known, logs.iter().any(is_sanlock_log));
+        for source in &logs {
+            match source.path() {
+                Some(path) if !has_state && (is_sanlock_log(source) || !has_sanlock_log) => {
+                    is_known |= self.recognise(path, &[], news)?;
+                }
+                _ => self.search_log(source, news),
             }
         }
         Ok(is_known)
+    }
+
+    /// Adds a log that lies in a folder. One that is large or cannot be read is only listed: the user has not asked for it.
+    fn search_log(&mut self, source: &Source, news: &mut dyn FnMut(&str)) {
+        if self.read_logs.contains(&source.name) {
+            return;
+        }
+        let is_small =
+            source.path().and_then(|path| path.metadata().ok()).is_some_and(|file| file.len() <= SEARCHED_MAX);
+        match is_small.then(|| logs::read(source, news)) {
+            Some(Ok(log)) => self.logs.extend(log.map(logs::Log::only_searched)),
+            Some(Err(_)) | None => {
+                self.unread_logs.insert(source.name.clone());
+            }
+        }
     }
 
     /// Adds the outputs of a file, and the lines of logs between them.
@@ -164,6 +195,10 @@ impl Hosts {
         self.files.iter().flat_map(|file| &file.outputs.statuses)
     }
 
+    pub(crate) fn seen(&self) -> impl Iterator<Item = &Seen> {
+        self.files.iter().flat_map(|file| &file.outputs.seen)
+    }
+
     /// Returns the clients of all daemons, with their leases.
     pub fn processes(&self) -> Vec<Process> {
         self.files.iter().flat_map(File::processes).collect()
@@ -195,6 +230,7 @@ impl Hosts {
         scope.compared.extend((!disk.volumes.is_empty()).then(|| "the records on the disk".to_owned()));
         scope.compared.extend((!self.configurations.is_empty()).then(|| "the settings".to_owned()));
         scope.unread_logs = self.unread_logs.difference(&self.read_logs).map(|log| shown(log).to_string()).collect();
+        scope.searched_logs = self.logs.iter().filter(|log| log.is_only_searched).map(|log| log.name.clone()).collect();
         scope.is_static = self.files.is_empty() && !scope.compared.is_empty();
         scope
     }
@@ -220,7 +256,7 @@ impl Hosts {
                 finding.advice = Some("no remedy is given, because a part of the input is unknown".to_owned());
             }
         }
-        found.extend(unknown.into_iter().chain(logs::findings(&self.logs, &self.files, &context)));
+        found.extend(unknown.into_iter().chain(logs::findings(&self.logs, &self.files)));
         found.extend(self.configurations.iter().flat_map(|configuration| configuration.findings.clone()));
         found.sort();
         found.dedup();

@@ -1,62 +1,36 @@
 //! Turns what `explain` says about the lines of a log into findings.
 
-use crate::claims::Origin;
+mod present;
+
+use crate::claims::{Origin, short};
 use crate::findings::Finding;
-use crate::status::file::{Context, File};
+use crate::status::file::File;
 use explain::table::{Severity, Source as Program};
-use explain::{Answer, Explainer, Explanation};
+use explain::{Answer, Explainer, Explanation, OF_A_LOSS, OF_AN_OUTAGE};
 use inputs::head::{Line, bare};
 use inputs::moment::Calendar;
 use inputs::status::Status;
 use inputs::{Source, Unreadable};
 use lease_core::printable::shown;
+use present::Present;
 use std::collections::{BTreeMap, BTreeSet};
 use text::number::counted;
 
 /// After each so many bytes of a log, the caller learns that the reading goes on.
 const PART: usize = 16 << 10;
 
-/// The messages that one outage of the storage causes, the most telling first.
-const OF_AN_OUTAGE: &[&str] = &[
-    "lease-lost",
-    "watchdog-failed",
-    "lvm-kill",
-    "lvm-storage",
-    "kill-kill",
-    "kill-term",
-    "kill-program",
-    "process-gone",
-    "watchdog-warning",
-    "watchdog-closed",
-    "watchdog-not-stopped",
-    "lease-late-no-timeout",
-    "lease-warning",
-    "renewal-error",
-    "renewal-without-slots",
-    "renewal-read-timeout",
-    "renewal-read-error",
-    "renewal-write-error",
-    "renewal-slow",
-    "renewal-steps",
-    "io-timeout",
-    "io-timeout-write",
-    "io-error",
-    "paths-none",
-    "recovery-mode",
-    "queueing-off",
-    "nfs-silent",
-    "iscsi-lost",
-    "iscsi-silent",
-    "fc-lost",
-    "path-failed",
-    "disk-error",
-    "all-gone",
-    "watchdog-reopened",
-];
 /// For each kind of event, the messages that it causes. The first one that a host has logged makes the finding.
 const EVENTS: [&[&str]; 3] = [
     OF_AN_OUTAGE,
-    &["lease-corrupt", "renewal-damaged", "lease-newer", "lease-damaged", "lease-refused", "lease-shown"],
+    &[
+        "lease-corrupt",
+        "renewal-damaged",
+        "lease-newer",
+        "lease-damaged",
+        "lease-refused",
+        "host-id-refused",
+        "lease-shown",
+    ],
     &["owner-named", "owner-alive", "acquire-refused", "acquire-failed"],
 ];
 /// The messages of an outage that add a fact to its finding: the cause, a victim or the end.
@@ -74,12 +48,15 @@ const WITH_FACTS: [&str; 10] = [
 ];
 /// The messages that a harmless event causes, too. The log cannot tell which it was.
 const AMBIGUOUS: [&str; 2] = ["helper-ended", "daemon-started-again"];
+/// What a log that is only searched must show, apart from lost leases.
+const OF_A_RESET: [&str; 2] = ["host-reset", "watchdog-client-dead"];
 /// The problems to which 0.3.0 gave a more general id: today's id, the former one, and a part of the lines that had it.
-const FORMER_IDS: [(&str, &str, &str); 21] = [
+const FORMER_IDS: [(&str, &str, &str); 22] = [
     ("exception-no-hosts", "exception", ""),
     ("io-no-space", "io-error", ""),
     ("lvm-global-lock-not-started", "lvm-not-started", "Global lock failed"),
     ("lvm-global-lock-not-started", "lvm-answer-code", " rv "),
+    ("lvm-global-lock-not-started", "lvm-lock-code", "error -210"),
     ("lvm-join-failed", "lvm-sanlock-code", "_san "),
     ("lvm-killpath-not-set", "killpath", ""),
     ("lvm-lock-skipped", "lvm-unknown-reason", "skipping global lock"),
@@ -106,14 +83,23 @@ pub(crate) fn is_log(start: &[u8]) -> bool {
     2 * text.lines().filter(has_head).count() > text.lines().count()
 }
 
+/// Whether one of the first lines of a file has the head of a logger, or that of `lvmlockctl --dump`.
+pub(crate) fn begins_like_a_log(start: &str) -> bool {
+    let has_epoch =
+        |line: &str| line.split_once(' ').is_some_and(|(time, _)| time.len() == 10 && time.parse::<u64>().is_ok());
+    start.lines().take(5).any(|line| has_epoch(line) || Line::read(&bare(line), &mut Calendar::default()).is_some())
+}
+
 /// A log that was read. It is judged last, because other files may state its io_timeout, or report the same event.
 #[derive(Debug)]
 pub(crate) struct Log {
-    name: String,
+    pub(crate) name: String,
     origin: Origin,
     explainer: Explainer,
     /// The finding that its end is missing.
     pub(crate) cut: Option<Finding>,
+    /// Whether it lay beside other inputs in a folder, so that only lost leases and resets count.
+    pub(crate) is_only_searched: bool,
 }
 
 /// Reads a log. `None`: the text is no log. Calls `news` with its name from time to time.
@@ -142,32 +128,40 @@ pub(crate) fn read(source: &Source, news: &mut dyn FnMut(&str)) -> Result<Option
     }
     let is_log =
         has_heads || messages(explainer.clone()).0.explanations.iter().any(|it| is_trouble(it) || it.id == "lvm-steps");
-    Ok(is_log.then(|| Log { name: shown(&source.name).to_string(), origin: Origin::of(source), explainer, cut }))
+    let (name, origin) = (shown(&source.name).to_string(), Origin::of(source));
+    Ok(is_log.then_some(Log { name, origin, explainer, cut, is_only_searched: false }))
 }
 
 impl Log {
-    /// Returns the only file with a detailed status of the log's host.
-    fn status<'a>(&self, files: &'a [File]) -> Option<(&'a File, &'a Status)> {
-        let own = files.iter().filter(|file| file.origin.is_like(&self.origin) || file.name == self.name);
-        let statuses = own.flat_map(|file| file.outputs.statuses.iter().map(move |status| (file, status)));
-        let mut detailed =
-            statuses.filter(|(_, it)| it.lockspaces.iter().any(|space| space.keys.contains_key("io_timeout")));
-        detailed.next().filter(|_| detailed.next().is_none() && hosts(&self.explainer.clone().answer()).len() <= 1)
+    pub(crate) fn only_searched(self) -> Log {
+        Log { is_only_searched: true, ..self }
     }
 
-    /// Turns the finding about an outage into a note if the host's status reports that outage. The status is newer.
-    fn beside_status(&self, finding: Finding, files: &[File], context: &Context<'_>) -> Finding {
-        let is_late = |(file, _): (&File, _)| file.findings(context).iter().any(|it| it.kind == "renewal-late");
-        match OF_AN_OUTAGE.contains(&finding.kind) && self.status(files).is_some_and(is_late) {
-            true => Finding::note(finding.kind, finding.place, finding.what),
-            false => finding,
+    /// Returns the only detailed status of the log's host.
+    fn status<'a>(&self, files: &'a [File]) -> Option<&'a Status> {
+        let answer = self.explainer.clone().answer();
+        let hosts = hosts(&answer);
+        let mut own = Vec::new();
+        for file in files {
+            for status in file.outputs.statuses.iter().filter(|status| is_detailed(status)) {
+                let is_named = hosts.contains(first_label(short(&status.host_name)));
+                let is_near = file.origin.is_like(&self.origin) || is_named && file.origin.is_beside(&self.origin);
+                if is_near || file.name == self.name {
+                    own.push((is_named, status));
+                }
+            }
         }
+        if own.len() > 1 {
+            own.retain(|(is_named, _)| *is_named);
+        }
+        let [(_, status)] = own[..] else { return None };
+        (hosts.len() <= 1).then_some(status)
     }
 
-    /// Explains the log with the io_timeouts of its host, if one status among the `files` is of that host.
-    fn answer(&self, files: &[File]) -> (Answer, Vec<Explanation>) {
+    /// Explains the log with the io_timeouts of its host, which its `status` has.
+    fn answer(&self, status: Option<&Status>) -> (Answer, Vec<Explanation>) {
         let mut explainer = self.explainer.clone();
-        if let Some((_, status)) = self.status(files) {
+        if let Some(status) = status {
             for space in &status.lockspaces {
                 if let Some(seconds @ 1..) = space.keys.get("io_timeout").and_then(|it| it.parse::<u32>().ok()) {
                     explainer.note_lockspace(&space.name, seconds);
@@ -181,9 +175,23 @@ impl Log {
     }
 }
 
-/// Returns the hosts that the lines name. Those of sanlock.log name none.
-fn hosts(answer: &Answer) -> BTreeSet<&String> {
-    answer.explanations.iter().filter_map(|it| it.host.as_ref()).collect()
+fn is_detailed(status: &Status) -> bool {
+    !status.daemon.is_empty() || status.lockspaces.iter().any(|space| space.keys.contains_key("io_timeout"))
+}
+
+/// Returns the hosts that the lines name, without their domains. Those of sanlock.log name none.
+fn hosts(answer: &Answer) -> BTreeSet<&str> {
+    let mut hosts =
+        answer.explanations.iter().filter_map(|it| it.host.as_deref()).map(first_label).collect::<BTreeSet<_>>();
+    // Early in a boot, a host does not have its name yet.
+    if hosts.len() > 1 {
+        hosts.remove("localhost");
+    }
+    hosts
+}
+
+fn first_label(name: &str) -> &str {
+    name.split('.').next().unwrap_or_default()
 }
 
 /// Returns the answer, in which all but whole messages count as unknown, and the explanations that this has removed.
@@ -200,42 +208,109 @@ fn messages(explainer: Explainer) -> (Answer, Vec<Explanation>) {
     (answer, removed)
 }
 
-/// Returns the findings about all logs. An outage that both the sanlock.log and the journal of a host report is one.
-pub(crate) fn findings(logs: &[Log], files: &[File], context: &Context<'_>) -> Vec<Finding> {
-    let (answers, removed): (Vec<_>, Vec<_>) = logs.iter().map(|log| log.answer(files)).unzip();
+/// A log, and what is known about it.
+#[derive(Clone, Copy)]
+struct Reading<'a> {
+    log: &'a Log,
+    status: Option<&'a Status>,
+    answer: &'a Answer,
+}
+
+/// Returns the findings about all logs. An event that both the sanlock.log and the journal of a host report is one.
+pub(crate) fn findings(logs: &[Log], files: &[File]) -> Vec<Finding> {
+    let statuses = logs.iter().map(|log| log.status(files)).collect::<Vec<_>>();
+    let (answers, removed): (Vec<_>, Vec<_>) =
+        logs.iter().zip(&statuses).map(|(log, status)| log.answer(*status)).unzip();
+    let reading = |index: usize| Reading { log: &logs[index], status: statuses[index], answer: &answers[index] };
     let mut events = answers.iter().map(events).collect::<Vec<_>>();
-    let outage = |events: &[Vec<&Explanation>]| {
-        events.iter().position(|it| OF_AN_OUTAGE.contains(&it[0].id) && is_trouble(it[0]))
-    };
     let mut found = Vec::new();
     for own in (0..logs.len()).filter(|own| hosts(&answers[*own]).is_empty()) {
-        let is_journal =
-            |other: &usize| hosts(&answers[*other]).len() == 1 && logs[*other].origin.is_like(&logs[own].origin);
-        if let [journal] = (0..logs.len()).filter(is_journal).collect::<Vec<_>>()[..]
-            && let Some((here, there)) = outage(&events[own]).zip(outage(&events[journal]))
-        {
+        let is_journal = |other: &usize| {
+            let are_alike = logs[*other].is_only_searched == logs[own].is_only_searched;
+            are_alike && hosts(&answers[*other]).len() == 1 && logs[*other].origin.is_like(&logs[own].origin)
+        };
+        let [journal] = (0..logs.len()).filter(is_journal).collect::<Vec<_>>()[..] else { continue };
+        while let Some((here, there)) = same_event(&events[own], &events[journal]) {
             let event = [events[own].remove(here), events[journal].remove(there)].concat();
-            let names = format!("{} and {}", logs[own].name, logs[journal].name);
-            found.extend(parts(&names, &event));
-            found.push(logs[own].beside_status(finding(&names, event), files, context));
+            found.extend(reading(own).judge(&format!("{} and {}", logs[own].name, logs[journal].name), event));
         }
     }
-    for ((log, answer), events) in logs.iter().zip(&answers).zip(events) {
+    for (index, events) in events.into_iter().enumerate() {
+        let Reading { log, answer, .. } = reading(index);
         let has_several_hosts = hosts(answer).len() > 1;
         for event in events {
             let host = event[0].host.as_ref().filter(|_| has_several_hosts);
             let name = host.map_or_else(|| log.name.clone(), |host| format!("{}, host {}", log.name, shown(host)));
-            found.extend(parts(&name, &event));
-            let whole = finding(&name, event);
-            found.push(if host.is_some() { whole } else { log.beside_status(whole, files, context) });
+            found.extend(reading(index).judge(&name, event));
         }
-        found.extend(unknown(&log.name, answer).into_iter().chain(log.cut.clone()));
-    }
-    for (log, removed) in logs.iter().zip(&removed) {
-        let fragments = removed.iter().filter(|it| it.source != Program::Question);
-        found.extend(fragments.map(|it| finding(&log.name, vec![it]).only_in_json(Some("unknown-lines"))));
+        if !log.is_only_searched {
+            found.extend(unknown(&log.name, answer).into_iter().chain(log.cut.clone()));
+            let fragments = removed[index].iter().filter(|it| it.source != Program::Question);
+            found.extend(fragments.map(|it| finding(&log.name, vec![it]).only_in_json(Some("unknown-lines"))));
+        }
     }
     found
+}
+
+/// Finds trouble that is among the events of two logs, and returns its index in each. The journal lacks sanlock's joins,
+/// so an outage that is over in sanlock.log need not look so there.
+fn same_event(own: &[Vec<&Explanation>], journal: &[Vec<&Explanation>]) -> Option<(usize, usize)> {
+    let is_same = |one: &Explanation, other: &Explanation| (&one.line, one.clock) == (&other.line, other.clock);
+    let mut alike = None;
+    for (here, ours) in own.iter().enumerate().filter(|(_, event)| is_trouble(event[0])) {
+        for (there, theirs) in journal.iter().enumerate().filter(|(_, event)| is_trouble(event[0])) {
+            if ours.iter().any(|one| theirs.iter().any(|other| is_same(one, other))) {
+                return Some((here, there));
+            }
+            let are_outages = OF_AN_OUTAGE.contains(&ours[0].id) && OF_AN_OUTAGE.contains(&theirs[0].id);
+            if are_outages && ours[0].sequel.is_some() == theirs[0].sequel.is_some() {
+                alike = alike.or(Some((here, there)));
+            }
+        }
+    }
+    alike
+}
+
+impl Reading<'_> {
+    /// Returns the findings about an event, in the light of the host's status. `name` says where it was logged.
+    fn judge(self, name: &str, mut event: Vec<&Explanation>) -> Vec<Finding> {
+        event.sort_by_key(|message| rank(message));
+        let is_grave = event.iter().any(|message| OF_A_LOSS.contains(&message.id) || OF_A_RESET.contains(&message.id));
+        let is_only_searched = self.log.is_only_searched;
+        if is_only_searched && !is_grave {
+            return Vec::new();
+        }
+        let has_ended = event.iter().any(|message| message.sequel.is_some());
+        let can_end = is_trouble(event[0]) && (is_grave || has_ended || OF_AN_OUTAGE.contains(&event[0].id));
+        let present = match self.status.filter(|_| can_end) {
+            Some(status) => Present::of(status, &event, &self.answer.lost, is_only_searched),
+            None if is_only_searched && has_ended && self.answer.lost.is_empty() => Present::Recovered,
+            None => Present::Unknown,
+        };
+        let (mut found, whole) = (parts(name, &event), finding(name, event.clone()));
+        let Finding { kind, place, .. } = whole.clone();
+        found.push(match present {
+            Present::Unknown => whole,
+            Present::Failing if is_only_searched && !has_ended => whole.only_in_json(None),
+            // The finding about the status has the advice.
+            Present::Failing => Finding::note(kind, place, whole.what),
+            Present::Recovered => {
+                let is_reset = event.iter().any(|message| message.id == "host-reset");
+                let lead = if is_reset || self.status.is_none() { ending(&event) } else { None };
+                let lead = lead.unwrap_or("That is over: the host's status is later, and shows no such trouble.");
+                Finding::note(kind, place, format!("{lead} Before that, the log said: {}", story(&event, false)))
+            }
+            Present::NotJoined => {
+                let lead = ending(&event).map_or(String::new(), |lead| format!("{lead} "));
+                let what =
+                    format!("{lead}{} The host's status shows that it has not joined again.", story(&event, false));
+                let advice = "when the storage is back, let the host join again. With LVM, start the locks only if no \
+                              volume of the group is active here: `leaselab explain start-locks` has the commands";
+                Finding::wrong(kind, place, what).advise(advice)
+            }
+        });
+        found
+    }
 }
 
 /// Returns the notes that keep the kinds of 0.3.0, which had a finding for each message of an event.
@@ -270,33 +345,63 @@ fn events(answer: &Answer) -> Vec<Vec<&Explanation>> {
         // The messages of a refusal belong together only if they have the same code.
         let code =
             explanation.code.filter(|_| explanation.id.starts_with("acquire-") || explanation.id.starts_with("owner-"));
-        events.entry((&explanation.host, kind.ok_or(index), code)).or_default().push(explanation);
+        // Trouble that is over is not that of today.
+        let is_over = explanation.sequel.is_some();
+        events.entry((&explanation.host, kind.ok_or(index), code, is_over)).or_default().push(explanation);
     }
     events.into_values().collect()
 }
 
-/// Returns the finding about the messages of one event.
-fn finding(name: &str, mut event: Vec<&Explanation>) -> Finding {
-    event.sort_by_key(|it| rank(it));
-    let (first, others) = event.split_first().expect("an event has a message");
-    let place = format!("{name} ({})", counted(event.iter().map(|it| it.count).sum::<u64>(), "line"));
+/// Says how an event has ended. `None`: the log does not show an end.
+fn ending<'a>(event: &[&'a Explanation]) -> Option<&'a str> {
+    let reset = event.iter().find(|message| message.id == "host-reset").map(|message| message.means.as_str());
+    reset.or_else(|| Some(event.iter().filter_map(|message| message.sequel).max()?.sentence()))
+}
+
+/// Tells what the messages of an event mean, the most telling first. `is_open`: whether it may still go on.
+/// Otherwise it is told briefly.
+fn story(event: &[&Explanation], is_open: bool) -> String {
+    let mut messages = event.iter().filter(|message| message.id != "host-reset");
+    let Some(first) = messages.next() else { return "nothing more.".to_owned() };
     let mut what = first.means.clone();
-    // The lines are history, so what followed then is not said as if it were still to come.
-    what.extend(first.next.iter().map(|next| format!(" When this was logged: {next}")));
-    if let Some(timeout) = first.io_timeout.filter(|timeout| timeout.assumed && is_trouble(first)) {
-        what += &format!(" The times assume an io_timeout of {} s.", timeout.least);
+    if is_open {
+        // The lines are history, so what followed then is not said as if it were still to come.
+        what.extend(first.next.iter().map(|next| format!(" When this was logged: {next}")));
+        if let Some(timeout) = first.io_timeout.filter(|timeout| timeout.assumed && is_trouble(first)) {
+            what += &format!(" The times assume an io_timeout of {} s.", timeout.least);
+        }
     }
-    let facts = others.iter().filter(|it| WITH_FACTS.contains(&it.id) || !OF_AN_OUTAGE.contains(&it.id));
+    let facts = messages.filter(|it| WITH_FACTS.contains(&it.id) || !OF_AN_OUTAGE.contains(&it.id));
     let mut label = " Also logged: ";
     let mut said = BTreeSet::from([&first.means]);
-    for fact in facts.filter(|it| said.insert(&it.means)) {
+    for fact in facts.filter(|it| said.insert(&it.means)).take(if is_open { usize::MAX } else { 1 }) {
         what.extend([std::mem::replace(&mut label, " "), &fact.means]);
     }
+    what
+}
+
+/// Returns the finding about the messages of one event, as far as the log tells.
+fn finding(name: &str, mut event: Vec<&Explanation>) -> Finding {
+    event.sort_by_key(|it| rank(it));
+    let first = event[0];
+    let place = format!("{name} ({})", counted(event.iter().map(|it| it.count).sum::<u64>(), "line"));
+    let ending = ending(&event).filter(|_| is_trouble(first));
+    let what = match ending {
+        Some(ending) if event.iter().all(|message| message.id == "host-reset") => ending.to_owned(),
+        Some(ending) => format!("{ending} Before that, the log said: {}", story(&event, false)),
+        None => story(&event, true),
+    };
     let finding = match first.severity {
         Severity::Routine => Finding::note(first.id, place, what),
         _ if AMBIGUOUS.contains(&first.id) => Finding::open(first.id, place, what),
         _ => Finding::wrong(first.id, place, what),
     };
+    if ending.is_some() && OF_AN_OUTAGE.contains(&first.id) {
+        return finding.advise(
+            "give `sanlock client status -D` of this host, too, to see whether it is well now. `leaselab tune` says \
+             from the same log whether a longer io_timeout would have helped",
+        );
+    }
     let advice = event.iter().find_map(|it| {
         let commands = it.procedures.iter().map(|it| format!(" `leaselab explain {}` has the commands.", it.name));
         Some(it.advice.clone()? + &commands.collect::<String>())

@@ -153,7 +153,10 @@ fn check_timeouts(peers: &[Peer]) -> Vec<Finding> {
             true => {
                 "two hosts can own one lock meanwhile: give lvmlockd the same --sanlock-timeout on all hosts, in maintenance"
             }
-            false => "two hosts can own one lease meanwhile: give all hosts the same io_timeout, in maintenance",
+            false => {
+                "two hosts can own one lease meanwhile (weak point owner_io_timeout): give all hosts the same io_timeout, \
+                 in maintenance"
+            }
         };
         let finding =
             Finding::wrong("mixed-io-timeouts", scope.place(), format!("hosts have different io_timeouts: {list}"));

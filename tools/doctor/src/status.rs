@@ -11,6 +11,7 @@ pub(crate) mod file;
 mod hosted;
 mod leases;
 mod liveness;
+pub(crate) mod lockspace;
 mod lvm;
 pub(crate) mod names;
 

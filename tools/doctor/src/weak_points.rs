@@ -1,7 +1,10 @@
 //! Names the weak points of sanlock that apply to the hosts, by their release and their kind of lease.
 //!
 //! A status with `-D` shows both. A disk shows only the kind, and a configuration at most that a host refuses
-//! compare-and-write. A weak point is no damage, so all findings here are notes. What is unknown never rules one out.
+//! compare-and-write. A weak point is no damage, so it is a note, unless `conditions` finds that it needs no
+//! fault. What is unknown never rules one out.
+
+pub(crate) mod conditions;
 
 use crate::findings::{Finding, lockspace_label};
 use crate::hosts::Hosts;
@@ -20,7 +23,7 @@ type Setups = BTreeMap<Setup, BTreeSet<String>>;
 /// note. Otherwise only those of sanlock 5's new leases do, and one note in the JSON names the others.
 pub fn findings(disk: &Disk, hosts: &Hosts, each: bool) -> Vec<Finding> {
     let setups = setups(disk, hosts);
-    let (mut found, mut others) = (Vec::new(), Vec::new());
+    let (mut found, mut others) = (conditions::findings(disk, hosts), Vec::new());
     for point in weak_points::all().filter(|point| point.gives_two_owners() || !point.advice.is_empty()) {
         let (certain, possible) =
             [Some(true), None].map(|it| places(&setups, |setup| point.applies_to(setup) == it)).into();
@@ -85,7 +88,11 @@ fn summary(setups: &Setups, others: &[WeakPoint], place: String) -> Option<Findi
 /// Names the places whose setup is `wanted`. `None`: there is none.
 fn places(setups: &Setups, wanted: impl Fn(Setup) -> bool) -> Option<String> {
     let all = setups.iter().filter(|(setup, _)| wanted(**setup)).flat_map(|(_, places)| places);
-    let all = all.collect::<BTreeSet<_>>();
+    summed_up(all.collect())
+}
+
+/// Names the first of these places, and counts the others. `None`: there is none.
+fn summed_up(all: BTreeSet<&String>) -> Option<String> {
     let first = all.first()?;
     Some(if all.len() == 1 { (*first).clone() } else { format!("{first} and {} more", all.len() - 1) })
 }

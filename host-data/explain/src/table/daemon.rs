@@ -97,6 +97,8 @@ pub(super) static DAEMON: &[Entry] = &[
         &[
             "delta_renew verify_leader error {code#}",
             "delta_caw_renew verify_leader error {code#}",
+            "leader1 delta_renew error {code#} lockspace {ls} host_id {id#}",
+            "leader1 delta_caw_renew error {code#} lockspace {ls} host_id {id#}",
             "leader1 delta_renew error {code#} {what*}",
             "delta_renew not owner",
             "delta_renew reread mismatch",

@@ -32,8 +32,16 @@ pub(super) static DISK: &[Entry] = &[
     )
     .problem(),
     log(
+        "host-id-refused",
+        &["leader1 {step} error {code#} lockspace {ls} host_id {id#}"],
+        "sanlock refuses the record of host id {id} in lockspace {ls}: {code}. The lockspace on the disk is empty, \
+         overwritten, or not the expected one.",
+    )
+    .problem(),
+    log(
         "lease-shown",
         &[
+            "leader1 {step} error 0 lockspace {ls} host_id {id#}",
             "leader1 {step} error 0 {what*}",
             "leader2 path {path} offset {offset#} | fd {fd#}",
             "leader3 m {magic} v {version} {what*}",

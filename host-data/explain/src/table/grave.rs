@@ -198,6 +198,27 @@ pub(super) static GRAVE: &[Entry] = &[
         "That is normal while lvmlockd formats a lock volume: it finds the end in this way. Otherwise look at \
          the free space.",
     ),
+    Entry::message(
+        "selinux-denied",
+        System,
+        &[
+            "SELinux is preventing /usr/sbin/sanlock from {what*}",
+            "SELinux is preventing sanlock from {what*}",
+            "SELinux is preventing sanlock-helper from {what*}",
+            "avc: denied {access*} for {what*} scontext={user}:{role}:sanlock_t:{level} {target*}",
+        ],
+        "SELinux has denied sanlock something, unless it is permissive.",
+    )
+    .problem()
+    .next(
+        "Without `signal`, `sigkill` or `kill`, sanlock cannot end a process whose leases are lost, so the watchdog \
+         resets the host. Without access to a file or a device, it cannot use the leases there. Older policies also \
+         deny the kill command, and what sanlock 5 needs for compare-and-write.",
+    )
+    .advice(
+        "`ausearch -m avc -se sanlock_t` lists all denials. Update the policy, and look at its switches with \
+         `getsebool -a`, such as sanlock_use_nfs.",
+    ),
     // --- wdmd ---
     Entry::message(
         "wdmd-marker",
@@ -288,6 +309,8 @@ pub(super) static GRAVE: &[Entry] = &[
             "Global lock failed: check that global lockspace is started",
             "Global lock failed: check that VG holding global lock exists and is started",
             "send {command} {n#} cl {n#} lock gl rv -210 ENOLS NO_LOCKSPACES,NO_GL_LS",
+            "send {command} {n#} cl {n#} lock gl rv -210 ENOLS NO_GL_LS",
+            "Global lock failed: error -210",
         ],
         "The command did not get the global lock: no group that is started on this host has it.",
     )
@@ -295,8 +318,8 @@ pub(super) static GRAVE: &[Entry] = &[
     .next("A command that changes something has failed.")
     .advice(
         "If a group has the global lock, start its locks, but only if none of its volumes is active here \
-         (start-locks). If none has it yet, as when the first group is changed to sanlock, no lock start \
-         helps: see `--lockopt skipgl` and `leaselab explain enable-global-lock`.",
+         (start-locks). If that group's storage is lost, a start cannot help. Nor can it if no group has the \
+         global lock yet, as when the first group is changed to sanlock. Then see `--lockopt skipgl` and `leaselab explain enable-global-lock`.",
     )
     .by(&[&START_LOCKS]),
     Entry::message(
@@ -427,6 +450,7 @@ pub(super) static GRAVE: &[Entry] = &[
         &[
             "{module}.SanlockException 11 Sanlock get hosts failure Resource temporarily unavailable",
             "SanlockException 11 Sanlock get hosts failure Resource temporarily unavailable",
+            "11 Sanlock get hosts failure Resource temporarily unavailable",
         ],
         "The host has not joined the lockspace, or has no host states yet. No lease is involved.",
     )

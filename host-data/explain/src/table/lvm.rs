@@ -283,6 +283,8 @@ pub(super) static LVM: &[Entry] = &[
             "Immediately deactivate LVs in VG {vg}",
             "Once VG is unused, run lvmlockctl --drop {vg}",
             "Failed to run VG {vg} kill command {what*}",
+            "S lvm_{vg} kill_vg",
+            "S lvm_{vg} disallow op {op} after kill_vg",
         ],
         "sanlock has lost the storage with the locks of volume group {vg}.",
     )
@@ -293,7 +295,7 @@ pub(super) static LVM: &[Entry] = &[
     .with_links(&[See::Tune]),
     log(
         "lvm-dropped",
-        &["Dropping locks for VG {vg}", "Successful VG {vg} kill command {what*}"],
+        &["Dropping locks for VG {vg}", "Successful VG {vg} kill command {what*}", "S lvm_{vg} drop_vg"],
         "This host gives up the locks of volume group {vg}. Other hosts can then activate its volumes.",
     )
     .problem()

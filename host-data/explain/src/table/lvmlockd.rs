@@ -44,7 +44,7 @@ pub(super) static LVMLOCKD: &[Entry] = &[
         "lvm-steps",
         Lvm,
         &[
-            "lvmlockd started",
+            "lvmlockd started | {version} {n#} {word} | sanlock_support {n#}",
             "D creating {path}",
             "No lockspaces found to adopt",
             "new cl {n#} pi {n#} fd {n#}",

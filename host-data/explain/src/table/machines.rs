@@ -139,6 +139,11 @@ pub(super) static MACHINES: &[Entry] = &[
         &[
             "{module}.SanlockException {code#} {what*}",
             "SanlockException {code#} {what*}",
+            // oVirt's manager shows only the number and the two texts of the exception.
+            "{code#} Sanlock {what*} failure {said*}",
+            "{code#} Sanlock resource not {what} {said*}",
+            "{code#} Unable to read resource owners {said*}",
+            "{code#} Unable to get device alignment {said*}",
             "Sanlock {what*} failure {said*}",
             "Sanlock resource not acquired {said*}",
             "Sanlock resource not released {said*}",

@@ -6,6 +6,7 @@
 //! Each [`Entry`] has a `Key` that recognises it, and the texts that explain it. The files of this folder list the
 //! entries, and build them with the `const` methods of `Entry`.
 
+mod boots;
 mod codes;
 mod daemon;
 mod disk;
@@ -28,6 +29,7 @@ mod watchdog;
 use crate::procedures::Procedure;
 use serde::Serialize;
 
+pub(crate) use boots::{EXPECTED, HOST_RESET};
 pub(crate) use errnos::has_meaning_in;
 pub(crate) use grave::STARTED_AGAIN;
 pub(crate) use lvmlockd::{IN_WORDS_OF_LVM, NOTHING_TO_UNLOCK};
@@ -67,7 +69,11 @@ impl Source {
             Source::Sanlock => program == "sanlock",
             Source::Wdmd => program == "wdmd",
             Source::Multipath => ["multipathd", "multipath", "kernel"].contains(&program),
-            Source::System => ["kernel", "systemd", "iscsid"].contains(&program),
+            Source::System => {
+                // setroubleshoot logs SELinux's denials, also under the name of its interpreter.
+                let of_selinux = ["audit", "setroubleshoot", "python", "platform-python"];
+                ["kernel", "systemd", "systemd-shutdown", "iscsid"].contains(&program) || of_selinux.contains(&program)
+            }
             // Many programs pass on the messages of these sources.
             Source::Lvm | Source::Libvirt | Source::Vdsm | Source::Question => {
                 !["sanlock", "wdmd", "multipathd", "kernel"].contains(&program)
@@ -353,7 +359,7 @@ pub(crate) const NO_EXPIRY: &str = "The leases of this lockspace do not time out
     renewals, and a silent host keeps its exclusive leases until it comes back or is declared dead.";
 
 /// The parts of the table, in the order in which they are searched and printed.
-pub static TABLE: [&[Entry]; 18] = [
+pub static TABLE: [&[Entry]; 19] = [
     codes::CODES,
     errnos::ERRNOS,
     terms::TERMS,
@@ -369,6 +375,7 @@ pub static TABLE: [&[Entry]; 18] = [
     manager::MANAGER,
     hosted::HOSTED,
     storage::STORAGE_MESSAGES,
+    boots::BOOTS,
     grave::GRAVE,
     lvmlockd::LVMLOCKD,
     questions::QUESTIONS,

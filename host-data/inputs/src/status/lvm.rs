@@ -1,7 +1,7 @@
 //! Reads the output of `lvmlockctl -i`: the locks that lvmlockd holds on one host, and the commands that wait for one.
 
 use super::Unfamiliar;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A shared volume group that the host has started.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -87,6 +87,9 @@ pub struct Lock {
 pub struct Locks {
     /// The volume groups so far.
     pub groups: Vec<Group>,
+    /// The groups in the raw form, `lvmlockctl --info --dump`, each with whether lvmlockd has given it up. Only that
+    /// form has this state. Its locks are not read.
+    pub given_up: BTreeMap<String, bool>,
     /// What was not known in the lines that were read.
     pub unfamiliar: BTreeSet<Unfamiliar>,
 }
@@ -103,6 +106,12 @@ impl Locks {
     /// Reads the words of a line, and returns those after the known ones. `None`: the line is something else.
     fn read<'a>(&mut self, words: &'a [&'a str]) -> Option<&'a [&'a str]> {
         match words {
+            ["info=ls", fields @ ..] => {
+                let group = fields.iter().find_map(|field| field.strip_prefix("vg_name="))?;
+                self.given_up.insert(group.to_owned(), fields.contains(&"kill_vg=1") || fields.contains(&"drop_vg=1"));
+                Some(&[])
+            }
+            ["info=structs" | "info=client" | "info=r" | "info=lk", ..] => Some(&[]),
             // The next line names the group again.
             ["VG", _, kind, rest @ ..] if kind.starts_with("lock_type=") => Some(rest.get(1..).unwrap_or_default()),
             ["LS", manager, lockspace, more @ ..] => {

@@ -110,8 +110,14 @@ impl Outputs {
         let has = |words: &[&str]| name.split(['.', '-', '_']).any(|word| words.contains(&word));
         let is_status =
             has(&["status"]) && (has(&["sanlock"]) || name.starts_with("status") || name.contains(".status"));
-        let silent =
-            has(&["lvmlockctl", "locks"]).then_some(Witness::Lvmlockd).or(is_status.then_some(Witness::Sanlock));
+        let silent = if has(&["lvmlockctl", "locks"]) {
+            Some(Witness::Lvmlockd)
+        } else if is_status {
+            Some(Witness::Sanlock)
+        } else {
+            // A host without libvirt has no list of VMs.
+            (has(&["virsh"]) && !has(&["dumpxml"])).then_some(Witness::Libvirt)
+        };
         (silent.is_some() || has(&["hosts", "gets", "lvs", "vgs", "dmtable", "dmsetup", "virsh"]))
             .then(|| Outputs { silent, ..Outputs::default() })
     }
@@ -130,6 +136,7 @@ impl Outputs {
     /// Whether the file has none of these outputs.
     pub fn is_empty(&self) -> bool {
         let no_answers = self.statuses.is_empty() && self.seen.is_empty() && self.lvm.locks.groups.is_empty();
+        let no_answers = no_answers && self.lvm.locks.given_up.is_empty();
         let no_agents = self.hosted.agents.is_empty() && !self.hosted.global_maintenance;
         // A line of a log may look like a row of `lvs` or `vgs`.
         let no_lvm = self.lvm.is_empty() || !self.lvm.has_table && self.extent.read * 2 < self.extent.lines;

@@ -16,6 +16,26 @@ struct Holder<'a> {
     terms: Terms,
 }
 
+/// Whether the outputs of two hosts are known to be of the same time: by their dates, or else because each host lists a
+/// renewal in this lockspace that the other has only just made.
+fn are_simultaneous(lockspace: &str, one: &Host<'_>, other: &Host<'_>) -> bool {
+    if one.has_several_moments() || other.has_several_moments() {
+        return false;
+    }
+    if let Some((own, others)) = one.dates.first().zip(other.dates.first()) {
+        return own.abs_diff(*others) <= SKEW;
+    }
+    // A renewal is up to two io_timeouts old when it is read, and the next read comes as much later.
+    let sees_lately = |reader: &Host<'_>, writer: &Host<'_>| {
+        let mut renewals = reader.seen.iter().filter(|seen| seen.lockspace == lockspace && writer.is(seen));
+        renewals.any(|seen| {
+            let age = writer.uptimes.last().and_then(|now| now.checked_sub(seen.timestamp));
+            age.is_some_and(|age| age <= 4 * seen.io_timeout + 2)
+        })
+    };
+    sees_lately(one, other) && sees_lately(other, one)
+}
+
 /// Returns why two claims that conflict are wrong. `None`: the lease may have moved between the outputs.
 fn evidence(key: Key<'_>, one: &Holder<'_>, other: &Holder<'_>) -> Option<&'static str> {
     let (version, others) = (one.terms.version, other.terms.version);
@@ -23,6 +43,15 @@ fn evidence(key: Key<'_>, one: &Holder<'_>, other: &Holder<'_>) -> Option<&'stat
         Some("both have the same version of it, and may write to what it protects")
     } else if (1..others).contains(&version) && one.host.lead_over(other.host) > SKEW {
         Some("the earlier owner still had it after the later one had acquired it. Unless it is fenced, both may write")
+    } else if one.host.lost.contains(key.0) && !one.host.is_apart_from(other.host) {
+        Some(
+            "one of them has lost the lockspace, but still uses the lease. Unless it is fenced or was reset, both may write",
+        )
+    } else if are_simultaneous(key.0, one.host, other.host) {
+        Some(
+            "the outputs are of the same time, so it has two owners, and both may write to what it protects. Only a move \
+             in those very seconds would look the same: if you expect one, collect the outputs again",
+        )
     } else if one.witness == Witness::Lvmlockd
         && (one.host.heard.contains(&Witness::Sanlock) || other.host.heard.contains(&Witness::Lvmlockd))
         && is_volume_lock(key)

@@ -16,9 +16,13 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
-    /// Whether both paths say the same about the host.
+    /// Whether both files are in the folder of one host, and their names do not name different hosts.
     pub(crate) fn is_like(&self, other: &Origin) -> bool {
-        self.folder == other.folder && self.tag == other.tag
+        self.is_beside(other) && (self.tag == other.tag || self.tag.is_none() || other.tag.is_none())
+    }
+
+    pub(crate) fn is_beside(&self, other: &Origin) -> bool {
+        self.folder == other.folder
     }
 
     pub(crate) fn of(source: &Source) -> Origin {
@@ -41,7 +45,7 @@ pub(super) struct Labels<'a> {
 }
 
 /// Removes the UUID that a daemon puts before the name of its host.
-fn short(name: &str) -> &str {
+pub(crate) fn short(name: &str) -> &str {
     name.split_once('.').filter(|(uuid, host)| uuid.len() == 36 && !host.is_empty()).map_or(name, |(_, host)| host)
 }
 

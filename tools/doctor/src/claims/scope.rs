@@ -14,7 +14,10 @@ pub struct Scope {
     pub compared: Vec<String>,
     /// What else is needed to tell whether two hosts can write.
     pub missing: Vec<String>,
-    /// The logs in folders, which are read only if they are named.
+    /// The logs in folders that were searched only for lost leases and resets.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub searched_logs: Vec<String>,
+    /// The logs in folders that are so large that they are read only if they are named.
     pub unread_logs: Vec<String>,
     /// Whether there are only disks and configurations, which answer other questions.
     #[serde(skip)]
@@ -40,7 +43,8 @@ impl Scope {
         let parts = [
             ("Compared", &self.compared),
             ("Missing, to tell whether two hosts can write", &self.missing),
-            ("Logs that are read only if you name them", &self.unread_logs),
+            ("Searched only for lost leases and resets (name a log to have all of it judged)", &self.searched_logs),
+            ("Large logs, which are read only if you name them", &self.unread_logs),
         ];
         let parts = parts.into_iter().filter(|(_, items)| !items.is_empty());
         parts.map(|(title, items)| [title, ": ", &items.join("; "), ".\n"].concat()).collect()
@@ -82,8 +86,9 @@ impl Table<'_> {
         if self.groups.iter().any(lacks_uuid) {
             missing.push("`lvs -o +lv_uuid`, which says which lock is for which volume".to_owned());
         }
+        let has_rejoined = self.hosts.iter().any(|host| host.has_rejoined);
         let has_other_client = |host: &Host<'_>| {
-            host.heard.contains(&Witness::Libvirt)
+            (host.heard.contains(&Witness::Libvirt) || host.silent.contains(&Witness::Libvirt) && has_rejoined)
                 && host.clients.iter().any(|name| !host.claims.contains(&Claim::running(name)))
         };
         if self.hosts.iter().any(has_other_client) {

@@ -2,7 +2,8 @@
 
 use crate::findings::Finding;
 use crate::timeouts;
-use inputs::status::Keys;
+use crate::weak_points::conditions::fixed_name;
+use inputs::status::{Keys, Status};
 use lease_core::printable::shown;
 
 /// The newest release of sanlock whose output this program knows, as major and minor version.
@@ -20,15 +21,15 @@ pub(crate) fn release(daemon: &Keys) -> Option<(u64, u64)> {
 }
 
 /// Returns the timeout of a daemon's watchdog in seconds. `None`: the status does not tell.
-pub(super) fn watchdog(daemon: &Keys) -> Option<u64> {
+pub(crate) fn watchdog(daemon: &Keys) -> Option<u64> {
     // Up to 3.8.5 it is fixed, and not printed.
     number(daemon, "watchdog_fire_timeout").or(release(daemon).filter(|release| *release <= (3, 8)).map(|_| 60))
 }
 
 /// Reports a daemon without a watchdog, one that kills too late, and one that is newer than this program. Adds a note
 /// that a restart of the daemon is dangerous. `place` names the daemon.
-pub(super) fn check_settings(place: &str, daemon: &Keys) -> Vec<Finding> {
-    let mut found = Vec::new();
+pub(super) fn check_settings(place: &str, status: &Status) -> Vec<Finding> {
+    let (daemon, mut found) = (&status.daemon, Vec::new());
     if number(daemon, "use_watchdog") == Some(0) {
         found.push(
             Finding::wrong("no-watchdog", place, "it runs without a watchdog (use_watchdog = 0)")
@@ -46,7 +47,10 @@ pub(super) fn check_settings(place: &str, daemon: &Keys) -> Vec<Finding> {
         found.push(Finding::open("untested-version", place, what));
     }
     // Each release that was tried has this weakness. A newer one is not taken to be free of it.
-    let what = "a daemon that is killed and started again lets others take what its clients still use";
+    let mut what = "a daemon that is killed and started again lets others take what its clients still use".to_owned();
+    if let Some(fixed) = fixed_name(status) {
+        what.extend([". ", fixed]);
+    }
     found.push(
         Finding::note("daemon-restart", place, what)
             .advise("after a crash of sanlock, reset the host before you start sanlock again")

@@ -1,6 +1,6 @@
 //! Describes and checks the outputs in one file, and says what in it is unknown.
 
-use super::{daemon, hosted, leases, liveness, lvm, names};
+use super::{daemon, hosted, leases, liveness, lockspace, lvm, names};
 use crate::claims::Origin;
 use crate::findings::Finding;
 use crate::peers::{GlobalLock, Peer, Scope};
@@ -20,6 +20,16 @@ pub(crate) struct Context<'a> {
     pub(crate) watchdogs: Vec<u64>,
     /// Whether the files may be of several hosts, so that each finding must name its own.
     pub(crate) has_several_hosts: bool,
+}
+
+impl Context<'_> {
+    /// Whether a host's own status shows that it renews in time.
+    fn shows_renewals(&self, host: &Seen) -> bool {
+        self.statuses.iter().any(|status| {
+            let mut own = status.lockspaces.iter().filter(|joined| joined.name == host.lockspace);
+            own.any(|joined| joined.host_id == host.host_id && lockspace::renews(status, joined))
+        })
+    }
 }
 
 /// A file with outputs of commands.
@@ -97,6 +107,7 @@ impl File {
         found.extend(self.check_hosts(context));
         found.extend(self.check_machines(context));
         found.extend(outputs.lvm.locks.groups.iter().flat_map(|group| lvm::check(&on(&self.name), group)));
+        found.extend(lvm::given_up(&on(&self.name), &outputs.lvm.locks));
         if !outputs.hosted.agents.is_empty() || outputs.hosted.global_maintenance {
             found.extend(hosted::check(&outputs.hosted));
         }
@@ -109,11 +120,17 @@ impl File {
         // `gets` does not say whether leases time out, but a status does.
         for joined in context.statuses.iter().flat_map(|status| &status.lockspaces) {
             let in_it = seen.iter_mut().filter(|host| host.lockspace == joined.name);
-            in_it.for_each(|host| host.no_timeout |= leases::has_no_timeout(joined));
+            in_it.for_each(|host| host.no_timeout |= lockspace::has_no_timeout(joined));
         }
         // A running daemon knows best. If hosts differ, the longest timeout is the safe one.
         let stated = context.statuses.iter().filter_map(|status| daemon::watchdog(&status.daemon)).max();
         let stated = stated.or_else(|| context.watchdogs.iter().copied().max());
+        // A daemon that has just joined has not seen a host renew, but that host's own status may show it.
+        for host in seen.iter_mut().filter(|host| host.state == Some(HostState::Undecided)) {
+            if context.shows_renewals(host) {
+                host.state = Some(HostState::Live);
+            }
+        }
         let mut found = liveness::late(&seen, stated.unwrap_or(60));
         if stated.is_none() && seen.iter().any(liveness::needs_watchdog) {
             let what = "the times assume a watchdog of 60 s, which is the default";

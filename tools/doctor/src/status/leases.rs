@@ -1,11 +1,12 @@
 //! Describes and checks the lockspaces, leases and processes in the output of `sanlock client status`.
 
-use super::daemon::{check_settings, number, release};
+use super::daemon::{check_settings, release};
+use super::lockspace::{self, has_no_timeout};
 use super::names;
 use crate::claims::is_volume_lock;
 use crate::findings::Finding;
-use explain::procedures::{ADOPT_BY_COMMAND, ADOPT_BY_OPTION, REMOVE_AND_DROP};
-use inputs::status::{Joined, Lease, Status};
+use explain::procedures::{ADOPT_BY_COMMAND, ADOPT_BY_OPTION};
+use inputs::status::{Lease, Status};
 use lease_core::printable::shown;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -49,7 +50,7 @@ fn name_of(status: &Status, pid: i64) -> Option<&str> {
     status.processes.get(&pid).map(String::as_str).filter(|name| !name.is_empty() && name.parse() != Ok(pid))
 }
 
-fn label(status: &Status, pid: i64) -> String {
+pub(super) fn label(status: &Status, pid: i64) -> String {
     name_of(status, pid).map_or_else(|| format!("process {pid}"), |name| format!("{} (pid {pid})", shown(name)))
 }
 
@@ -68,17 +69,14 @@ pub(super) fn lines(status: &Status) -> Vec<String> {
 
 /// Returns the findings about one daemon. `daemon` names it, and `on` follows the name of anything on its host.
 pub(super) fn check(daemon: &str, on: &str, status: &Status) -> Vec<Finding> {
-    let mut found = check_settings(daemon, &status.daemon);
+    let mut found = check_settings(daemon, status);
     // Leases that do not time out need no watchdog: a host is fenced before its leases are taken.
     // An output of `gets` after the status repeats the lockspaces without their keys.
     let mut detailed = status.lockspaces.iter().filter(|joined| !joined.keys.is_empty()).peekable();
     if detailed.peek().is_some() && detailed.all(has_no_timeout) {
         found.retain(|finding| !["no-watchdog", "kill-grace-too-long"].contains(&finding.kind));
     }
-    let now = number(&status.daemon, "monotime");
-    for joined in &status.lockspaces {
-        found.extend(check_lockspace(format!("{}{on}", names::lockspace(&joined.name)), joined, now));
-    }
+    found.extend(lockspace::check(on, status));
     for lease in &status.leases {
         let place = format!("{}{on}", names::lease(lease));
         if lease.orphan
@@ -123,50 +121,4 @@ pub(super) fn no_lease(place: String, what: &str) -> Finding {
     let advice = "sanlock does not keep another host from starting a second copy of the VM. For that, a VM needs a \
                   <lease>. A paused VM releases its lease";
     Finding::note("no-lease", place, what).advise(advice)
-}
-
-/// Whether the leases of a lockspace stay with a silent host.
-pub(super) fn has_no_timeout(joined: &Joined) -> bool {
-    number(&joined.keys, "no_timeout") == Some(1)
-}
-
-/// Returns the findings about a host's own place in a lockspace. `now` is the time of the status by the daemon's clock.
-fn check_lockspace(place: String, joined: &Joined, now: Option<u64>) -> Vec<Finding> {
-    let key = |name| number(&joined.keys, name);
-    let mut found = Vec::new();
-    if has_no_timeout(joined) {
-        let what =
-            "its leases do not time out: those of a silent host stay its own until it is fenced and declared dead";
-        found.push(Finding::note("no-timeout", &place, what));
-    } else if key("no_watchdog") == Some(1) {
-        let what = "the host has joined it without a watchdog, although its leases time out";
-        let advice = "a host that hangs is not reset, and two hosts can own one lease when it goes on";
-        found.push(Finding::wrong("no-watchdog", &place, what).advise(advice));
-    }
-    let age = now.zip(key("renewal_last_success").filter(|last| *last > 0)).map(|(now, last)| now.saturating_sub(last));
-    let overdue = age.zip(key("io_timeout")).filter(|(age, timeout)| *age > 3 * timeout);
-    if let Some((age, timeout)) = overdue {
-        let next = match (8 * timeout).saturating_sub(age) {
-            _ if has_no_timeout(joined) => "it keeps its leases, because they do not time out".to_owned(),
-            0 => "it has lost its leases, and the watchdog resets it unless their users end".to_owned(),
-            left => format!("it loses its leases in {left} s"),
-        };
-        let what = format!("this host has not renewed its lease for {age} s: {next}");
-        let late = Finding::wrong("renewal-late", place, what);
-        let is_lost_group = age >= 8 * timeout && !has_no_timeout(joined) && names::group(&joined.name).is_some();
-        found.push(match is_lost_group {
-            true => late
-                .advise("to avoid the reset, make the volumes unwritable, and then give up the locks")
-                .by(&[&REMOVE_AND_DROP]),
-            false => late.advise("look at the storage, and at sanlock.log"),
-        });
-    } else if joined.leaving {
-        let what = "the host is leaving it, or has lost it because it could not renew its lease";
-        found.push(Finding::open("lockspace-leaving", place, what).advise("sanlock.log says which"));
-    } else if joined.joining {
-        let what = format!("the host is still joining it with host id {}", joined.host_id);
-        let advice = "that takes longer if the host id was in use before; sanlock.log has the result";
-        found.push(Finding::open("lockspace-joining", place, what).advise(advice));
-    }
-    found
 }

@@ -1,8 +1,9 @@
 //! Describes and checks the locks in the output of `lvmlockctl -i`, in the words of LVM.
 
+use super::lockspace::GIVE_UP;
 use crate::findings::Finding;
-use explain::procedures::REPEAT_FENCING;
-use inputs::status::lvm::{Fencing, Group, Lock, Mode, Process, Subject};
+use explain::procedures::{REMOVE_AND_DROP, REPEAT_FENCING};
+use inputs::status::lvm::{Fencing, Group, Lock, Locks, Mode, Process, Subject};
 use lease_core::printable::shown;
 
 fn name(group: &Group) -> String {
@@ -44,6 +45,17 @@ pub(super) fn lines(group: &Group) -> Vec<String> {
         format!("{} waits for the operation \"{}\" in {}", command(process.as_ref()), shown(operation), name(group))
     });
     [format!("lvmlockd has {}", name(group))].into_iter().chain(locks).chain(operations).collect()
+}
+
+/// Reports the groups that lvmlockd has given up, or is just giving up. `on` follows the name of anything on this host.
+pub(super) fn given_up(on: &str, locks: &Locks) -> Vec<Finding> {
+    let is_giving_up = |group: &&Group| group.operations.iter().any(|(name, _)| name == "kill_vg" || name == "drop_vg");
+    let marked = locks.given_up.iter().filter(|(_, is_given_up)| **is_given_up).map(|(name, _)| name);
+    let names = marked.chain(locks.groups.iter().filter(is_giving_up).map(|group| &group.name));
+    let what = "this host has lost its locks: lvmlockd has given the group up (kill_vg or drop_vg), and grants no lock there. \
+                A volume that is still active can be written to while another host has it";
+    let finding = |name: &String| Finding::wrong("group-killed", format!("volume group {}{on}", shown(name)), what);
+    names.map(|name| finding(name).advise(GIVE_UP).by(&[&REMOVE_AND_DROP])).collect()
 }
 
 /// Reports locks that no command will release, commands that wait, and hosts that are being fenced. `on` follows the

@@ -1,0 +1,297 @@
+//! Follows what happens on each host from line to line, so that a message is judged with the lines around it.
+//!
+//! A host's *course* has its boots, shutdowns, lock starts, losses and joins. An *alarm* is a line after which the
+//! watchdog resets the host, unless a later line calls that off.
+
+use crate::line::Head;
+use crate::recognise::Hit;
+use std::collections::{BTreeMap, BTreeSet};
+
+const DAY: u64 = 86_400;
+/// A host that the watchdog resets logs again within this time, in seconds. Servers can take a quarter of an hour.
+const RESET_TO_BOOT_MAX: u64 = 1_200;
+/// How long a start of the locks or a shutdown is taken to last at most, in seconds.
+const STEP_MAX: u64 = 300;
+/// Limits the lockspaces that are remembered of a host.
+const NAMES_MAX: usize = 256;
+
+/// The messages that one outage of the storage causes, the most telling first.
+#[doc(hidden)]
+pub const OF_AN_OUTAGE: &[&str] = &[
+    "lease-lost",
+    "watchdog-failed",
+    "lvm-kill",
+    "lvm-storage",
+    "kill-kill",
+    "kill-term",
+    "kill-program",
+    "process-gone",
+    "watchdog-warning",
+    "watchdog-closed",
+    "host-reset",
+    "watchdog-not-stopped",
+    "lease-late-no-timeout",
+    "lease-warning",
+    "renewal-error",
+    "renewal-without-slots",
+    "renewal-read-timeout",
+    "renewal-read-error",
+    "renewal-write-error",
+    "renewal-slow",
+    "renewal-steps",
+    "io-timeout",
+    "io-timeout-write",
+    "io-error",
+    "paths-none",
+    "recovery-mode",
+    "queueing-off",
+    "nfs-silent",
+    "iscsi-lost",
+    "iscsi-silent",
+    "fc-lost",
+    "path-failed",
+    "disk-error",
+    "all-gone",
+    "watchdog-reopened",
+];
+/// The messages that prove that a host has lost a lockspace.
+#[doc(hidden)]
+pub const OF_A_LOSS: &[&str] = &["lease-lost", "lease-corrupt", "watchdog-failed", "lvm-kill", "lvm-storage"];
+/// Further messages whose trouble is over when the host has joined again.
+const ENDED_BY_A_JOIN: [&str; 6] =
+    ["lease-corrupt", "renewal-damaged", "kill-stuck", "watchdog-unfed", "lockspace-used", "orphans-block"];
+/// The messages whose trouble only a boot ends.
+const ENDED_BY_A_BOOT: [&str; 5] =
+    ["daemon-died", "daemon-started-again", "wdmd-died", "watchdog-client-dead", "lvmlockd-died"];
+/// The alarms apart from losses. The kernel's `watchdog did not stop` is none, because each shutdown may log it.
+const ALARMS: [&str; 4] = ["watchdog-warning", "watchdog-unfed", "watchdog-closed", "watchdog-client-dead"];
+/// The messages that call an alarm off. sanlock logs `kill-stuck` only after the watchdog would have fired.
+const REPRIEVES: [&str; 5] = ["all-gone", "watchdog-reopened", "lvm-dropped", "kill-stuck", "host-shuts-down"];
+
+/// What has ended the trouble of a line, according to later lines of its host.
+#[doc(hidden)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
+pub enum Sequel {
+    /// The host has joined the lockspaces again that it had lost.
+    Rejoined,
+    /// The host has booted.
+    Booted,
+}
+
+impl Sequel {
+    /// Says it in a sentence.
+    pub fn sentence(self) -> &'static str {
+        match self {
+            Sequel::Rejoined => "That is over: the host has joined again since.",
+            Sequel::Booted => "That is over: the host has booted again since.",
+        }
+    }
+}
+
+/// The place of a line in the input.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Mark {
+    /// The number of the line, from 1.
+    pub(crate) line: u64,
+    /// When it was logged, in seconds since midnight.
+    pub(crate) day: Option<u32>,
+}
+
+impl Mark {
+    /// Whether this line follows an `earlier` one within so many seconds, as far as their times show.
+    fn follows(self, earlier: Mark, seconds: u64) -> bool {
+        let is_near = self.day.zip(earlier.day).is_none_or(|(own, other)| elapsed(other, own) <= seconds);
+        self.line > earlier.line && is_near
+    }
+}
+
+/// Returns the seconds from one time of day to the next.
+fn elapsed(from: u32, to: u32) -> u64 {
+    (u64::from(to) + DAY - u64::from(from) % DAY) % DAY
+}
+
+/// What the lines of one host have shown so far. Plain numbers are those of lines, and zero means never.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Course {
+    booted: u64,
+    rejoined: u64,
+    /// The time of day and the uptime in sanlock's last line of this boot.
+    clocks: Option<(Option<u32>, u64)>,
+    alarm: Option<Mark>,
+    /// The lockspaces that are lost, and not joined again. An empty name stands for those that no line names.
+    lost: BTreeSet<String>,
+    /// The tags of the joins that have begun since the last loss.
+    joining: BTreeSet<String>,
+    shutdown: Option<Mark>,
+    disarmed: Option<Mark>,
+    /// The kernel's last `watchdog did not stop` without an alarm.
+    left_running: Option<Mark>,
+    /// The last such line that belongs to a shutdown.
+    left_for_shutdown: u64,
+    /// The last start of each volume group's locks.
+    starts: BTreeMap<String, Mark>,
+    /// The first of them in this boot.
+    first_start: u64,
+}
+
+impl Course {
+    /// Whether a message is the first sign of a boot: the kernel's first line, or a start of sanlock with another uptime.
+    pub(crate) fn is_boot(&self, head: &Head, hit: &Hit) -> bool {
+        if hit.entry.id == "host-booted" {
+            return true;
+        }
+        let (Some((day_then, then)), Some(now), "daemon-started") = (self.clocks, head.clock, hit.entry.id) else {
+            return false;
+        };
+        let Some(uptime) = now.checked_sub(then) else { return true };
+        let Some((day_then, day)) = day_then.zip(head.day) else { return false };
+        // Within one boot both clocks advance alike, unless summer time begins or ends.
+        let drift = (elapsed(day_then, day) + DAY - uptime % DAY) % DAY;
+        [0, 3_600, DAY - 3_600, DAY].iter().all(|usual| drift.abs_diff(*usual) > 60)
+    }
+
+    /// Notes a boot. Returns whether it follows a reset.
+    pub(crate) fn boot(&mut self, at: Mark) -> bool {
+        (self.booted, self.first_start, self.clocks, self.disarmed) = (at.line, 0, None, None);
+        self.joining.clear();
+        self.alarm.take().is_some_and(|alarm| at.follows(alarm, RESET_TO_BOOT_MAX))
+    }
+
+    /// Notes a message. `lockspace` is the name that belongs to its tag.
+    pub(crate) fn note(&mut self, at: Mark, head: &Head, hit: &Hit, lockspace: Option<&str>) {
+        let id = hit.entry.id;
+        if let Some(clock) = head.clock {
+            self.clocks = Some((head.day, clock));
+        }
+        if OF_A_LOSS.contains(&id) || ALARMS.contains(&id) {
+            self.alarm = Some(at);
+        } else if REPRIEVES.contains(&id) {
+            self.alarm = None;
+        }
+        self.note_loss_or_join(at, hit, lockspace);
+        self.note_shutdown(at, hit);
+        self.note_start(at, hit);
+    }
+
+    fn note_loss_or_join(&mut self, at: Mark, hit: &Hit, lockspace: Option<&str>) {
+        let tag = hit.space.as_deref().unwrap_or_default();
+        match hit.entry.id {
+            id if OF_A_LOSS.contains(&id) && self.lost.len() < NAMES_MAX => {
+                let of_wdmd = hit.value("client").and_then(|name| name.strip_prefix("sanlock_")?.split(':').next());
+                let of_lvm = hit.value("vg").map(|group| format!("lvm_{group}"));
+                self.lost.insert(lockspace.or(of_wdmd).map(str::to_owned).or(of_lvm).unwrap_or_default());
+                self.joining.clear();
+            }
+            "joins" if !self.lost.is_empty() && self.joining.len() < NAMES_MAX => {
+                self.joining.insert(tag.to_owned());
+            }
+            // sanlock lists the hosts of a lockspace after its first renewal there.
+            "joined" | "host-seen" if self.joining.remove(tag) => {
+                self.lost.retain(|name| !name.is_empty() && Some(name.as_str()) != lockspace);
+                if self.lost.is_empty() {
+                    (self.rejoined, self.alarm) = (at.line, None);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn note_shutdown(&mut self, at: Mark, hit: &Hit) {
+        match hit.entry.id {
+            "watchdog-routine" if hit.value("watchdog").is_some() => self.disarmed = None,
+            // Of the other messages of this entry with a device, the start of wdmd has a group.
+            "watchdog-routine" if hit.value("device").is_some() && hit.value("gid").is_none() => {
+                (self.disarmed, self.alarm) = (Some(at), None);
+            }
+            "watchdog-not-stopped" if self.alarm.is_none() => {
+                self.left_running = Some(at);
+                // In the same second, it is wdmd's own attempt to stop a watchdog that cannot be stopped.
+                let disarmed = self.disarmed.filter(|disarmed| disarmed.day.is_none() || disarmed.day != at.day);
+                let shutdown = self.shutdown.filter(|shutdown| shutdown.line > self.booted);
+                if [disarmed, shutdown].into_iter().flatten().any(|sign| at.follows(sign, STEP_MAX)) {
+                    self.left_for_shutdown = at.line;
+                }
+            }
+            "host-shuts-down" => {
+                self.shutdown = Some(at);
+                if let Some(left) = self.left_running.filter(|left| left.line > self.booted && at.follows(*left, 10)) {
+                    self.left_for_shutdown = left.line;
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn note_start(&mut self, at: Mark, hit: &Hit) {
+        let group = match hit.entry.id {
+            "lvm-starts" => Some(hit.value("vg").unwrap_or_default()),
+            "joins" => hit.value("ls").and_then(|name| name.strip_prefix("lvm_")),
+            _ => None,
+        };
+        let Some(group) = group.filter(|_| self.starts.len() < NAMES_MAX) else { return };
+        self.starts.insert(group.to_owned(), at);
+        if self.first_start == 0 {
+            self.first_start = at.line;
+        }
+    }
+
+    /// Returns what has ended the trouble of a message with this id.
+    pub(crate) fn sequel(&self, at: Mark, id: &str) -> Option<Sequel> {
+        let is_of_lockspace = OF_AN_OUTAGE.contains(&id) || ENDED_BY_A_JOIN.contains(&id);
+        if self.booted >= at.line && (is_of_lockspace || ENDED_BY_A_BOOT.contains(&id)) {
+            return Some(Sequel::Booted);
+        }
+        (self.rejoined > at.line && is_of_lockspace).then_some(Sequel::Rejoined)
+    }
+
+    /// Whether a message that looks like trouble is a normal part of a lock start or of a shutdown.
+    pub(crate) fn expects(&self, at: Mark, hit: &Hit) -> bool {
+        let group = hit.value("vg").or_else(|| hit.value("lv")?.split('/').next());
+        let starts = || self.starts.iter().filter(|(name, _)| group.is_none_or(|group| group == *name));
+        let is_before_start = starts().any(|(_, start)| start.line > at.line);
+        let is_during_start = starts().any(|(_, start)| at.follows(*start, STEP_MAX));
+        match hit.entry.id {
+            "lvm-not-started" => is_before_start,
+            "lvm-no-lock" | "lvm-starting" => is_before_start || is_during_start,
+            "lvmlockd-missing" => (self.booted..self.first_start).contains(&at.line),
+            "watchdog-not-stopped" => self.left_for_shutdown == at.line,
+            "helper-ended" => self.shutdown.is_some_and(|shutdown| shutdown.follows(at, STEP_MAX)),
+            _ => false,
+        }
+    }
+}
+
+/// The courses of all hosts, by their short names. The empty name stands for the lines that name no host.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Courses(BTreeMap<String, (Option<String>, Course)>);
+
+fn short(host: Option<&str>) -> &str {
+    host.and_then(|host| host.split('.').next()).unwrap_or_default()
+}
+
+impl Courses {
+    /// Returns the name under which a host has logged before. Early in a boot, it may lack its domain or its whole name.
+    pub(crate) fn usual_name(&self, host: Option<&str>) -> Option<String> {
+        let mut named = self.0.iter().filter(|(name, _)| !["", "localhost"].contains(&name.as_str()));
+        let only = named.next().filter(|_| named.next().is_none()).map(|(_, known)| known);
+        let known = match short(host) {
+            "" | "localhost" => only.or(self.0.get(short(host))),
+            name => self.0.get(name),
+        };
+        known.map_or(host.map(str::to_owned), |(name, _)| name.clone())
+    }
+
+    pub(crate) fn of(&self, host: Option<&str>) -> Option<&Course> {
+        self.0.get(short(host)).map(|(_, course)| course)
+    }
+
+    pub(crate) fn of_mut(&mut self, host: Option<&str>) -> &mut Course {
+        &mut self.0.entry(short(host).to_owned()).or_insert_with(|| (host.map(str::to_owned), Course::default())).1
+    }
+
+    /// Returns the lockspaces that any host has lost, and not joined again.
+    pub(crate) fn lost(&self) -> BTreeSet<String> {
+        self.0.values().flat_map(|(_, course)| course.lost.iter().cloned()).collect()
+    }
+}

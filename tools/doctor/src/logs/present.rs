@@ -1,0 +1,64 @@
+//! Decides by a host's status whether the trouble in its log is over.
+
+use crate::status::daemon::number;
+use crate::status::lockspace::Health;
+use explain::{Explanation, Sequel};
+use inputs::status::{Joined, Status};
+use std::collections::BTreeSet;
+
+/// The log and the status in one folder were collected within this time, in seconds.
+const COLLECTION_MAX: u64 = 600;
+
+/// What a status says about an event in the log of its host.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Present {
+    /// There is no status, or it may be older than the event.
+    Unknown,
+    /// The status has a finding of its own about late renewals or lost leases.
+    Failing,
+    /// The host has lost a lockspace, and is not in it again.
+    NotJoined,
+    /// The event is over.
+    Recovered,
+}
+
+impl Present {
+    /// Judges an `event`, whose most telling message comes first. `lost` has the lockspaces that the log does not show
+    /// as joined again. `is_beside`: whether the log was found in the folder of the status.
+    pub(super) fn of(status: &Status, event: &[&Explanation], lost: &BTreeSet<String>, is_beside: bool) -> Present {
+        let Some(now) = number(&status.daemon, "monotime") else { return Present::Unknown };
+        let sequel = event.iter().filter_map(|message| message.sequel).max();
+        let last = event.iter().filter_map(|message| message.clock).max();
+        let has_booted =
+            sequel == Some(Sequel::Booted) || is_beside && last.is_some_and(|last| last > now + COLLECTION_MAX);
+        if event[0].id == "watchdog-client-dead" {
+            // A new daemon looks healthy while the watchdog runs out for the old one.
+            let is_over = has_booted || last.is_some_and(|last| now > last + COLLECTION_MAX);
+            return if is_over { Present::Recovered } else { Present::Unknown };
+        }
+        let is_failing = |joined| matches!(Health::of(status, joined), Health::Late | Health::Killing | Health::Lost);
+        if status.lockspaces.iter().any(is_failing) {
+            return Present::Failing;
+        }
+        if sequel.is_none() && !has_booted && !last.map_or(is_beside, |last| last <= now) {
+            return Present::Unknown;
+        }
+        let sound = status.lockspaces.iter().filter(|joined| Health::of(status, joined) == Health::Sound);
+        let sound = sound.collect::<Vec<_>>();
+        let any_since = |key: &str, clock: Option<u64>| {
+            sound.iter().any(|joined| has_booted || number(&joined.keys, key).is_some_and(|at| Some(at) >= clock))
+        };
+        if lost.is_empty() {
+            let is_over = sequel.is_some() || any_since("renewal_last_success", last);
+            return if is_over { Present::Recovered } else { Present::Unknown };
+        }
+        let is_back = |name: &String| sound.iter().any(|joined: &&Joined| joined.name == *name);
+        let mut named = lost.iter().filter(|name| !name.is_empty()).peekable();
+        // After a boot, the host need not have the same lockspaces as before.
+        let has_joined = match named.peek() {
+            Some(_) if !has_booted => named.all(is_back),
+            _ => any_since("acquire_last_success", event[0].clock),
+        };
+        if has_joined { Present::Recovered } else { Present::NotJoined }
+    }
+}
