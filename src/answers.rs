@@ -12,7 +12,7 @@ use crate::screen::Screen;
 use crate::selection::{is_own, word};
 use model::excuse::Excused;
 use reports::excuses::{self, ExcusedIn};
-use reports::harm::HarmIn;
+use reports::harm::{HarmIn, OF_SHARED_WRITERS};
 use reports::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
 use reports::{outcome, table};
 use scenarios::{Case, ProfileName, Run as _, SEARCHED, Scenario, Tested};
@@ -152,7 +152,9 @@ impl Answers<'_> {
         if judged.property.is_none() && (run.is_none() || judged.runs() > 1) {
             text.extend(excuses::sentence(excused, self.options.property, judged.runs()).map(|text| text + "\n"));
         }
-        if let Some(seeds) = searched_on.filter(|seeds| *seeds > 1) {
+        if searched_on.is_some() && finished.harm.has_shared_writers() {
+            text += &format!("Two hosts also wrote to a shared volume. {OF_SHARED_WRITERS}\n");
+        } else if let Some(seeds) = searched_on.filter(|seeds| *seeds > 1) {
             let unit = if judged.guided.is_some() { "guided runs" } else { "seeds" };
             text += &format!("The search went on past that violation, and found no split brain in {seeds} {unit}.\n");
         }

@@ -1,12 +1,17 @@
-//! Measures the *harm* of a run, which it can do without breaking a rule: resets, kills, failed joins and downtime.
+//! Measures the *harm* of a run, which it can do without breaking a rule: resets, kills, failed joins, downtime, and
+//! two writers of a shared volume.
 //!
 //! Harm counts up to the scenario's end. The test of the recovery that may follow has faults that the simulator adds.
 
+mod sharing;
+
 use crate::event::Event;
+use crate::history::SharedWrite;
 use crate::holders::{Change, End, Holders, Protected, Step};
 use crate::instant::Instant;
-use crate::setup::{Host, Process, Setup};
+use crate::setup::{Host, Process, ResourceIx, Setup};
 use lease_core::api::EngineEvent;
+use sharing::{Migration, Sharing};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A shorter pause of a working VM is no downtime, because each live migration has one. In microseconds.
@@ -26,6 +31,9 @@ pub struct RunHarm {
     pub has_lost_leases: bool,
     /// The hosts with a failed join, and none that succeeded.
     pub never_joined: BTreeSet<Host>,
+    /// For each volume to which two hosts wrote in shared mode outside a migration, the first write that shows it.
+    #[doc(hidden)]
+    pub shared_writes: Vec<SharedWrite>,
 }
 
 impl RunHarm {
@@ -107,10 +115,17 @@ pub struct HarmMeter {
     /// A process counts once, however many leases it has and signals it gets.
     killed: BTreeSet<(Host, Process)>,
     joined: BTreeSet<Host>,
+    sharing: Sharing,
     is_closed: bool,
 }
 
 impl HarmMeter {
+    /// Notes before the run that its script migrates a volume. Both hosts may write to it during that migration.
+    #[doc(hidden)]
+    pub fn expect_migration(&mut self, lock: ResourceIx, from: Host, to: Host) {
+        self.sharing.expected.push(Migration { lock, from, to });
+    }
+
     pub fn holders(&self) -> &Holders {
         &self.holders
     }
@@ -158,8 +173,19 @@ impl HarmMeter {
         if !matches!(event, Event::Chosen(_)) && !self.is_closed {
             changes.iter().filter(|change| change.it.is_measured(setup)).for_each(|change| self.on_change(at, change));
             self.on_event(at, event);
+            if !setup.lvm.is_empty() {
+                self.follow_sharing(at, event, setup);
+            }
         }
         changes
+    }
+
+    fn follow_sharing(&mut self, at: Instant, event: &Event, setup: &Setup) {
+        if let Some(write) = self.sharing.follow(at, event, &self.holders, setup)
+            && self.harm.shared_writes.iter().all(|earlier| earlier.lock != write.lock)
+        {
+            self.harm.shared_writes.push(write);
+        }
     }
 
     fn on_change(&mut self, at: Instant, &Change { it, holder, step }: &Change) {

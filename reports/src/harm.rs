@@ -20,6 +20,9 @@ pub struct HarmIn {
     resets: u64,
     runs_with_lost_leases: u64,
     hosts_never_joined: u64,
+    /// The runs in which two hosts wrote to a volume in shared mode, outside a migration.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    runs_with_shared_writers: u64,
     vms: HarmTo,
     volumes: HarmTo,
     leases: HarmTo,
@@ -33,6 +36,16 @@ struct HarmTo {
     /// One time for each run and thing that was down in it.
     #[serde(serialize_with = "waits_map", deserialize_with = "waits_of")]
     downtime: Waits,
+}
+
+/// What two writers of a shared volume mean, and what to do.
+#[doc(hidden)]
+pub const OF_SHARED_WRITERS: &str = "Shared mode allows that, so the locks do not protect such a volume. That is right \
+    for a cluster file system, but it destroys the disk of a VM. For such a disk, put vm_disk = true into its [[volume]]: \
+    two writers then fail the run.";
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 impl HarmIn {
@@ -52,6 +65,12 @@ impl HarmIn {
         self.runs > 0
     }
 
+    /// Whether two hosts wrote to a shared volume in any run.
+    #[doc(hidden)]
+    pub fn has_shared_writers(&self) -> bool {
+        self.runs_with_shared_writers > 0
+    }
+
     fn kind_mut(&mut self, it: Protected) -> &mut HarmTo {
         match it {
             Protected::Machine(_) => &mut self.vms,
@@ -66,6 +85,7 @@ impl HarmIn {
         self.resets += run.resets.len() as u64;
         self.runs_with_lost_leases += u64::from(run.has_lost_leases);
         self.hosts_never_joined += run.never_joined.len() as u64;
+        self.runs_with_shared_writers += u64::from(!run.shared_writes.is_empty());
         for kill in &run.kills {
             let kind = self.kind_mut(kill.it);
             match kill.by {
@@ -85,6 +105,7 @@ impl HarmIn {
         self.resets += other.resets;
         self.runs_with_lost_leases += other.runs_with_lost_leases;
         self.hosts_never_joined += other.hosts_never_joined;
+        self.runs_with_shared_writers += other.runs_with_shared_writers;
         for (sum, more) in
             [(&mut self.vms, &other.vms), (&mut self.volumes, &other.volumes), (&mut self.leases, &other.leases)]
         {
@@ -101,6 +122,7 @@ impl HarmIn {
         let HarmIn { vms, volumes, leases, .. } = self;
         let by_sanlock = vms.killed_by_sanlock + volumes.killed_by_sanlock + leases.killed_by_sanlock;
         let rows = [
+            ("Two hosts wrote to a shared volume in ", self.runs_with_shared_writers, "run", ""),
             ("The watchdog reset ", self.resets, "host", ""),
             ("Resets killed ", vms.killed_by_reset, "VM", ""),
             ("Resets ended ", volumes.killed_by_reset, "active volume", ""),
@@ -132,10 +154,17 @@ impl HarmIn {
         if (judged.verdict, judged.standing) == (CampaignVerdict::Holds, Expectation::Expected)
             && let Some(worst) = sentences.next()
         {
-            headline = format!("{} in {}. {worst}", no_worse(only), counted(judged.runs(), "run"));
+            headline = match self.has_shared_writers() {
+                true => format!("{worst} of {}", grouped(judged.runs())),
+                false => format!("{} in {}. {worst}", no_worse(only), counted(judged.runs(), "run")),
+            };
         }
         let rest = sentences.collect::<Vec<_>>().join(". ");
-        (headline, if rest.is_empty() { rest } else { rest + ".\n" })
+        let mut rest = if rest.is_empty() { rest } else { rest + ".\n" };
+        if self.has_shared_writers() && judged.property.is_none() {
+            rest = format!("{OF_SHARED_WRITERS}\n{rest}");
+        }
+        (headline, rest)
     }
 }
 
@@ -147,13 +176,17 @@ pub fn lines<'a>(all: &[HarmIn], judged: impl IntoIterator<Item = &'a CheckResul
     let has_held = |it: &&HarmIn| held.iter().any(|held| held.scenario == it.scenario && held.profile == it.profile);
     let unbroken = all.iter().filter(has_held).cloned();
     let mut harmed = unbroken.filter(|harm| !harm.sentences().is_empty()).collect::<Vec<_>>();
-    harmed.sort_by_key(|harm| (harm.resets == 0, harm.losses().is_empty()));
+    harmed.sort_by_key(|harm| (!harm.has_shared_writers(), harm.resets == 0, harm.losses().is_empty()));
     let line = |it: &HarmIn| {
         format!("{} ({}), {}: {}.", shown(&it.scenario), it.profile, counted(it.runs, "run"), it.sentences().join(". "))
     };
     let others = harmed.len().saturating_sub(NAMED) as u64;
     let more = (others > 0).then(|| format!("--json has the harm of {}.", counted(others, "more verdict")));
-    harmed.iter().take(NAMED).map(line).chain(more).collect()
+    let mut lines = harmed.iter().take(NAMED).map(line).chain(more).collect::<Vec<_>>();
+    if harmed.iter().any(HarmIn::has_shared_writers) {
+        lines.push(format!("Both hosts had the volume active. {OF_SHARED_WRITERS}"));
+    }
+    lines
 }
 
 /// Says what has not happened in runs that did harm and broke no rule.

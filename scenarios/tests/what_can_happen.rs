@@ -44,6 +44,10 @@ const NOT_DRAWN: &[(&str, Reason)] = &[
         Irrelevant("they say how a run is judged"),
     ),
     ("behaviours run.profile host.profile faults.NAME.only", Irrelevant("the command line chooses the engine")),
+    (
+        "volume.mode volume.vm_disk",
+        Irrelevant("they choose among commands that events draw, and say which writes to a volume are harm"),
+    ),
     ("host.no_path_retry storage.no_path_retry", Irrelevant("the reader turns them into `kind` or `fails_after`")),
 ];
 

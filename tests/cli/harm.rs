@@ -45,13 +45,14 @@ fn answer(folder: &Path, line: &str, status: i32) -> String {
 #[test]
 fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
     let (mut resets, mut kills, mut tenths) = (0, [0; 3], [const { Vec::new() }; 3]);
-    let seeds = depth(150, 500);
+    let (seeds, mut shared) = (depth(150, 500), 0);
     for seed in 0..seeds {
         let scenario = generated(seed);
         let case = Case::new(&scenario, ProfileName::Hardened, seed);
         let (raw, harm) = (raw::figures(&case), RunRequest::of(&case).run().harm);
         let kind = if scenario.vms.is_empty() { 1 + usize::from(scenario.lvm.is_empty()) } else { 0 };
         resets += raw.resets;
+        shared += u64::from(!harm.shared_writes.is_empty());
         kills[kind] += raw.kills;
         tenths[kind].extend(raw.down.values().map(|micros| micros / 100_000));
         let down = harm.total_downtimes().into_iter().map(|(it, (micros, _))| (it.index(), micros)).collect();
@@ -68,7 +69,8 @@ fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
     let harm = json(&folder.join("it.json"))["harm"][0].take();
     let says = |words: String| assert!(text.contains(&words) && page.contains(&words), "{words}\n{text}\n{page}");
     assert_eq!(harm["resets"], resets);
-    says(format!("No split brain in {seeds} runs. The watchdog reset {}", counted(resets, "host")));
+    says(format!("Two hosts wrote to a shared volume in {} of {seeds}", counted(shared, "run")));
+    says(format!("The watchdog reset {}", counted(resets, "host")));
     let kinds = [("vms", "VM", "VM"), ("volumes", "volume", "active volume"), ("leases", "lease", "program")];
     for (((key, noun, victim), kills), mut tenths) in kinds.into_iter().zip(kills).zip(tenths) {
         let killed = |how: &str| harm[key][format!("killed_{how}")].as_u64().expect("it is a count");

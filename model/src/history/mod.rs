@@ -81,7 +81,7 @@ pub use property::Property;
 pub use property::Rule;
 pub use symptom::Symptom;
 pub use violation::{Subject, Violation};
-pub use volumes::Volumes;
+pub use volumes::{SharedWrite, Volumes};
 
 use crate::earliest::{Earliest, checks_caches};
 use crate::event::Event;
@@ -423,6 +423,11 @@ impl History {
     /// its sender has ended.
     pub(crate) fn set_registered_requests(&mut self, asks_on_registered: bool) {
         self.ledger.asks_on_registered = asks_on_registered;
+    }
+
+    /// Names the locks of the volumes that are disks of VMs. Call this before the first event.
+    pub(crate) fn set_vm_disks(&mut self, locks: Vec<crate::setup::ResourceIx>) {
+        self.volumes = Volumes::with_vm_disks(locks);
     }
 
     /// Checks that the engine of a host holds exactly what its clients were granted. `holdings` is what the engine

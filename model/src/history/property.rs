@@ -226,7 +226,7 @@ properties! {
         harm: "The volume then counts as intact, and contains parts of both.",
     }
     ActiveVolume = "I-LV" {
-        title: "No write reaches a logical volume after another host has activated it, unless both hosts have it in shared mode.",
+        title: "No write reaches a logical volume after another host has activated it, unless both share it and it is no disk of a VM.",
         rank: 1, lasts: false, short: "two writers",
         can: "Two hosts can write to the same volume",
         harm: "This can destroy the data on the volume.",

@@ -4,6 +4,9 @@
 //! volume. That does no harm until one of its writes arrives. A *use* is what a host has open, or a write in flight.
 //! When another host opens the same thing, that supersedes the use, unless both share it.
 //!
+//! Hosts that share a volume may both write, unless it is the disk of a VM. Both have that disk in a live migration, but
+//! the target writes only after the source. So a shared use is *overwritten* by the first write of a later one.
+//!
 //! A conversion to shared counts from before its request. If it fails, the host goes back to exclusive within the same
 //! command. That is no new claim, so it supersedes no other use. Neither does a host that was fenced between its lock
 //! and its activation. In both cases, the host's own use is the superseded one.
@@ -27,6 +30,19 @@ pub struct Volumes {
     uses: Vec<Use>,
     /// The hosts that have lost their key, each with the disk.
     fenced: Vec<(Host, DiskId)>,
+    /// The locks of the volumes that are disks of VMs.
+    vm_disks: Vec<ResourceIx>,
+}
+
+/// A write that has reached a shared volume after a write of a host that had activated it later.
+#[doc(hidden)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct SharedWrite {
+    pub at: Instant,
+    pub lock: ResourceIx,
+    pub host: Host,
+    pub other: Host,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -36,13 +52,22 @@ struct Use {
     mode: Mode,
     /// The number of the write. `None`: the host has the volume or the metadata open.
     write: Option<u64>,
+    opened_at: Instant,
     /// The first host that has superseded the use, and when.
     superseded: Option<(Host, Instant)>,
+    /// The first host that has overwritten the use, and when that host opened the volume.
+    overwritten: Option<(Host, Instant)>,
     /// Whether the command that runs has changed the mode to shared.
     converts: bool,
 }
 
 impl Volumes {
+    /// Creates the uses before a run in which these locks are those of disks of VMs.
+    #[doc(hidden)]
+    pub fn with_vm_disks(vm_disks: Vec<ResourceIx>) -> Volumes {
+        Volumes { vm_disks, ..Volumes::default() }
+    }
+
     /// Follows the uses, and checks each write that lands.
     pub(super) fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Verdict {
         self.follow(at, event, facts.setup).map_or(Ok(()), |(write, by)| Err(two_writers(at, write, by, facts).into()))
@@ -59,8 +84,22 @@ impl Volumes {
         self.follow(at, event, setup).map(|(_, by)| by)
     }
 
-    /// Follows the uses. If a superseded write lands, returns it, with the host that superseded it and the time.
+    /// Follows the uses, to count harm. Returns a write of an overwritten use that lands, whatever the volume is for.
+    pub(crate) fn shared_write(&mut self, at: Instant, event: &Event, setup: &Setup) -> Option<SharedWrite> {
+        let write = self.landed_write(at, event, setup)?;
+        let (other, _) = write.overwritten?;
+        Some(SharedWrite { at, lock: write.lock, host: write.host, other })
+    }
+
+    /// Follows the uses. If a write lands that must not, returns it, with the other host and the time of its claim.
     fn follow(&mut self, at: Instant, event: &Event, setup: &Setup) -> Option<(Use, (Host, Instant))> {
+        let write = self.landed_write(at, event, setup)?;
+        let overwritten = write.overwritten.filter(|_| self.vm_disks.contains(&write.lock));
+        Some((write, write.superseded.or(overwritten)?))
+    }
+
+    /// Follows the uses, and returns the write that lands with this event.
+    fn landed_write(&mut self, at: Instant, event: &Event, setup: &Setup) -> Option<Use> {
         match *event {
             Event::Lvm { host, step: LvmStep::Open { lock, mode } } => self.open(at, host, lock, mode, setup),
             Event::WriteAccess { host, disk, may_write } => {
@@ -79,13 +118,24 @@ impl Volumes {
             Event::VolumeWrite { write, .. } | Event::GuestLost { write, .. } => {
                 let index = self.uses.iter().position(|it| it.write == Some(write))?;
                 let ended = self.uses.remove(index);
-                if let (Event::VolumeWrite { stage: WriteStage::Landed, .. }, Some(by)) = (event, ended.superseded) {
-                    return Some((ended, by));
+                if let Event::VolumeWrite { stage: WriteStage::Landed, .. } = event {
+                    self.overwrite_earlier(ended);
+                    return Some(ended);
                 }
             }
             _ => {}
         }
         None
+    }
+
+    /// Notes that a write has landed on a volume that other hosts have shared for longer.
+    fn overwrite_earlier(&mut self, write: Use) {
+        for other in &mut self.uses {
+            let is_earlier = other.lock == write.lock && other.host != write.host && other.opened_at <= write.opened_at;
+            if is_earlier && (other.mode, write.mode) == (Mode::Shared, Mode::Shared) {
+                other.overwritten.get_or_insert((write.host, write.opened_at));
+            }
+        }
     }
 
     /// Notes that a host opens something or changes its mode, and supersedes the uses of other hosts that conflict.
@@ -107,7 +157,16 @@ impl Volumes {
             }
         }
         if own.is_none() {
-            self.uses.push(Use { host, lock, mode, write: None, superseded: rival, converts: false });
+            self.uses.push(Use {
+                host,
+                lock,
+                mode,
+                write: None,
+                opened_at: at,
+                superseded: rival,
+                overwritten: None,
+                converts: false,
+            });
         }
     }
 }

@@ -16,6 +16,13 @@ use lease_core::api::{DiskId, Mode};
 use sim_disk::Disk;
 
 impl World {
+    /// Marks the volumes with these locks as disks of VMs, to which only one host may write. A new world has none.
+    #[doc(hidden)]
+    pub fn with_vm_disks(mut self, locks: Vec<ResourceIx>) -> World {
+        self.history.set_vm_disks(locks);
+        self
+    }
+
     /// Returns the mode in which a host has open what a lock protects. `None`: it is closed there.
     pub fn open_mode(&self, host: Host, lock: ResourceIx) -> Option<Mode> {
         self.open.get(&(host, lock)).copied()

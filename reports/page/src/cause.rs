@@ -46,12 +46,21 @@ pub enum Key {
     Lease,
     KillCommand,
     FencingPolicy,
+    /// The mode in which hosts activate a volume.
+    Mode,
 }
 
 impl Cause {
     pub(crate) fn new(culprit: Culprit, text: String) -> Cause {
         Cause { text, evidence: String::new(), culprit }
     }
+}
+
+/// Describes the shared mode of a VM's disk as the cause of its two writers.
+pub(crate) fn of_shared_mode() -> Cause {
+    let text = "Both hosts activated the disk of a VM in shared mode, as Incus does. A shared lock keeps no such host \
+        out, so no timeout and no release of sanlock would have prevented this.";
+    Cause::new(Culprit::Setting(Key::Mode), text.to_owned())
 }
 
 /// Describes a weak point as the cause of a violation. `hosts` are those that the violation is about.

@@ -169,6 +169,9 @@ impl ChecksPage<'_> {
             (Purpose::Campaign, None) => match self.judged {
                 // An expected violation or an undecided search should not look like a success.
                 [one] if one.verdict != CampaignVerdict::Holds => (Severity::Warning, "As expected", headline),
+                [one] if HarmIn::find(self.harm, one).has_shared_writers() => {
+                    (Severity::Warning, "Two writers", headline)
+                }
                 [one] if !HarmIn::find(self.harm, one).sentences().is_empty() => {
                     (Severity::Warning, "Outage", headline)
                 }

@@ -113,6 +113,9 @@ impl Remedies {
 
     fn with_counts_of(runs: u64, run: &dyn Run, account: &Account, go_on: &dyn Fn() -> bool) -> Remedies {
         let Verdict::Violated(violation) = &account.verdict else { return Remedies::default() };
+        if account.has_two_sharers() {
+            return Remedies { cause: Some(crate::cause::of_shared_mode()), ..Remedies::default() };
+        }
         Search::new(run, account, violation.property, go_on).remedies(runs)
     }
 

@@ -15,10 +15,11 @@ pub(super) use finding::describe_failover;
 pub(super) use narrator::LvmNarrator;
 
 use super::facts::{Fact, Kind};
-use super::{Account, SECOND, Subject};
+use super::{Account, SECOND, State, Subject};
 use model::Instant;
 use model::history::Property;
 use model::setup::Host;
+use scenarios::Verdict;
 use text::number::{grouped, length};
 
 /// Late writes belong to one series while none follows the last by more than this.
@@ -125,6 +126,18 @@ pub struct Period {
 }
 
 impl Account {
+    /// Whether the violation is two writers of a volume that both hosts had in shared mode. It is then the disk of a VM.
+    #[doc(hidden)]
+    pub fn has_two_sharers(&self) -> bool {
+        let (Verdict::Violated(violation), Some(subject)) = (&self.verdict, self.finding.subject) else { return false };
+        let shares = |host: &Host| {
+            let own = self.spans.iter().filter(|span| (span.host, span.subject()) == (*host, Some(subject)));
+            let last = own.filter(|span| span.from <= violation.at).max_by_key(|span| span.from);
+            last.is_some_and(|span| span.state == State::Shares(subject))
+        };
+        violation.property == Property::ActiveVolume && self.finding.hosts.iter().all(shares)
+    }
+
     /// Returns the series of writes of a host that have reached a volume after another host had activated it.
     pub fn late_writes(&self, host: Host, volume: Option<Subject>) -> Vec<Period> {
         let own = self.facts.iter().filter(|fact| (fact.host, fact.subject) == (Some(host), volume));

@@ -62,7 +62,7 @@ impl<'a> Observer<'a> {
             narrator: Narrator::new(&case.setup, Some(case.scenario)),
             facts: Vec::new(),
             spans: Spans::default(),
-            meter: HarmMeter::default(),
+            meter: case.harm_meter(),
             incident: case.scenario.incident.clone(),
             clock: Clock::Run,
             now: Instant::START,

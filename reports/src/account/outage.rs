@@ -39,7 +39,10 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
     let when = cause.map_or(String::new(), |cause| when_words(names, record, cause, &causes));
 
     let mut harm = HarmIn::default();
-    harm.add(&record.harm);
+    // Two writers get a finding of their own, below.
+    let mut other_harm = record.harm.clone();
+    other_harm.shared_writes.clear();
+    harm.add(&other_harm);
     let worst = harm.sentences().into_iter().next();
     // Machines get their own sentences about downtime.
     let mut losses = if case.setup.vms.is_empty() { harm.sentences() } else { harm.losses() };

@@ -26,7 +26,7 @@ pub struct Harm {
     pub resets: u64,
     /// How long a lease had two owners or a machine two copies, in microseconds.
     pub two_owners: u64,
-    /// The volumes that a write reached after another host had activated them.
+    /// The volumes that a write reached after another host had activated them, or that two sharers wrote to.
     pub written_twice: u64,
     /// Whether any host activated a volume.
     pub has_used_volume: bool,
@@ -49,12 +49,14 @@ pub struct Harm {
 pub fn harm(case: Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
     // Without checks, no violation ends the run.
     let case = Case { blind: true, ..case };
-    let (names, spans, volumes) = (Names(&case.setup), Spans::default(), Volumes::default());
+    let (names, spans, volumes) =
+        (Names(&case.setup), Spans::default(), Volumes::with_vm_disks(case.scenario.lvm.vm_disks()));
     let mut tally = Tally { names, spans, volumes, written: BTreeSet::new() };
     let report = RunRequest::of(&case).sink(&mut tally).go_on(|_| go_on()).run();
     let mut tested = Tested::default();
     tested.add_compared(case.scenario, &report);
     let RunReport { outcome, harm: details, breaks_limits, unused, .. } = report;
+    tally.written.extend(details.shared_writes.iter().map(|write| write.lock));
     let (spans, has_volumes) = (tally.spans.finish(), !case.setup.lvm.is_empty());
     let restarts = downtimes(&spans).into_values().flatten().filter(|(_, to)| *to != Instant::NEVER);
     let is_used_volume = |it| matches!(it, Protected::Volume(_)) && !unused.contains(&it);

@@ -5,7 +5,9 @@
 
 use crate::file::formula::Formula;
 use crate::file::random::Range;
+use lease_core::api::Mode;
 use model::lvm::{LvmRelease, LvmVerb};
+use model::setup::ResourceIx;
 
 /// The maximum number of volume groups.
 pub(crate) const GROUPS_MAX: usize = 16;
@@ -66,6 +68,20 @@ pub struct VolumePlan {
     pub back: Option<Range>,
     /// In place of `back`: how that time follows from the timers.
     pub formula: Option<Formula>,
+    /// Whether it is the disk of a VM, to which only one host may write in any mode.
+    #[doc(hidden)]
+    pub is_vm_disk: bool,
+    /// The mode in which its hosts activate it, and in which a migration leaves it.
+    #[doc(hidden)]
+    pub mode: Mode,
+}
+
+impl VolumePlan {
+    /// Returns the command with which the hosts `on` and `standby` activate it.
+    #[doc(hidden)]
+    pub fn activation(&self) -> LvmVerb {
+        if self.mode == Mode::Shared { LvmVerb::Share } else { LvmVerb::Activate }
+    }
 }
 
 /// A command of a script about LVM. Locks are given by the index of their resource.
@@ -98,6 +114,24 @@ impl LvmPlan {
     /// Returns each volume with the index of the resource that is its lock.
     pub fn locked_volumes(&self) -> impl Iterator<Item = (u16, &VolumePlan)> + Clone {
         (2 * self.groups.len() as u16..).zip(&self.volumes)
+    }
+
+    /// Returns the volume whose lock is the resource with this index. `None`: that is a lock of a group.
+    #[doc(hidden)]
+    pub fn volume(&self, lock: u16) -> Option<&VolumePlan> {
+        self.volumes.get(usize::from(lock).checked_sub(2 * self.groups.len())?)
+    }
+
+    /// Whether this is the lock of the disk of a VM.
+    #[doc(hidden)]
+    pub fn is_vm_disk(&self, lock: ResourceIx) -> bool {
+        self.volume(lock.0).is_some_and(|volume| volume.is_vm_disk)
+    }
+
+    /// Returns the locks of all disks of VMs.
+    #[doc(hidden)]
+    pub fn vm_disks(&self) -> Vec<ResourceIx> {
+        self.locked_volumes().filter(|(_, volume)| volume.is_vm_disk).map(|(lock, _)| ResourceIx(lock)).collect()
     }
 
     /// Whether any volume states how long it may be out of use.

@@ -4,7 +4,7 @@
 use crate::file::behaviours::SAFE_XLEASES;
 use crate::file::cluster::HostPlan;
 use crate::file::faults::{Fault, FaultPlan, Trigger};
-use crate::file::lvm::LvmPlan;
+use crate::file::lvm::{LvmOrder, LvmPlan};
 use crate::file::new_names::NewNames;
 use crate::file::profile::ProfileName;
 use crate::file::random::{RandomStream, Range};
@@ -18,6 +18,7 @@ use lease_core::mutants::Mutant;
 use lease_core::numbers::{Generation, HostId, Lver, Time};
 use lease_core::profile::{Config, Formats, Parameters};
 use model::external::{Device, ExternalSetup};
+use model::harm::HarmMeter;
 use model::history::Property;
 use model::setup::{
     DiskSetup, Finder, GroupSetup, Host, HostSet, HostSetup, IndexSetup, LockKind, LockSetup, LockspaceIx,
@@ -96,7 +97,20 @@ impl<'a> Case<'a> {
     pub fn world(&self) -> World {
         World::new(Arc::new(self.setup.clone()), self.limits)
             .with_registered_requests(self.scenario.extras().asks_on_registered)
+            .with_vm_disks(self.scenario.lvm.vm_disks())
             .with_external(self.external())
+    }
+
+    /// Returns the meter of harm before the first event.
+    #[doc(hidden)]
+    pub fn harm_meter(&self) -> HarmMeter {
+        let mut meter = HarmMeter::default();
+        for event in &self.scenario.script {
+            if let (Command::Lvm(LvmOrder::Migrate { lock, to }), Some(from)) = (&event.command, event.host) {
+                meter.expect_migration(ResourceIx(*lock), Host(from), Host(*to));
+            }
+        }
+        meter
     }
 
     /// Returns the scenario's real programs, and the hosts that run them: those with the profile of a release.

@@ -110,7 +110,7 @@ impl<'a> RunSink<'a> {
             host_micros: 0,
             tested: None,
             setup,
-            meter: HarmMeter::default(),
+            meter: case.harm_meter(),
             exposure: Exposure::new(case.scenario.latency.high),
             disturbed_at: Instant::START,
             starting: BTreeSet::new(),

@@ -63,6 +63,9 @@ pub(in crate::account) fn advice(case: &Case<'_>, account: &Account) -> Vec<Advi
         _ => LockspaceIx(0),
     };
     let adviser = Adviser { case, account, group, name: shown(&case.setup.lvm.group(group).name).to_string() };
+    if account.has_two_sharers() {
+        return [for_shared_disk()].into_iter().chain(adviser.for_overlap()).collect();
+    }
     let hazards = account.finding.steps.iter().filter_map(|step| match step.kind {
         Kind::Hazard(hazard) => Some(adviser.against(hazard)),
         _ => None,
@@ -82,6 +85,14 @@ pub(in crate::account) fn advice(case: &Case<'_>, account: &Account) -> Vec<Advi
         all.extend((!all.contains(&advice)).then_some(advice));
     }
     all
+}
+
+/// Returns the advice for the disk of a VM that two hosts have shared. No setting of the locks helps there.
+fn for_shared_disk() -> Advice {
+    let text = "Let a VM start on another host only when its old host is known to be off, or has deactivated the disk. With \
+        Incus, leave cluster.healing_threshold at 0, and cut the power of a lost host before you move its instances. \
+        `leaselab scenario new incus-healing` writes a scenario with this remedy.";
+    Advice::new("Power the old host off before its VM starts elsewhere", text, None)
 }
 
 struct Adviser<'a> {
@@ -188,8 +199,9 @@ impl Adviser<'_> {
             return None;
         };
         let old = Names(&self.case.setup).host(*self.account.finding.hosts.first()?);
+        let why = if self.account.has_two_sharers() { "had it first" } else { "has lost its lock" };
         let text = format!(
-            "`lvs -o lv_name,lv_active {}` on each host shows where a volume is active. Power off the host that has lost its lock, \
+            "`lvs -o lv_name,lv_active {}` on each host shows where a volume is active. Power off the host that {why}, \
              here {old}. Then check the data on the volume before you use it again.",
             quoted(&self.case.setup.lvm.group(self.group).name)
         );

@@ -6,7 +6,9 @@ use super::is_routine;
 use crate::account::facts::{Fact, Kind};
 use crate::account::observer::RunRecord;
 use crate::account::{Finding, Names, SECOND, Severity, Span, Subject};
+use crate::harm::OF_SHARED_WRITERS;
 use model::Instant;
+use model::history::SharedWrite;
 use model::lvm::Outcome;
 use model::setup::{LockKind, ResourceIx};
 use scenarios::Case;
@@ -19,7 +21,9 @@ const NAMED: usize = 3;
 /// Rewords the finding of a run that has broken no rule: which host lost a volume, and when that was active again.
 pub(in crate::account) fn describe_failover(finding: &mut Finding, case: &Case<'_>, record: &RunRecord) {
     let mut writer = Writer { finding, case, names: Names(&case.setup), record };
-    if writer.describe_first_loss().is_none() {
+    if let Some(write) = record.harm.shared_writes.first() {
+        writer.describe_shared_write(write);
+    } else if writer.describe_first_loss().is_none() {
         writer.describe_activations();
     }
 }
@@ -51,6 +55,30 @@ impl Writer<'_> {
 
     fn volumes(&self) -> impl Iterator<Item = ResourceIx> + '_ {
         self.names.0.lvm.all_locks().filter(|lock| self.names.0.lvm.lock(*lock).kind == LockKind::Volume)
+    }
+
+    /// Describes two hosts that wrote to a volume which both had in shared mode.
+    fn describe_shared_write(&mut self, &SharedWrite { at, lock, host, other, .. }: &SharedWrite) {
+        let (volume, first, second) = (self.names.guarded(lock), self.names.host(host), self.names.host(other));
+        (self.finding.severity, self.finding.kind) = (Severity::Warning, "Two writers");
+        self.finding.headline = format!("Two hosts wrote to {volume}, which both had active in shared mode");
+        self.finding.lead =
+            vec![format!("From {} on, both {first} and {second} wrote to it. {OF_SHARED_WRITERS}", self.time(at))];
+        (self.finding.hosts, self.finding.subject) = (vec![host, other], Some(Subject::Lease(lock)));
+
+        let before = || self.record.facts.iter().filter(|fact| fact.at <= at);
+        let activation = |host| {
+            before().rfind(|fact| {
+                (fact.kind, fact.host, fact.subject) == (Kind::Activated, Some(host), Some(Subject::Lease(lock)))
+            })
+        };
+        let since = activation(host).map_or(Instant::START, |fact| fact.at);
+        let is_fault = |fact: &&Fact| matches!(fact.kind, Kind::StorageLost | Kind::Repaired | Kind::Fault);
+        let faults = before().filter(|fact| fact.at >= since && fact.host == Some(host)).filter(is_fault);
+        let text = format!("A write of {first} reached {volume} after one of {second}");
+        let write = Fact { at, host: Some(host), ..Fact::new(Kind::Command, text) };
+        let steps = faults.take(STEPS_MAX - 3).chain(activation(host)).chain(activation(other));
+        self.set_steps(steps.cloned().chain([write]).collect::<Vec<_>>());
     }
 
     /// Describes the first time that a host lost its locks or its power while it had a volume.

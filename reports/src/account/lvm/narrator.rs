@@ -54,6 +54,7 @@ impl LvmNarrator {
         LvmNarrator {
             storages: scenario.storages.iter().map(|storage| storage.name.clone()).collect(),
             has_kill_command: scenario.lvm.groups.iter().map(|group| group.kill_command.is_some()).collect(),
+            volumes: Volumes::with_vm_disks(scenario.lvm.vm_disks()),
             ..LvmNarrator::default()
         }
     }

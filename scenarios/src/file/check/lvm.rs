@@ -4,6 +4,7 @@
 use super::CheckPlan;
 use crate::file::lvm::LvmPlan as Groups;
 use crate::file::reader::{BadScenario, Reader};
+use lease_core::api::Mode;
 use model::checker::faults::PlannedFault;
 use model::checker::plan::{LvmPlan, Plan};
 use model::setup::Host;
@@ -71,6 +72,10 @@ impl CheckPlan {
         }
         if let Some(volume) = lvm.volumes.iter().find(|volume| !volume.exists || volume.on.is_none()) {
             let expected = "volumes that exist and have a host `on` in such a world";
+            return Err((expected.to_owned(), format!("{:?}", volume.name)));
+        }
+        if let Some(volume) = lvm.volumes.iter().find(|volume| volume.is_vm_disk || volume.mode == Mode::Shared) {
+            let expected = "volumes without `vm_disk` and a shared `mode` in such a world";
             return Err((expected.to_owned(), format!("{:?}", volume.name)));
         }
         (plan.kill_command, plan.adopt) = (group.kill_command.is_some(), group.adopt);

@@ -458,11 +458,20 @@ pub static SECTIONS: &[Section] = sections! {
         "group": GROUP, FIRST_GROUP;
         /// The storage that has its data.
         "storage": STORAGE, Follows("that of its group", "\"SD1\"");
-        /// The host that activates the volume first, exclusively. A host writes to each active volume every few seconds.
+        /// The host that activates the volume first. A host writes to each active volume every few seconds.
         "on": HOST, Means("only events and random commands activate it");
         /// The hosts that take the volume over. From its first activation on, each of them tries to activate it
-        /// exclusively, again and again, and relies on the lock alone.
+        /// again and again, and relies on the lock alone. So in shared mode, they get it at once.
         "standby": List("labels of hosts"), Means("no host takes it over");
+        /// How the hosts `on` and `standby` activate the volume, and how a migration leaves it.
+        "mode": Word(&[
+            ("exclusive", "`lvchange -aey`: the lock keeps other hosts out."),
+            ("shared", "`lvchange -asy`, as Incus does for the disk of a VM: any other host can do the same."),
+        ]), Is("\"exclusive\"");
+        /// Whether the volume is the disk of a VM. Two hosts that write to it are then a split brain (I-LV), also in
+        /// shared mode. An activation starts the VM. Only the target of `migrate-volume` waits with its writes until the
+        /// source has deactivated the disk, and deactivates it itself if the source fails.
+        "vm_disk": Flag, NO;
         /// Whether the volume exists at the start. If not, `create-volume` creates it.
         "exists": Flag, Is("true");
         /// For how long no host may be able to use the volume, neither shorter nor longer, as in

@@ -556,7 +556,7 @@ const VERBS: &[Verb] = verbs! {
         "unmap-volume": OrAll [VOLUME] {}
         /// A live migration: the host converts to shared, the target activates shared, after `lasts`
         /// the host deactivates, and the target converts to exclusive. If the target cannot activate the volume, the
-        /// host converts back.
+        /// host converts back. A volume with `mode = "shared"` is never converted, as with the disk of a VM in Incus.
         "migrate-volume": Needed [VOLUME] {
             /// The target.
             "to": HOST, Required;

@@ -8,6 +8,7 @@ use crate::file::profile::ProfileName;
 use crate::file::reader::{Located, Names, Reader};
 use crate::file::scenario::Command;
 use crate::file::vms::{StoragePlan, read_downtime, read_storage_index};
+use lease_core::api::Mode;
 use lease_core::format::{Geometry, LeaseFormat};
 use model::lvm::{LvmRelease, LvmVerb};
 
@@ -187,6 +188,8 @@ pub(super) fn read_volumes(
             exists: table.flag("exists")?,
             back,
             formula,
+            is_vm_disk: table.flag("vm_disk")?,
+            mode: table.word_or_default("mode", &[("exclusive", Mode::Exclusive), ("shared", Mode::Shared)])?,
         });
         Ok(())
     })?;

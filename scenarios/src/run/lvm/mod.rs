@@ -1,9 +1,10 @@
 //! Shared LVM on all hosts: carries out the calls of each host's [`Lvmlockd`], and lets the active volumes be written.
 //!
-//! `users.rs` chooses the commands, `obstacles.rs` holds them back, `services.rs` has the faults of lvmlockd, and
-//! `audit.rs` judges it.
+//! `users.rs` chooses the commands, `migration.rs` those of a live migration, and `obstacles.rs` holds them back.
+//! `services.rs` has the faults of lvmlockd, and `audit.rs` judges it.
 
 mod audit;
+mod migration;
 mod obstacles;
 pub(crate) mod services;
 mod state;
@@ -78,7 +79,10 @@ pub(crate) fn on_event(cx: &mut Context<'_, impl HasLvm>, event: &Event) {
             _ => {}
         },
         Event::Up { host, .. } => services::on_boot(cx, host),
-        Event::Down { host, .. } => services::on_host_down(cx, host),
+        Event::Down { host, .. } => {
+            services::on_host_down(cx, host);
+            migration::on_host_down(cx, host);
+        }
         _ => {}
     }
 }
@@ -159,7 +163,10 @@ fn on_step(cx: &mut Context<'_, impl HasLvm>, host: Host, step: LvmStep) {
             }
             cx.reach_moment(Moment::Grant, host);
         }
-        LvmStep::Close { lock } if lvm.lock(lock).kind == LockKind::Volume => cx.reach_moment(Moment::Release, host),
+        LvmStep::Close { lock } if lvm.lock(lock).kind == LockKind::Volume => {
+            migration::on_closed(cx, host, lock);
+            cx.reach_moment(Moment::Release, host);
+        }
         LvmStep::Open { lock, .. } if of_host(cx, host).lvmlockd.command().is_some_and(removes_group) => {
             users::on_group_removed(cx, lock);
         }
@@ -174,7 +181,8 @@ fn write(cx: &mut Context<'_, impl HasLvm>, entry: Entry, host: Host) -> Result<
     let is_due = |lock: &_| {
         lvm.lock(*lock).kind == LockKind::Volume && !lvmlockd.closes(*lock) && !cx.world.is_writing(host, *lock)
     };
-    for lock in lvmlockd.open().map(|(lock, _)| lock).filter(is_due).collect::<Vec<_>>() {
+    let due = lvmlockd.open().map(|(lock, _)| lock).filter(is_due);
+    for lock in due.filter(|lock| !migration::awaits_vm(cx, host, *lock)).collect::<Vec<_>>() {
         cx.act(Action::Lvm { host, step: LvmStep::Write { lock } })?;
     }
     let pause = cx.dice.lvm.within(WRITE_PAUSE);

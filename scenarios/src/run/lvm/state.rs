@@ -10,11 +10,11 @@ use crate::run::machines::copies::HasMachines;
 use crate::run::queue::{Entry, EventQueue};
 use crate::run::steps::{LvmTurn, QueuedStep};
 use lease_core::api::Request;
-use model::Instant;
 use model::history::{Symptom, Violation};
 use model::lvm::{LvmCommand, LvmVerb, Lvmlockd};
 use model::setup::{Host, Process, ResourceIx};
-use std::collections::VecDeque;
+use model::{Illegal, Instant};
+use std::collections::{BTreeMap, VecDeque};
 
 /// Gives access to the [`Lvm`] of a run.
 pub(crate) trait HasLvm: HasMachines + HasClients {
@@ -51,6 +51,8 @@ pub(super) struct HostLvm {
     pub(super) jobs: VecDeque<Job>,
     /// The migration to which the running command belongs.
     pub(super) migration: Option<Migration>,
+    /// The disks of the VMs that are migrating to this host: each lock with its source.
+    pub(super) incoming: BTreeMap<ResourceIx, Host>,
     /// When the host next looks for a command of its own accord.
     pub(super) looks_at: Instant,
     /// By group: when the next random command is due.
@@ -104,6 +106,7 @@ impl Lvm {
                 resumes_at: Instant::START,
                 jobs: VecDeque::new(),
                 migration: None,
+                incoming: BTreeMap::new(),
                 looks_at: Instant::START,
                 random_at: vec![Instant::START; plan.groups.len()],
                 stays_stopped: vec![false; plan.groups.len()],
@@ -130,6 +133,16 @@ pub(super) fn of_host<'c>(cx: &'c mut Context<'_, impl HasLvm>, host: Host) -> &
 pub(super) fn wake(cx: &mut Context<'_, impl HasLvm>, host: Host) {
     let HostLvm { command, resumes_at, .. } = *of_host(cx, host);
     cx.schedule(command, resumes_at);
+}
+
+/// Queues a job on a host, unless that is off.
+pub(super) fn queue(cx: &mut Context<'_, impl HasLvm>, host: Host, job: Job) -> Result<(), Illegal> {
+    if !cx.world.is_up(host) {
+        return Err(Illegal::Off);
+    }
+    of_host(cx, host).jobs.push_back(job);
+    wake(cx, host);
+    Ok(())
 }
 
 /// Lets the audit of a host make a check about a command, and ends the run with a violation of I-ANS if that fails.

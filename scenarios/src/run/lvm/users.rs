@@ -5,11 +5,9 @@
 //! the liveness phase, each host deactivates its volumes, and each lock must be acquired once. An administrator then
 //! reboots a host that only a reboot helps.
 
-use super::audit::Audit;
-use super::state::{HasLvm, Job, Migration, audit, of_host, wake};
-use super::{obstacles, services};
+use super::state::{HasLvm, Job, audit, of_host, queue, wake};
+use super::{migration, obstacles, services};
 use crate::file::lvm::{LvmOrder, LvmPlan};
-use crate::file::random::Range;
 use crate::file::timers::SECOND;
 use crate::run::clients::state::{end_when_idle, note_grant};
 use crate::run::context::{Context, Phase};
@@ -20,8 +18,6 @@ use model::Illegal;
 use model::lvm::{GroupState, LvmCommand, LvmVerb, Outcome};
 use model::setup::{GroupSetup, Host, LockKind, LockspaceIx, ResourceIx};
 
-/// How long both hosts have a volume in a migration, unless its event says so.
-const MIGRATION: Range = Range::secs(2, 20);
 /// The shortest pause before a host looks for a command again, in microseconds. It keeps time advancing.
 const PAUSE_MIN: u64 = 100_000;
 /// After these outcomes, an administrator reboots the host in the liveness phase.
@@ -41,29 +37,13 @@ pub(crate) fn obey(
             return Ok(());
         }
         LvmOrder::Run(verb, lock) => Job::of(verb, ResourceIx(lock)),
-        LvmOrder::Migrate { lock, to } => migration(cx, ResourceIx(lock), host, Host(to), lasts),
+        LvmOrder::Migrate { lock, to } => migration::first_job(cx, ResourceIx(lock), host, Host(to), lasts)?,
     };
     if job.command.verb.starts_group() || job.command.verb == LvmVerb::Stop {
         let group = cx.case.setup.resource(job.command.lock).lockspace;
         of_host(cx, host).stays_stopped[usize::from(group.0)] = job.command.verb == LvmVerb::Stop;
     }
     queue(cx, host, job)
-}
-
-/// Returns the first job of a migration.
-fn migration(cx: &mut Context<'_, impl HasLvm>, lock: ResourceIx, from: Host, to: Host, lasts: Option<u64>) -> Job {
-    let lasts = lasts.unwrap_or_else(|| cx.dice.lvm.within(MIGRATION));
-    Job { migration: Some(Migration { from, to, lasts }), ..Job::of(LvmVerb::Share, lock) }
-}
-
-/// Queues a job on a host, unless that is off.
-fn queue(cx: &mut Context<'_, impl HasLvm>, host: Host, job: Job) -> Result<(), Illegal> {
-    if !cx.world.is_up(host) {
-        return Err(Illegal::Off);
-    }
-    of_host(cx, host).jobs.push_back(job);
-    wake(cx, host);
-    Ok(())
 }
 
 /// Begins the first job that is due and need not wait. If none is due, begins a command that the host chooses. If no
@@ -82,10 +62,12 @@ pub(super) fn begin_next_command(cx: &mut Context<'_, impl HasLvm>, host: Host) 
     let mut jobs = cx.actors.lvm().hosts[usize::from(host.0)].jobs.iter();
     let first = jobs.position(|job| is_due(job) && !obstacles::must_wait(cx, host, job.command));
     let job = first.and_then(|index| of_host(cx, host).jobs.remove(index));
+    let job = job.map(|job| migration::revised(cx, host, job));
     let lvm = cx.actors.lvm();
     let global = lvm.global.filter(|lock| lvm.exists(*lock));
     // LVM refuses a command about something that does not exist before it asks for a lock.
     let fits = |job: &Job| match job.command.verb {
+        _ if migration::is_void(cx, host, job) => false,
         LvmVerb::Create => !lvm.exists(job.command.lock),
         LvmVerb::Deactivate | LvmVerb::Unmap | LvmVerb::Kill | LvmVerb::Adopt => true,
         _ => lvm.exists(job.command.lock),
@@ -94,8 +76,8 @@ pub(super) fn begin_next_command(cx: &mut Context<'_, impl HasLvm>, host: Host) 
         Some((job, true)) => {
             audit(cx, host, job.command, |audit, view| audit.on_begin(view, global));
             let refusal = obstacles::refusal(cx, host, job.command);
+            migration::on_begin(cx, host, job);
             let state = of_host(cx, host);
-            state.migration = job.migration;
             match refusal {
                 Some(why) => state.lvmlockd.refuse(job.command, why),
                 None => state.lvmlockd.begin(job.command, global, setup),
@@ -150,8 +132,8 @@ fn choose(cx: &mut Context<'_, impl HasLvm>, host: Host) -> Vec<Job> {
             if was_active { volume.standby.contains(&host.0) } else { volume.on == Some(host.0) }
         });
         let is_missing = |lock: &ResourceIx| cx.world.open_mode(host, *lock).is_none() && lvm.exists(*lock);
-        let missing = wanted.map(|(lock, _)| ResourceIx(lock)).filter(is_missing).filter(|lock| is_started(*lock));
-        jobs.extend(missing.map(|lock| Job::of(LvmVerb::Activate, lock)));
+        let activations = wanted.map(|(lock, volume)| Job::of(volume.activation(), ResourceIx(lock)));
+        jobs.extend(activations.filter(|job| is_missing(&job.command.lock) && is_started(job.command.lock)));
         jobs.extend(setup.lvm.all_groups().filter_map(|group| draw_command(cx, host, group)));
         return jobs;
     }
@@ -191,10 +173,15 @@ fn draw_command(cx: &mut Context<'_, impl HasLvm>, host: Host, group: LockspaceI
     let others = cx.world.hosts().filter(|other| *other != host).collect::<Vec<_>>();
     let verb = match (cx.world.open_mode(host, lock), draw) {
         _ if !cx.actors.lvm().exists(lock) => LvmVerb::Create,
+        // Any other command would stop the VM, or start a second copy of it.
+        _ if plan.is_vm_disk(lock) => {
+            let to = cx.dice.lvm.one_of(&others)?;
+            return migration::first_job(cx, lock, host, to, None).ok();
+        }
         (_, 5) => LvmVerb::Remove,
         (Some(Mode::Exclusive), 6..10) if !others.is_empty() => {
             let to = cx.dice.lvm.one_of(&others)?;
-            return Some(migration(cx, lock, host, to, None));
+            return migration::first_job(cx, lock, host, to, None).ok();
         }
         (Some(_), 12..) => LvmVerb::Deactivate,
         (Some(Mode::Exclusive), _) | (None, 12..) => LvmVerb::Share,
@@ -221,13 +208,7 @@ pub(super) fn on_command_ended(cx: &mut Context<'_, impl HasLvm>, host: Host, co
     }
     skip_needless_locks(cx);
     pause(cx, host);
-    if let Some(migration) = of_host(cx, host).migration.take().filter(|_| cx.phase == Phase::Safety) {
-        continue_migration(cx, host, command, outcome == Outcome::Done, migration);
-        let hosts = [migration.from, migration.to];
-        let has_job = |host: &Host| of_host(cx, *host).jobs.iter().any(|job| job.command.lock == lock);
-        let goes_on = hosts.iter().any(has_job);
-        audit(cx, host, command, |_, view| Audit::check_migration(view, hosts, goes_on));
-    }
+    migration::on_command_ended(cx, host, command, outcome == Outcome::Done);
 }
 
 /// Notes that a group is gone, because a command has begun to remove it. `metadata` is the lock of its metadata.
@@ -247,30 +228,6 @@ pub(super) fn reboot_if_stuck(cx: &mut Context<'_, impl HasLvm>, host: Host) {
     if (may_hang || state.lvmlockd.hangs()) && cx.phase == Phase::Liveness && cx.absent != Some(host) {
         hosts::undo_after(cx, Undo::Reboot(host), 0);
     }
-}
-
-/// Queues the next command of a migration, after one has ended on `host`.
-fn continue_migration(
-    cx: &mut Context<'_, impl HasLvm>,
-    host: Host,
-    LvmCommand { verb, lock }: LvmCommand,
-    is_done: bool,
-    migration: Migration,
-) {
-    let next = |verb| Job { migration: Some(migration), ..Job::of(verb, lock) };
-    let Migration { from, to, lasts } = migration;
-    // If the host of the next command is off, the migration ends where it is.
-    let _ = match (verb, host == from, is_done) {
-        (LvmVerb::Share, true, true) => {
-            queue(cx, to, next(LvmVerb::Share)).or_else(|_| queue(cx, from, Job::of(LvmVerb::Activate, lock)))
-        }
-        (LvmVerb::Share, false, true) => {
-            queue(cx, from, Job { not_before: cx.now.after_micros(lasts), ..next(LvmVerb::Deactivate) })
-        }
-        (LvmVerb::Share, false, false) => queue(cx, from, Job::of(LvmVerb::Activate, lock)),
-        (LvmVerb::Deactivate, ..) => queue(cx, to, Job::of(LvmVerb::Activate, lock)),
-        _ => Ok(()),
-    };
 }
 
 /// Begins the liveness phase: drops all jobs but the kill commands and adoptions, and starts each lvmlockd that is down.
