@@ -387,6 +387,19 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         input: |folder, evidence| domain(folder, evidence, "f512-05"),
     },
     Advice {
+        words: "If another host uses it, switch it off",
+        evidence: "a volume of one VM on two hosts; the advice demands a second look, and that no migration is under way",
+        source: "the recipe incus-healing",
+        input: |folder, evidence| {
+            for (host, vm) in [("n1", "web"), ("n2", if evidence { "web" } else { "db" })] {
+                let table =
+                    format!("pool-lvmlock: 0 8 linear 8:0 0\npool-virtual--machines_{vm}.block: 0 8 linear 8:0 8\n");
+                text(folder, "", &format!("{host}.dmtable"), &table);
+            }
+            "doctor n1.dmtable n2.dmtable".to_owned()
+        },
+    },
+    Advice {
         words: "correct the line and restart libvirtd",
         evidence: "a file that libvirt refuses",
         source: "libvirt reads qemu.conf only when it starts",

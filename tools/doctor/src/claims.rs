@@ -2,7 +2,9 @@
 
 mod between;
 mod origin;
+mod purpose;
 mod scope;
+mod shared;
 mod volumes;
 mod within;
 

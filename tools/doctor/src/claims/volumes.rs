@@ -1,8 +1,9 @@
 //! Compares the active volumes of shared groups with the locks. A device has the name of its volume and a lock has the
 //! UUID, so without `lvs` only their numbers and modes can be compared.
 
+use super::shared::{self, Volume};
 use super::{Host, Key, Table, is_volume_lock, labels};
-use crate::findings::Finding;
+use crate::findings::{Finding, Weight};
 use crate::status::names;
 use inputs::claims::{Terms, Thing, Witness};
 use inputs::status::devices::Activity;
@@ -68,6 +69,12 @@ struct Member<'a> {
 }
 
 impl Member<'_> {
+    /// Whether the volume's lock is known to be shared. Without its UUID, all locks of the host must be.
+    fn shares(&self, uuid: Option<&str>) -> bool {
+        let are_all_shared = self.locks.iter().flatten().all(|(_, terms)| terms.shared);
+        self.cover(uuid) == Cover::MayBeShared && (uuid.is_some() || are_all_shared)
+    }
+
     fn cover(&self, uuid: Option<&str>) -> Cover {
         let Some(locks) = &self.locks else { return Cover::Unknown };
         let is_shared = match uuid {
@@ -100,10 +107,19 @@ pub(super) fn check(table: &Table<'_>) -> Vec<Finding> {
             locks: host.volume_locks(lockspace),
         });
         let members = members.collect::<Vec<_>>();
+        let mut unreported = Vec::new();
         for (name, needs_lock) in members.iter().flat_map(|it| &it.active).collect::<BTreeMap<_, _>>() {
             let key = (*lockspace, *name);
-            found.extend(check_volume(key, table.uuid(key).filter(|_| *needs_lock), &members));
+            let uuid = table.uuid(key).filter(|_| *needs_lock);
+            let findings = check_volume(key, uuid, &members);
+            if *needs_lock && findings.iter().all(|finding| finding.weight != Weight::Wrong) {
+                let users = members.iter().filter(|member| member.active.contains_key(name));
+                let is_shared = users.clone().all(|member| member.shares(uuid));
+                unreported.push(Volume { name, hosts: users.map(|member| member.host).collect(), is_shared });
+            }
+            found.extend(findings);
         }
+        found.extend(shared::check(lockspace, &unreported));
         found.extend(members.iter().flat_map(|member| check_locks(table, lockspace, member)));
     }
     found
