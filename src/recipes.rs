@@ -26,6 +26,8 @@ pub(crate) const ALL: &[Recipe] = recipes![
     "lvm-controller-failover",
     "lvm-paths-lost",
     "lvm-watchdog-off",
+    "lvm-rolling-reboot",
+    "incus-healing",
 ];
 
 /// The io_timeout, in seconds, for which the recipes state their harms and remedies.

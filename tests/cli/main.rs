@@ -22,6 +22,7 @@ mod guided;
 mod harm;
 mod help;
 mod import;
+mod incus;
 mod kept_causes;
 mod kinds_of_lease;
 mod known_outage;

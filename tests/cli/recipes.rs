@@ -3,7 +3,7 @@
 use crate::support::{depth, folder, is_misuse, leaselab, leaselab_in, read, root, stdout, unwrapped};
 
 /// Each recipe, with words of the headline as it is, and with its remedy. `None`: it has no remedy.
-pub(crate) const RECIPES: [(&str, &str, Option<&str>); 10] = [
+pub(crate) const RECIPES: [(&str, &str, Option<&str>); 12] = [
     ("controller-failover", "vm1 was killed", Some("VMs were down for up to 90 s")),
     ("migration-in-outage", "vm1 was killed", Some("VMs were down")),
     ("management-network-lost", "vm1 was down", Some("No rule was broken")),
@@ -14,6 +14,8 @@ pub(crate) const RECIPES: [(&str, &str, Option<&str>); 10] = [
     ("lvm-controller-failover", "node1 lost the lock", Some("volumes were down for up to 90 s")),
     ("lvm-paths-lost", "The watchdog reset node1", Some("sanlock took the lock")),
     ("lvm-watchdog-off", "node1 wrote to volume vg0/data after", Some("The watchdog reset")),
+    ("lvm-rolling-reboot", "vg0/data was down", Some("No rule was broken")),
+    ("incus-healing", "node1 wrote to volume pool/vm-disk after", Some("volumes were down")),
 ];
 
 /// Edits a recipe as its comment says.

@@ -122,6 +122,54 @@ pub(super) static QUESTIONS: &[Entry] = &[
     .advice("`lvmlockctl --info` shows what this host holds, `lvs -o lv_name,lv_uuid` which volume a UUID is.")
     .with_links(&[See::Disk]),
     question(
+        "incus",
+        "What do the locks protect under Incus?",
+        &[
+            "incus|lvmcluster", "incus|lvmcluster lock|locking|lease|pool|driver|storage|protect|under|vm|disk|container|volume",
+            "incus|lvmcluster split brain", "incus|cluster healing|healing_threshold", "healing_threshold|cluster.healing_threshold",
+        ],
+        "With Incus (lvmcluster), no lock protects the disk of a VM. Incus keeps it active in shared mode, so a second \
+         host gets it at once, and both can write. The locks protect the group's metadata. They protect the volumes of \
+         containers from 6.20 and 6.0.6 on; from 6.3 and 6.0.2 until then, those were shared, too.",
+    )
+    .next(
+        "Healing starts the VMs of a silent host elsewhere without waiting for a lock. If that host still runs, two \
+         copies write to one disk. This is read from the source of Incus, up to 7.3.",
+    )
+    .advice(
+        "Leave cluster.healing_threshold at 0, and move the instances of a lost host only when its power is known to be \
+         off. `leaselab scenario new incus-healing` shows harm and remedy.",
+    ),
+    question(
+        "cloudstack",
+        "What do the locks protect under CloudStack?",
+        &[
+            "cloudstack|clvm|clvm_ng", "cloudstack|clvm|clvm_ng lock|locking|lease|pool|storage|protect|under|vm|disk|volume",
+        ],
+        "CloudStack (CLVM and CLVM_NG, with lvmlockd) keeps the disk of a VM active exclusively, so its lock keeps other \
+         hosts out. During a live migration the lock is shared, and keeps no sharer out. Templates are always shared.",
+    )
+    .next("A migration that stops halfway can leave the lock shared. This is read from CloudStack's source.")
+    .advice("Give `leaselab doctor` the outputs of all hosts. It reports a disk that is active on two of them."),
+    question(
+        "rolling-reboot",
+        "Is it safe to reboot hosts one by one?",
+        &[
+            "reboot one by|another|other|time", "reboot turn", "rolling reboot", "reboot one by|another|other|time incus|lvmcluster",
+            "reboot planned|maintenance|evacuate|evacuating host|node|server", "rolling reboot incus|lvmcluster",
+            "safe|safely reboot host|node|server|incus|lvmcluster",
+        ],
+        "Yes, if each host first gives up its leases. Other hosts can then have them at once. If a host goes down with \
+         its leases, they stay blocked until it has joined again, or for {8N+W} after its last renewal.",
+    )
+    .next("A join takes {2N..5N}, and up to {14N+W} if the host had not left the lockspace.")
+    .advice(
+        "Move the VMs and volumes of a host away, and let it leave its lockspaces. Go on to the next host only when \
+         `sanlock client status` lists them again, without ADD. For shared LVM, `leaselab scenario new \
+         lvm-rolling-reboot` has the steps.",
+    )
+    .with_links(&[See::Status]),
+    question(
         "why-join-fails",
         "Why does a join fail?",
         &[
