@@ -109,7 +109,11 @@ fn random_migrations_and_faults_start_no_second_copy() {
              vm_disk = true\nmode = '{mode}'\n[faults.power-loss]\n[faults.cut]\n[faults.io-error]\n[faults.kill-lvmlockd]\n"
         );
         let here = with_scenario("random", &text);
-        check(&leaselab_in(&here, &format!("simulate it.toml --seeds {}", depth(5, 50))), 0, &["!wrote"]);
+        check(
+            &leaselab_in(&here, &format!("simulate it.toml --profile hardened --seeds {}", depth(5, 50))),
+            0,
+            &["!wrote"],
+        );
     }
 }
 
