@@ -3,10 +3,14 @@
 //! `findings/table.rs` alone states them, and `findings/documents.rs` writes them into the manual. What the real sanlock
 //! did in the sandbox comes from the records of [`crate::confirmed`].
 
+mod conditions;
 mod documents;
 mod table;
 
+pub use conditions::Variation;
+use conditions::{Clients, Need};
 pub use documents::{in_full, with_volumes};
+use explain::weak_points::Behaviour;
 use model::history::Property;
 use scenarios::Scenario;
 pub use table::ALL;
@@ -26,6 +30,10 @@ pub struct Finding {
     what: &'static str,
     needs: &'static [Need],
     clients: Clients,
+    /// The variations that no scenario expresses, so that the conditions are only read from the sources there.
+    untested: &'static [Variation],
+    /// The weak point that causes it. `None`: it is none of sanlock's.
+    behaviour: Option<Behaviour>,
     rests_on: RestsOn,
     /// What prevents it, in Markdown for `docs/findings/lvm.md`. Empty unless it is about volumes.
     prevention: &'static str,
@@ -58,34 +66,6 @@ enum Class {
     Overridden,
 }
 
-/// A condition of a finding. Each text is a noun phrase.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Need {
-    /// A setting, or a kind of lease.
-    Setting(&'static str),
-    Event(&'static str),
-    /// What an operator or a client does against a guard.
-    Override(&'static str),
-    DuplicateHostId,
-}
-
-/// The clients of sanlock that can meet a finding.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Clients {
-    All,
-    Lvmlockd,
-    Persistent,
-    Sharing,
-    SharingPersistently,
-    Renaming,
-    Converting,
-    Adopting,
-    Waiting,
-    /// Those that can close their connection and live on.
-    Disconnecting,
-    PassingNumHosts,
-}
-
 /// The code whose behaviour causes a finding. The sandbox runs no code of LVM.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum RestsOn {
@@ -113,35 +93,11 @@ pub fn of(scenario: &Scenario) -> Option<&'static Finding> {
 impl Finding {
     /// Says in sentences what the finding needs, which clients can meet it, and on what it rests.
     pub fn conditions(&self) -> String {
-        let (needs, clients, evidence) = (self.needs(), self.clients(), self.evidence());
-        format!("This finding needs {needs}. Clients that can meet it: {clients}. Strongest evidence: {evidence}.")
-    }
-
-    fn needs(&self) -> String {
-        let needs = self.needs.iter().map(|need| match need {
-            Need::Setting(words) | Need::Event(words) => (*words).to_owned(),
-            Need::Override(words) => format!("an overridden guard: {words}"),
-            Need::DuplicateHostId => "two hosts with one host id".to_owned(),
-        });
-        needs.collect::<Vec<_>>().join("; ")
-    }
-
-    fn clients(&self) -> &'static str {
-        match self.clients {
-            Clients::All => "all",
-            Clients::Lvmlockd => "lvmlockd",
-            Clients::Persistent => "those with persistent leases, such as lvmlockd",
-            Clients::Sharing => "those that share a lease, such as lvmlockd",
-            Clients::SharingPersistently => {
-                "those with persistent shares in several processes of a host, so not lvmlockd"
-            }
-            Clients::Renaming => "those that use a lease under its new name, so not lvmlockd",
-            Clients::Converting => "those that convert a lease, such as lvmlockd",
-            Clients::Adopting => "those that adopt orphans, such as lvmlockd",
-            Clients::Waiting => "those that wait for a silent owner, so not lvmlockd",
-            Clients::Disconnecting => "those that outlive their connection",
-            Clients::PassingNumHosts => "those that pass num_hosts, so neither lvmlockd nor vdsm",
-        }
+        let (needs, clients, evidence) = (self.needs(), self.clients.words(), self.evidence());
+        let untested = self.untested();
+        format!(
+            "This finding needs {needs}. Clients that can meet it: {clients}.{untested} Strongest evidence: {evidence}."
+        )
     }
 
     /// Names the strongest evidence, and each run on real hosts that has not shown the finding.
@@ -197,7 +153,7 @@ mod tests {
             assert!(of(&scenario).is_some_and(|found| std::ptr::eq(found, finding)), "{}", scenario.name);
             assert!(of(&Scenario { text: format!("{}\n", scenario.text), ..scenario.clone() }).is_none());
             let needs_mistake =
-                finding.needs.iter().any(|need| matches!(need, Need::Override(_) | Need::DuplicateHostId));
+                finding.needs.iter().any(|need| matches!(need, Need::Override(..) | Need::DuplicateHostId));
             let blames_user = matches!(finding.class, Class::LostProtection | Class::Overridden);
             assert_eq!(needs_mistake, blames_user, "{}", scenario.name);
             assert_eq!(finding.prevention.is_empty(), finding.property != Property::ActiveVolume, "{}", scenario.name);

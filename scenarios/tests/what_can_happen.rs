@@ -48,6 +48,7 @@ const NOT_DRAWN: &[(&str, Reason)] = &[
         "volume.mode volume.vm_disk",
         Irrelevant("they choose among commands that events draw, and say which writes to a volume are harm"),
     ),
+    ("workload.waits_until_listed", Irrelevant("it only delays requests, which searches draw at any time")),
     ("host.no_path_retry storage.no_path_retry", Irrelevant("the reader turns them into `kind` or `fails_after`")),
 ];
 

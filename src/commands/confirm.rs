@@ -23,7 +23,8 @@ use model::history::Property;
 use real::Sanlock;
 use reports::scope::Skipped;
 use scenarios::{
-    Case, Claim, Conclusion, Confirmation, RunRequest, SEARCHED, Scenario, SideBySide, Trace, confirm, record,
+    Case, Claim, Conclusion, Confirmation, ProfileName, RunRequest, SEARCHED, Scenario, SideBySide, Trace, confirm,
+    record,
 };
 use std::path::{Path, PathBuf};
 
@@ -139,10 +140,17 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         originals.into_iter(),
         arguments.jobs.number(),
         &interrupt::may_begin,
-        |(word, origin, original)| {
+        |(word, origin, mut original)| {
             progress.set_step(word.clone());
             let result = sanlock::can_run(&original, &sanlock).map(|()| {
-                let confirmation = confirm(&original, &real, arguments.search, &interrupt::may_begin);
+                let mut confirmation = confirm(&original, &real, arguments.search, &interrupt::may_begin);
+                if origin == Origin::Scenario
+                    && arguments.seed.is_none()
+                    && let Some(run) = run_like_the_real_one(&original, &confirmation)
+                {
+                    original = run;
+                    confirmation = confirm(&original, &real, arguments.search, &interrupt::may_begin);
+                }
                 let sides = SideBySide::of(&confirmation.runs);
                 (confirmation, sides)
             });
@@ -225,15 +233,28 @@ fn runs_to_confirm(
         skipped.extend(left_out);
         for scenario in &scenarios {
             for property in properties(scenario) {
-                all.push((
-                    selection::word(scenario),
-                    Origin::Scenario,
-                    violating_run(scenario, property, arguments.seed)?,
-                ));
+                let run = violating_run(scenario, profile_for(scenario, sanlock), property, arguments.seed)?;
+                all.push((selection::word(scenario), Origin::Scenario, run));
             }
         }
     }
     Ok(all)
+}
+
+/// Returns the profile to compare the real sanlock with: its own, unless the scenario is about a release.
+fn profile_for(scenario: &Scenario, sanlock: &Sanlock) -> ProfileName {
+    let names_release = scenario.profile.is_some() || !scenario.expect_sanlock.witnesses().is_empty();
+    let is_only_5 = !sanlock.external().0.has_build_with(Formats::Sanlock3);
+    if is_only_5 && !names_release { ProfileName::Sanlock51 } else { scenario.sanlock_profile() }
+}
+
+/// If only the real sanlock has violated a property, searches for a simulated run that violates it, too. Whether one
+/// seed does so can depend on milliseconds, so that seed alone refutes nothing about the scenario.
+fn run_like_the_real_one(original: &Trace, confirmation: &Confirmation) -> Option<Trace> {
+    let (Claim::Holds, Claim::Violated(property)) = (&original.verdict, &confirmation.runs[1].verdict) else {
+        return None;
+    };
+    violating_run(&original.scenario, original.profile, Some(*property), None).ok()
 }
 
 fn is_trace(word: &str) -> bool {
@@ -243,13 +264,18 @@ fn is_trace(word: &str) -> bool {
 /// Searches for a simulated run that violates `property`; without `property`, the first property that the scenario
 /// expects to be violated. Fails if no seed does. There is no search with a `seed`, whose run is returned, nor if no
 /// property is named or expected: then the run of seed 0 is returned.
-fn violating_run(scenario: &Scenario, property: Option<Property>, seed: Option<u64>) -> Result<Trace, Misuse> {
+fn violating_run(
+    scenario: &Scenario,
+    profile: ProfileName,
+    property: Option<Property>,
+    seed: Option<u64>,
+) -> Result<Trace, Misuse> {
     let expected = scenario
-        .expected(scenario.sanlock_profile())
+        .expected(profile)
         .witnesses()
         .iter()
         .find(|witness| property.is_none_or(|wanted| wanted == witness.property));
-    let case = |seed, wanted| Case { wanted, ..Case::new(scenario, scenario.sanlock_profile(), seed) };
+    let case = |seed, wanted| Case { wanted, ..Case::new(scenario, profile, seed) };
     // Search only if there is no given seed, and a property to search for.
     let (None, Some(wanted)) = (seed, property.or(expected.map(|witness| witness.property))) else {
         return Ok(record(&case(seed.unwrap_or(0), property)).1);

@@ -192,8 +192,8 @@ fn each_form_of_the_journal_is_read() {
 fn a_weak_point_is_named_if_the_settings_meet_its_conditions() {
     let without_fault = "two owners without any fault";
     for (version, lockspace, keys, exit, said) in [
-        ("5.1.1", "LS", "io_timeout=31", 1, &[without_fault, "at most 30 s", "owner_io_timeout"][..]),
-        ("5.1.1", "LS", "io_timeout=30 caw=0", 0, &["!without any fault", "whose storage pauses"]),
+        ("5.1.1", "LS", "io_timeout=30", 1, &[without_fault, "at most 29 s", "owner_io_timeout"][..]),
+        ("5.1.1", "LS", "io_timeout=29 caw=0", 0, &["!without any fault", "whose storage pauses"]),
         ("5.1.1", "lvm_vg", "io_timeout=41", 0, &["!owner_io_timeout"]),
         ("5.1.1", "LS", "io_timeout=41 no_timeout=1", 0, &["!owner_io_timeout", "sharer_expiry"]),
         ("3.9.5", "LS", "io_timeout=41", 0, &["!owner_io_timeout", "name is fixed"]),
@@ -201,8 +201,8 @@ fn a_weak_point_is_named_if_the_settings_meet_its_conditions() {
         check(&doctor(&status(1, version, lockspace, keys, "")), exit, said);
     }
     let short_watchdog =
-        status(1, "5.1.1", "LS", "io_timeout=16", "").replace("monotime", "watchdog_fire_timeout=30\nmonotime");
-    check(&doctor(&short_watchdog), 1, &[without_fault, "at most 15 s"]);
+        status(1, "5.1.1", "LS", "io_timeout=15", "").replace("monotime", "watchdog_fire_timeout=30\nmonotime");
+    check(&doctor(&short_watchdog), 1, &[without_fault, "at most 14 s"]);
     let mixed = status(1, "5.1.1", "LS", "", "") + &status(2, "3.8.5", "LS", "io_timeout=41", "");
     check(&doctor(&mixed), 1, &[without_fault, "different io_timeouts"]);
     let made_up = status(1, "3.8.5", "LS", "", "").replace("hv1", "00000000-0000-4000-8000-000000000001.hv1");

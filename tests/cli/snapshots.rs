@@ -46,9 +46,10 @@ fn simulate_explains_two_owners() {
             calls this weak point "rejoin".
 
             This violation in this scenario with the real sanlock: 3.8.5, 3.9.5, 5.1.1
-            confirmed. This finding needs a kill and restart of sanlock; a fixed host name,
-            which 3.9.5 and 5.1.1 have by default, and 3.8.5 with our_host_name. Clients
-            that can meet it: all. Strongest evidence: cluster (sanlock 3.8.5).
+            confirmed. This finding needs a kill and restart of sanlock; compare-and-write
+            leases or a fixed host name, which 3.9.5 and 5.1.1 have by default, and 3.8.5
+            with our_host_name. Clients that can meet it: all. Not tested: leaving out the
+            fixed host name. Strongest evidence: cluster (sanlock 3.8.5).
             Confirm: leaselab confirm daemon-crash --property I-EX
             daemon-crash (sanlock_3_8_5), seed 0: I-EX is violated, as expected
             Again: leaselab simulate daemon-crash --profile sanlock_3_8_5 --seed 0

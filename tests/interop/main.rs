@@ -10,3 +10,5 @@ mod lab;
 mod real_sanlock;
 #[path = "../support/mod.rs"]
 mod support;
+#[path = "../support/variations.rs"]
+mod variations;

@@ -3,6 +3,7 @@
 mod both_ways;
 mod drills;
 mod excuses;
+mod findings;
 mod five;
 mod gate;
 mod long;

@@ -98,6 +98,16 @@ fn with_settings() -> impl Iterator<Item = (Culprit, Trace)> {
     })
 }
 
+/// The violation is rare, and `hardened` cannot imitate how 5.1.1 counts for an owner that it has not scanned.
+#[test]
+fn a_newcomer_among_other_faults_is_named_as_the_cause() {
+    let scenario = Scenario::named("wdmd-killed").expect("it is in the catalogue");
+    let run = run_of(&scenario, ProfileName::Sanlock51, 26).expect("two hosts own the lease");
+    assert_eq!(page_of(&run).0, Some(Culprit::WeakPoint("owner_io_timeout")));
+    let waiting = scenario.text.replace("[workload]\n", "[workload]\nwaits_until_listed = true\n");
+    assert!(run_of(&Scenario::parse("waiting", "waiting", &waiting).expect("it is valid"), run.profile, 26).is_none());
+}
+
 #[test]
 fn planted_causes_are_named_and_no_others() {
     let planted = with_weak_points().take(depth(3, 76)).chain(with_settings().take(depth(3, 24)));

@@ -4,6 +4,7 @@ mod canonical;
 mod catalogue;
 mod causes;
 mod estimate;
+mod findings;
 mod headlines;
 mod lvm;
 mod lvm_releases;
@@ -13,3 +14,5 @@ mod own_failure;
 mod support;
 mod timings;
 mod traces;
+#[path = "../support/variations.rs"]
+mod variations;

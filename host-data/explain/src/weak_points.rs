@@ -72,6 +72,13 @@ impl Setup {
     }
 }
 
+/// Whether a host of sanlock 5.1.1 can take the lease of a healthy owner that it has not scanned yet. It waits for the
+/// watchdog timeout, and an owner renews a moment after two io_timeouts. Both arguments are in seconds.
+#[doc(hidden)]
+pub const fn newcomer_needs_no_fault(io_timeout: u64, watchdog: u64) -> bool {
+    io_timeout.saturating_mul(2) >= watchdog
+}
+
 /// What leases without a timeout cost. Each answer that shows their benefit says this, too.
 pub const WITHOUT_TIMEOUT: &str = "Without a timeout, the leases of a dead host stay blocked until somebody fences it \
     (switches it off, or cuts it off from the storage) and then marks it dead. A dead mark without fencing can give a \

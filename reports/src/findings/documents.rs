@@ -27,8 +27,9 @@ const CLASSES: [(Class, &str, &str); 4] = [
 /// Returns a table of findings. `has_prevention`: whether it says what prevents each, in place of its clients.
 fn table(is_listed: impl Fn(&Finding) -> bool, has_prevention: bool) -> String {
     let rows = ALL.iter().filter(|finding| is_listed(finding)).map(|finding| {
-        let fourth = if has_prevention { finding.prevention } else { finding.clients() };
-        let (what, needs) = (with_code(finding.what), with_code(&finding.needs()));
+        let fourth = if has_prevention { finding.prevention } else { finding.clients.words() };
+        let (what, needs) =
+            (with_code(finding.what), with_code(&format!("{}.{}", finding.needs(), finding.untested())));
         row(&[&code(finding.scenario), &what, &needs, fourth, &finding.evidence()])
     });
     let fourth = if has_prevention { "what prevents it " } else { "clients " };

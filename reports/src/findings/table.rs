@@ -1,8 +1,11 @@
 //! The table of findings, the gravest first.
 
 use super::Class::{self, Bug, Debatable, LostProtection, Overridden};
-use super::Need::{self, DuplicateHostId, Event, Override, Setting};
-use super::{Clients, ClusterRun, Commands, Finding, RestsOn};
+use super::Need::{
+    self, Caw, Circumstance, Classic, DuplicateHostId, NoTimeout, Override, RareRenewals, Sanlock5, Timeout,
+};
+use super::{Clients, ClusterRun, Commands, Finding, RestsOn, Variation};
+use explain::weak_points::Behaviour;
 use model::history::Property;
 
 /// A run with the packages of that Debian release, which has shown the finding.
@@ -15,17 +18,23 @@ pub(super) const fn not_shown(run: ClusterRun) -> ClusterRun {
     ClusterRun { is_shown: false, ..run }
 }
 
-const CAW: Need = Setting("compare-and-write leases");
-const CLASSIC: Need = Setting("classic leases");
-const NO_TIMEOUT: Need = Setting("leases without a timeout");
-const FENCING_ALONE: Need = Setting("`persist,notimeout,nowatchdog`");
-const OUTAGE: Need = Event("a loss of storage");
-const LOST_ANSWER: Need = Event("a write that lands without an answer");
-const LATE_WRITE: Need = Event("a write that lands after its time-out");
-const RESTART: Need = Event("a kill and restart of sanlock");
+const NO_WATCHDOG: Need = Circumstance("nowatchdog", "no watchdog");
+const FENCING_ALONE: Need = Circumstance("nowatchdog", "`persist,notimeout,nowatchdog`");
+const OUTAGE: Need = Circumstance("cut", "a loss of storage");
+const LOST_ANSWER: Need = Circumstance("io", "a write that lands, but fails or gets no answer");
+const LATE_WRITE: Need = Circumstance("io", "a write that lands after its time-out");
+const RESTART: Need = Circumstance("kill-daemon", "a kill and restart of sanlock");
+const UNSCANNED: Need = Circumstance("unscanned", "an acquire before the host's `host_status` lists the owner");
+const SAME_NAME: Need = Circumstance(
+    "fixed-host-name",
+    "compare-and-write leases or a fixed host name, which 3.9.5 and 5.1.1 have by default, and 3.8.5 with `our_host_name`",
+);
+
+/// A simulated host keeps its name when its daemon is restarted.
+const OTHER_NAME: &[Variation] = &[Variation::Without("fixed-host-name")];
 
 const AFTER_FAILED_CONVERSION: &str =
-    "After a failed `lvchange -asy`, activate the volume on no other host before it is deactivated.";
+    "After a failed `lvchange -asy`, activate the volume on no other host until `lvchange -an` has succeeded.";
 
 /// Creates a finding in which a lease has two owners, and that all clients can meet.
 const fn owners(class: Class, scenario: &'static str, what: &'static str, needs: &'static [Need]) -> Finding {
@@ -37,6 +46,8 @@ const fn owners(class: Class, scenario: &'static str, what: &'static str, needs:
         what,
         needs,
         clients: Clients::All,
+        untested: &[],
+        behaviour: None,
         rests_on: RestsOn::Sanlock,
         prevention: "",
         commands: None,
@@ -51,6 +62,18 @@ const fn writers(class: Class, scenario: &'static str, what: &'static str, needs
 /// All findings.
 pub static ALL: &[Finding] = &[
     Finding {
+        behaviour: Some(Behaviour::OwnerIoTimeout),
+        clients: Clients::WaitingOrSlow,
+        ..owners(
+            Bug,
+            "newcomer-no-fault",
+            "A host that has not scanned the owner yet takes its lease after 60 s of silence. A healthy owner renews \
+             every two io_timeouts, so no fault is needed. Both keep the lease.",
+            &[Sanlock5, Timeout, RareRenewals, UNSCANNED],
+        )
+    },
+    Finding {
+        behaviour: Some(Behaviour::BusyOrphan),
         cluster: &[UNSTABLE],
         clients: Clients::Persistent,
         prevention: "Never kill lvmlockd while a volume is active. If a command hangs for good, reboot the host.",
@@ -65,26 +88,34 @@ pub static ALL: &[Finding] = &[
         ..writers(
             Bug,
             "lvm-daemon-killed-before-sanlock-reads",
-            "sanlock releases the persistent leases of a dead client, which should stay as orphans. No watchdog follows.",
-            &[Event(
-                "a client that dies before sanlock has read its request, or during a request on a second connection",
-            )],
-        )
-    },
-    Finding {
-        clients: Clients::Waiting,
-        ..owners(
-            Bug,
-            "newcomer-takes-the-lease-early",
-            "A host that has not scanned the owner yet takes its lease after 60 s of silence, not 140 s. With an \
-             io_timeout above 30, a healthy owner is silent for that long, and both keep the lease.",
+            "sanlock releases the persistent leases of a dead client, which should stay as orphans. No watchdog \
+             follows.",
             &[
-                Event("an io_timeout above 30, or else a loss of storage"),
-                Event("an acquire before the next renewal after either host has joined"),
+                Circumstance("kill-lvmlockd", "a client that dies"),
+                Circumstance(
+                    "stall-daemon",
+                    "a request of it that sanlock has not read yet, or that is under way on a second connection",
+                ),
             ],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::OwnerIoTimeout),
+        clients: Clients::WaitingOrSlow,
+        ..owners(
+            Bug,
+            "newcomer-takes-the-lease-early",
+            "A host that has not scanned the owner yet takes its lease after 60 s of silence, not 140 s.",
+            &[
+                Sanlock5,
+                Timeout,
+                UNSCANNED,
+                Circumstance("cut", "an owner that is silent for 60 s, as in a loss of storage"),
+            ],
+        )
+    },
+    Finding {
+        behaviour: Some(Behaviour::SharerExpiry),
         clients: Clients::Sharing,
         commands: Some(Commands {
             lines: "# sanlock 5 runs with -w 0 on both hosts.\n\
@@ -100,10 +131,11 @@ pub static ALL: &[Finding] = &[
             Bug,
             "sharer-expires-without-timeout",
             "The share of a silent host expires, although leases should not, and nothing stops its program.",
-            &[NO_TIMEOUT, Setting("no watchdog"), OUTAGE],
+            &[NoTimeout, NO_WATCHDOG, OUTAGE],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::SharerExpiry),
         cluster: &[NEWEST_LVM],
         rests_on: RestsOn::SanlockAndFencing,
         prevention: "Keep the watchdog if volumes are ever shared, as in each migration.",
@@ -119,10 +151,12 @@ pub static ALL: &[Finding] = &[
             Bug,
             "lvm-sharer-not-fenced",
             "The lock of a shared volume expires in spite of `notimeout`, so no key is removed.",
-            &[FENCING_ALONE, OUTAGE],
+            &[NoTimeout, FENCING_ALONE, OUTAGE],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::OwnerIoTimeout),
+        clients: Clients::Waiting,
         cluster: &[not_shown(DEBIAN_12)],
         commands: Some(Commands {
             lines: "A: sanlock client init -s LS:0:DISK:0; sanlock client init -r LS:R:DISK:1048576\n\
@@ -136,8 +170,17 @@ pub static ALL: &[Finding] = &[
         ..owners(
             Bug,
             "mixed-io-timeouts",
-            "A host that has just joined waits for a silent owner by its own io_timeout, not by the owner's longer one.",
-            &[Setting("different io_timeouts in one lockspace"), OUTAGE],
+            "A host of sanlock 3 that has just joined waits for a silent owner by its own io_timeout, not by \
+             the owner's longer one. 5.1.1 waits even less.",
+            &[
+                Timeout,
+                Circumstance("different-io-timeouts", "different io_timeouts in one lockspace"),
+                UNSCANNED,
+                Circumstance(
+                    "cut",
+                    "an owner that is silent for longer than the host waits: in a loss of storage, or with io_timeouts as far apart as 75 and 10",
+                ),
+            ],
         )
     },
     Finding {
@@ -157,42 +200,50 @@ pub static ALL: &[Finding] = &[
         ..writers(
             Bug,
             "lvm-fenced-wrong-generation",
-            "A start of the group that fails changes the host's reservation key. Fencing then removes nothing, and reports success.",
+            "A start of the group that fails changes the host's reservation key. Fencing then removes nothing, \
+             and reports success.",
             &[
-                Setting("`persist`"),
-                Event("a restart of lvmlockd, and a start of the group with an active volume"),
+                NoTimeout,
+                FENCING_ALONE,
+                Circumstance("kill-lvmlockd", "a restart of lvmlockd"),
+                Circumstance("start-group", "a start of the group with an active volume"),
                 OUTAGE,
             ],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::ConvertDown),
         clients: Clients::Converting,
         ..owners(
             Bug,
             "caw-downgrade-unanswered",
-            "A conversion to shared fails although it is on disk. The program stays exclusive, and another host shares.",
-            &[CAW, LOST_ANSWER],
+            "A conversion to shared fails although it is on disk. The program stays exclusive, and another host \
+             shares.",
+            &[LOST_ANSWER],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::ConvertDown),
         prevention: AFTER_FAILED_CONVERSION,
         ..writers(
             Bug,
             "lvm-migration-unanswered",
             "`lvchange -asy` fails, although the lock is shared on disk.",
-            &[CAW, LOST_ANSWER],
+            &[LOST_ANSWER],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::ConvertDown),
         prevention: AFTER_FAILED_CONVERSION,
         ..writers(
             Bug,
             "lvm-migration",
-            "`lvchange -asy` fails, although the lock is shared on disk.",
-            &[CLASSIC, Event("an I/O error during the conversion")],
+            "As `lvm-migration-unanswered`, among the random faults of three migrations.",
+            &[Circumstance("lost-answer", "a write that lands, but fails or gets no answer")],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::Grant),
         clients: Clients::Waiting,
         commands: Some(Commands {
             lines: "# A third host C. All three have joined LS, and A holds R. Switch A off, and wait 40 s.\n\
@@ -206,20 +257,31 @@ pub static ALL: &[Finding] = &[
             Bug,
             "removed-and-added-during-a-wait",
             "An acquire outlives its lockspace, and wins the lease for a generation that is over.",
-            &[Event("a host that leaves and joins while a program there waits for a lease")],
+            &[
+                Timeout,
+                Circumstance("power-loss", "a dead owner"),
+                Circumstance("leave", "a host that leaves and joins while a program there waits for the lease"),
+            ],
         )
     },
-    owners(
-        Bug,
-        "first-look-at-the-owner-is-slow",
-        "A host counts an owner's silence from before a slow read, and takes the lease a few seconds before the watchdog fires.",
-        &[
-            Event("an owner that has joined since the host's last renewal"),
-            Event("a slow read"),
-            Event("a program that only the watchdog ends"),
-        ],
-    ),
     Finding {
+        behaviour: Some(Behaviour::LateAnswer),
+        clients: Clients::Waiting,
+        ..owners(
+            Bug,
+            "first-look-at-the-owner-is-slow",
+            "A host counts an owner's silence from before a slow read, and takes the lease a few seconds before \
+             the watchdog fires.",
+            &[
+                Timeout,
+                Circumstance("stall", "an owner that the host has not scanned since it joined"),
+                Circumstance("io", "a slow read"),
+                Circumstance("kill-daemon", "a program that only the watchdog ends"),
+            ],
+        )
+    },
+    Finding {
+        behaviour: Some(Behaviour::CawJoin),
         cluster: &[UNSTABLE],
         commands: Some(Commands {
             lines: "A: sanlock client init -s LS:0:DISK:0 -C 1; sanlock client init -r LS:R:DISK:1048576 -C 1\n\
@@ -233,56 +295,68 @@ pub static ALL: &[Finding] = &[
             LostProtection,
             "caw-host-id-taken",
             "A host joins with the host id of a live host, and takes its leases. Classic leases refuse that.",
-            &[CAW, DuplicateHostId],
+            &[Caw, DuplicateHostId],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::CawJoin),
         cluster: &[NEWEST_LVM],
         prevention: "One id for each host, or [classic-leases](../reference/lvm-procedures.md#classic-leases).",
         ..writers(
             LostProtection,
             "lvm-same-host-id",
-            "The second host starts the group, and activates the volume. The first writes on until its watchdog resets it.",
-            &[CAW, DuplicateHostId],
+            "The second host starts the group, and activates the volume. The first writes on until its watchdog \
+             resets it.",
+            &[Caw, DuplicateHostId],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::LocalHolders),
         clients: Clients::SharingPersistently,
         ..owners(
             Debatable,
             "last-sharer-frees-an-orphan",
-            "A process with a persistent share ends, and leaves no orphan. Another process of its host frees the lease.",
-            &[Event("two processes of one host that share a lease, and no fault")],
+            "A process with a persistent share ends, and leaves no orphan. Another process of its host frees \
+             the lease.",
+            &[Circumstance(
+                "leave-child",
+                "two processes of one host that share a lease, of which one ends while its child works on",
+            )],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::LostRename),
         clients: Clients::Renaming,
         ..owners(
             Debatable,
             "late-write-undoes-a-rename",
-            "A late write gives a renamed lease its old name again. A host holds it under both names, and frees it under one.",
-            &[CLASSIC, LATE_WRITE],
+            "A late write gives a renamed lease its old name again. A host holds it under both names, and frees \
+             it under one.",
+            &[Classic, LATE_WRITE],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::LostRename),
         clients: Clients::Renaming,
         ..owners(
             Debatable,
             "repeated-rename-erases-a-share",
             "A host repeats the release of a rename, and erases the share that it has taken under the new name.",
-            &[CLASSIC, Event("a write that is answered after its time-out")],
+            &[Classic, Circumstance("io", "a write that is answered after its time-out")],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::OutstandingWrite),
         clients: Clients::Adopting,
         ..owners(
             Debatable,
             "caw-adopted-late-free",
             "The release of an adopted lease compares nothing, and frees the next owner's lease.",
-            &[CAW, LATE_WRITE],
+            &[Caw, LATE_WRITE],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::OutstandingWrite),
         clients: Clients::Sharing,
         ..owners(
             Debatable,
@@ -291,60 +365,122 @@ pub static ALL: &[Finding] = &[
             &[LATE_WRITE],
         )
     },
-    owners(
-        Debatable,
-        "slow-writes-in-the-ballot",
-        "An old vote overwrites a newer one, and a second host wins the same ballot.",
-        &[CLASSIC, LATE_WRITE],
-    ),
     Finding {
+        behaviour: Some(Behaviour::OutstandingWrite),
+        ..owners(
+            Debatable,
+            "slow-writes-in-the-ballot",
+            "An old vote overwrites a newer one, and a second host wins the same ballot.",
+            &[Classic, Circumstance("late-write", "a write that lands after its time-out")],
+        )
+    },
+    Finding {
+        behaviour: Some(Behaviour::Rejoin),
+        untested: OTHER_NAME,
         cluster: &[DEBIAN_12],
         ..owners(
             Debatable,
             "daemon-crash",
-            "A new sanlock joins at once, and so frees the leases of programs that work on until the watchdog resets the host.",
-            &[
-                RESTART,
-                Setting("a fixed host name, which 3.9.5 and 5.1.1 have by default, and 3.8.5 with `our_host_name`"),
-            ],
+            "A new sanlock joins at once, and so frees the leases of programs that work on until the watchdog \
+             resets the host.",
+            &[RESTART, SAME_NAME],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::Rejoin),
+        untested: OTHER_NAME,
         cluster: &[UNSTABLE],
-        ..owners(Debatable, "caw-daemon-crash", "As `daemon-crash`, but under any host name.", &[CAW, RESTART])
+        ..owners(
+            Debatable,
+            "caw-daemon-crash",
+            "As `daemon-crash`. A compare-and-write join does so under any host name.",
+            &[RESTART, SAME_NAME],
+        )
     },
     Finding {
+        behaviour: Some(Behaviour::Rejoin),
+        untested: OTHER_NAME,
         cluster: &[DEBIAN_12],
         prevention: "[safe-restart](../reference/lvm-procedures.md#safe-restart)",
         ..writers(
             Debatable,
             "lvm-sanlock-restarted",
-            "sanlock and lvmlockd are killed, and the group is started again. The watchdog ends the overlap after one or two minutes.",
-            &[RESTART, Setting("compare-and-write leases or a fixed host name, neither of which 3.8.5 has by default")],
+            "sanlock and lvmlockd are killed, and the group is started again. The watchdog ends the overlap \
+             after one or two minutes.",
+            &[
+                RESTART,
+                Circumstance("kill-lvmlockd", "a restart of lvmlockd"),
+                Circumstance("start-group", "a start of the group with an active volume"),
+                SAME_NAME,
+            ],
         )
     },
     Finding {
+        behaviour: Some(Behaviour::ClientGone),
         clients: Clients::Disconnecting,
         ..owners(
             Debatable,
             "client-hangs-up-and-lives-on",
             "sanlock takes a closed connection for a dead program, and releases its lease.",
-            &[Event("a program that closes its connection and works on")],
+            &[Circumstance("hang-up", "a program that closes its connection and works on")],
         )
     },
-    owners(
-        Debatable,
-        "look-at-the-owner-answered-late",
-        "A host compares an old timestamp with the present time, and takes the lease of a healthy host.",
-        &[Event("one thread of sanlock without CPU for two minutes")],
-    ),
     Finding {
+        behaviour: Some(Behaviour::LateAnswer),
+        ..owners(
+            Debatable,
+            "look-at-the-owner-answered-late",
+            "A host compares an old timestamp with the present time, and takes the lease of a healthy host.",
+            &[
+                Timeout,
+                Circumstance("stall", "one thread of sanlock without CPU for two minutes"),
+                Circumstance("cut", "an owner that the last scan has not seen renew, as in a short loss of storage"),
+            ],
+        )
+    },
+    Finding {
+        behaviour: Some(Behaviour::CawMarks),
         clients: Clients::Sharing,
         ..owners(
             Debatable,
             "caw-split-read",
             "An exclusive acquire misses a host that begins to share the lease between two pieces of one read.",
-            &[CAW, Setting("a high host id"), Event("a disk that serves the pieces of a read out of order")],
+            &[
+                Caw,
+                Circumstance("high-host-id", "a high host id"),
+                Circumstance("io", "a disk that serves the pieces of a read out of order"),
+            ],
+        )
+    },
+    Finding {
+        behaviour: Some(Behaviour::OwnerIoTimeout),
+        clients: Clients::Waiting,
+        untested: &[Variation::Lvmlockd],
+        ..owners(
+            Debatable,
+            "late-mark-between-two-scans",
+            "A host waits for a silent owner only by the io_timeout of the owner's old record. The scenario's \
+             late dead mark is not needed for that.",
+            &[
+                Timeout,
+                Circumstance("longer-io-timeout", "an owner with a longer io_timeout than before its reboot"),
+                Circumstance("stall", "a host that has not scanned it since"),
+                OUTAGE,
+            ],
+        )
+    },
+    Finding {
+        behaviour: Some(Behaviour::NumHosts),
+        clients: Clients::PassingNumHosts,
+        ..owners(
+            Debatable,
+            "num-hosts-set-back",
+            "A slow commit brings back the old number of hosts, and a ballot overlooks the host above it.",
+            &[
+                Classic,
+                Circumstance("num-hosts", "a client that raises `num_hosts`"),
+                Circumstance("io", "slow writes, none of which times out"),
+            ],
         )
     },
     Finding {
@@ -353,8 +489,9 @@ pub static ALL: &[Finding] = &[
         ..writers(
             Overridden,
             "lvm-reset-of-the-services",
-            "lvmlockd, sanlock and wdmd are killed and started again while a volume is active. No watchdog ends the overlap.",
-            &[RESTART, Override("wdmd's marker `/dev/shm/wdmd` is removed")],
+            "lvmlockd, sanlock and wdmd are killed and started again while a volume is active. No watchdog ends \
+             the overlap.",
+            &[Override("reset-services", "the services are killed, and wdmd's marker `/dev/shm/wdmd` is removed")],
         )
     },
     Finding {
@@ -363,8 +500,9 @@ pub static ALL: &[Finding] = &[
         ..writers(
             Overridden,
             "lvm-storage-lost-dropped",
-            "The host is not reset, and writes again when its storage returns.",
-            &[OUTAGE, Override("the locks are dropped while a volume is active")],
+            "A host that has lost its storage is not reset, and writes again when the storage returns. A host \
+             with storage writes on.",
+            &[Override("drop-group", "the locks are dropped while a volume is active")],
         )
     },
     Finding {
@@ -374,7 +512,11 @@ pub static ALL: &[Finding] = &[
             Overridden,
             "lvm-storage-lost-no-watchdog",
             "Nothing stops a host whose locks have expired.",
-            &[OUTAGE, Override("sanlock runs with `-w 0`, as Debian's package of 3.8.5 starts it")],
+            &[
+                Timeout,
+                OUTAGE,
+                Override("nowatchdog", "sanlock runs with `-w 0`, as Debian's package of 3.8.5 starts it"),
+            ],
         )
     },
     Finding {
@@ -385,40 +527,36 @@ pub static ALL: &[Finding] = &[
             Overridden,
             "lvm-fenced-keys-forgotten",
             "The array forgets its reservations, and a fenced host writes again.",
-            &[FENCING_ALONE, OUTAGE, Event("a power loss of the array"), Override("the group lacks `ptpl`")],
+            &[NoTimeout, OUTAGE, Override("forget-keys", "the group lacks `ptpl`, and the array loses power")],
         )
     },
     owners(
         Overridden,
         "host-id-expires-without-timeout",
         "A host joins with the host id of a silent host, whose programs work on.",
-        &[CLASSIC, NO_TIMEOUT, Setting("no watchdog"), DuplicateHostId, OUTAGE],
-    ),
-    owners(
-        Overridden,
-        "late-mark-between-two-scans",
-        "A late dead mark brings back a host's old record, and another host waits only for the io_timeout in it.",
-        &[
-            CLASSIC,
-            LATE_WRITE,
-            OUTAGE,
-            Setting("a longer io_timeout than before the reboot"),
-            Override("a fenced host boots although a command that marks it has timed out"),
-        ],
-    ),
-    owners(
-        Overridden,
-        "caw-leave-frees-successor",
-        "A leaving daemon frees the host id that another host has taken over.",
-        &[CAW, DuplicateHostId, Event("a daemon that stalls for minutes while it leaves")],
+        &[NoTimeout, NO_WATCHDOG, DuplicateHostId, OUTAGE],
     ),
     Finding {
+        behaviour: Some(Behaviour::LateFree),
+        ..owners(
+            Overridden,
+            "caw-leave-frees-successor",
+            "A leaving daemon frees the host id that another host has taken over.",
+            &[
+                DuplicateHostId,
+                Circumstance("leave", "a host that leaves"),
+                Circumstance("stall", "a daemon that stalls for minutes meanwhile"),
+            ],
+        )
+    },
+    Finding {
+        behaviour: Some(Behaviour::NumHosts),
         clients: Clients::PassingNumHosts,
         ..owners(
             Overridden,
             "num-hosts-lowered",
             "sanlock overlooks a host that uses the lease.",
-            &[CLASSIC, Override("a client passes a `num_hosts` that is too low")],
+            &[Override("num-hosts", "a client passes a `num_hosts` that is too low")],
         )
     },
 ];

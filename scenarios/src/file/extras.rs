@@ -9,6 +9,8 @@ use model::setup::HostSet;
 pub(crate) struct Extras {
     /// Whether processes send their requests about leases on their registered connections, and not on second ones.
     pub(crate) asks_on_registered: bool,
+    /// Whether a process asks for no lease after a join until all joined hosts list its host in `host_status`.
+    pub(crate) waits_until_listed: bool,
     pub(crate) forbidden: Forbidden,
     /// Set in `world = "contender"`. `CheckPlan::plan` then says what the paths of that world do in the simulator.
     pub(crate) contender: Option<ContenderPlan>,

@@ -191,6 +191,11 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     let workload = reader.table("workload", |table| {
         let connection = table.word("connection", &[("second", false), ("registered", true)])?;
         extras.asks_on_registered = connection.map_or(!lvm.is_empty(), |found| found.value);
+        extras.waits_until_listed = table.flag("waits_until_listed")?;
+        if extras.waits_until_listed && (has_vms || !lvm.is_empty()) {
+            let expected = "a file without [[vm]] and [[volume_group]], for only plain processes wait so";
+            return Err(table.error(table.at(), "waits_until_listed", expected, "one with them"));
+        }
         read_workload(table, has_vms, !lvm.is_empty())
     })?;
     manager.settings.extras = extras;

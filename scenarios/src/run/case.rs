@@ -140,6 +140,9 @@ impl<'a> Case<'a> {
         if hosts.is_empty() {
             return Some(format!("none of its hosts has the profile {}", self.scenario.sanlock_profile()));
         }
+        if self.scenario.extras().waits_until_listed {
+            return Some("`waits_until_listed` needs a simulated daemon".to_owned());
+        }
         let mut real = (0..=u8::MAX).map(Host).zip(&self.scenario.hosts).filter(|(host, _)| hosts.contains(*host));
         if let Some(why) = real.clone().find_map(|(host, _)| programs.0.lacks_in(&self.setup, host)) {
             return Some(why);

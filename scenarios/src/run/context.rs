@@ -17,6 +17,8 @@ use crate::run::report::OnItsWay;
 use crate::run::steps::{QueuedStep, Undo};
 use crate::run::tape::{Observer, RunSink};
 use lease_core::api::{LsId, Signal, Task};
+use lease_core::format::Name;
+use lease_core::numbers::Generation;
 use model::history::{Property, Violation};
 use model::setup::Host;
 use model::{Action, Due, Illegal, Instant, World};
@@ -75,6 +77,8 @@ pub(crate) struct HostState {
     pub(crate) refused_until: [Instant; 2],
     /// The pause before the daemon starts again, in microseconds, if it was told to shut down.
     pub(crate) returns_after: Option<u64>,
+    /// The lockspaces, each with its generation, in which the wait of `waits_until_listed` is over.
+    pub(crate) listed: Vec<(Name, Generation)>,
 }
 
 impl HostState {
@@ -90,6 +94,7 @@ impl HostState {
             held: Vec::new(),
             refused_until: [Instant::START; 2],
             returns_after: None,
+            listed: Vec::new(),
         }
     }
 }

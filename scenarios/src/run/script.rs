@@ -1,13 +1,13 @@
 //! Schedules the events of a scenario's script, and carries them out. An event happens at a fixed time, or after a
 //! moment such as the first grant.
 
-use crate::file::commands::AdminCommand;
+use crate::file::commands::{AdminCommand, ClientCommand};
 use crate::file::faults::Fault;
 use crate::file::lvm::LvmOrder;
 use crate::file::scenario::{Anchor, Command, ScriptedEvent};
 use crate::file::vms::VmCommand;
 use crate::run::actors::Simulation;
-use crate::run::clients::{admins, commands, notifications, processes};
+use crate::run::clients::{admins, commands, listing, notifications, processes};
 use crate::run::context::Phase;
 use crate::run::io_outcomes::Rule;
 use crate::run::management::operator;
@@ -49,6 +49,11 @@ pub(crate) fn step(cx: &mut Simulation<'_>, entry: Entry, index: u16) {
     if cx.disturbances.is_overtime() && !disturbances::is_repair(&event.command) {
         return cx.queue.remove(entry);
     }
+    if let (Some(host), Some(lockspace)) = (event.host, lockspace_of_acquire(cx, &event.command))
+        && listing::postpones(cx, entry, Host(host), lockspace)
+    {
+        return;
+    }
     let mut result = Ok(());
     match event.host {
         Some(host) => result = run_and_count(cx, index, Host(host)),
@@ -86,6 +91,17 @@ pub(crate) fn step(cx: &mut Simulation<'_>, entry: Entry, index: u16) {
         // `Host(0)` is a stand-in: these refusals need no host.
         Err(Illegal::Overdue { .. } | Illegal::TooEarly { .. }) => cx.retry_if_refused(entry, Host(0), result),
         _ => cx.queue.remove(entry),
+    }
+}
+
+/// Returns the lockspace in which a command acquires a lease. `None`: it is no acquire.
+fn lockspace_of_acquire(cx: &Simulation<'_>, command: &Command) -> Option<Name> {
+    match command {
+        Command::Acquire(_, resource) | Command::Client(_, ClientCommand::Acquire { resource, .. }) => {
+            Some(cx.case.setup.names(ResourceIx(*resource)).0)
+        }
+        Command::Ask(_, Request::Acquire { lockspace, .. }) => Some(*lockspace),
+        _ => None,
     }
 }
 

@@ -18,7 +18,7 @@ const IO_TIMEOUT: u64 = 10;
 const WATCHDOG: u64 = 60;
 const KILL_GRACE: u64 = 40;
 /// No longer io_timeout is proposed, because sanlock 5.1.1 is not safe with it.
-const IO_TIMEOUT_MAX: u64 = 30;
+const IO_TIMEOUT_MAX: u64 = 29;
 /// Nobody chooses timeouts for a longer outage, in seconds.
 const OUTAGE_MAX: u64 = 300;
 /// The seconds between two of multipath's retries, and how much later than their sum it may give up.

@@ -9,7 +9,8 @@
 
 use super::changes::{self, Change};
 use super::series::{Measure, Series, report_of};
-use super::{Count, Proof, RUNS, Remedies, Remedy};
+use super::{Count, Culprit, Proof, RUNS, Remedies, Remedy};
+use model::excuse::{Excuse, Scope};
 use model::harm::Killer;
 use model::history::Property;
 use reports::account::{Account, rule};
@@ -166,15 +167,37 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the only change of the engine that prevents the violation in this run. Of several, returns the only one
-    /// whose weak point gives `hardened` the violation with the same actions.
+    /// whose weak point gives `hardened` the violation with the same actions. `hardened` cannot imitate each weak point
+    /// of a release, so otherwise returns the only one that a check has seen at work in this run.
     fn find_by_elimination(&self, mut tried: Tried) -> Option<Change> {
         while self.try_next(&mut tried) {}
         let mut left = tried.preventing;
         if left.len() > 1 {
-            left.retain(|fix| changes::undone_in_hardened(self.head, fix).is_some_and(|it| self.replay_violates(&it)));
+            let is_enough =
+                |fix: &Change| changes::undone_in_hardened(self.head, fix).is_some_and(|it| self.replay_violates(&it));
+            let (enough, others): (Vec<_>, Vec<_>) = left.into_iter().partition(is_enough);
+            left = if enough.is_empty() { self.seen_at_work(others) } else { enough };
         }
         // After an interrupt, some changes were not tried.
         left.pop().filter(|_| left.is_empty() && (self.go_on)())
+    }
+
+    /// Returns the changes whose weak point has made a check excuse the grant of a lease in this run.
+    fn seen_at_work(&self, mut fixes: Vec<Change>) -> Vec<Change> {
+        let report = report_of(&Case { wanted: Some(self.property), ..self.head.case() }, self.go_on);
+        // The seed of a shrunk or edited trace gives another run.
+        let Some(report) = report.filter(|report| report.outcome.digest == self.head.digest) else { return Vec::new() };
+        let has_excused = |behaviour| {
+            let mut excuses = Excuse::ALL.iter().filter(|excuse| excuse.scope() == Scope::Sanlock(behaviour));
+            excuses.any(|excuse| {
+                excuse.properties().contains(&Property::Agreement.id()) && report.excused.times(*excuse) > 0
+            })
+        };
+        fixes.retain(|fix| match fix.cause.as_ref().map(|cause| cause.culprit) {
+            Some(Culprit::WeakPoint(behaviour)) => has_excused(behaviour),
+            _ => false,
+        });
+        fixes
     }
 
     /// Finds a setting with which this seed keeps the rule, and other seeds do beyond chance.

@@ -264,6 +264,9 @@ pub static SECTIONS: &[Section] = sections! {
             ("registered", "The one that stands for the life of the process, as with lvmlockd. sanlock sees the end \
                 of the process only after the request that it has read."),
         ]), Follows("`\"second\"`, or `\"registered\"` with `[[volume_group]]`", "\"second\"");
+        /// Whether a host asks for no lease after a join until `sanlock client host_status` lists it, with its
+        /// io_timeout, on every joined host, itself included. An event that acquires then happens later.
+        "waits_until_listed": Flag, Is("false");
         /// How long a process holds a lease.
         "hold": Duration, Is("\"0s..30s\"");
         /// The pause between a release and the next acquire.

@@ -7,6 +7,7 @@
 pub(crate) mod admins;
 pub(crate) mod commands;
 pub(crate) mod killpath;
+pub(crate) mod listing;
 pub(crate) mod notifications;
 pub(crate) mod processes;
 pub(crate) mod state;

@@ -10,7 +10,7 @@ use crate::file::faults::{Fault, PlannedFault};
 use crate::file::random::Range;
 use crate::file::scenario::{Moment, Style};
 use crate::run::clients::state::{ClientState, ClientStep, HasClients};
-use crate::run::clients::{killpath, notifications, state};
+use crate::run::clients::{killpath, listing, notifications, state};
 use crate::run::context::{Context, Phase};
 use crate::run::hosts;
 use crate::run::queue::Entry;
@@ -59,7 +59,10 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasClients>, entry: Entry, host: Ho
         ClientState::Idle => {
             notifications::maybe_listen(cx, host, process);
             if let Some(resource) = choose_resource(cx, host, process) {
-                ask_acquire(cx, entry, host, process, resource);
+                let lockspace = cx.case.setup.names(resource).0;
+                if !listing::postpones(cx, entry, host, lockspace) {
+                    ask_acquire(cx, entry, host, process, resource);
+                }
             }
         }
         ClientState::Holding(resource) => {

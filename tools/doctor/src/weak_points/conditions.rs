@@ -40,7 +40,7 @@ pub(super) fn findings(disk: &Disk, hosts: &Hosts) -> Vec<Finding> {
     for (place, settings) in settings(disk, hosts).into_iter().filter(|(_, settings)| !settings.is_lasting) {
         // An owner renews every two io_timeouts.
         let (io_timeout, wait) = (settings.io_timeout, settings.wait.unwrap_or(WATCHDOG));
-        if 2 * io_timeout <= wait {
+        if !explain::weak_points::newcomer_needs_no_fault(io_timeout, wait) {
             with_fault.extend(settings.wait.map(|_| place));
         } else if settings.wait.is_some() {
             found.push(without_fault(Finding::wrong(NEWCOMER, place, "with sanlock 5.1.1"), io_timeout, wait));
@@ -67,7 +67,7 @@ fn without_fault(finding: Finding, io_timeout: u64, wait: u64) -> Finding {
     let advice = format!(
         "use an io_timeout of at most {} s on all hosts. Until then, let no program wait for a lease that another host \
          may hold. More: `leaselab explain {NEWCOMER}`",
-        wait / 2
+        wait.saturating_sub(1) / 2
     );
     Finding { what, ..finding }.advise(advice)
 }
