@@ -23,8 +23,10 @@ pub struct Finding {
     pub scenario: &'static str,
     /// The property that is violated there.
     pub property: Property,
-    /// The runs of the scenario on real hosts.
+    /// The runs of the scenario on emulated hosts.
     pub cluster: &'static [ClusterRun],
+    /// The name of its page in `docs/findings/reports`.
+    pub report: Option<&'static str>,
     class: Class,
     /// What happens, in sentences.
     what: &'static str,
@@ -37,11 +39,12 @@ pub struct Finding {
     rests_on: RestsOn,
     /// What prevents it, in Markdown for `docs/findings/lvm.md`. Empty unless it is about volumes.
     prevention: &'static str,
-    /// `None`: no few commands repeat it, or it is no plain bug.
-    commands: Option<Commands>,
+    /// Commands that should repeat it without leaselab, but were not run. Each line begins with its host, or is a
+    /// comment. Empty if it has a report, if no few commands repeat it, or if it is no plain bug.
+    untried_commands: &'static str,
 }
 
-/// A run on real hosts.
+/// A run on emulated hosts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct ClusterRun {
@@ -75,15 +78,6 @@ enum RestsOn {
     Fencing,
 }
 
-/// Commands that repeat a finding without leaselab.
-#[derive(Clone, Copy, Debug)]
-struct Commands {
-    /// Each line begins with its host, or is a comment.
-    lines: &'static str,
-    /// Whether real hosts have run such commands.
-    were_run: bool,
-}
-
 /// Returns the finding that a scenario shows. `None`: there is none, or the text is not that of the catalogue.
 pub fn of(scenario: &Scenario) -> Option<&'static Finding> {
     let finding = ALL.iter().find(|finding| finding.scenario == scenario.name)?;
@@ -100,7 +94,7 @@ impl Finding {
         )
     }
 
-    /// Names the strongest evidence, and each run on real hosts that has not shown the finding.
+    /// Names the strongest evidence, and each run on emulated hosts that has not shown the finding.
     fn evidence(&self) -> String {
         let runs = |is_shown: bool| {
             let runs = self.cluster.iter().filter(|run| run.is_shown == is_shown);
@@ -157,8 +151,8 @@ mod tests {
             let blames_user = matches!(finding.class, Class::LostProtection | Class::Overridden);
             assert_eq!(needs_mistake, blames_user, "{}", scenario.name);
             assert_eq!(finding.prevention.is_empty(), finding.property != Property::ActiveVolume, "{}", scenario.name);
-            let were_run = finding.commands.is_some_and(|commands| commands.were_run);
-            assert!(!were_run || finding.cluster.iter().any(|run| run.is_shown), "{}", scenario.name);
+            let is_shown = finding.cluster.iter().any(|run| run.is_shown);
+            assert!(finding.report.is_none() || is_shown && finding.untried_commands.is_empty(), "{}", scenario.name);
         }
     }
 }

@@ -46,6 +46,7 @@ mod own_gate;
 mod pages;
 mod proofs;
 mod real_cluster;
+mod real_reports;
 mod recipes;
 mod results;
 mod risky_advice;

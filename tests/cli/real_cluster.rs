@@ -1,8 +1,8 @@
-//! Tests `confirm --cluster`, and holds the simulator, the procedures and the findings to the recorded runs of real
-//! hosts in `real/cluster/records`. Only the ignored tests start guests.
+//! Tests `confirm --cluster`, and holds the simulator, the procedures and the findings to the recorded runs of
+//! emulated hosts in `real/cluster/records`. Only the ignored tests start guests.
 
 use crate::support::{
-    LEASELAB, assert_misuse, command, folder, is_deep, json, leaselab_in, printed, read, root, stdout,
+    LEASELAB, assert_misuse, command, folder, is_deep, json, leaselab, leaselab_in, printed, read, root, stdout,
 };
 use cluster::{Comparison, Conclusion, ProcedureRun, Record, Suite, Trial};
 use explain::procedures;
@@ -30,13 +30,20 @@ fn records() -> Vec<(PathBuf, Record)> {
     files.map(|file| (file.clone(), serde_json::from_value(json(&file)).expect("it is a record"))).collect()
 }
 
-/// Returns the scenario of a record: one that exists only for the cluster, or one of the catalogue.
+/// Returns the scenario of a record: one that exists only for the cluster, one of the catalogue, or else a recipe for two
+/// hosts. The name of a recipe ends in `-remedy` if its remedy is applied.
 fn scenario_named(name: &str) -> Scenario {
-    let own = root().join(format!("real/cluster/scenarios/{name}.toml"));
-    match own.exists() {
-        true => Scenario::parse(name, &format!("{name}.toml"), &read(&own)).expect("it is a scenario"),
-        false => CATALOGUE.iter().find(|it| it.name == name).expect("it is in the catalogue").clone(),
+    if let Some(scenario) = CATALOGUE.iter().find(|scenario| scenario.name == name) {
+        return scenario.clone();
     }
+    let own = root().join(format!("real/cluster/scenarios/{name}.toml"));
+    let recipe = |name| stdout(&leaselab(&["scenario", "new", name, "--hosts", "A,B"]));
+    let text = match name.strip_suffix("-remedy") {
+        _ if own.exists() => read(&own),
+        Some(name) => crate::recipes::with_remedy(&recipe(name)),
+        None => recipe(name),
+    };
+    Scenario::parse(name, &format!("{name}.toml"), &text).expect("it is a scenario")
 }
 
 fn trial_of(record: &Record) -> Trial {
@@ -73,8 +80,9 @@ fn each_scenario_and_each_procedure_has_its_records() {
     let of_lvm = CATALOGUE.iter().filter(|it| !it.lvm.is_empty() && cluster::check(it).is_ok());
     let own = files_in(&root().join("real/cluster/scenarios"));
     let own = own.iter().map(|file| file.file_stem().and_then(|name| name.to_str()).expect("a name"));
-    let plain = ["daemon-crash", "mixed-io-timeouts", "caw-host-id-taken", "caw-daemon-crash"];
-    let wanted = of_lvm.map(|it| it.name.as_str()).chain(plain).chain(own);
+    let plain = ["daemon-crash", "mixed-io-timeouts", "caw-host-id-taken", "caw-daemon-crash", "newcomer-no-fault"];
+    let recipes = ["incus-healing", "lvm-rolling-reboot-remedy"];
+    let wanted = of_lvm.map(|it| it.name.as_str()).chain(plain).chain(recipes).chain(own);
     let scenarios = wanted.filter(|name| records.iter().all(|record| record.scenario != *name));
     let mut missing: BTreeSet<_> = scenarios.map(|name| format!("scenario {name}\n")).collect();
     for suite in Suite::ALL {
@@ -132,12 +140,77 @@ fn each_kind_of_difference_is_noticed() {
     let db = "/observation/subjects/0";
     assert_eq!(compare(&format!("{db}/two_writers"), json!(300)), differs("two writers of vg0/db"));
     assert_eq!(compare("/observation/resets", json!([])), differs("reset by the watchdog"));
+    assert_eq!(compare("/observation/resets/0/at", json!(100)), differs("the first reset"));
+    assert_eq!(compare("/observation/lost", json!([])), differs("loses the lockspace lvm_vg0"));
+    assert_eq!(compare("/observation/lost/0/at", json!(70)), differs("the first lockspace is lost"));
+    assert_eq!(compare("/observation/kills", json!([])), differs("sanlock stops a user on"));
+    let failed_on_b = json!([{"host": "B", "subject": "vg0/db", "at": 300}]);
+    assert_eq!(compare("/observation/failed_writes", failed_on_b), differs("a write fails on"));
     assert_eq!(compare(&format!("{db}/uses/1/until"), json!(400)), differs("has vg0/db at the end"));
     assert_eq!(compare(&format!("{db}/uses/1/from"), json!(150)), differs("a second host gets vg0/db"));
     // A run that agrees in all else says nothing if the guests were slow, or if no host had the volume before the fault.
     let undecided = |reason: &str| (Conclusion::Undecided(reason.to_owned()), String::new());
     assert_eq!(compare("/undecided", json!("too slow")), undecided("too slow"));
     assert!(matches!(compare(&format!("{db}/uses/0/from"), json!(100)).0, Conclusion::Undecided(_)));
+}
+
+fn record_named(name: &str) -> Record {
+    serde_json::from_value(json(&root().join(format!("real/cluster/records/{name}.json")))).expect("it is a record")
+}
+
+fn compared(trial: &Trial, record: &Record, runs: u64) -> Comparison {
+    Comparison::with_runs(trial, record, &(0..runs).map(|seed| trial.simulate(seed)).collect::<Vec<_>>())
+}
+
+#[test]
+fn an_outage_that_loses_the_lockspace_has_other_rows_than_one_that_keeps_it() {
+    let outages = records().into_iter().filter(|(_, record)| record.scenario.starts_with("outage-75-s-"));
+    let mut counts = [0, 0];
+    for (file, record) in outages {
+        let is_lost = record.scenario.ends_with("default");
+        let Comparison { rows, harms, .. } = compared(&trial_of(&record), &record, 1);
+        let row = rows.iter().find(|row| row.question == "loses the lockspace lvm_vg0").expect("it is compared");
+        assert_eq!(row.cluster, if is_lost { "A" } else { "no host" }, "{}", file.display());
+        assert_eq!(harms.contains(&"A lost a lockspace".to_owned()), is_lost, "{}", file.display());
+        counts[usize::from(is_lost)] += 1;
+    }
+    assert_eq!(counts, [3, 3]);
+}
+
+#[test]
+fn the_limits_of_the_file_are_judged_by_what_the_hosts_did() {
+    let record = record_named("debian-12/outage-90-s-default");
+    let text = scenario_named(&record.scenario).text.replace("never = [\"kill\", \"reset\"]", "");
+    let forbidden = |limit: &str| {
+        let scenario = Scenario::parse("x", "x.toml", &format!("{text}{limit}")).expect("it is a scenario");
+        compared(&Trial::new(&scenario, &record.releases, None).expect("it has run"), &record, 1).forbidden
+    };
+    assert_eq!(forbidden("never = ['kill']"), ["sanlock tried to stop the users of its leases on A and B and C"]);
+    assert_eq!(forbidden("max_downtime = '80s'").len(), 3);
+    for allowing in ["", "never = ['reset']", "max_downtime = '130s'"] {
+        assert_eq!(forbidden(allowing), [""; 0], "{allowing}");
+    }
+}
+
+#[test]
+fn the_share_counts_the_simulated_runs_that_have_all_answers() {
+    let record = record_named("debian-12/outage-75-s-default");
+    let trial = trial_of(&record);
+    let (kept, lost): (Vec<_>, Vec<_>) = (0..20)
+        .map(|seed| trial.simulate(seed))
+        .partition(|run| run.lines().iter().all(|line| !line.contains("loses the lockspace")));
+    let tuned = trial_of(&record_named("debian-12/outage-75-s-tuned.1")).simulate(0);
+    let runs = [&lost[..2], &kept, &[tuned]].concat();
+    let Comparison { agreeing, predictions, .. } = Comparison::with_runs(&trial, &record, &runs);
+    assert_eq!((agreeing, predictions), (2, runs.len() as u64));
+}
+
+#[test]
+fn the_hosts_collect_with_the_commands_of_the_guide() {
+    let guide = read(&root().join("docs/guides/inspect-a-host.md"));
+    let block = guide.split("```sh\n").nth(1).and_then(|rest| rest.split("```").next()).expect("it has commands");
+    let script = read(&root().join("real/cluster/guest/collect"));
+    assert!(block.contains("host_status") && script.lines().filter(|line| !line.starts_with('#')).eq(block.lines()));
 }
 
 #[test]

@@ -19,7 +19,7 @@ pub(crate) const RECIPES: [(&str, &str, Option<&str>); 12] = [
 ];
 
 /// Edits a recipe as its comment says.
-fn with_remedy(text: &str) -> String {
+pub(crate) fn with_remedy(text: &str) -> String {
     let kept = text.split_inclusive('\n').filter(|line| !line.ends_with("# before\n"));
     kept.map(|line| line.strip_prefix("# remedy: ").unwrap_or(line)).collect()
 }

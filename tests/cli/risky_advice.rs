@@ -631,6 +631,8 @@ static ALL_TEXTS: LazyLock<Vec<String>> = LazyLock::new(|| {
 fn paragraphs(folder: &str) -> Vec<String> {
     let mut pages = vec![root().join("README.md")];
     crate::book::files(&root().join(folder), "md", &mut pages);
+    // The commands of a report cause the harm on purpose, and `real_reports.rs` holds them to their records.
+    pages.retain(|page| !page.starts_with(root().join("docs/findings/reports")));
     let mut texts = Vec::new();
     for page in pages.iter().map(|page| read(page)) {
         let parts = page.split("<!-- End of the generated part -->");

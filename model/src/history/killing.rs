@@ -323,7 +323,11 @@ fn next_signal(hold: &Hold, instance: &HostInstance, host: &HostLedger, facts: &
             // A process that never accepts SIGKILL receives SIGTERM again instead.
             let killed =
                 if client.restricted.kill { client.last_signal >= kill_from } else { client.last_kill >= since };
-            if killed || client.signals >= limit {
+            // After the killpath program has run, each second of the grace period counts as a signal, without an event.
+            // Renewals that succeed again prolong that period.
+            let silent_rounds = u64::from(limit).saturating_sub(u64::from(client.signals));
+            let may_be_at_limit = client.killpath_ran && since.second().after(silent_rounds).start() <= kill_from;
+            if killed || client.signals >= limit || may_be_at_limit {
                 return None;
             }
             // The recovery of another lockspace may have done this already: the program runs only once, and SIGTERM comes

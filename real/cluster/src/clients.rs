@@ -43,7 +43,7 @@ pub(crate) fn telling_trial(scenario: &Scenario, profile: ProfileName, of_seed: 
 /// Replaces the script, the clients and the random faults by what happens in the run of a seed.
 pub(crate) fn write_out(scenario: &mut Scenario, profile: ProfileName, seed: u64) {
     let case = Case { blind: true, ..Case::new(scenario, profile, seed) };
-    let (setup, observer) = (&case.setup, Observer::new(&case.setup));
+    let (setup, observer) = (&case.setup, Observer::new(&case.setup, scenario));
     let mut writer = Writer {
         setup,
         observer,

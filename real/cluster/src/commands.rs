@@ -68,12 +68,9 @@ impl<'a> Commands<'a> {
         (0..self.trial.scenario.storages.len() as u8).map(serve).collect::<Vec<_>>().join(" && ")
     }
 
-    /// Configures a host that has just started, attaches its disks, and starts its services. `number` is that of
-    /// its guest.
-    pub(crate) fn boot(&self, host: Host, number: usize) -> String {
-        let Scenario { hosts, lvm, storages, .. } = &self.trial.scenario;
-        let plan = &hosts[usize::from(host.0)];
-        let name = hosts.iter().position(|it| it.host_name == plan.host_name).unwrap_or_default() + 1;
+    /// Attaches the disks of a host that has just started. `number` is that of its guest.
+    pub(crate) fn attach(&self, number: usize) -> String {
+        let Scenario { lvm, storages, .. } = &self.trial.scenario;
         let map = |(number, disk): (usize, &Disk)| {
             let retries = self.trial.no_path_retry(disk.storage);
             format!(
@@ -81,28 +78,36 @@ impl<'a> Commands<'a> {
             )
         };
         let maps: String = self.disks.iter().enumerate().map(map).collect();
-        let keys = if lvm.groups.iter().any(|it| it.persist) && !self.runs(&SET_UP_FENCING) {
-            "  reservation_key file\n"
-        } else {
-            ""
-        };
-        let adopt =
-            if lvm.groups.iter().any(|it| it.adopt) && !self.runs(&ENABLE_ADOPTION) { " --adopt 1" } else { "" };
+        let has_keys = lvm.groups.iter().any(|group| group.persist) && !self.runs(&SET_UP_FENCING);
+        let keys = if has_keys { "  reservation_key file\n" } else { "" };
         format!(
             "set -e\ncat >/etc/multipath.conf <<END\ndefaults {{\n  find_multipaths no\n  polling_interval {polling}\n  \
              fast_io_fail_tmo 5\n{keys}}}\nmultipaths {{\n{maps}}}\nEND\n\
-             mkdir -p /etc/sanlock\n\
+             attach {number} {storages} {disks}",
+            polling = POLLING / SECOND,
+            storages = storages.len(),
+            disks = self.disks.len(),
+        )
+    }
+
+    /// Attaches the disks of a host, gives it the scenario's settings, and starts its services.
+    pub(crate) fn boot(&self, host: Host, number: usize) -> String {
+        let Scenario { hosts, lvm, .. } = &self.trial.scenario;
+        let plan = &hosts[usize::from(host.0)];
+        let name = hosts.iter().position(|other| other.host_name == plan.host_name).unwrap_or_default() + 1;
+        let adopts = lvm.groups.iter().any(|group| group.adopt) && !self.runs(&ENABLE_ADOPTION);
+        // Debian 12 turns the watchdog off in /etc/default/sanlock.
+        format!(
+            "{attach}\nrm -f /etc/default/sanlock\nmkdir -p /etc/sanlock\n\
              printf 'use_watchdog = {watchdog}\\nour_host_name = host{name}\\n' >/etc/sanlock/sanlock.conf\n\
              echo 'local/host_id={id}' >/etc/lvm/lvmlocal.conf\n\
              echo 'OPTIONS=\"--sanlock-timeout {timeout}{adopt}\"' >/run/lab/lvmlockd\n\
-             attach {number} {storages} {disks}\n\
              systemctl start wdmd sanlock{lvmlockd}",
-            polling = POLLING / SECOND,
+            attach = self.attach(number),
             watchdog = u8::from(plan.use_watchdog),
             id = plan.host_id,
             timeout = plan.io_timeout.low,
-            storages = storages.len(),
-            disks = self.disks.len(),
+            adopt = if adopts { " --adopt 1" } else { "" },
             lvmlockd = if lvm.is_empty() { "" } else { " lvmlockd" },
         )
     }

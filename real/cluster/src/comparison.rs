@@ -1,7 +1,8 @@
 //! Compares a record with the simulator's runs of the same trial, question by question.
 
 use crate::SECOND;
-use crate::observation::{Observation, Subject, moment};
+use crate::harm;
+use crate::observation::{Mishap, Observation, Subject, moment};
 use crate::record::Record;
 use crate::trial::Trial;
 use scenarios::{Anchor, Command};
@@ -42,8 +43,12 @@ pub struct Comparison {
     pub conclusion: Conclusion,
     /// Empty if the run is undecided.
     pub rows: Vec<Row>,
-    /// What has gone wrong on the cluster, the worst first: two writers, two owners, resets, failed procedures.
+    /// What has gone wrong on the cluster, the worst first.
     pub harms: Vec<String>,
+    /// The harm on the cluster that `never` or `max_downtime` of the scenario forbids.
+    pub forbidden: Vec<String>,
+    /// How many simulated runs have all answers of the cluster, apart from the moments.
+    pub agreeing: u64,
     /// How many runs the simulator has made.
     pub predictions: u64,
 }
@@ -66,21 +71,31 @@ impl Comparison {
     pub fn with_runs(trial: &Trial, record: &Record, runs: &[Observation]) -> Comparison {
         assert!(!runs.is_empty(), "a comparison needs a run");
         let (real, is_plain) = (&record.observation, trial.scenario.lvm.is_empty());
-        let (harms, predictions) = (harms(record, is_plain), runs.len() as u64);
+        let mut comparison = Comparison {
+            conclusion: Conclusion::Agree,
+            rows: Vec::new(),
+            harms: harm::all(record, is_plain),
+            forbidden: Vec::new(),
+            agreeing: 0,
+            predictions: runs.len() as u64,
+        };
         if let Some(reason) = record.undecided.clone().or_else(|| late_beginning(trial, real, runs)) {
-            return Comparison { conclusion: Conclusion::Undecided(reason), rows: Vec::new(), harms, predictions };
+            return Comparison { conclusion: Conclusion::Undecided(reason), ..comparison };
         }
-        let outcome = outcome(real, is_plain);
-        let outcomes: Vec<_> = runs.iter().map(|run| self::outcome(run, is_plain)).collect();
+        comparison.forbidden = harm::forbidden(&trial.scenario, real);
+        let outcome = outcome(real, trial);
+        let outcomes: Vec<_> = runs.iter().map(|run| self::outcome(run, trial)).collect();
         let mut rows = rows_of(&outcome, &outcomes);
         let alike: Vec<_> = runs.iter().zip(&outcomes).filter(|(_, it)| **it == outcome).map(|(run, _)| run).collect();
         if alike.is_empty() && rows.iter().all(|row| row.agrees) {
             rows.push(Row::new("all of these in one run".to_owned(), "yes", "no", false));
         }
-        let alike = if alike.is_empty() { runs.iter().collect() } else { alike };
-        rows.extend((0..real.subjects.len()).filter_map(|subject| takeover(real, &alike, subject)));
         // The commands of a procedure are not those that the simulator runs in its place.
-        if trial.scenario.lvm.procedures.is_empty() {
+        let has_commands = trial.scenario.lvm.procedures.is_empty();
+        comparison.agreeing =
+            alike.iter().filter(|run| !has_commands || commands(run) == commands(real)).count() as u64;
+        rows.extend(moments(real, &if alike.is_empty() { runs.iter().collect() } else { alike }));
+        if has_commands {
             rows.extend(rows_of(&commands(real), &runs.iter().map(commands).collect::<Vec<_>>()));
         }
         rows.extend(record.procedures.iter().map(|run| {
@@ -88,7 +103,7 @@ impl Comparison {
             Row::new(question, if works { "all steps work" } else { "stops" }, "not simulated", works)
         }));
         let conclusion = if rows.iter().all(|row| row.agrees) { Conclusion::Agree } else { Conclusion::Differ };
-        Comparison { conclusion, rows, harms, predictions }
+        Comparison { conclusion, rows, ..comparison }
     }
 }
 
@@ -96,21 +111,6 @@ impl Row {
     fn new(question: String, cluster: &str, simulator: &str, agrees: bool) -> Row {
         Row { question, cluster: cluster.to_owned(), simulator: simulator.to_owned(), agrees }
     }
-}
-
-fn harms(record: &Record, is_plain: bool) -> Vec<String> {
-    let Observation { subjects, resets, .. } = &record.observation;
-    let conflict = |subject: &Subject| match (subject.two_writers, subject.two_owners) {
-        (Some(_), _) => Some(format!("two hosts wrote to {}", subject.name)),
-        (None, Some(_)) if is_plain => Some(format!("two hosts owned {}", subject.name)),
-        _ => None,
-    };
-    let resets: BTreeSet<_> = resets.iter().map(|reset| format!("the watchdog reset {}", reset.host)).collect();
-    let stops = record
-        .procedures
-        .iter()
-        .filter_map(|run| Some(format!("{} stopped on {} at `{}`", run.name, run.host, run.stopped_at.as_ref()?)));
-    subjects.iter().filter_map(conflict).chain(resets).chain(stops).collect()
 }
 
 /// Says why the cluster was not ready for its first fault: in each prediction a subject is in use by then, but not on
@@ -129,21 +129,34 @@ fn late_beginning(trial: &Trial, real: &Observation, runs: &[Observation]) -> Op
 }
 
 /// Returns the answers that one simulated run must have all together.
-fn outcome(run: &Observation, is_plain: bool) -> Answers {
-    let hosts = |hosts: BTreeSet<&str>| match hosts.is_empty() {
-        true => "no host".to_owned(),
-        false => hosts.into_iter().collect::<Vec<_>>().join(" and "),
-    };
+fn outcome(run: &Observation, trial: &Trial) -> Answers {
+    let is_plain = trial.scenario.lvm.is_empty();
     let mut answers = Vec::new();
-    for Subject { name, uses, two_owners, two_writers } in &run.subjects {
+    for Subject { name, uses, two_owners, two_writers, .. } in &run.subjects {
         // The simulated clients of plain leases write no data.
         let (two, since) = if is_plain { ("owners", two_owners) } else { ("writers", two_writers) };
         answers.push((format!("two {two} of {name}"), if since.is_some() { "yes" } else { "no" }.to_owned()));
-        let last = uses.iter().filter(|it| it.until.is_none()).map(|it| it.host.as_str());
-        answers.push((format!("has {name} at the end"), hosts(last.collect())));
+        let last = uses.iter().filter(|used| used.until.is_none()).map(|used| &used.host);
+        answers.push((format!("has {name} at the end"), hosts(last)));
     }
-    answers.push(("reset by the watchdog".to_owned(), hosts(run.resets.iter().map(|it| it.host.as_str()).collect())));
+    for lockspace in &trial.setup.lockspaces {
+        let name = lockspace.name.shown().to_string();
+        let losers = run.lost.iter().filter(|lost| lost.lockspace == name).map(|lost| &lost.host);
+        answers.push((format!("loses the lockspace {name}"), hosts(losers)));
+    }
+    let hosts_of = |mishaps: &[Mishap]| hosts(mishaps.iter().map(|mishap| &mishap.host));
+    answers.push(("sanlock stops a user on".to_owned(), hosts_of(&run.kills)));
+    if !is_plain {
+        answers.push(("a write fails on".to_owned(), hosts_of(&run.failed_writes)));
+    }
+    answers.push(("reset by the watchdog".to_owned(), hosts(run.resets.iter().map(|reset| &reset.host))));
     answers
+}
+
+/// Names each of these hosts once, or says "no host".
+pub(crate) fn hosts<'a>(labels: impl Iterator<Item = &'a String>) -> String {
+    let labels: Vec<_> = labels.map(String::as_str).collect::<BTreeSet<_>>().into_iter().collect();
+    if labels.is_empty() { "no host".to_owned() } else { labels.join(" and ") }
 }
 
 /// Returns the results of each host's runs of each command.
@@ -179,13 +192,35 @@ fn rows_of(real: &Answers, runs: &[Answers]) -> Vec<Row> {
     real.iter().map(|(question, _)| question).chain(missing).map(row).collect()
 }
 
-/// Returns the row on when a second host first got a subject. `None`: that happens neither on the cluster nor in each
-/// simulated run.
-fn takeover(real: &Observation, runs: &[&Observation], subject: usize) -> Option<Row> {
-    let time = |run: &Observation| {
-        let uses = &run.subjects.get(subject)?.uses;
-        uses.iter().find(|it| it.host != uses[0].host).map(|it| it.from)
-    };
+/// Returns the rows on when things first happen.
+fn moments(real: &Observation, runs: &[&Observation]) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for (index, subject) in real.subjects.iter().enumerate() {
+        let takeover = |run: &Observation| {
+            let uses = &run.subjects.get(index)?.uses;
+            uses.iter().find(|used| used.host != uses[0].host).map(|used| used.from)
+        };
+        rows.extend(moment_row(format!("a second host gets {}", subject.name), real, runs, takeover));
+    }
+    // Whether these happen at all is among the answers.
+    let loss = |run: &Observation| run.lost.first()?.at;
+    if loss(real).is_some() {
+        rows.extend(moment_row("the first lockspace is lost".to_owned(), real, runs, loss));
+    }
+    let reset = |run: &Observation| run.resets.first().map(|reset| reset.at);
+    if reset(real).is_some() {
+        rows.extend(moment_row("the first reset".to_owned(), real, runs, reset));
+    }
+    rows
+}
+
+/// Returns the row on one moment. `None`: it comes neither on the cluster nor in each simulated run.
+fn moment_row(
+    question: String,
+    real: &Observation,
+    runs: &[&Observation],
+    time: impl Fn(&Observation) -> Option<u64>,
+) -> Option<Row> {
     let (cluster, times) = (time(real), runs.iter().filter_map(|run| time(run)).collect::<BTreeSet<_>>());
     if cluster.is_none() && runs.iter().any(|run| time(run).is_none()) {
         return None;
@@ -195,7 +230,6 @@ fn takeover(real: &Observation, runs: &[&Observation], subject: usize) -> Option
         times.first().zip(times.last()).map(|(first, last)| first.saturating_sub(QUICK_COMMAND)..=*last + LATE_REPORT);
     let simulator = range.as_ref().map_or("never".to_owned(), |it| format!("{} to {}", at(*it.start()), at(*it.end())));
     let agrees = range.zip(cluster).is_some_and(|(range, cluster)| range.contains(&cluster));
-    let question = format!("a second host gets {}", real.subjects[subject].name);
     Some(Row::new(question, &cluster.map_or("never".to_owned(), at), &simulator, agrees))
 }
 

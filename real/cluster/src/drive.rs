@@ -1,20 +1,23 @@
 //! The cluster's side of a trial: sets the guests up, and lets each event happen at its time.
 //!
 //! Faults happen at once (`events.rs`). Commands wait for their turn on a host, as in the simulator, and a host also
-//! gives some by itself (`jobs.rs`).
+//! gives some by itself (`jobs.rs`). What sanlock does about a lost lockspace is read from its log (`log.rs`).
 
 mod events;
 mod jobs;
+mod log;
 
 use crate::commands::Commands;
+use crate::follower::Follower;
 use crate::guest::Start;
 use crate::image::{Image, empty_disks, make_once};
-use crate::observation::{Follower, moment};
+use crate::observation::moment;
 use crate::rack::{ARRAY, Message, Rack, Ticket};
 use crate::record::Record;
 use crate::trial::Trial;
 use crate::{SECOND, Watch, about};
 use jobs::Job;
+use log::Log;
 use model::setup::{Host, ResourceIx};
 use scenarios::{Anchor, Moment};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -61,7 +64,7 @@ fn formatted_disks(commands: &Commands<'_>, image: &Image, folder: &Path, watch:
 
 /// Sets the wall clock before a script. A snapshot still has the time at which it was made.
 #[expect(clippy::disallowed_methods, reason = "the logs of real hosts have real times")]
-fn with_date(script: &str) -> String {
+pub(crate) fn with_date(script: &str) -> String {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     format!("date -s @{} >/dev/null\n{script}", now.as_secs())
 }
@@ -93,10 +96,12 @@ struct HostState {
     stopped: BTreeSet<u8>,
     /// The lockspaces that are known to be joined. Each look at that costs processor time.
     joined: BTreeSet<u8>,
-    /// Whether a cut or a fault of the services has happened, after which the host may lose a lockspace at any time.
+    /// Whether a cut, a fault of the services or a loss has happened, after which the host may lose a lockspace at any time.
     is_disturbed: bool,
     /// The processes of plain leases that hold one or ask for one.
     clients: BTreeMap<u16, events::Client>,
+    /// The disks whose VMs are migrating to this host, each with its source. The host does not write to them yet.
+    incoming: BTreeMap<ResourceIx, Host>,
     /// When each writer has last reported, unless it may be held up for a reason.
     reported_at: BTreeMap<ResourceIx, u64>,
     /// Until when a cut explains a wait.
@@ -111,6 +116,7 @@ struct Driver<'a> {
     record: &'a mut Record,
     follower: Follower<'a>,
     hosts: Vec<HostState>,
+    logs: Vec<Log>,
     /// Items of the same time keep their order.
     agenda: BTreeMap<u64, VecDeque<Due>>,
     /// The events that wait for a moment, each with the number of such moments still to come.
@@ -128,9 +134,10 @@ impl<'a> Driver<'a> {
             image,
             spare_disks: commands.spare_disks(),
             commands,
+            logs: (1..=trial.scenario.hosts.len()).map(|guest| Log::new(rack.file_of(guest, "sanlock.log"))).collect(),
             rack,
             record,
-            follower: Follower::new(&trial.setup),
+            follower: Follower::new(&trial.setup, &trial.scenario.lvm),
             hosts: trial.scenario.hosts.iter().map(|_| HostState::default()).collect(),
             agenda: BTreeMap::new(),
             anchored: Vec::new(),
@@ -172,7 +179,12 @@ impl<'a> Driver<'a> {
                 entry.remove().into_iter().try_for_each(|due| self.on_due(due))?;
             }
             self.turn()?;
-            self.all_hosts().try_for_each(|host| self.check_speed(host))?;
+            for host in self.all_hosts() {
+                if self.logs[usize::from(host.0)].follow(host, self.follower.at(self.rack.now())) {
+                    self.state(host).is_disturbed = true;
+                }
+                self.check_speed(host)?;
+            }
         }
         self.follower.at(end);
         Ok(())
@@ -217,11 +229,12 @@ impl<'a> Driver<'a> {
         match what {
             "holds" => self.follower.has(host, resource, lease_core::api::Mode::Exclusive),
             "wrote" => self.follower.wrote(host, resource),
-            "ends" | "unwritable" => {
-                self.state(host).clients.retain(|_, client| client.name != name);
-                self.lose(host, resource);
-            }
+            "failed" | "unwritable" => self.follower.failed_to_write(host, resource),
             _ => {}
+        }
+        if matches!(what, "ends" | "unwritable") {
+            self.state(host).clients.retain(|_, client| client.name != name);
+            self.lose(host, resource);
         }
         Ok(())
     }
@@ -263,6 +276,13 @@ impl<'a> Driver<'a> {
         self.follower.at(self.rack.now()).goes_down(host, by_watchdog);
         let is_of_host = |due: &Due| matches!(due, Due::Services(it, ..) | Due::Job(it, _) if *it == host);
         self.agenda.values_mut().for_each(|items| items.retain(|due| !is_of_host(due)));
+        for target in self.all_hosts() {
+            for (lock, source) in self.state(target).incoming.clone() {
+                if source == host {
+                    self.abandon(target, lock);
+                }
+            }
+        }
         self.reach(Moment::Down, host);
         let back = lasts.map(|lasts| self.rack.now() + lasts).filter(|at| *at < self.trial.duration());
         back.into_iter().for_each(|at| self.schedule(at, Due::PowerOn(host)));
@@ -285,28 +305,9 @@ impl<'a> Driver<'a> {
 
     /// Saves the outputs of each host that is on.
     fn collect(&mut self) -> Result<(), String> {
-        self.rack.end_scenario("collecting the hosts' outputs");
-        let guests: Vec<_> =
-            self.all_hosts().filter(|host| self.hosts[usize::from(host.0)].is_on).map(guest_of).collect();
-        let mut waiting: BTreeMap<_, _> =
-            guests.iter().map(|guest| (*guest, self.rack.send(*guest, "collect"))).collect();
-        while !waiting.is_empty() {
-            match self.rack.next()? {
-                Some((guest, Message::Ended { ticket, output, .. })) if waiting.get(&guest) == Some(&ticket) => {
-                    waiting.remove(&guest);
-                    for part in output.chunk_by(|_, next| !next.starts_with("=== ")) {
-                        let kind = part[0].strip_prefix("=== ").filter(|it| it.chars().all(char::is_alphabetic));
-                        let Some(file) = kind.map(|kind| self.rack.file_of(guest, kind)) else { continue };
-                        let text: String = part[1..].iter().map(|line| format!("{line}\n")).collect();
-                        fs::write(&file, text).map_err(about(&file))?;
-                    }
-                }
-                // The trial is over, so this reset does not count.
-                Some((guest, Message::Reset)) => drop(waiting.remove(&guest)),
-                _ => {}
-            }
-        }
-        Ok(())
+        let running = self.all_hosts().filter(|host| self.hosts[usize::from(host.0)].is_on);
+        let guests: Vec<_> = running.map(guest_of).collect();
+        self.rack.collect(&guests)
     }
 
     fn schedule(&mut self, at: u64, due: Due) {

@@ -41,9 +41,9 @@ macro_rules! files {
     ($folder:literal: $($name:literal)*) => { &[$(($name, include_str!(concat!($folder, $name)))),*] };
 }
 
-const SCRIPTS: &[(&str, &str)] = files!("../guest/": "agent" "attach" "collect" "forget-keys" "holder" "init" "serve" "tend" "vgchange" "volumes" "writer");
+const SCRIPTS: &[(&str, &str)] = files!("../guest/": "agent" "attach" "collect" "forget-keys" "holder" "init" "outputs" "serve" "tend" "vgchange" "volumes" "writer");
 const SETTINGS: &[(&str, &str)] = files!("../guest/etc/":
-    "group" "passwd" "default/sanlock" "iscsi/iscsid.conf" "lvm/lvm.conf" "systemd/journald.conf"
+    "group" "passwd" "iscsi/iscsid.conf" "lvm/lvm.conf" "systemd/journald.conf"
     "systemd/system/agent.service" "systemd/system/basic.target" "systemd/system/lab.target"
     "systemd/system/lvmlockd.service.d/00-options.conf" "systemd/system/multipathd.service"
     "systemd/system/sysinit.target" "systemd/system/systemd-journald.service.d/slow.conf");

@@ -1,4 +1,4 @@
-//! Runs a scenario on real hosts, and compares the result with the simulator's.
+//! Runs a scenario on emulated hosts with the real programs, and compares the result with the simulator's.
 //!
 //! The *cluster* consists of guests of QEMU: the hosts, and an iSCSI array. They run unmodified Debian packages, and
 //! the scripts in `guest/`. A scenario leaves much to chance, so both sides run a [`Trial`]: the scenario with fixed
@@ -6,7 +6,7 @@
 //!
 //! ```text
 //! packages -> image -> guest, switch -> rack -> drive --+
-//!                                                       +-> observation -> comparison
+//!                                                       +-> follower -> observation -> comparison, harm
 //! repeatable -> trial (clients) --------> predict ------+
 //! ```
 
@@ -14,7 +14,9 @@ mod clients;
 mod commands;
 mod comparison;
 mod drive;
+mod follower;
 mod guest;
+mod harm;
 mod image;
 mod initramfs;
 mod observation;
@@ -23,6 +25,7 @@ mod predict;
 mod rack;
 mod record;
 mod repeatable;
+mod session;
 mod switch;
 mod trial;
 
@@ -33,6 +36,7 @@ pub use observation::{Observation, moment};
 pub use packages::Suite;
 pub use record::{ProcedureRun, Record};
 pub use repeatable::check;
+pub use session::{Session, SessionStep};
 pub use trial::Trial;
 
 /// What the caller learns about long work, and how it stops that work.

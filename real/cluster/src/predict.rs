@@ -1,10 +1,15 @@
 //! The simulator's side of a trial.
 
-use crate::observation::{Follower, Observation};
+use crate::follower::Follower;
+use crate::observation::Observation;
 use crate::trial::Trial;
+use lease_core::api::{EngineEvent, LsId, Task};
+use model::holders::{Holders, Protected, Step};
 use model::lvm::{LvmStep, Outcome, WriteStage};
+use model::setup::{Host, LockspaceIx};
 use model::{Event, Instant, Setup, Sink};
-use scenarios::{Case, RunRequest};
+use scenarios::{Case, RunRequest, Scenario};
+use std::collections::BTreeMap;
 
 impl Trial {
     /// How many simulated runs make the prediction.
@@ -13,7 +18,7 @@ impl Trial {
     /// Runs the trial in the simulator. No violation ends the run, as none ends that of the cluster.
     pub fn simulate(&self, seed: u64) -> Observation {
         let case = Case { blind: true, ..Case::new(&self.scenario, self.profile, seed) };
-        let mut observer = Observer::new(&case.setup);
+        let mut observer = Observer::new(&case.setup, &self.scenario);
         RunRequest::of(&case).sink(&mut observer).run();
         observer.follower.at(self.duration());
         observer.follower.end()
@@ -23,19 +28,52 @@ impl Trial {
 /// Passes the events of a simulated run to a follower.
 pub(crate) struct Observer<'a> {
     pub(crate) follower: Follower<'a>,
+    setup: &'a Setup,
+    /// When the cluster stops. A simulated run with limits on harm may last longer.
+    end: u64,
+    holders: Holders,
+    /// The lockspaces by the numbers that each daemon has given them.
+    lockspaces: BTreeMap<(Host, LsId), LockspaceIx>,
 }
 
 impl<'a> Observer<'a> {
-    pub(crate) fn new(setup: &'a Setup) -> Observer<'a> {
-        Observer { follower: Follower::new(setup) }
+    pub(crate) fn new(setup: &'a Setup, scenario: &'a Scenario) -> Observer<'a> {
+        Observer {
+            follower: Follower::new(setup, &scenario.lvm),
+            setup,
+            end: scenario.run.duration.low,
+            holders: Holders::default(),
+            lockspaces: BTreeMap::new(),
+        }
     }
 }
 
 impl Sink for Observer<'_> {
     fn event(&mut self, Instant(now): Instant, event: &Event) {
+        if now > self.end {
+            return;
+        }
         let is_plain = self.follower.is_plain();
         let follower = &mut self.follower;
+        for change in self.holders.follow(Instant(now), event, self.setup) {
+            if let (Protected::Lease(resource) | Protected::Volume(resource), Step::Killed) = (change.it, change.step)
+                && change.it.is_measured(self.setup)
+            {
+                follower.at(now).kills_user(change.holder.host, resource);
+            }
+        }
         match *event {
+            Event::ReadIssued { host, task: Task::Lockspace(id), disk, offset, .. } => {
+                if let Some(lockspace) = self.setup.lockspace_at(disk, offset) {
+                    self.lockspaces.insert((host, id), lockspace);
+                }
+            }
+            Event::Engine { host, event: EngineEvent::Killing { lockspace, failed: true } } => {
+                follower.at(now).loses_lockspace(host, self.lockspaces[&(host, lockspace)]);
+            }
+            Event::VolumeWrite { host, lock, stage: WriteStage::Failed, .. } => {
+                follower.at(now).failed_to_write(host, lock);
+            }
             Event::UseBegins { host, resource, mode, .. } if is_plain => follower.at(now).has(host, resource, mode),
             Event::UseEnds { host, resource, .. } if is_plain => follower.at(now).loses(host, resource),
             Event::Lvm { host, step: LvmStep::Open { lock, mode } } => follower.at(now).has(host, lock, mode),

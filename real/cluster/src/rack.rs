@@ -25,6 +25,7 @@ const STARVATION_LIMIT: (u64, u64) = (9 * SECOND, 15 * SECOND);
 
 /// How long the test of a clock takes. Starting it adds a fraction of a second.
 const CLOCK_TEST: u64 = 10 * SECOND;
+const CLOCK_TESTS: u32 = 4;
 
 /// The number of a command.
 pub(crate) type Ticket = u32;
@@ -130,9 +131,33 @@ impl<'a> Rack<'a> {
         self.origin.map_or(0, |origin| self.clock() - origin)
     }
 
-    /// Begins the step that follows the scenario. Guests may be slow again.
-    pub(crate) fn end_scenario(&mut self, step: &str) {
-        (self.step, self.limit) = (step.to_owned(), Some(self.clock() + SET_UP_LIMIT));
+    /// Ends the scenario, and saves the outputs of these guests. They may be slow again.
+    pub(crate) fn collect(&mut self, guests: &[usize]) -> Result<(), String> {
+        (self.step, self.limit) = ("collecting the hosts' outputs".to_owned(), Some(self.clock() + SET_UP_LIMIT));
+        let mut waiting: BTreeMap<_, _> = guests.iter().map(|guest| (*guest, self.send(*guest, "outputs"))).collect();
+        while !waiting.is_empty() {
+            match self.next()? {
+                Some((guest, Message::Ended { ticket, output, .. })) if waiting.get(&guest) == Some(&ticket) => {
+                    waiting.remove(&guest);
+                    self.save_outputs(guest, &output)?;
+                }
+                // The scenario is over, so this reset does not count.
+                Some((guest, Message::Reset)) => drop(waiting.remove(&guest)),
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes each part of what `guest/outputs` has printed to a file of its own.
+    fn save_outputs(&self, guest: usize, output: &[String]) -> Result<(), String> {
+        for part in output.chunk_by(|_, next| !next.starts_with("=== ")) {
+            let kind = part[0].strip_prefix("=== ").filter(|kind| kind.chars().all(char::is_alphabetic));
+            let Some(file) = kind.map(|kind| self.file_of(guest, kind)) else { continue };
+            let text: String = part[1..].iter().map(|line| format!("{line}\n")).collect();
+            fs::write(&file, text).map_err(about(&file))?;
+        }
+        Ok(())
     }
 
     /// Returns the file for one kind of a guest's outputs. `doctor` takes the part before the dot for the host.
@@ -204,10 +229,18 @@ impl<'a> Rack<'a> {
 
     /// Fails if a guest's clock runs at a wrong rate. Linux measures that rate once, when it boots, and on a busy
     /// computer the result can be wrong several times over. The snapshot would keep it.
+    ///
+    /// A busy computer can also delay the answer of a guest whose clock is right, so a slow test is repeated.
     pub(crate) fn check_clock(&mut self, guest: usize) -> Result<(), String> {
-        let began = self.clock();
-        self.run(guest, &format!("sleep {}", CLOCK_TEST / SECOND))?;
-        let took = self.clock() - began;
+        let mut took = u64::MAX;
+        for _ in 0..CLOCK_TESTS {
+            let began = self.clock();
+            self.run(guest, &format!("sleep {}", CLOCK_TEST / SECOND))?;
+            took = took.min(self.clock() - began);
+            if took < CLOCK_TEST * 110 / 100 {
+                break;
+            }
+        }
         if (CLOCK_TEST * 99 / 100..CLOCK_TEST * 110 / 100).contains(&took) {
             return Ok(());
         }
@@ -261,7 +294,7 @@ impl<'a> Rack<'a> {
             return None;
         }
         let output = self.outputs.remove(&ticket).unwrap_or_default();
-        // What `guest/collect` prints goes to files of its own.
+        // What `guest/outputs` prints goes to files of its own.
         let lines = output.iter().take_while(|line| !line.starts_with("=== "));
         let lines: String = lines.map(|line| format!("[{ticket}]   {line}\n")).collect();
         self.note(guest, &format!("{lines}[{ticket}] exit status {text}"));

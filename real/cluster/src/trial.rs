@@ -7,6 +7,7 @@
 use crate::image::Releases;
 use crate::repeatable::{FAULTS_LEFT_OUT, check};
 use crate::{SECOND, clients, digest};
+use lease_core::api::Mode;
 use model::Setup;
 use scenarios::{
     Behaviours, Case, Command, Fault, LvmOrder, PerFault, ProfileName, RandomStream, Range, Scenario, StorageKind,
@@ -130,7 +131,11 @@ impl Trial {
             .groups
             .iter()
             .map(|it| format!("{} {:?} {} {}", it.persist, it.caw, it.adopt, it.kill_command.is_some()));
-        let volumes = lvm.volumes.iter().map(|it| format!("{:?} {:?}", it.on, it.standby));
+        let volumes = lvm.volumes.iter().map(|volume| {
+            let shared = if volume.mode == Mode::Shared { " shared" } else { "" };
+            let disk = if volume.is_vm_disk { " vm" } else { "" };
+            format!("{:?} {:?}{shared}{disk}", volume.on, volume.standby)
+        });
         let lines: Vec<_> = hosts.chain(events).chain(storages).chain(groups).chain(volumes).collect();
         digest(&[lines.join("\n").as_bytes(), &self.duration().to_le_bytes()])
     }

@@ -30,7 +30,8 @@ fn table(is_listed: impl Fn(&Finding) -> bool, has_prevention: bool) -> String {
         let fourth = if has_prevention { finding.prevention } else { finding.clients.words() };
         let (what, needs) =
             (with_code(finding.what), with_code(&format!("{}.{}", finding.needs(), finding.untested())));
-        row(&[&code(finding.scenario), &what, &needs, fourth, &finding.evidence()])
+        let report = finding.report.map(|report| format!("; [report](reports/{report}.md)")).unwrap_or_default();
+        row(&[&code(finding.scenario), &what, &needs, fourth, &(finding.evidence() + &report)])
     });
     let fourth = if has_prevention { "what prevents it " } else { "clients " };
     heading(&["scenario ", "what happens ", "it needs ", fourth, "evidence "]) + &rows.collect::<String>()
@@ -47,13 +48,11 @@ pub fn in_full() -> String {
     for (class, title, meaning) in CLASSES {
         text += &format!("### {title}\n\n{meaning}\n\n{}\n", table(|finding| finding.class == class, false));
     }
-    text += "### Repeat a finding without leaselab\n\n\
+    text += "### Commands that were not run\n\n\
         **These commands destroy data, and can reset a host.** Use two test hosts A and B that run wdmd and sanlock, and share an empty DISK.\n\
-        For LVM, they have started the group VG with the inactive volume LV. A plain bug without commands here needs a failed I/O at one exact step.\n";
-    for Finding { scenario, commands, .. } in ALL {
-        let Some(commands) = commands else { continue };
-        let state = if commands.were_run { "Real hosts have run such commands" } else { "These commands were not run" };
-        text += &format!("\n{}. {state}:\n\n```text\n{}```\n", code(scenario), commands.lines);
+        For LVM, they have started the group VG with the inactive volume LV. A plain bug with neither a report nor commands needs an I/O that fails or is slow at one exact step.\n";
+    for finding in ALL.iter().filter(|finding| !finding.untried_commands.is_empty()) {
+        text += &format!("\n{}:\n\n```text\n{}```\n", code(finding.scenario), finding.untried_commands);
     }
     text
 }

@@ -4,7 +4,7 @@ use super::Class::{self, Bug, Debatable, LostProtection, Overridden};
 use super::Need::{
     self, Caw, Circumstance, Classic, DuplicateHostId, NoTimeout, Override, RareRenewals, Sanlock5, Timeout,
 };
-use super::{Clients, ClusterRun, Commands, Finding, RestsOn, Variation};
+use super::{Clients, ClusterRun, Finding, RestsOn, Variation};
 use explain::weak_points::Behaviour;
 use model::history::Property;
 
@@ -42,6 +42,7 @@ const fn owners(class: Class, scenario: &'static str, what: &'static str, needs:
         scenario,
         property: Property::Exclusion,
         cluster: &[],
+        report: None,
         class,
         what,
         needs,
@@ -50,7 +51,7 @@ const fn owners(class: Class, scenario: &'static str, what: &'static str, needs:
         behaviour: None,
         rests_on: RestsOn::Sanlock,
         prevention: "",
-        commands: None,
+        untried_commands: "",
     }
 }
 
@@ -62,6 +63,8 @@ const fn writers(class: Class, scenario: &'static str, what: &'static str, needs
 /// All findings.
 pub static ALL: &[Finding] = &[
     Finding {
+        report: Some("newcomer"),
+        cluster: &[UNSTABLE],
         behaviour: Some(Behaviour::OwnerIoTimeout),
         clients: Clients::WaitingOrSlow,
         ..owners(
@@ -73,18 +76,11 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        report: Some("lvmlockd-killed"),
         behaviour: Some(Behaviour::BusyOrphan),
         cluster: &[UNSTABLE],
         clients: Clients::Persistent,
         prevention: "Never kill lvmlockd while a volume is active. If a command hangs for good, reboot the host.",
-        commands: Some(Commands {
-            lines: "A: lvchange -aey VG/LV\n\
-                A: s=$(cat /run/sanlock/sanlock.pid); kill -STOP $s; vgs & sleep 9\n\
-                A: kill -9 $(cat /run/lvmlockd.pid); sleep 1; kill -CONT $s\n\
-                A: sleep 8; sanlock client status    # lists no orphan\n\
-                B: lvchange -aey VG/LV               # succeeds, and the volume is still active on A\n",
-            were_run: true,
-        }),
         ..writers(
             Bug,
             "lvm-daemon-killed-before-sanlock-reads",
@@ -117,16 +113,13 @@ pub static ALL: &[Finding] = &[
     Finding {
         behaviour: Some(Behaviour::SharerExpiry),
         clients: Clients::Sharing,
-        commands: Some(Commands {
-            lines: "# sanlock 5 runs with -w 0 on both hosts.\n\
-                A: sanlock client init -s LS:0:DISK:0 -N 1; sanlock client init -r LS:R:DISK:1048576\n\
-                A: sanlock client add_lockspace -s LS:1:DISK:0\n\
-                B: sanlock client add_lockspace -s LS:2:DISK:0\n\
-                A: sanlock client command -r LS:R:DISK:1048576:SH &\n\
-                # Cut A off from DISK, and wait three minutes.\n\
-                B: sanlock client command -r LS:R:DISK:1048576 &    # gets the lease, and A's process lives\n",
-            were_run: false,
-        }),
+        untried_commands: "# sanlock 5 runs with -w 0 on both hosts.\n\
+            A: sanlock client init -s LS:0:DISK:0 -N 1; sanlock client init -r LS:R:DISK:1048576\n\
+            A: sanlock client add_lockspace -s LS:1:DISK:0\n\
+            B: sanlock client add_lockspace -s LS:2:DISK:0\n\
+            A: sanlock client command -r LS:R:DISK:1048576:SH &\n\
+            # Cut A off from DISK, and wait three minutes.\n\
+            B: sanlock client command -r LS:R:DISK:1048576 &    # gets the lease, and A's process lives\n",
         ..owners(
             Bug,
             "sharer-expires-without-timeout",
@@ -139,14 +132,11 @@ pub static ALL: &[Finding] = &[
         cluster: &[NEWEST_LVM],
         rests_on: RestsOn::SanlockAndFencing,
         prevention: "Keep the watchdog if volumes are ever shared, as in each migration.",
-        commands: Some(Commands {
-            lines: "# LVM 2.03.42, and a group with --setlockargs persist,notimeout,nowatchdog.\n\
-                A: lvchange -asy VG/LV\n\
-                # Cut A off from DISK, and wait three minutes.\n\
-                B: lvchange -aey VG/LV            # succeeds\n\
-                B: sg_persist --read-keys DISK    # still lists the key of A\n",
-            were_run: false,
-        }),
+        untried_commands: "# LVM 2.03.42, and a group with --setlockargs persist,notimeout,nowatchdog.\n\
+            A: lvchange -asy VG/LV\n\
+            # Cut A off from DISK, and wait three minutes.\n\
+            B: lvchange -aey VG/LV            # succeeds\n\
+            B: sg_persist --read-keys DISK    # still lists the key of A\n",
         ..writers(
             Bug,
             "lvm-sharer-not-fenced",
@@ -158,15 +148,12 @@ pub static ALL: &[Finding] = &[
         behaviour: Some(Behaviour::OwnerIoTimeout),
         clients: Clients::Waiting,
         cluster: &[not_shown(DEBIAN_12)],
-        commands: Some(Commands {
-            lines: "A: sanlock client init -s LS:0:DISK:0; sanlock client init -r LS:R:DISK:1048576\n\
-                A: sanlock client add_lockspace -s LS:1:DISK:0 -o 20\n\
-                A: sanlock client command -r LS:R:DISK:1048576 &\n\
-                # Cut A off from DISK just after a renewal. B asks at once after its join.\n\
-                B: sanlock client add_lockspace -s LS:2:DISK:0 -o 5\n\
-                B: sanlock client command -r LS:R:DISK:1048576 &    # gets the lease after 100 s; A keeps it for 160 s\n",
-            were_run: false,
-        }),
+        untried_commands: "A: sanlock client init -s LS:0:DISK:0; sanlock client init -r LS:R:DISK:1048576\n\
+            A: sanlock client add_lockspace -s LS:1:DISK:0 -o 20\n\
+            A: sanlock client command -r LS:R:DISK:1048576 &\n\
+            # Cut A off from DISK just after a renewal. B asks at once after its join.\n\
+            B: sanlock client add_lockspace -s LS:2:DISK:0 -o 5\n\
+            B: sanlock client command -r LS:R:DISK:1048576 &    # gets the lease after 100 s; A keeps it for 160 s\n",
         ..owners(
             Bug,
             "mixed-io-timeouts",
@@ -187,16 +174,13 @@ pub static ALL: &[Finding] = &[
         cluster: &[NEWEST_LVM],
         rests_on: RestsOn::Fencing,
         prevention: "Never start a group while its volumes are active. Reboot the host.",
-        commands: Some(Commands {
-            lines: "# LVM 2.03.42, and a group with --setlockargs persist,notimeout,nowatchdog.\n\
-                A: lvchange -aey VG/LV\n\
-                A: systemctl kill -s KILL lvmlockd; sleep 1; systemctl start lvmlockd\n\
-                A: vgchange --lockstart VG    # changes A's key, and does not join\n\
-                # Cut A off from DISK, and wait two minutes.\n\
-                B: lvchange -aey VG/LV            # succeeds\n\
-                B: sg_persist --read-keys DISK    # still lists a key of A\n",
-            were_run: false,
-        }),
+        untried_commands: "# LVM 2.03.42, and a group with --setlockargs persist,notimeout,nowatchdog.\n\
+            A: lvchange -aey VG/LV\n\
+            A: systemctl kill -s KILL lvmlockd; sleep 1; systemctl start lvmlockd\n\
+            A: vgchange --lockstart VG    # changes A's key, and does not join\n\
+            # Cut A off from DISK, and wait two minutes.\n\
+            B: lvchange -aey VG/LV            # succeeds\n\
+            B: sg_persist --read-keys DISK    # still lists a key of A\n",
         ..writers(
             Bug,
             "lvm-fenced-wrong-generation",
@@ -245,14 +229,11 @@ pub static ALL: &[Finding] = &[
     Finding {
         behaviour: Some(Behaviour::Grant),
         clients: Clients::Waiting,
-        commands: Some(Commands {
-            lines: "# A third host C. All three have joined LS, and A holds R. Switch A off, and wait 40 s.\n\
-                B: sanlock client command -r LS:R:DISK:1048576 &    # waits for A\n\
-                B: sanlock client rem_lockspace -s LS:2:DISK:0; sanlock client add_lockspace -s LS:2:DISK:0\n\
-                # Wait until B has the lease.\n\
-                C: sanlock client command -r LS:R:DISK:1048576 &    # gets it, too\n",
-            were_run: false,
-        }),
+        untried_commands: "# A third host C. All three have joined LS, and A holds R. Switch A off, and wait 40 s.\n\
+            B: sanlock client command -r LS:R:DISK:1048576 &    # waits for A\n\
+            B: sanlock client rem_lockspace -s LS:2:DISK:0; sanlock client add_lockspace -s LS:2:DISK:0\n\
+            # Wait until B has the lease.\n\
+            C: sanlock client command -r LS:R:DISK:1048576 &    # gets it, too\n",
         ..owners(
             Bug,
             "removed-and-added-during-a-wait",
@@ -281,16 +262,9 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        report: Some("host-id"),
         behaviour: Some(Behaviour::CawJoin),
         cluster: &[UNSTABLE],
-        commands: Some(Commands {
-            lines: "A: sanlock client init -s LS:0:DISK:0 -C 1; sanlock client init -r LS:R:DISK:1048576 -C 1\n\
-                A: sanlock client add_lockspace -s LS:1:DISK:0\n\
-                A: sanlock client command -r LS:R:DISK:1048576 &\n\
-                B: sanlock client add_lockspace -s LS:1:DISK:0      # succeeds; with -C 0 above, it fails with -262\n\
-                B: sanlock client command -r LS:R:DISK:1048576 &    # both hold the lease until A next renews\n",
-            were_run: true,
-        }),
         ..owners(
             LostProtection,
             "caw-host-id-taken",
@@ -387,6 +361,7 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        report: Some("restart"),
         behaviour: Some(Behaviour::Rejoin),
         untested: OTHER_NAME,
         cluster: &[UNSTABLE],
@@ -506,6 +481,7 @@ pub static ALL: &[Finding] = &[
         )
     },
     Finding {
+        report: Some("no-watchdog"),
         cluster: &[DEBIAN_12],
         prevention: "A working watchdog. `doctor --etc` checks the option.",
         ..writers(

@@ -3,12 +3,14 @@
 use crate::file::reader::{BadScenario, Reader};
 use model::harm::RunHarm;
 
+#[doc(hidden)]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Forbidden {
-    pub(crate) kill: bool,
-    pub(crate) reset: bool,
+#[non_exhaustive]
+pub struct Forbidden {
+    pub kill: bool,
+    pub reset: bool,
     /// For how long each VM, volume or lease may be down in one run. `None`: for any time.
-    pub(crate) downtime_micros_max: Option<u64>,
+    pub downtime_micros_max: Option<u64>,
 }
 
 impl Forbidden {

@@ -530,6 +530,12 @@ impl Scenario {
         &self.manager.settings.extras
     }
 
+    /// Returns what `never` and `max_downtime` say.
+    #[doc(hidden)]
+    pub fn forbidden(&self) -> crate::file::forbidden::Forbidden {
+        self.extras().forbidden
+    }
+
     /// Whether the file has `never` or `max_downtime`.
     #[doc(hidden)]
     pub fn limits_harm(&self) -> bool {

@@ -17,6 +17,10 @@ use std::path::{Path, PathBuf};
 /// What no comparison covers.
 const NOT_COMPARED: &str = "This is one run with one timing. Only these rows were compared, not the rules that \
     `simulate` checks.";
+const TRY_AGAIN: &str = "This says nothing about the scenario. If this computer was busy, run the command again while \
+    it does nothing else.";
+/// If fewer simulated runs than this many in 100 agree, the answer warns that the agreement says little.
+const WEAK_AGREEMENT: u64 = 10;
 
 #[derive(Args, Debug)]
 #[group(skip)]
@@ -41,7 +45,8 @@ fn suite_named(name: String) -> Suite {
     Suite::ALL.into_iter().find(|suite| suite.name() == name).expect("clap has checked it")
 }
 
-/// Returns the exit status: 0 if both sides agree, 1 if they differ, 3 if the run is undecided.
+/// Returns the exit status: 0 if both sides agree, 1 if they differ or the hosts have done forbidden harm, and 3 if the
+/// run is undecided.
 pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let Arguments { suite, overlay, outputs, .. } = &all.cluster;
     let scenario = one_scenario(&all.subjects)?;
@@ -64,7 +69,7 @@ pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Mis
             drop(progress);
             screen
                 .with_headline(severity_if(false, true))
-                .prose(&format!("Undecided: no guests were made: {reason}.\n"))?;
+                .prose(&format!("Undecided: no guests were made: {reason}.\n{TRY_AGAIN}\n"))?;
             return Ok(3);
         }
     };
@@ -78,7 +83,7 @@ pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Mis
     Destination::new(&folder.join("record.json"), Content::Json, all.force)?.write_text(&format!("{document:#}\n"))?;
     let comparison = Comparison::new(&trial, &record);
     let (status, word) = match comparison.conclusion {
-        Conclusion::Agree => (0, "agree"),
+        Conclusion::Agree => (u8::from(!comparison.forbidden.is_empty()), "agree"),
         Conclusion::Differ => (1, "differ"),
         _ => (3, "undecided"),
     };
@@ -86,6 +91,9 @@ pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Mis
         document["undecided"] = reason.as_str().into();
     }
     (document["conclusion"], document["comparison"]) = (word.into(), serde_json::json!(comparison.rows));
+    (document["agreeing_runs"], document["simulated_runs"]) =
+        (comparison.agreeing.into(), comparison.predictions.into());
+    document["forbidden"] = serde_json::json!(comparison.forbidden);
     screen.with_headline(severity_if(status == 1, status == 3));
     print(&trial, &record, &comparison, screen)?;
     screen.lines(&format!("\nTranscript and outputs: {}\n", folder.display()))?;
@@ -117,17 +125,34 @@ fn free_folder(name: &str) -> PathBuf {
     all.find(|folder| !Path::new(folder).exists()).expect("numbers do not end").into()
 }
 
-fn print(trial: &Trial, record: &Record, comparison: &Comparison, screen: &mut Screen) -> Result<(), Misuse> {
+/// Says what has happened on the hosts, whether the scenario allows it, and how well the simulator has predicted it.
+fn headline(comparison: &Comparison) -> String {
+    let Comparison { agreeing, predictions, .. } = *comparison;
     let harms = match comparison.harms.is_empty() {
-        true => "this run had no second writer and no reset".to_owned(),
+        true => "no lock was lost, no write failed, and there was no second writer and no reset".to_owned(),
         false => comparison.harms.join(", and "),
     };
-    let headline = match &comparison.conclusion {
-        Conclusion::Agree => format!("On real hosts, {harms}. The simulator agrees."),
-        Conclusion::Undecided(reason) if comparison.harms.is_empty() => format!("Undecided: {reason}."),
-        Conclusion::Undecided(reason) => format!("Undecided: {reason}. Before that, {harms}."),
-        _ => format!("On real hosts, {harms}. The simulator differs in the rows with a !."),
+    let simulator = match &comparison.conclusion {
+        Conclusion::Undecided(reason) if comparison.harms.is_empty() => {
+            return format!("Undecided: {reason}.\n{TRY_AGAIN}");
+        }
+        Conclusion::Undecided(reason) => return format!("Undecided: {reason}. Before that, {harms}.\n{TRY_AGAIN}"),
+        Conclusion::Agree if agreeing * 100 < predictions * WEAK_AGREEMENT => {
+            format!("The simulator agrees in only {agreeing} of its {predictions} runs, which is weak evidence.")
+        }
+        Conclusion::Agree => format!("The simulator agrees in {agreeing} of its {predictions} runs."),
+        _ => "The simulator differs in the rows with a !.".to_owned(),
     };
+    let mut headline = format!("On the emulated hosts, {harms}. {simulator}");
+    if !comparison.forbidden.is_empty() {
+        headline +=
+            &format!("\nThe run fails, because the scenario forbids this: {}.", comparison.forbidden.join(", and "));
+    }
+    headline
+}
+
+fn print(trial: &Trial, record: &Record, comparison: &Comparison, screen: &mut Screen) -> Result<(), Misuse> {
+    let headline = headline(comparison);
     let Record { scenario, seed, suite, overlay, releases, .. } = record;
     let (lvm, sanlock, multipath) = (&releases.lvm, &releases.sanlock, &releases.multipath);
     let (suite, overlay) = (suite.name(), if *overlay { " with your overlay" } else { "" });
@@ -150,6 +175,6 @@ fn print(trial: &Trial, record: &Record, comparison: &Comparison, screen: &mut S
     };
     let simulator = format!("simulator, {} runs ", comparison.predictions);
     let rows: Vec<_> = comparison.rows.iter().map(cells).collect();
-    screen.lines(&format!("\n{}", columns(&[" ", " ", "real hosts ", &simulator], &rows)))?;
+    screen.lines(&format!("\n{}", columns(&[" ", " ", "emulated hosts ", &simulator], &rows)))?;
     screen.prose(&format!("\n{}\n", [&[NOT_COMPARED.to_owned()], &trial.remarks[..]].concat().join(" ")))
 }

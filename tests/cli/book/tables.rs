@@ -33,13 +33,13 @@ fn each_finding_shows_its_violation_and_its_conditions() {
 
 #[test]
 fn the_findings_of_the_readme_have_the_evidence_that_it_states() {
-    for (index, row) in Page::read("README.md").table("What leaselab has found").iter().enumerate() {
+    let readme = Page::read("README.md");
+    let rows = readme.table("What leaselab has found");
+    assert_eq!(rows.len(), findings::ALL.iter().filter(|finding| finding.report.is_some()).count());
+    for row in rows {
         let finding = findings::ALL.iter().find(|finding| finding.scenario == row[0]).expect(row[0]);
-        let has_evidence = match index {
-            0 => finding.conditions().contains("sandbox (sanlock 5.1.1)"),
-            _ => finding.cluster.iter().any(|run| run.is_shown && run.sanlock == "5.1.1"),
-        };
-        assert!(has_evidence, "{}", row[0]);
+        assert!(finding.cluster.iter().any(|run| run.is_shown), "{}", row[0]);
+        assert!(row[1].contains(&format!("reports/{}.md", finding.report.expect(row[0]))), "{}", row[0]);
     }
 }
 

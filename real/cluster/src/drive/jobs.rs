@@ -177,16 +177,27 @@ impl Driver<'_> {
             let wants =
                 if self.follower.was_used(lock) { volume.standby.contains(&host.0) } else { volume.on == Some(host.0) };
             if wants && volume.group == group && self.follower.mode(host, lock).is_none() {
-                self.queue(host, Job::Lvm(LvmCommand { verb: LvmVerb::Activate, lock }, None));
+                self.queue(host, Job::Lvm(LvmCommand { verb: volume.activation(), lock }, None));
             }
         }
     }
 
     /// Returns the script of a job. `None`: there is nothing to do.
     fn script_of(&mut self, host: Host, job: &Job) -> Option<String> {
-        let devices: String = self.volumes().map(|lock| format!(" {}", self.commands.device(lock))).collect();
+        if let Job::Lvm(LvmCommand { verb: LvmVerb::Share, lock }, Some(Migration { from, to, .. })) = *job
+            && host == to
+            && self.trial.scenario.lvm.is_vm_disk(lock)
+        {
+            self.state(host).incoming.insert(lock, from);
+        }
+        let (mut devices, mut awaited) = (String::new(), String::new());
+        for lock in self.volumes() {
+            let list = if self.state(host).incoming.contains_key(&lock) { &mut awaited } else { &mut devices };
+            *list += &format!(" {}", self.commands.device(lock));
+        }
+        let awaited = if awaited.is_empty() { awaited } else { format!(" volumes list{awaited};") };
         // The users of a volume come back when the command is over, if the volume is still active.
-        let with_users = |script: String| format!("{script}\nstatus=$?; volumes use{devices}; exit $status");
+        let with_users = |script: String| format!("{script}\nstatus=$?; volumes use{devices};{awaited} exit $status");
         let script = match job {
             Job::Boot(script) | Job::Shell(script) => return Some(script.clone()),
             Job::Join(lockspace) => return Some(self.commands.join(host, *lockspace)),
@@ -288,7 +299,10 @@ impl Driver<'_> {
             let mode = changed.filter(|(it, _)| *it == lock).map(|(_, mode)| mode).or(before);
             match (is_active, before) {
                 (true, _) => self.follower.has(host, lock, mode.unwrap_or(Mode::Exclusive)),
-                (false, Some(_)) => self.lose(host, lock),
+                (false, Some(_)) => {
+                    self.state(host).incoming.remove(&lock);
+                    self.lose(host, lock);
+                }
                 (false, None) => {}
             }
             if is_active && (before.is_none() || mode != before) {
@@ -315,14 +329,34 @@ impl Driver<'_> {
     ) {
         let Migration { from, to, lasts } = migration;
         let next = |verb| Job::Lvm(LvmCommand { verb, lock }, Some(migration));
-        let last = Job::Lvm(LvmCommand { verb: LvmVerb::Activate, lock }, None);
         match (verb, host == from, is_done) {
             (LvmVerb::Share, true, true) if self.state(to).is_on => self.queue(to, next(LvmVerb::Share)),
-            (LvmVerb::Share, true, true) | (LvmVerb::Share, false, false) => self.queue(from, last),
+            (LvmVerb::Share, true, true) | (LvmVerb::Share, false, false) => {
+                self.state(to).incoming.remove(&lock);
+                self.end_migration(from, lock);
+            }
             (LvmVerb::Share, false, true) => self.after(Some(lasts), Due::Job(from, next(LvmVerb::Deactivate))),
-            (LvmVerb::Deactivate, ..) => self.queue(to, last),
+            (LvmVerb::Deactivate, _, false) if self.state(to).incoming.contains_key(&lock) => self.abandon(to, lock),
+            (LvmVerb::Deactivate, ..) => {
+                self.state(to).incoming.remove(&lock);
+                self.end_migration(to, lock);
+            }
             _ => {}
         }
+    }
+
+    /// Lets the host that keeps a volume use it, in the volume's own mode.
+    fn end_migration(&mut self, host: Host, lock: ResourceIx) {
+        let job = match self.trial.scenario.lvm.volume(lock.0).map(|volume| volume.mode) {
+            Some(Mode::Shared) => Job::Shell(format!("volumes use {}", self.commands.device(lock))),
+            _ => Job::Lvm(LvmCommand { verb: LvmVerb::Activate, lock }, None),
+        };
+        self.queue(host, job);
+    }
+
+    /// Lets a host deactivate the disk of a VM that will not arrive.
+    pub(super) fn abandon(&mut self, host: Host, lock: ResourceIx) {
+        self.queue(host, Job::Lvm(LvmCommand { verb: LvmVerb::Deactivate, lock }, None));
     }
 
     fn pause(&mut self, host: Host) {

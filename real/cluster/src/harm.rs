@@ -1,0 +1,71 @@
+//! Words the harm of a run on the cluster, and judges it by the limits of its scenario.
+
+use crate::SECOND;
+use crate::comparison::hosts;
+use crate::observation::{Mishap, Observation};
+use crate::record::Record;
+use scenarios::Scenario;
+
+/// Returns a clause for each kind of harm, the worst first.
+pub(crate) fn all(record: &Record, is_plain: bool) -> Vec<String> {
+    let observation = &record.observation;
+    let mut harms = Vec::new();
+    for subject in &observation.subjects {
+        if subject.two_writers.is_some() {
+            harms.push(format!("two hosts wrote to {}", subject.name));
+        } else if subject.two_owners.is_some() && is_plain {
+            harms.push(format!("two hosts owned {}", subject.name));
+        }
+    }
+    harms.extend(resets(observation));
+    if !observation.lost.is_empty() {
+        harms.push(format!("{} lost a lockspace", hosts(observation.lost.iter().map(|lost| &lost.host))));
+    } else {
+        harms.extend(kills(observation));
+    }
+    harms.extend(on_hosts("writes failed", &observation.failed_writes));
+    for run in &record.procedures {
+        if let Some(step) = &run.stopped_at {
+            harms.push(format!("{} stopped on {} at `{step}`", run.name, run.host));
+        }
+    }
+    harms
+}
+
+/// Returns a clause for each limit of `never` and `max_downtime` that the run has broken.
+pub(crate) fn forbidden(scenario: &Scenario, observation: &Observation) -> Vec<String> {
+    let limits = scenario.forbidden();
+    let mut broken = Vec::new();
+    if limits.kill {
+        broken.extend(kills(observation));
+    }
+    // As in the simulator, a reset kills the users of its host.
+    let has_reset_a_user = observation.resets.iter().any(|reset| {
+        let mut uses = observation.subjects.iter().flat_map(|subject| &subject.uses);
+        uses.any(|used| used.host == reset.host && used.until == Some(reset.at))
+    });
+    if limits.reset || limits.kill && has_reset_a_user {
+        broken.extend(resets(observation));
+    }
+    for subject in &observation.subjects {
+        if let (Some(downtime), Some(most)) = (subject.downtime, limits.downtime_micros_max)
+            && downtime * SECOND > most
+        {
+            broken.push(format!("no host wrote to {} for {downtime} s", subject.name));
+        }
+    }
+    broken
+}
+
+fn resets(observation: &Observation) -> Option<String> {
+    let resets = &observation.resets;
+    (!resets.is_empty()).then(|| format!("the watchdog reset {}", hosts(resets.iter().map(|reset| &reset.host))))
+}
+
+fn kills(observation: &Observation) -> Option<String> {
+    on_hosts("sanlock tried to stop the users of its leases", &observation.kills)
+}
+
+fn on_hosts(what: &str, mishaps: &[Mishap]) -> Option<String> {
+    (!mishaps.is_empty()).then(|| format!("{what} on {}", hosts(mishaps.iter().map(|mishap| &mishap.host))))
+}

@@ -1,0 +1,110 @@
+//! A *session*: plain commands that two emulated hosts run one after the other, and what they print.
+//!
+//! The reports in `docs/findings/reports` are sessions. The hosts have the settings of their packages, one empty disk,
+//! and no daemon of sanlock or LVM running. The simulator has no part in a session.
+
+use crate::commands::Commands;
+use crate::drive::with_date;
+use crate::guest::Start;
+use crate::image::{Image, Releases, empty_disks, make_once};
+use crate::packages::Suite;
+use crate::rack::{ARRAY, Message, Rack};
+use crate::trial::Trial;
+use crate::{SECOND, Watch};
+use scenarios::Scenario;
+use serde::{Deserialize, Serialize};
+use std::path::Path;
+
+/// The labels of the hosts, in the order of their guests.
+const HOSTS: [&str; 2] = ["A", "B"];
+/// The hosts and the storage of a session, as a scenario.
+const CLUSTER: &str = "[cluster]\nhosts = 2\nno_path_retry = 16\n";
+/// The longest time that a session may take.
+const LIMIT: u64 = 900 * SECOND;
+
+/// The record of a session.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Session {
+    /// Whose packages the guests had.
+    pub suite: Suite,
+    /// What the guests ran.
+    pub releases: Releases,
+    /// The commands in their order.
+    pub steps: Vec<SessionStep>,
+}
+
+/// One command of a session.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SessionStep {
+    /// The label of its host.
+    pub host: String,
+    /// A line for the shell.
+    pub command: String,
+    /// What it had printed when the shell ended.
+    pub output: Vec<String>,
+    /// When that was, in seconds since the first command.
+    pub ended: u64,
+}
+
+impl SessionStep {
+    /// Reads the steps of a text in which each command follows the prompt of its host, as in `A# sanlock client status`.
+    /// The lines below a command are its output.
+    pub fn all_of(text: &str) -> Vec<SessionStep> {
+        let mut steps: Vec<SessionStep> = Vec::new();
+        for line in text.lines() {
+            if let Some((host, command)) = line.split_once("# ").filter(|(host, _)| HOSTS.contains(host)) {
+                steps.push(SessionStep { host: host.into(), command: command.into(), output: Vec::new(), ended: 0 });
+            } else if let Some(step) = steps.last_mut() {
+                step.output.push(line.to_owned());
+            }
+        }
+        steps
+    }
+}
+
+impl Session {
+    /// Runs the commands of these steps. `folder` gets the transcript, and a folder with the outputs of each host.
+    pub fn run(mut steps: Vec<SessionStep>, image: &Image, folder: &Path, watch: Watch<'_>) -> Result<Session, String> {
+        let mut rack = set_up(image, folder, watch)?;
+        rack.begin_scenario();
+        for step in &mut steps {
+            let guest = 1 + HOSTS.iter().position(|host| *host == step.host).expect("it was read as a prompt");
+            step.output = run_command(&mut rack, guest, &step.command)?;
+            step.ended = rack.now() / SECOND;
+        }
+        rack.collect(&[1, 2])?;
+        Ok(Session { suite: image.suite, releases: image.releases.clone(), steps })
+    }
+}
+
+fn set_up<'a>(image: &Image, folder: &Path, watch: Watch<'a>) -> Result<Rack<'a>, String> {
+    let scenario = Scenario::parse("session", "session", CLUSTER).expect("it is a scenario");
+    let trial = Trial::new(&scenario, &image.releases, Some(0))?;
+    let (commands, disks) = (Commands::new(&trial, &image.releases), image.disks(""));
+    make_once(&disks, |partial| empty_disks(partial).map(drop))?;
+
+    let mut rack = Rack::new(folder, HOSTS.map(str::to_owned).to_vec(), "running the commands", watch)?;
+    rack.start(ARRAY, Start::Restore(&image.folder), Some((&disks.join("disks"), false)))?;
+    rack.run(ARRAY, &commands.serve())?;
+    for guest in [1, 2] {
+        rack.start(guest, Start::Restore(&image.folder), None)?;
+        rack.is_needed[guest] = true;
+    }
+    rack.run_all(&[1, 2].map(|guest| (guest, with_date(&commands.attach(guest)))))?;
+    Ok(rack)
+}
+
+/// Returns the output of a command, whatever its exit status.
+fn run_command(rack: &mut Rack<'_>, guest: usize, command: &str) -> Result<Vec<String>, String> {
+    let awaited = rack.send(guest, command);
+    while rack.now() < LIMIT {
+        match rack.next()? {
+            Some((_, Message::Ended { ticket, output, .. })) if ticket == awaited => return Ok(output),
+            Some((_, Message::Reset)) => return Err(format!("the watchdog reset a host during `{command}`")),
+            _ => {}
+        }
+    }
+    Err(format!("`{command}` has not ended"))
+}
