@@ -37,10 +37,10 @@ const NOT_DRAWN: &[(&str, Reason)] = &[
     ("*.init event.init-as event.format", Beyond("Nothing is initialised while it is used.")),
     ("event.join-as.offset", Beyond("Each sector has one writer.")),
     ("*.repeat-report", Beyond("A report of a host reaches the manager at most once.")),
-    ("incident host.label event.procedure", Irrelevant("only reports and real hosts read them")),
+    ("incident site host.label event.procedure", Irrelevant("only reports and real hosts read them")),
     (
         "expect.hardened expect.sanlock_3_8_5 expect.sanlock_5_1 expect.without_leases expect.bugs expect.pinned \
-         expect.never expect.max_downtime run.bound",
+         expect.never expect.kills_allowed_on expect.max_downtime run.bound",
         Irrelevant("they say how a run is judged"),
     ),
     ("behaviours run.profile host.profile faults.NAME.only", Irrelevant("the command line chooses the engine")),
@@ -49,7 +49,13 @@ const NOT_DRAWN: &[(&str, Reason)] = &[
         Irrelevant("they choose among commands that events draw, and say which writes to a volume are harm"),
     ),
     ("workload.waits_until_listed", Irrelevant("it only delays requests, which searches draw at any time")),
-    ("host.no_path_retry storage.no_path_retry", Irrelevant("the reader turns them into `kind` or `fails_after`")),
+    (
+        "host.no_path_retry storage.no_path_retry storage.timeo storage.retrans storage.soft storage.hard",
+        Irrelevant("the reader turns them into `kind` or `fails_after`"),
+    ),
+    ("storage.vers", Irrelevant("it only lets I/O wait longer, and searches draw `fails_after` and `hard`")),
+    ("storage.reconnect", Irrelevant("it only prolongs a cut, and searches draw cuts of any length")),
+    ("lockspace.io_timeout", Irrelevant("searches give each host its own, and a lockspace knows no other's")),
 ];
 
 /// The keys whose limits only keep a file small, or that no daemon sees. For all others, a search draws both limits.

@@ -65,11 +65,18 @@ impl<'a> Commands<'a> {
             let disks = self.disks.iter().enumerate().filter(|(_, disk)| disk.storage == storage);
             format!("serve {}{}", storage + 1, disks.map(|(number, _)| format!(" {number}")).collect::<String>())
         };
-        (0..self.trial.scenario.storages.len() as u8).map(serve).collect::<Vec<_>>().join(" && ")
+        let mut commands: Vec<_> = (0..self.trial.scenario.storages.len() as u8).map(serve).collect();
+        if self.trial.has_nfs() {
+            commands.push(format!("serve-files {}", self.disks.len()));
+        }
+        commands.join(" && ")
     }
 
     /// Attaches the disks of a host that has just started. `number` is that of its guest.
     pub(crate) fn attach(&self, number: usize) -> String {
+        if self.trial.has_nfs() {
+            return self.mount(number);
+        }
         let Scenario { lvm, storages, .. } = &self.trial.scenario;
         let map = |(number, disk): (usize, &Disk)| {
             let retries = self.trial.no_path_retry(disk.storage);
@@ -88,6 +95,19 @@ impl<'a> Commands<'a> {
             storages = storages.len(),
             disks = self.disks.len(),
         )
+    }
+
+    /// Mounts each storage as vdsm does, with the scenario's options.
+    fn mount(&self, number: usize) -> String {
+        let mut lines = vec![format!("set -e\nattach {number} 0 0")];
+        for storage in 0..self.trial.scenario.storages.len() {
+            let options = self.trial.scenario.mount(storage).expect("all storages have them");
+            let (address, folder) = (format!("10.1.0.{}", storage + 1), format!("/mnt/{storage}"));
+            lines.push(format!("mkdir -p {folder}"));
+            let export = if options.is_version_4 { "/" } else { "/export" };
+            lines.push(format!("mount -t nfs -o {options},nosharecache,nolock {address}:{export} {folder}"));
+        }
+        lines.join("\n")
     }
 
     /// Attaches the disks of a host, gives it the scenario's settings, and starts its services.
@@ -206,7 +226,8 @@ impl<'a> Commands<'a> {
     /// Joins a lockspace of plain leases, unless the host has joined it.
     pub(crate) fn join(&self, host: Host, lockspace: LockspaceIx) -> String {
         let plan = &self.trial.scenario.hosts[usize::from(host.0)];
-        let (area, timeout) = (self.lockspace(lockspace, plan.host_id), plan.io_timeout.low);
+        let own_timeout = self.trial.scenario.own_io_timeout(lockspace.0.into()).map(u64::from);
+        let (area, timeout) = (self.lockspace(lockspace, plan.host_id), own_timeout.unwrap_or(plan.io_timeout.low));
         format!(
             "sanlock client inq_lockspace -s {area} >/dev/null || sanlock client add_lockspace -s {area} -o {timeout}"
         )
@@ -215,12 +236,15 @@ impl<'a> Commands<'a> {
     /// Acquires a plain lease in a new process of this name, which then writes a block of its own.
     pub(crate) fn acquire(&self, client: &str, resource: ResourceIx) -> String {
         let (lease, block) = (self.lease(resource), DATA_OFFSET / 4096 + u64::from(resource.0));
-        format!("holder {client} {lease} {} {block}", path_of(self.trial.setup.resource(resource).place.disk.0.into()))
+        format!(
+            "holder {client} {lease} {} {block}",
+            self.path_of(self.trial.setup.resource(resource).place.disk.0.into())
+        )
     }
 
     pub(crate) fn lease(&self, resource: ResourceIx) -> String {
         let (setup, place) = (&self.trial.setup, self.trial.setup.resource(resource).place);
-        format!("{}:{}:{}", setup.resource_text(resource), path_of(place.disk.0.into()), place.offset)
+        format!("{}:{}:{}", setup.resource_text(resource), self.path_of(place.disk.0.into()), place.offset)
     }
 
     /// Whether the script runs a procedure. The set-up then leaves out what that procedure is to set up.
@@ -230,7 +254,7 @@ impl<'a> Commands<'a> {
 
     fn lockspace(&self, lockspace: LockspaceIx, host_id: u64) -> String {
         let plan = &self.trial.scenario.lockspaces[usize::from(lockspace.0)];
-        format!("{}:{host_id}:{}:{}", plan.name, path_of(plan.storage.into()), plan.offset)
+        format!("{}:{host_id}:{}:{}", plan.name, self.path_of(plan.storage.into()), plan.offset)
     }
 
     fn lock_options(&self, group: u8) -> String {
@@ -264,10 +288,16 @@ impl<'a> Commands<'a> {
     }
 
     fn disks_where(&self, is_wanted: impl Fn(&Disk) -> bool) -> Vec<String> {
-        self.disks.iter().enumerate().filter(|(_, disk)| is_wanted(disk)).map(|(number, _)| path_of(number)).collect()
+        self.disks
+            .iter()
+            .enumerate()
+            .filter(|(_, disk)| is_wanted(disk))
+            .map(|(number, _)| self.path_of(number))
+            .collect()
     }
-}
 
-fn path_of(disk: usize) -> String {
-    format!("/dev/mapper/disk{disk}")
+    /// Returns the device of a disk, or with NFS its file. There each storage has one.
+    fn path_of(&self, disk: usize) -> String {
+        if self.trial.has_nfs() { format!("/mnt/{disk}/disk{disk}") } else { format!("/dev/mapper/disk{disk}") }
+    }
 }

@@ -34,7 +34,8 @@ const CUT_ECHO: u64 = 40 * SECOND;
 pub fn run(trial: &Trial, image: &Image, folder: &Path, watch: Watch<'_>) -> Record {
     let (mut record, commands) = (Record::new(trial, image), Commands::new(trial, &image.releases));
     let labels = trial.scenario.hosts.iter().map(|host| host.label.clone()).collect();
-    let result = formatted_disks(&commands, image, folder, watch).and_then(|disks| {
+    let disks = if trial.has_nfs() { image.empty_disks() } else { formatted_disks(&commands, image, folder, watch) };
+    let result = disks.and_then(|disks| {
         let rack = Rack::new(folder, labels, "starting the guests", watch)?;
         let mut driver = Driver::new(trial, image, commands, rack, &mut record);
         let result = driver.set_up(&disks).and_then(|()| driver.drive());
@@ -152,6 +153,11 @@ impl<'a> Driver<'a> {
         self.all_hosts().try_for_each(|host| self.start_guest(host))?;
         while self.hosts.iter().any(|state| state.running.is_some() || !state.jobs.is_empty()) {
             self.turn()?;
+        }
+        // The files of NFS are in the array's memory, so no cache has them.
+        if self.trial.has_nfs() {
+            let wait = "until sanlock client status >/dev/null; do sleep 1; done";
+            self.rack.run(guest_of(self.commands.formatter()), &format!("{wait}\n{}", self.commands.format()))?;
         }
         let scenario = &self.trial.scenario;
         for (host, plan) in self.all_hosts().zip(&scenario.hosts) {

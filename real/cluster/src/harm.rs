@@ -4,6 +4,7 @@ use crate::SECOND;
 use crate::comparison::hosts;
 use crate::observation::{Mishap, Observation};
 use crate::record::Record;
+use model::setup::Host;
 use scenarios::Scenario;
 
 /// Returns a clause for each kind of harm, the worst first.
@@ -37,7 +38,13 @@ pub(crate) fn forbidden(scenario: &Scenario, observation: &Observation) -> Vec<S
     let limits = scenario.forbidden();
     let mut broken = Vec::new();
     if limits.kill {
-        broken.extend(kills(observation));
+        let is_allowed = |label: &str| {
+            let mut hosts = (0..).zip(&scenario.hosts);
+            hosts.any(|(index, host)| host.label == label && limits.kills_allowed_on.contains(Host(index)))
+        };
+        let mut forbidden = observation.clone();
+        forbidden.kills.retain(|kill| !is_allowed(&kill.host));
+        broken.extend(kills(&forbidden));
     }
     // As in the simulator, a reset kills the users of its host.
     let has_reset_a_user = observation.resets.iter().any(|reset| {

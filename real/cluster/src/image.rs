@@ -71,6 +71,13 @@ impl Image {
         self.folder.with_file_name(format!("disks-{}", digest(&[self.programs.as_bytes(), commands.as_bytes()])))
     }
 
+    /// Returns an empty file for the array, from the cache.
+    pub(crate) fn empty_disks(&self) -> Result<PathBuf, String> {
+        let folder = self.disks("");
+        make_once(&folder, |partial| empty_disks(partial).map(drop))?;
+        Ok(folder.join("disks"))
+    }
+
     /// Returns the image from the cache, and makes the parts that are missing. The files of `overlay` replace those of
     /// the packages.
     pub fn open(suite: Suite, overlay: Option<&Path>, cache: &Path, watch: Watch<'_>) -> Result<Image, String> {

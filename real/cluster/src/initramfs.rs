@@ -16,8 +16,10 @@ const TEXT: u32 = 0o100_644;
 /// The folders that are links into `/usr`.
 const MERGED: [&str; 4] = ["bin", "sbin", "lib", "lib64"];
 /// Parts of the packages that would only cost memory, or time at each boot.
-const NEEDLESS: [&str; 9] = [
+const NEEDLESS: [&str; 11] = [
     "usr/share/",
+    "usr/bin/python",
+    "usr/lib/python",
     "usr/lib/x86_64-linux-gnu/gconv",
     "usr/lib/x86_64-linux-gnu/perl",
     "usr/lib/x86_64-linux-gnu/libperl",
@@ -33,15 +35,15 @@ const UDEV_RULES: [&str; 5] = ["50-udev-default", "55-dm", "55-scsi-sg3_id", "56
 const MODULES: &str =
     "crc32c_generic crct10dif_generic crc64_rocksoft_generic virtio_pci virtio_net virtio_console dm_mod";
 const MODULES_OF_ROLES: [(&str, &str); 2] = [
-    ("host", "sd_mod sg iscsi_tcp scsi_dh_alua dm_multipath dm_service_time i6300esb"),
-    ("array", "virtio_blk target_core_iblock iscsi_target_mod"),
+    ("host", "sd_mod sg iscsi_tcp scsi_dh_alua dm_multipath dm_service_time i6300esb nfsv3 nfsv4"),
+    ("array", "virtio_blk target_core_iblock iscsi_target_mod nfsd"),
 ];
 
 macro_rules! files {
     ($folder:literal: $($name:literal)*) => { &[$(($name, include_str!(concat!($folder, $name)))),*] };
 }
 
-const SCRIPTS: &[(&str, &str)] = files!("../guest/": "agent" "attach" "collect" "forget-keys" "holder" "init" "outputs" "serve" "tend" "vgchange" "volumes" "writer");
+const SCRIPTS: &[(&str, &str)] = files!("../guest/": "agent" "attach" "collect" "forget-keys" "holder" "init" "outputs" "serve" "serve-files" "tend" "vgchange" "volumes" "writer");
 const SETTINGS: &[(&str, &str)] = files!("../guest/etc/":
     "group" "passwd" "iscsi/iscsid.conf" "lvm/lvm.conf" "systemd/journald.conf"
     "systemd/system/agent.service" "systemd/system/basic.target" "systemd/system/lab.target"

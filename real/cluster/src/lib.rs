@@ -1,13 +1,13 @@
 //! Runs a scenario on emulated hosts with the real programs, and compares the result with the simulator's.
 //!
-//! The *cluster* consists of guests of QEMU: the hosts, and an iSCSI array. They run unmodified Debian packages, and
+//! The *cluster* consists of guests of QEMU: the hosts, and an array with iSCSI and NFS. They run unmodified Debian packages, and
 //! the scripts in `guest/`. A scenario leaves much to chance, so both sides run a [`Trial`]: the scenario with fixed
 //! times. Each run gives an [`Observation`], and a [`Record`] keeps that of the cluster.
 //!
 //! ```text
 //! packages -> image -> guest, switch -> rack -> drive --+
 //!                                                       +-> follower -> observation -> comparison, harm
-//! repeatable -> trial (clients) --------> predict ------+
+//! repeatable -> trial ------------------> predict ------+
 //! ```
 
 mod clients;
@@ -19,6 +19,7 @@ mod guest;
 mod harm;
 mod image;
 mod initramfs;
+mod moments;
 mod observation;
 mod packages;
 mod predict;
@@ -26,6 +27,7 @@ mod rack;
 mod record;
 mod repeatable;
 mod session;
+mod stand_ins;
 mod switch;
 mod trial;
 

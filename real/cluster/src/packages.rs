@@ -10,7 +10,7 @@ use std::time::Duration;
 
 /// What the guests need, apart from the dependencies of these packages.
 pub(crate) const PACKAGES: &str = "base-files bash busybox-static coreutils findutils grep mount systemd udev open-iscsi \
-    multipath-tools sg3-utils lvm2 lvm2-lockd sanlock";
+    multipath-tools sg3-utils lvm2 lvm2-lockd sanlock nfs-kernel-server";
 const KEYRING: &str = "/usr/share/keyrings/debian-archive-keyring.gpg";
 
 /// The release of Debian whose packages the guests run.
@@ -76,7 +76,8 @@ impl<'a> Apt<'a> {
         for part in ["lists/partial", "cache/archives/partial"] {
             fs::create_dir_all(apt.folder.join(part)).map_err(about(&apt.folder))?;
         }
-        let question = ["indextargets", "--format", "$(REPO_URI)", "Origin: Debian", "Label: Debian"];
+        let question =
+            ["indextargets", "-oAPT::Default-Release=", "--format", "$(REPO_URI)", "Origin: Debian", "Label: Debian"];
         let mirrors = apt.output_of(Command::new("apt-get").args(question))?;
         let mirror = mirrors.lines().next().unwrap_or("http://deb.debian.org/debian");
         let source = format!("deb [arch=amd64 signed-by={KEYRING}] {mirror} {} main\n", suite.code_name());
@@ -88,7 +89,9 @@ impl<'a> Apt<'a> {
     fn run(&self, arguments: &[&str]) -> Result<String, String> {
         let paths = [("Etc::SourceList", "sources.list"), ("State::Lists", "lists"), ("Cache", "cache")];
         let paths = paths.map(|(option, name)| format!("-oDir::{option}={}", self.folder.join(name).display()));
-        let options = "-qq -oDir::Etc::SourceParts=/dev/null -oDir::State::Status=/dev/null -oAcquire::Languages=none \
+        // This computer's default release and pins are about its own sources. Its proxy stays.
+        let options = "-qq -oAPT::Default-Release= -oDir::Etc::Preferences=/dev/null -oDir::Etc::PreferencesParts=/dev/null \
+            -oDir::Etc::SourceParts=/dev/null -oDir::State::Status=/dev/null -oAcquire::Languages=none \
             -oDebug::NoLocking=1 -oAPT::Architecture=amd64 -oAPT::Architectures=amd64";
         self.output_of(Command::new("apt-get").args(paths).args(options.split(' ')).args(arguments))
     }

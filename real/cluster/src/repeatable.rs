@@ -54,8 +54,9 @@ fn unrepeatable_event(scenario: &Scenario, event: &ScriptedEvent) -> Option<Stri
     if let Anchor::After { what, .. } = event.anchor
         && !scenario.lvm.is_empty()
         && !matches!(what, Moment::Grant | Moment::Release | Moment::Up | Moment::Down)
+        && !crate::moments::SIMULATED.contains(&what)
     {
-        return Some("`after` with another moment than grant, release, up or down".to_owned());
+        return Some("`after` with another moment than join, renewal, grant, release, up or down. Use `at`".to_owned());
     }
     let word = event.word;
     match &event.command {
@@ -90,6 +91,7 @@ fn unrepeatable_setting(scenario: &Scenario) -> Option<String> {
     let mut names =
         plain_names.chain(lvm.volumes.iter().map(|it| &it.name)).chain(lvm.groups.iter().map(|it| &it.name));
     let (is_plain, labels) = (lvm.is_empty(), || hosts.iter().map(|host| &host.label));
+    let mounts = (0..storages.len()).filter_map(|storage| scenario.mount(storage)).count();
     let unusual_requests = [
         work.shared_one_in,
         work.convert_one_in,
@@ -104,7 +106,8 @@ fn unrepeatable_setting(scenario: &Scenario) -> Option<String> {
     ];
     let settings = [
         (scenario.check.is_some(), "[check]"),
-        (!scenario.vms.is_empty() || scenario.pool.is_some(), "[[vm]] or [pool]"),
+        (scenario.pool.is_some(), "[pool]"),
+        (scenario.vms.iter().any(|vm| vm.lease.is_none()), "a [[vm]] without a lease"),
         (!scenario.indices.is_empty(), "[[index]]"),
         (!scenario.records.is_empty(), "[[record]]"),
         (scenario.latency.high > SECOND / 2, "a `latency` above 500 ms"),
@@ -112,7 +115,12 @@ fn unrepeatable_setting(scenario: &Scenario) -> Option<String> {
         (storages.len() > STORAGES_MAX || lockspaces.len() > GROUPS_MAX, "more than 4 storages, groups or lockspaces"),
         (resources.len() > SUBJECTS_MAX + 2 * lvm.groups.len(), "more than 16 volumes or resources"),
         (crate::commands::disks_of(scenario).len() > DISKS_MAX, "a need for more than 16 disks"),
-        (storages.iter().any(|it| it.kind == StorageKind::Nfs), "a storage of the kind nfs"),
+        (mounts == 0 && storages.iter().any(|it| it.kind == StorageKind::Nfs), "NFS without `timeo` and `retrans`"),
+        (mounts > 0 && mounts < storages.len(), "a storage with mount options beside one without"),
+        (
+            mounts > 0 && (!is_plain || lockspaces.iter().any(|it| it.format.is_caw())),
+            "LVM or compare-and-write on NFS",
+        ),
         (places().any(|(geometry, _)| geometry != Geometry::S512A1M), "sectors of 4096 bytes"),
         (is_plain && places().any(|(_, offset)| offset >= DATA_OFFSET), "an `offset` of 256 MiB or more"),
         (is_plain && lockspaces.iter().any(|it| !it.format.has_timeout()), "`timeout = false`"),

@@ -6,7 +6,7 @@
 use crate::commands::Commands;
 use crate::drive::with_date;
 use crate::guest::Start;
-use crate::image::{Image, Releases, empty_disks, make_once};
+use crate::image::{Image, Releases};
 use crate::packages::Suite;
 use crate::rack::{ARRAY, Message, Rack};
 use crate::trial::Trial;
@@ -15,8 +15,8 @@ use scenarios::Scenario;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
-/// The labels of the hosts, in the order of their guests.
-const HOSTS: [&str; 2] = ["A", "B"];
+/// The labels of the guests, in their order.
+const GUESTS: [&str; 3] = ["array", "A", "B"];
 /// The hosts and the storage of a session, as a scenario.
 const CLUSTER: &str = "[cluster]\nhosts = 2\nno_path_retry = 16\n";
 /// The longest time that a session may take.
@@ -54,7 +54,7 @@ impl SessionStep {
     pub fn all_of(text: &str) -> Vec<SessionStep> {
         let mut steps: Vec<SessionStep> = Vec::new();
         for line in text.lines() {
-            if let Some((host, command)) = line.split_once("# ").filter(|(host, _)| HOSTS.contains(host)) {
+            if let Some((host, command)) = line.split_once("# ").filter(|(host, _)| GUESTS.contains(host)) {
                 steps.push(SessionStep { host: host.into(), command: command.into(), output: Vec::new(), ended: 0 });
             } else if let Some(step) = steps.last_mut() {
                 step.output.push(line.to_owned());
@@ -70,7 +70,7 @@ impl Session {
         let mut rack = set_up(image, folder, watch)?;
         rack.begin_scenario();
         for step in &mut steps {
-            let guest = 1 + HOSTS.iter().position(|host| *host == step.host).expect("it was read as a prompt");
+            let guest = GUESTS.iter().position(|host| *host == step.host).expect("it was read as a prompt");
             step.output = run_command(&mut rack, guest, &step.command)?;
             step.ended = rack.now() / SECOND;
         }
@@ -82,11 +82,10 @@ impl Session {
 fn set_up<'a>(image: &Image, folder: &Path, watch: Watch<'a>) -> Result<Rack<'a>, String> {
     let scenario = Scenario::parse("session", "session", CLUSTER).expect("it is a scenario");
     let trial = Trial::new(&scenario, &image.releases, Some(0))?;
-    let (commands, disks) = (Commands::new(&trial, &image.releases), image.disks(""));
-    make_once(&disks, |partial| empty_disks(partial).map(drop))?;
+    let (commands, disks) = (Commands::new(&trial, &image.releases), image.empty_disks()?);
 
-    let mut rack = Rack::new(folder, HOSTS.map(str::to_owned).to_vec(), "running the commands", watch)?;
-    rack.start(ARRAY, Start::Restore(&image.folder), Some((&disks.join("disks"), false)))?;
+    let mut rack = Rack::new(folder, GUESTS.map(str::to_owned)[1..].to_vec(), "running the commands", watch)?;
+    rack.start(ARRAY, Start::Restore(&image.folder), Some((&disks, false)))?;
     rack.run(ARRAY, &commands.serve())?;
     for guest in [1, 2] {
         rack.start(guest, Start::Restore(&image.folder), None)?;

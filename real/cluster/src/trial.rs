@@ -6,17 +6,17 @@
 
 use crate::image::Releases;
 use crate::repeatable::{FAULTS_LEFT_OUT, check};
-use crate::{SECOND, clients, digest};
+use crate::{SECOND, clients, digest, moments, stand_ins};
 use lease_core::api::Mode;
 use model::Setup;
 use scenarios::{
-    Behaviours, Case, Command, Fault, LvmOrder, PerFault, ProfileName, RandomStream, Range, Scenario, StorageKind,
+    Behaviours, Case, Command, LvmOrder, Mount, PerFault, ProfileName, RandomStream, Range, Scenario, StorageKind,
 };
 
 /// A host is back no sooner than this after it went down.
 pub(crate) const BOOT: u64 = 25 * SECOND;
-/// A mended path works at most this much later: iSCSI logs in again, and multipathd tests the path up to twice.
-const PATH_RETURN: u64 = 15 * SECOND;
+/// How much later a mended path works: iSCSI logs in again, and multipathd tests the path up to twice.
+const PATH_RETURN: Range = Range::secs(0, 15);
 /// multipathd tests the paths so often. `no_path_retry` counts these tests.
 pub(crate) const POLLING: u64 = 5 * SECOND;
 /// How long iSCSI and multipath need to give up a silent path. Only then do the retries begin.
@@ -46,7 +46,8 @@ impl Trial {
     /// shows them, and any other gets 0. Fails if hosts with these releases cannot run the scenario.
     pub fn new(original: &Scenario, releases: &Releases, seed: Option<u64>) -> Result<Trial, String> {
         check(original)?;
-        let mut scenario = original.clone();
+        let has_vms = !original.vms.is_empty();
+        let mut scenario = if has_vms { stand_ins::replace_vms(original)? } else { original.clone() };
         if !original.lvm.is_empty() {
             let changed = releases.lvm.parse().and_then(|release| original.with_lvm_release(release));
             let remedy = "--suite chooses other packages, and --overlay adds your own build";
@@ -62,26 +63,48 @@ impl Trial {
         let mut remarks: Vec<_> =
             left_out.map(|it| format!("[faults.{}] is left out: these clients end at SIGTERM.", it.id())).collect();
         FAULTS_LEFT_OUT.iter().for_each(|fault| scenario.faults.set(*fault, None));
+        if has_vms {
+            remarks.push(stand_ins::REMARK.to_owned());
+        }
         if std::mem::take(&mut scenario.run.heal) {
             remarks.push("The recovery phase is left out.".to_owned());
         }
         if std::mem::take(&mut scenario.behaviours) != Behaviours::default() {
             remarks.push("[behaviours] is left out.".to_owned());
         }
-        let of_seed = |seed| Trial::of_seed(scenario.clone(), profile, seed, remarks.clone());
+        let of_seed = |seed| Trial::of_seed(scenario.clone(), profile, seed, has_vms, remarks.clone());
         Ok(match seed {
             None if scenario.lvm.is_empty() => clients::telling_trial(&scenario, profile, &of_seed),
             seed => of_seed(seed.unwrap_or(0)),
         })
     }
 
-    fn of_seed(mut scenario: Scenario, profile: ProfileName, seed: u64, mut remarks: Vec<String>) -> Trial {
+    fn of_seed(
+        mut scenario: Scenario,
+        profile: ProfileName,
+        seed: u64,
+        has_vms: bool,
+        mut remarks: Vec<String>,
+    ) -> Trial {
         fix_settings(&mut scenario, profile, seed);
         let mut dice = RandomStream::new(seed, "trial");
         scenario.run.duration = Range::exactly(dice.within(scenario.run.duration));
         scenario.workload.reboot = Range::exactly(dice.within(scenario.workload.reboot).max(BOOT));
+        // The cluster cuts the paths for as long as the file says. The hosts need their own time to reconnect.
+        for storage in 0..scenario.storages.len() {
+            scenario.set_reconnect(storage, None);
+        }
         if scenario.lvm.is_empty() {
             clients::write_out(&mut scenario, profile, seed);
+        } else {
+            moments::fix(&mut scenario, profile, seed);
+        }
+        // A stand-in ends only if sanlock ends it.
+        if has_vms {
+            scenario.script.retain(|event| !matches!(event.command, Command::Exit(_)));
+        }
+        for storage in 0..scenario.storages.len() {
+            scenario.set_reconnect(storage, Some(scenario.mount(storage).map_or(PATH_RETURN, Mount::reconnect)));
         }
         scenario.faults = PerFault::all(None);
         for event in &mut scenario.script {
@@ -91,7 +114,6 @@ impl Trial {
             let usual = if let Command::Fault(fault) = event.command { Some(fault.usual_length()) } else { None };
             let Some(lasts) = event.lasts.or(usual).map(|lasts| dice.within(lasts)) else { continue };
             event.lasts = Some(match event.command {
-                Command::Cut(..) | Command::Fault(Fault::CutAll) => Range::new(lasts, lasts + PATH_RETURN),
                 Command::PowerLoss if lasts < BOOT => {
                     remarks.push(format!("A host that loses power stays off for {} s.", BOOT / SECOND));
                     Range::exactly(BOOT)
@@ -106,6 +128,11 @@ impl Trial {
 
     pub(crate) fn duration(&self) -> u64 {
         self.scenario.run.duration.low
+    }
+
+    /// Whether all storages are mounted with NFS. If not, all are disks of iSCSI.
+    pub(crate) fn has_nfs(&self) -> bool {
+        self.scenario.mount(0).is_some()
     }
 
     pub(crate) fn no_path_retry(&self, storage: u8) -> String {
@@ -126,7 +153,12 @@ impl Trial {
         let events = script
             .iter()
             .map(|it| format!("{} {:?} {} {:?}", it.word, it.host, it.at.low, it.lasts.map(|lasts| lasts.low)));
-        let storages = (0..storages.len() as u8).map(|storage| self.no_path_retry(storage));
+        let storages = (0..storages.len() as u8).map(|storage| match self.scenario.mount(storage.into()) {
+            Some(mount) => mount.to_string(),
+            None => self.no_path_retry(storage),
+        });
+        let own_timeouts = (0..self.scenario.lockspaces.len()).filter_map(|index| self.scenario.own_io_timeout(index));
+        let storages = storages.chain(own_timeouts.map(|seconds| seconds.to_string()));
         let groups = lvm
             .groups
             .iter()
@@ -144,8 +176,11 @@ impl Trial {
 /// Draws the settings of hosts and storages, and adds their allowances.
 fn fix_settings(scenario: &mut Scenario, profile: ProfileName, seed: u64) {
     let Case { setup, starts, .. } = Case::new(scenario, profile, seed);
+    let lockspace = (0..scenario.lockspaces.len()).find(|index| scenario.own_io_timeout(*index).is_none());
     for ((plan, host), start) in scenario.hosts.iter_mut().zip(&setup.hosts).zip(starts) {
-        plan.io_timeout = Range::exactly(u64::from(host.memberships[0].io_timeout));
+        if let Some(index) = lockspace {
+            plan.io_timeout = Range::exactly(u64::from(host.memberships[index].io_timeout));
+        }
         plan.starts = Range::exactly(start.0);
     }
     for storage in &mut scenario.storages {

@@ -2,8 +2,11 @@
 //! name the type of the manager's settings, so the reader stores these facts there. Only `Scenario::extras` reads them.
 
 use crate::file::forbidden::Forbidden;
+use crate::file::mount::Mount;
+use crate::file::random::Range;
+use crate::file::site::SiteTable;
 use model::checker::contender::ContenderPlan;
-use model::setup::HostSet;
+use model::setup::{DISKS_MAX, HostSet, LOCKSPACES_MAX};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Extras {
@@ -12,8 +15,34 @@ pub(crate) struct Extras {
     /// Whether a process asks for no lease after a join until all joined hosts list its host in `host_status`.
     pub(crate) waits_until_listed: bool,
     pub(crate) forbidden: Forbidden,
+    pub(crate) site: SiteTable,
     /// Set in `world = "contender"`. `CheckPlan::plan` then says what the paths of that world do in the simulator.
     pub(crate) contender: Option<ContenderPlan>,
     /// The hosts to which the file gives a `name`.
     pub(crate) named_hosts: HostSet,
+    /// How long a host needs to use each storage again when it is back. `None`: no time.
+    pub(crate) reconnects: ByIndex<Range, DISKS_MAX>,
+    pub(crate) mounts: ByIndex<Mount, DISKS_MAX>,
+    /// The io_timeout of each lockspace that has its own, in seconds.
+    pub(crate) io_timeouts: ByIndex<u8, LOCKSPACES_MAX>,
+}
+
+/// A value that each storage or lockspace may have. `Extras` must be `Copy`, so it can have no vector.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct ByIndex<T, const COUNT: usize>([Option<T>; COUNT]);
+
+impl<T: Copy, const COUNT: usize> Default for ByIndex<T, COUNT> {
+    fn default() -> Self {
+        ByIndex([None; COUNT])
+    }
+}
+
+impl<T: Copy, const COUNT: usize> ByIndex<T, COUNT> {
+    pub(crate) fn get(&self, index: usize) -> Option<T> {
+        self.0[index]
+    }
+
+    pub(crate) fn set(&mut self, index: usize, value: Option<T>) {
+        self.0[index] = value;
+    }
 }

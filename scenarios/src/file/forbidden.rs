@@ -1,22 +1,30 @@
 //! The harm that a scenario forbids: `never` and `max_downtime` of `[expect]`.
 
 use crate::file::reader::{BadScenario, Reader};
-use model::harm::RunHarm;
+use model::harm::{Kill, RunHarm};
+use model::setup::HostSet;
 
 #[doc(hidden)]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct Forbidden {
     pub kill: bool,
+    /// The hosts to which `kill` does not apply.
+    pub kills_allowed_on: HostSet,
     pub reset: bool,
     /// For how long each VM, volume or lease may be down in one run. `None`: for any time.
     pub downtime_micros_max: Option<u64>,
 }
 
 impl Forbidden {
+    /// Returns the first kill that is forbidden.
+    pub(crate) fn first_kill<'a>(&self, harm: &'a RunHarm) -> Option<&'a Kill> {
+        harm.kills.iter().find(|kill| self.kill && !self.kills_allowed_on.contains(kill.host))
+    }
+
     pub(crate) fn is_broken_by(&self, harm: &RunHarm) -> bool {
         let is_too_long = |most| harm.total_downtimes().into_values().any(|(micros, _)| micros > most);
-        self.kill && !harm.kills.is_empty()
+        self.first_kill(harm).is_some()
             || self.reset && !harm.resets.is_empty()
             || self.downtime_micros_max.is_some_and(is_too_long)
     }

@@ -61,6 +61,7 @@ use crate::file::records::RecordPlan;
 use crate::file::scenario::{
     Expected, RunPlan, Scenario, Style, Witness, Workload, needs_sanlock_5, possible_profiles,
 };
+use crate::file::site::SiteTable;
 use crate::file::vms;
 use crate::file::{language, released, typography};
 use cast::{Cast, Plans};
@@ -154,9 +155,10 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
 
     // The cluster: disks, areas, hosts and machines.
     let geometry = reader.table("disk", areas::read_disk)?;
-    let storages = vms::read_storages(reader)?;
+    let storages = vms::read_storages(reader, &mut extras)?;
     let (groups, of_groups) = lvm::read_groups(reader, geometry, &storages)?;
-    let lockspaces = if groups.is_empty() { areas::read_lockspaces(reader, geometry, &storages)? } else { of_groups };
+    let lockspaces =
+        if groups.is_empty() { areas::read_lockspaces(reader, geometry, &storages, &mut extras)? } else { of_groups };
     let (by_name, named) = (hosts::are_called_by_name(text), &mut extras.named_hosts);
     let (mut hosts, release) = hosts::read_hosts(reader, allowed, geometry.max_hosts(), &lockspaces, by_name, named)?;
     let release = lvm::check_release(reader, release, &groups, &lockspaces)?;
@@ -198,6 +200,8 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         }
         read_workload(table, has_vms, !lvm.is_empty())
     })?;
+    extras.site = reader.table("site", SiteTable::read)?;
+    extras.forbidden.kills_allowed_on = hosts_among(reader, "kills_allowed_on", &expect.kills_allowed_on, &hosts)?;
     manager.settings.extras = extras;
     let (latency, mix, faults) = reader.table("faults", |table| read_faults(table, beyond, &hosts, has_vms, &lvm))?;
 
@@ -331,6 +335,20 @@ struct ExpectTable {
     without_leases: Expected,
     pinned: Vec<u64>,
     forbidden: Forbidden,
+    /// The labels of hosts, which are not yet known when this table is read.
+    kills_allowed_on: Vec<Located<String>>,
+}
+
+/// Returns the hosts with the labels that `key` lists.
+fn hosts_among(reader: &Reader<'_>, key: &str, listed: &[Located<String>], hosts: &[HostPlan]) -> Read<HostSet> {
+    let mut found = HostSet::default();
+    for label in listed {
+        match hosts.iter().position(|host| host.label == label.value) {
+            Some(index) => found.insert(Host(index as u8)),
+            None => return Err(reader.unknown_word(key, label, hosts.iter().map(|host| host.label.as_str()))),
+        }
+    }
+    Ok(found)
 }
 
 /// Reads the table `[expect]`. `has_check` and `has_vms`: whether the file has `[check]`, and virtual machines.
@@ -349,6 +367,7 @@ fn read_expect_table(table: &mut Reader<'_>, has_check: bool, has_vms: bool) -> 
         // A search has no seeds. The upper end is the largest integer of TOML.
         pinned: if has_check { Vec::new() } else { table.number_list("pinned", Range::new(0, i64::MAX as u64))? },
         forbidden: if has_check { Forbidden::default() } else { Forbidden::read(table)? },
+        kills_allowed_on: if has_check { Vec::new() } else { table.texts("kills_allowed_on")?.unwrap_or_default() },
     })
 }
 

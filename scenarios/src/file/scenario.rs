@@ -530,6 +530,30 @@ impl Scenario {
         &self.manager.settings.extras
     }
 
+    /// Returns the mount options of a storage. `None`: the file states none.
+    #[doc(hidden)]
+    pub fn mount(&self, storage: usize) -> Option<crate::Mount> {
+        self.extras().mounts.get(storage)
+    }
+
+    /// Returns how long a host needs to use a storage again after a cut. `None`: no time.
+    #[doc(hidden)]
+    pub fn reconnect(&self, storage: usize) -> Option<Range> {
+        self.extras().reconnects.get(storage)
+    }
+
+    /// Changes what [`Scenario::reconnect`] returns, but not the text.
+    #[doc(hidden)]
+    pub fn set_reconnect(&mut self, storage: usize, time: Option<Range>) {
+        self.manager.settings.extras.reconnects.set(storage, time);
+    }
+
+    /// Returns the io_timeout of a lockspace, in seconds. `None`: it has that of each host.
+    #[doc(hidden)]
+    pub fn own_io_timeout(&self, lockspace: usize) -> Option<u32> {
+        self.extras().io_timeouts.get(lockspace).map(u32::from)
+    }
+
     /// Returns what `never` and `max_downtime` say.
     #[doc(hidden)]
     pub fn forbidden(&self) -> crate::file::forbidden::Forbidden {

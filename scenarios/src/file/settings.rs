@@ -2,9 +2,10 @@
 //! so they are checked like the values of any file.
 //!
 //! A *setting* is a key of the hosts, the lockspaces, the volume groups or the machines' manager, or multipath's
-//! `no_path_retry`.
+//! `no_path_retry`, a mount option of NFS, or `reconnect`.
 
 mod lvm;
+mod storage;
 mod times;
 mod watchdog;
 
@@ -80,6 +81,12 @@ impl fmt::Display for Settings {
 }
 
 impl Scenario {
+    /// Returns the text of the file as a table, in today's words.
+    #[doc(hidden)]
+    pub fn table(&self) -> Result<Table, String> {
+        translated(&self.text).0.parse::<Table>().map_err(|error| error.message().to_owned())
+    }
+
     /// Returns the scenario with the behaviours `more` added to its table `[behaviours]`.
     ///
     /// # Errors
@@ -156,15 +163,33 @@ impl Scenario {
         self
     }
 
+    /// Writes the present io_timeout into the lockspace of the hosted engine, if no lease needs the hosts' own there. Its
+    /// agent joins it, and knows nothing of vdsm's setting.
+    fn keep_io_timeout_of_hosted_engine(&self, file: &mut Table) {
+        let Some(hosted) =
+            self.hosted.filter(|hosted| self.resources.iter().all(|lease| lease.lockspace != hosted.lockspace))
+        else {
+            return;
+        };
+        if let Some(lockspace) = tables_mut(file, "lockspace").nth(hosted.lockspace.into()) {
+            lockspace.entry("io_timeout").or_insert((self.hosts[0].io_timeout.low.max(3) as i64).into());
+        }
+    }
+
     fn changed(&self, settings: &Settings, purpose: Purpose) -> Result<Scenario, String> {
-        let mut file = translated(&self.text).0.parse::<Table>().map_err(|error| error.message().to_owned())?;
+        let mut file = self.table()?;
         let known = [&OF_HOSTS[..], &OF_LOCKSPACES].concat().join(", ");
         for (name, text) in &settings.0 {
             let key = key_of(name);
             // The value is a number, a boolean, or else a text.
             let value = text.parse().map(Value::Integer).or_else(|_| text.parse().map(Value::Boolean));
             let value = value.unwrap_or_else(|_| Value::from(text.as_str()));
-            if OF_HOSTS.contains(&key) {
+            if key == "io_timeout" {
+                self.keep_io_timeout_of_hosted_engine(&mut file);
+            }
+            if storage::KEYS.contains(&key) {
+                storage::set(&mut file, key, value)?;
+            } else if OF_HOSTS.contains(&key) {
                 // A key of a single host would override that of `[cluster]`.
                 tables_mut(&mut file, "host").for_each(|host| drop(host.remove(key)));
                 table_mut(&mut file, "cluster").insert(key.to_owned(), value);
@@ -195,7 +220,9 @@ impl Scenario {
         let parse = |file: &Table| Scenario::parse(&self.name, &self.file, &format!("{}{file}", as_comment(&story)));
         let changed = parse(&file).map_err(|bad| match bad.kind {
             // An unknown key was taken for one of `[manager]`, so the error lists only the keys of that table.
-            MistakeKind::UnknownKey => format!("none of {known}, no_path_retry; {}", bad.what),
+            MistakeKind::UnknownKey => {
+                format!("none of {known}, no_path_retry, {}; {}", storage::KEYS.join(", "), bad.what)
+            }
             MistakeKind::Other => bad.what,
         })?;
         if purpose == Purpose::Plain {

@@ -24,6 +24,7 @@ use crate::file::extras::Extras;
 use crate::file::faults::Fault;
 use crate::file::formula::Formula;
 use crate::file::language;
+use crate::file::mount::Mount;
 use crate::file::random::Range;
 use crate::file::reader::{BadScenario, Located, Names, Reader};
 use crate::file::retries::{self, Retries};
@@ -256,7 +257,7 @@ impl VmCommand {
 }
 
 /// Reads all `[[storage]]` tables, whose names must differ. Without any, there is one multipath storage, `SD1`.
-pub(crate) fn read_storages(reader: &mut Reader<'_>) -> Read<Vec<StoragePlan>> {
+pub(crate) fn read_storages(reader: &mut Reader<'_>, extras: &mut Extras) -> Read<Vec<StoragePlan>> {
     let kinds = [("multipath", StorageKind::Multipath), ("nfs", StorageKind::Nfs), ("hard", StorageKind::Hard)];
     let gives_up = language::row("storage", None, "fails_after").default_durations();
     let of_cluster = reader.peek_table("cluster", Reader::retries)?;
@@ -273,6 +274,15 @@ pub(crate) fn read_storages(reader: &mut Reader<'_>) -> Read<Vec<StoragePlan>> {
         };
         let fails_after = table.durations("fails_after")?.map(|found| found.value);
         let mut storage = StoragePlan { name, kind, gives_up: fails_after.unwrap_or(usual_gives_up) };
+        let mount = Mount::read(table, kind, fails_after.is_some())?;
+        match mount.map(Mount::fails_after) {
+            Some(Some(time)) => storage.gives_up = time,
+            Some(None) => storage.kind = StorageKind::Hard,
+            None => {}
+        }
+        extras.mounts.set(index, mount);
+        let reconnect = table.durations("reconnect")?.map(|found| found.value);
+        extras.reconnects.set(index, reconnect.or(mount.map(Mount::reconnect)).filter(|time| time.high > 0));
         match (table.retries()?, kind, fails_after) {
             (None, StorageKind::Multipath, None) => following_cluster.push(index),
             (None, ..) => {}

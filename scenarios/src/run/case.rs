@@ -206,7 +206,7 @@ fn draw_hosts(scenario: &Scenario, profile: ProfileName, seed: u64) -> (Vec<Host
         let memberships = (0..scenario.lockspaces.len()).map(|index| Membership {
             lockspace: LockspaceIx(index as u8),
             host_id: HostId(plan.host_id_in(index)),
-            io_timeout,
+            io_timeout: scenario.own_io_timeout(index).unwrap_or(io_timeout),
         });
         let own_profile = plan.profile.unwrap_or(profile);
         let release = plan.release.filter(|_| plan.profile.is_none() && profile.is_sanlock());

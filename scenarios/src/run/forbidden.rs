@@ -40,7 +40,7 @@ impl Audit<'_> {
     }
 
     fn kill(&self) -> Option<Violation> {
-        let &Kill { at, it, host, by, .. } = self.meter.harm().kills.first().filter(|_| self.forbidden.kill)?;
+        let &Kill { at, it, host, by, .. } = self.forbidden.first_kill(self.meter.harm())?;
         let killer = match by {
             Killer::Sanlock => "sanlock",
             Killer::Watchdog => "a reset by the watchdog",

@@ -319,7 +319,8 @@ pub(crate) fn cut(
     // The exception: if the path to a single storage hangs, it may begin to fail.
     let hang_turns_into_errors =
         only.is_some_and(|disk| state_of(DiskId(disk)) == Ok(PathState::Hung)) && state != PathState::Hung;
-    if !hang_turns_into_errors && !selected_disks(cx, only).all(|disk| state_of(disk) == Ok(PathState::Open)) {
+    let is_back = |disk| state_of(disk) == Ok(PathState::Open) || reconnection(cx, host, disk).is_some();
+    if !hang_turns_into_errors && !selected_disks(cx, only).all(is_back) {
         return Err(Illegal::SoAlready);
     }
     set_paths(cx, host, only, state)?;
@@ -327,6 +328,31 @@ pub(crate) fn cut(
         hosts::undo_after(cx, Undo::Mend(host, only), lasts);
     }
     Ok(())
+}
+
+/// Ends the cut of a host's path to one disk, or to all. Each path works again when the host has reconnected.
+pub(crate) fn mend(cx: &mut Simulation<'_>, host: Host, only: Option<u8>) -> Result<(), Illegal> {
+    let scenario = cx.case.scenario;
+    if selected_disks(cx, only).all(|disk| scenario.reconnect(disk.0.into()).is_none()) {
+        return set_paths(cx, host, only, PathState::Open);
+    }
+    for disk in selected_disks(cx, only) {
+        let is_cut = cx.world.disk(disk).path(sim_disk::PathId(host.0)) != Ok(PathState::Open);
+        match scenario.reconnect(disk.0.into()) {
+            _ if !is_cut || reconnection(cx, host, disk).is_some() => {}
+            Some(time) => {
+                let micros = cx.dice.faults.within(time);
+                hosts::undo_after(cx, Undo::Reconnect(host, disk), micros);
+            }
+            None => set_paths(cx, host, Some(disk.0), PathState::Open)?,
+        }
+    }
+    Ok(())
+}
+
+/// Returns the place in `cx.undos` of a host's reconnection to a disk. `None`: none is under way.
+fn reconnection(cx: &Simulation<'_>, host: Host, disk: DiskId) -> Option<usize> {
+    cx.undos.iter().position(|(_, undo)| *undo == Undo::Reconnect(host, disk))
 }
 
 /// Returns the disk with the index `only`, or all disks if that is `None`.
@@ -344,7 +370,15 @@ pub(crate) fn set_paths(
     state: PathState,
 ) -> Result<(), Illegal> {
     for disk in selected_disks(cx, only) {
-        cx.act(Action::SetPath { host, disk, state })?;
+        let pending = reconnection(cx, host, disk);
+        // A cut that begins before the host has reconnected only continues the outage.
+        if pending.is_none() || cx.world.disk(disk).path(sim_disk::PathId(host.0)) != Ok(state) {
+            cx.act(Action::SetPath { host, disk, state })?;
+        }
+        if let Some(place) = pending {
+            let (entry, _) = cx.undos.remove(place);
+            cx.queue.remove(entry);
+        }
     }
     io_outcomes::retry_held(cx, host);
     Ok(())
@@ -383,7 +417,8 @@ pub(crate) fn undo(cx: &mut Simulation<'_>, entry: Entry, undo: Undo) {
     // This fails if the fault has already ended, for example by a reboot. Then there is nothing left to do.
     let _ = match undo {
         Undo::Resume(host, part) => hosts::resume(cx, host, part),
-        Undo::Mend(host, only) => set_paths(cx, host, only, PathState::Open),
+        Undo::Mend(host, only) => mend(cx, host, only),
+        Undo::Reconnect(host, disk) => set_paths(cx, host, Some(disk.0), PathState::Open),
         Undo::Register(host) => register(cx, host),
         Undo::MarkDead(host) => fencing::mark_dead(cx, host),
         Undo::Reboot(host) => hosts::power_loss(cx, host, Some(RETRY_PAUSE)),

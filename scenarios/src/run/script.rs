@@ -19,7 +19,6 @@ use model::action::Part;
 use model::holders::Protected;
 use model::setup::{Host, LockspaceIx, Process, ResourceIx};
 use model::{Action, Illegal, Instant};
-use sim_disk::PathState;
 use std::sync::Arc;
 
 /// Schedules the scripted events that have a fixed time. Puts all other events into `cx.waiting`, where they wait for
@@ -189,7 +188,7 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
         }
         Command::Cut(state, only) => injection::cut(cx, host, *state, *only, lasts),
         // `None`: the paths to all disks.
-        Command::Mend => injection::set_paths(cx, host, None, PathState::Open),
+        Command::Mend => injection::mend(cx, host, None),
         Command::JumpClock(by) => {
             let micros = cx.dice.script.within(*by);
             cx.act(Action::JumpClock { host, micros })

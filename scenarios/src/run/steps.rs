@@ -74,8 +74,10 @@ pub(crate) enum LvmTurn {
 pub(crate) enum Undo {
     /// A stalled part of the host runs again.
     Resume(Host, Part),
-    /// The host's path to the disk with this index works again. `None`: its paths to all disks.
+    /// The cut of the host's path to the disk with this index is over. `None`: those of its paths to all disks.
     Mend(Host, Option<u8>),
+    /// The host has reconnected to a disk after such a cut, and its path works again.
+    Reconnect(Host, DiskId),
     /// The host gets its revoked access to the disks back.
     Register(Host),
     /// The disk gets back the content that was saved when the fault began.

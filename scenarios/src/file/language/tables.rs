@@ -94,6 +94,8 @@ pub static SECTIONS: &[Section] = sections! {
         "expect": Table("expect"), USUAL;
         /// Single fixes that are switched on or off in a profile.
         "behaviours": Table("behaviours"), USUAL;
+        /// The real cluster that the scenario stands for.
+        "site": Table("site"), USUAL;
         /// The clock and the outages of a real incident that the scenario replays.
         "incident": Table("incident"), Means("no incident");
         /// A small world for model checking, in place of random runs.
@@ -184,12 +186,31 @@ pub static SECTIONS: &[Section] = sections! {
         /// Each retry takes 5 s, as with `polling_interval 5`, and multipath needs up to 10 s more. `"fail"` is 0, and
         /// `"queue"` waits until the path is back.
         "no_path_retry": Text(retries::VALUES), Follows("as in `[cluster]`", "16");
+        /// With `kind = "nfs"`, the mount option of this name, in tenths of a second. The mount options stand in place
+        /// of `fails_after`. If a file has one of them, the others are those of vdsm.
+        "timeo": Number(10, 6000), Follows("100 beside another mount option", "100");
+        /// The mount option of this name. On a soft mount, the I/O of a VM fails after `timeo` × (`retrans` + 1).
+        "retrans": Number(1, 100), Follows("3 beside another mount option", "3");
+        /// Whether the mount is soft, so that I/O fails at some time.
+        "soft": Flag, Follows("`true` beside another mount option", "true");
+        /// Whether the mount is hard, so that I/O waits until the path is back.
+        "hard": Flag, Is("false");
+        /// The version of NFS.
+        "vers": Word(&[
+            ("3", "Each I/O fails when its own time is over."),
+            ("4.2", "No I/O fails in the first 90 s of an outage. One whose time is over by then waits as long again."),
+        ]), Follows("`\"3\"` beside another mount option", "\"3\"");
+        /// How long a host needs to use the storage again when a cut is over, as for iSCSI's new login. Until then its
+        /// path hangs, and a further cut continues the outage.
+        "reconnect": Duration, Follows("no time, or what Linux needs with the mount options", "\"0s..15s\"");
     }
     "lockspace" in ["lockspace"] {
         /// The name of the lockspace.
         "name": AREA_NAME, Follows("`LS`, `LS2` and so on", "\"LS\"");
         /// The disk that has the lockspace and its resources.
         "storage": STORAGE, FIRST_STORAGE;
+        /// The io_timeout with which all hosts join this lockspace, in seconds. `--set io_timeout` does not change it.
+        "io_timeout": Number(3, 255), Follows("that of each host", "10");
         /// The kind of lease of the lockspace and its resources.
         "leases": LEASES, Is("\"classic\"");
         /// Whether the leases of a silent host expire. If not, they stay until another host marks it dead.
@@ -583,6 +604,9 @@ pub static SECTIONS: &[Section] = sections! {
         /// I-UP. A VM that waits for its storage is down, so limit an outage with `max_downtime`. A file with `[check]`
         /// has neither key.
         "never": List("kinds of harm"), Is("[]");
+        /// The hosts on which a kill is allowed although `never` has `"kill"`, as for a host whose outage is too long to
+        /// survive. `"reset"` still applies to them.
+        "kills_allowed_on": List("labels of hosts"), Is("[]");
         /// For how long each VM, volume or lease may be down in one run, in all. A longer time violates I-UP.
         "max_downtime": Duration, Means("no limit");
         /// Whether the scenario may go beyond the fault model, that is, break an assumption on which leases rely.
@@ -592,6 +616,12 @@ pub static SECTIONS: &[Section] = sections! {
         /// Seeds that once showed a bug, as in `[57, 310]`. They are regression tests: each gate runs them under each
         /// profile that must hold. A file with `[check]` has no seeds, and so does not have this key.
         "pinned": List("seeds"), Is("[]");
+    }
+    "site" in ["site"] {
+        /// The program that uses sanlock. `ovirt-hosted` is oVirt with a hosted engine, and `lvm` is shared LVM.
+        "product": Word(&[("ovirt", ""), ("ovirt-hosted", ""), ("libvirt", ""), ("lvm", "")]), Means("as the other tables suggest");
+        /// How the hosts reach their storage. `fc` is Fibre Channel.
+        "storage": Word(&[("nfs", ""), ("iscsi", ""), ("fc", "")]), Means("unknown, unless a storage has the kind `nfs`");
     }
     "behaviours" in ["behaviours"] {
         /// The safe behaviours that `sanlock_3_8_5` or `sanlock_5_1` gets, as in `["own_vote"]`.

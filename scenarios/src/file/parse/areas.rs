@@ -2,6 +2,7 @@
 
 use super::Read;
 use crate::file::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
+use crate::file::extras::Extras;
 use crate::file::reader::{Located, Names, Reader};
 use crate::file::vms::{StoragePlan, read_storage_index};
 use lease_core::format::{Geometry, LeaseFormat};
@@ -82,6 +83,7 @@ pub(super) fn read_lockspaces(
     reader: &mut Reader<'_>,
     disk: Geometry,
     storages: &[StoragePlan],
+    extras: &mut Extras,
 ) -> Read<Vec<LockspacePlan>> {
     let mut next = 0;
     let (mut names, mut areas) = (BTreeSet::new(), Areas::default());
@@ -95,6 +97,7 @@ pub(super) fn read_lockspaces(
             return Err(table.error(table.at(), "name", "a name of its own", format!("{name:?} again")));
         }
         areas.add(table, &name, offset, geometry)?;
+        extras.io_timeouts.set(index, table.number("io_timeout")?.map(|found| found.value as u8));
         Ok(LockspacePlan { name, storage, offset, geometry, format: read_format(table)? })
     })?;
     if lockspaces.is_empty() {

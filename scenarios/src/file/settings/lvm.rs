@@ -1,7 +1,6 @@
 //! The settings of a scenario with volume groups. Each applies to all groups.
 
 use super::{OF_HOSTS, OF_LOCKSPACES, Settings, as_comment, forget_sanlock_3, set_retries, table_mut, tables_mut};
-use crate::file::released::translated;
 use crate::file::scenario::Scenario;
 use model::lvm::LvmRelease;
 use toml::{Table, Value};
@@ -34,7 +33,7 @@ impl Scenario {
 
     /// Returns the scenario of a changed file, which keeps only its opening comment.
     fn rewritten(&self, change: impl FnOnce(&mut Table)) -> Result<Scenario, String> {
-        let mut file = translated(&self.text).0.parse::<Table>().map_err(|error| error.message().to_owned())?;
+        let mut file = self.table()?;
         change(&mut file);
         let text = format!("{}\n{file}", as_comment(&self.story));
         let changed = Scenario::parse(&self.name, &self.file, &text).map_err(|bad| bad.what)?;

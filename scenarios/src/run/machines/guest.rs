@@ -107,7 +107,16 @@ fn fails_at(cx: &Context<'_, impl HasMachines>, write: &Write) -> Instant {
             cx.run_sink.cut_since(write.host, write.disk).unwrap_or(write.issued)
         }
     };
-    from.after_micros(cx.actors.machines().gives_up[storage])
+    from.after_micros(wait_for_path(cx, write.host, write.disk, from))
+}
+
+/// Returns how long an I/O that is issued at some time waits for a lost path, in microseconds.
+pub(super) fn wait_for_path(cx: &Context<'_, impl HasMachines>, host: Host, disk: DiskId, issued: Instant) -> u64 {
+    let storage = usize::from(disk.0);
+    let silent = cx.run_sink.cut_since(host, disk).map_or(0, |since| issued.0.saturating_sub(since.0));
+    let of_mount =
+        cx.case.scenario.mount(storage).filter(|mount| mount.is_version_4).and_then(|mount| mount.waits(silent));
+    of_mount.unwrap_or(cx.actors.machines().gives_up[storage])
 }
 
 /// Returns until when the storage queues the I/O of a host whose path hangs.
@@ -115,7 +124,7 @@ pub(crate) fn queues_until(cx: &Context<'_, impl HasMachines>, host: Host, disk:
     let (storage, since) = (usize::from(disk.0), cx.run_sink.cut_since(host, disk).unwrap_or(cx.now));
     match cx.case.scenario.storages[storage].kind {
         StorageKind::Hard => Instant::NEVER,
-        StorageKind::Nfs | StorageKind::Multipath => since.after_micros(cx.actors.machines().gives_up[storage]),
+        StorageKind::Nfs | StorageKind::Multipath => since.after_micros(wait_for_path(cx, host, disk, since)),
     }
 }
 

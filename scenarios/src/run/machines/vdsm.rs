@@ -97,7 +97,9 @@ fn read_fails_at(cx: &Context<'_, impl HasMachines>, host: Host, disk: DiskId, s
     let gives_up = cx.actors.machines().gives_up[usize::from(disk.0)];
     match (cx.world.disk(disk).path(PathId(host.0)), cx.case.scenario.storages[usize::from(disk.0)].kind) {
         (Ok(PathState::Hung), StorageKind::Hard) => Instant::NEVER,
-        (Ok(PathState::Hung), StorageKind::Nfs) => cx.now.after_micros(gives_up),
+        (Ok(PathState::Hung), StorageKind::Nfs) => {
+            cx.now.after_micros(super::guest::wait_for_path(cx, host, disk, cx.now))
+        }
         (Ok(PathState::Hung), StorageKind::Multipath) => since.after_micros(gives_up),
         // A path that returns errors, or whose device is gone, fails the read at once.
         _ => cx.now,

@@ -1,0 +1,34 @@
+//! The settings of storages, apart from `no_path_retry`: the mount options of NFS, and `reconnect`.
+
+use super::tables_mut;
+use toml::{Table, Value};
+
+pub(super) const KEYS: [&str; 6] = ["timeo", "retrans", "soft", "hard", "vers", "reconnect"];
+
+/// Applies one of [`KEYS`] to each storage that can have it.
+pub(super) fn set(file: &mut Table, key: &str, value: Value) -> Result<(), String> {
+    if key == "reconnect" {
+        // A file without `[[storage]]` has one by default.
+        file.entry("storage").or_insert_with(|| Value::Array(vec![Table::new().into()]));
+        for storage in tables_mut(file, "storage") {
+            storage.insert(key.to_owned(), value.clone());
+        }
+        return Ok(());
+    }
+    // A version is a word, also if it looks like a number.
+    let value = match value {
+        Value::Integer(number) if key == "vers" => number.to_string().into(),
+        value => value,
+    };
+    let is_nfs = |storage: &&mut Table| storage.get("kind").and_then(Value::as_str) == Some("nfs");
+    let mut storages = tables_mut(file, "storage").filter(is_nfs).peekable();
+    storages.peek().ok_or_else(|| format!("{key}: expected a [[storage]] of the kind nfs, found none"))?;
+    for storage in storages {
+        storage.remove("fails_after");
+        if matches!(key, "soft" | "hard") {
+            storage.retain(|other, _| other != "soft" && other != "hard");
+        }
+        storage.insert(key.to_owned(), value.clone());
+    }
+    Ok(())
+}
