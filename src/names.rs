@@ -6,6 +6,7 @@
 use crate::arguments::is_same_name;
 use crate::recipes::{self, Recipe};
 use explain::procedures::{self, Procedure};
+use explain::settings::{self, Setting};
 use lease_core::api::Coverage;
 use lease_core::mutants::Mutant;
 use model::history::Property;
@@ -155,6 +156,28 @@ pub(crate) fn scenario_key(word: &str) -> Option<Name> {
     keys.retain(|key| is_same_name(name_of(key), word));
     let name = Name::new(Kind::Term, name_of(keys.first()?), scenario_format::explanation(&keys));
     Some(name.see("leaselab list --markdown scenario-format".to_owned(), "all keys"))
+}
+
+/// Returns the settings of hosts that have this name or key. If there are many, returns only the commands that explain
+/// them.
+pub(crate) fn host_settings(word: &str) -> Vec<Name> {
+    let found = settings::named(word);
+    if found.len() <= 2 {
+        return found.into_iter().map(of_setting).collect();
+    }
+    let mut name = Name::new(Kind::Term, found[0].key, "Each program has it in another place.".to_owned());
+    for setting in found {
+        name = name.see(format!("leaselab explain {}", setting.name), setting.place);
+    }
+    vec![name]
+}
+
+fn of_setting(setting: &Setting) -> Name {
+    let Setting { name, means, set_in, overridden_by, takes_effect, shown_by, source, .. } = setting;
+    let meaning = format!(
+        "{means}\nWhere: {set_in} {overridden_by}\nWhen: {takes_effect}\nIn effect: {shown_by}\nSource: {source}"
+    );
+    Name::new(Kind::Term, name, meaning)
 }
 
 /// Gives a text the capital and the full stop of a sentence.

@@ -1,4 +1,4 @@
-# For sanlock's repository, as .github/workflows/leaselab.yml.
+# For a copy of sanlock's repository on GitHub, as .github/workflows/leaselab.yml. Upstream is on Codeberg.
 # Set the repository's variable LEASELAB_URL to the address of leaselab's repository.
 name: leaselab
 on: pull_request
@@ -15,7 +15,7 @@ jobs:
       - name: Build sanlock before and after the change
         run: |
           sudo apt-get update
-          sudo apt-get install --yes libaio-dev libblkid-dev uuid-dev
+          sudo apt-get install --yes libaio-dev libblkid-dev libdevmapper-dev uuid-dev
           for tree in before after; do
             make -C "$tree/wdmd"
             make -C "$tree/src"

@@ -88,6 +88,8 @@ pub mod searched;
 #[doc(hidden)]
 pub mod seed_causes;
 #[doc(hidden)]
+pub mod settings;
+#[doc(hidden)]
 pub mod status;
 #[doc(hidden)]
 pub mod story;

@@ -63,6 +63,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let mut answer = explainer.answer();
     if words != ["-"] {
         add_names(&words.join(" "), &mut answer);
+        add_settings(&words.join(" "), &mut answer);
     }
     let is_recognised = answer.is_recognised();
     // A single argument that names a file was probably meant as input.
@@ -111,6 +112,15 @@ fn add_names(question: &str, answer: &mut Answer) {
         let catalogue = names.iter().filter(|name| matches!(name.kind, Kind::Scenario | Kind::Procedure));
         let found = ::explain::search(question, catalogue.map(|name| (name.name.as_str(), name.meaning.as_str())));
         answer.unknown.nearest.extend(found.into_iter().take(3).map(|name| format!("leaselab explain {name}")));
+    }
+}
+
+/// Adds the settings of hosts that the user asks for to an answer.
+fn add_settings(question: &str, answer: &mut Answer) {
+    let line = answer.explanations.first().map_or_else(|| text::safe(question), |first| first.line.clone());
+    for name in names::host_settings(&subject_of(question)) {
+        answer.explanations.push(explanation(&name, ["setting"; 2], &line));
+        answer.unknown = Unknown::default();
     }
 }
 

@@ -78,6 +78,8 @@ enum Table {
     TwoWriters,
     /// All procedures for shared LVM
     Procedures,
+    /// The settings of hosts, and where each counts
+    Settings,
     /// All weak points, each with its switch
     Behaviours,
     /// Every table, key, fault and event of scenario files
@@ -325,6 +327,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             Table::Advice => reports::weak_points::advice(),
             Table::TwoWriters => reports::findings::with_volumes(),
             Table::Procedures => reports::procedures::document(),
+            Table::Settings => reports::settings::document(),
             Table::Behaviours => reports::weak_points::behaviours(),
             Table::ScenarioFormat => reports::scenario_format::document(),
             Table::Scenarios => documents::scenarios(&catalogue(), &worlds()),

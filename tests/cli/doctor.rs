@@ -124,7 +124,9 @@ fn a_configuration_is_judged_and_what_was_read_is_said() {
         (status, told.as_str()),
         (
             Some(0),
-            "Read 2 files: multipath.conf, sanlock.conf; not there: vdsm.conf, qemu.conf.\nNothing is wrong in what was compared.\n\
+            "Read 2 files: multipath.conf, sanlock.conf; not there: vdsm.conf, qemu.conf.\n\
+             Judged only by files, so other values may be in effect: the io_timeout (`sanlock client status -D`), multipath \
+             (`multipathd show config local`).\nNothing is wrong in what was compared.\n\
              Compared: the settings.\nMissing, to tell whether two hosts can write: `sanlock client status -D` of each host, \
              with `virsh list`, or with `lvmlockctl -i` and `dmsetup table`.\n"
         )

@@ -194,7 +194,10 @@ fn a_weak_point_is_named_if_the_settings_meet_its_conditions() {
     for (version, lockspace, keys, exit, said) in [
         ("5.1.1", "LS", "io_timeout=30", 1, &[without_fault, "at most 29 s", "owner_io_timeout"][..]),
         ("5.1.1", "LS", "io_timeout=29 caw=0", 0, &["!without any fault", "whose storage pauses"]),
-        ("5.1.1", "lvm_vg", "io_timeout=41", 0, &["!owner_io_timeout"]),
+        ("5.1.1", "lvm_vg", "io_timeout=41", 0, &["!without any fault", "very slow storage"]),
+        ("5.1.1", "lvm_vg", "io_timeout=20", 0, &["very slow storage"]),
+        ("5.1.1", "lvm_vg", "io_timeout=19", 0, &["!owner_io_timeout"]),
+        ("3.9.5", "lvm_vg", "io_timeout=41", 0, &["!owner_io_timeout"]),
         ("5.1.1", "LS", "io_timeout=41 no_timeout=1", 0, &["!owner_io_timeout", "sharer_expiry"]),
         ("3.9.5", "LS", "io_timeout=41", 0, &["!owner_io_timeout", "name is fixed"]),
     ] {

@@ -6,10 +6,11 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The pages below `docs/` that have generated parts, and the arguments of `list --markdown` for these parts.
-const GENERATED: [(&str, &[&str]); 10] = [
+const GENERATED: [(&str, &[&str]); 11] = [
     ("concepts/weak-points.md", &["advice"]),
     ("findings/evidence.md", &["findings", "confirmed"]),
     ("findings/lvm.md", &["two-writers"]),
+    ("guides/choose-timeouts.md", &["settings"]),
     ("reference/behaviours.md", &["behaviours"]),
     ("reference/lvm-procedures.md", &["procedures"]),
     ("reference/catalogue.md", &["vms", "scenarios", "bugs", "capabilities"]),

@@ -10,6 +10,7 @@ mod doctor;
 mod doctor_claims;
 mod doctor_disks;
 mod doctor_records;
+mod doctor_settings;
 mod doctor_state;
 mod documents;
 mod excuses;

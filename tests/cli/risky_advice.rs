@@ -647,8 +647,11 @@ fn paragraphs(folder: &str) -> Vec<String> {
 const OF_PROCEDURES: &str = "--lockstart|--lock-start|--lockstop|--lock-stop|--drop|--gl-enable|--gl-disable|\
     --lockopt adopt|--lockopt force|--setpersist|--persist|dmsetup remove|wipe_table|systemctl start|systemctl stop|\
     systemctl restart|systemctl edit";
-/// Texts that name such a command, and do not advise it.
-const MENTIONS: [&str; 8] = [
+/// Texts that name such a command, and do not advise it for LVM.
+const MENTIONS: [&str; 10] = [
+    // Steps for oVirt and libvirt, which stop no lock service.
+    "systemctl stop ovirt-ha-agent ovirt-ha-broker vdsmd",
+    "systemctl stop 'libvirtd*.socket' libvirtd.service",
     // The patterns of messages and of questions.
     "before locking (vgchange --persist start)",
     "needs update (run vgchange --persist start)",
@@ -713,7 +716,8 @@ fn each_procedure_that_a_text_names_exists_and_its_scenario_holds() {
     let named = PROGRAM_TEXTS.iter().flat_map(|text| text.split("leaselab explain ").skip(1));
     let named = named.filter_map(|rest| rest.split(|char: char| !char.is_ascii_lowercase() && char != '-').next());
     let named = named.filter(|word| word.trim_matches('-').contains('-')).collect::<BTreeSet<_>>();
-    assert!(named.len() > 3 && named.iter().all(|name| procedures::named(name).is_some()), "{named:?}");
+    let exists = |name: &&str| procedures::named(name).is_some() || !explain::settings::named(name).is_empty();
+    assert!(named.len() > 3 && named.iter().all(exists), "{named:?}");
 }
 
 #[test]

@@ -28,6 +28,8 @@ mod question;
 mod reading;
 mod recognise;
 pub mod sections;
+#[doc(hidden)]
+pub mod settings;
 pub mod table;
 mod template;
 pub mod text;

@@ -240,6 +240,12 @@ impl<'a> Message<'a> {
         if first == "cmd_add_lockspace" && rest.contains(" timeout ") {
             return number_after(rest, " timeout ").filter(|seconds| *seconds > 0.0).map(Message::IoTimeout);
         }
+        // The tag of a resource may lack that of its lockspace.
+        if is_tag(first) && rest.starts_with("release_token timeout")
+            || first.starts_with('r') && is_tag(first) && has_timed_out(rest)
+        {
+            return Some(Message::ResourceTimeout);
+        }
         // All other messages begin with the tag of their lockspace.
         let tag = tag(first)?;
         let (keyword, after) = rest.split_once(' ').unwrap_or((rest, ""));
@@ -322,10 +328,7 @@ impl<'a> Message<'a> {
                 let count = number_after(after, "count ").map(|count| count as u64);
                 Some(Message::Kill { tag, pid: word.parse().ok()?, signal: signal as u8, count })
             }
-            // -202 is SANLK_AIO_TIMEOUT. Any other message with this result means that an I/O got no answer.
-            _ if rest.split(' ').any(|word| word.trim_end_matches([',', ';', ')']) == "-202") => {
-                Some(Message::ResourceTimeout)
-            }
+            _ if has_timed_out(rest) => Some(Message::ResourceTimeout),
             "add_lockspace" if word == "fail" => {
                 Some(Message::JoinFailed { tag, result: number_after(after, "result ")? as i64 })
             }
@@ -333,6 +336,11 @@ impl<'a> Message<'a> {
             _ => None,
         }
     }
+}
+
+/// Whether a message has the result -202, SANLK_AIO_TIMEOUT: an I/O got no answer.
+fn has_timed_out(message: &str) -> bool {
+    message.split(' ').any(|word| word.trim_end_matches([',', ';', ')']) == "-202")
 }
 
 /// Parses `daemon started 3.8.5 host NAME (node1.example.org)`. Older versions write more before the name.
@@ -392,6 +400,11 @@ mod tests {
             Some(Message::Asks { lockspace: "sd", resource: "vm", of_machine: true, shared: false, pid: None })
         );
         assert_eq!(read("s1:r1 acquire_token rv -202 lver 3"), Some(Message::ResourceTimeout));
+        for line in
+            ["r1 ballot 2 dblock read2 error -202", "r1 release_token timeout", "s1:r1 release_token timeout r_flags 0"]
+        {
+            assert_eq!(read(line), Some(Message::ResourceTimeout), "{line}");
+        }
         for text in ["", "s1", "s1 ", "Running in unprivileged mode", "s renewal error", "s1 check_our_lease", "é è"]
         {
             assert_eq!(read(text), None, "{text}");

@@ -8,7 +8,7 @@ mod shared;
 mod volumes;
 mod within;
 
-use crate::findings::Finding;
+use crate::findings::{Finding, Weight};
 use crate::status::daemon::number;
 use crate::status::file::File;
 use crate::status::lockspace::Health;
@@ -161,7 +161,11 @@ impl<'a> Table<'a> {
 
     pub(crate) fn findings(&self) -> Vec<Finding> {
         let within = self.hosts.iter().flat_map(|host| within::check(self, host));
-        within.chain(between::owners(self)).chain(between::machines(self)).chain(volumes::check(self)).collect()
+        let owners = between::owners(self);
+        let proven = owners.iter().filter(|(_, finding)| finding.weight == Weight::Wrong).map(|(key, _)| *key);
+        let volumes = volumes::check(self, &proven.collect::<Vec<_>>());
+        let owners = owners.into_iter().map(|(_, finding)| finding);
+        within.chain(owners).chain(between::machines(self)).chain(volumes).collect()
     }
 
     /// Names a lease, and its logical volume by name if `lvs` lists it.

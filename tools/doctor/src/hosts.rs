@@ -3,7 +3,8 @@
 
 use crate::claims::{Origin, Scope, Table};
 use crate::findings::Finding;
-use crate::settings::{Configuration, NoSettings};
+use crate::settings::report::Report;
+use crate::settings::{Configuration, NoSettings, effect};
 pub use crate::status::Process;
 use crate::status::file::{Context, File, own_name};
 use crate::{logs, peers};
@@ -30,6 +31,7 @@ pub struct Hosts {
     /// The configuration of each host.
     pub configurations: Vec<Configuration>,
     files: Vec<File>,
+    reports: Vec<Report>,
     unread_logs: BTreeSet<String>,
     read_logs: BTreeSet<String>,
     logs: Vec<logs::Log>,
@@ -43,6 +45,11 @@ fn empty_output(source: &Source) -> Option<Outputs> {
         line.ends_with("not found") || line.starts_with("timeout: ") && line.ends_with("No such file or directory")
     };
     Outputs::of_empty_file(path).filter(|_| source.read_text().is_ok_and(|text| text.trim().lines().all(is_missing)))
+}
+
+/// Returns the beginning of a file without its last line, which may be cut. A single line is returned as it is.
+fn whole_lines(beginning: &str) -> &str {
+    beginning.rsplit_once('\n').map_or(beginning, |(lines, _)| lines)
 }
 
 fn is_sanlock_log(source: &Source) -> bool {
@@ -101,6 +108,9 @@ impl Hosts {
         if in_memory.lines().is_err() {
             return Ok(false);
         }
+        if text.len() <= OUTPUTS_MAX && self.add_report(&file, &in_memory.read_text().unwrap_or_default()) {
+            return Ok(true);
+        }
         let outputs = Some(&in_memory).filter(|_| text.len() <= OUTPUTS_MAX).and_then(|text| Outputs::read(text).ok());
         if let Some(outputs) = outputs.filter(|outputs| !outputs.is_empty()) {
             return self.add(&file, outputs, news).map(|()| true);
@@ -128,7 +138,9 @@ impl Hosts {
             news(&source.name);
             let beginning = source.beginning();
             let start = Outputs::read(&Source::text("", None, &beginning));
-            if start.is_ok_and(|start| !start.is_empty() && start.log.is_empty()) {
+            if Report::read(&source, whole_lines(&beginning)).is_some() {
+                is_known |= self.add_report(&source, &source.read_text()?);
+            } else if start.is_ok_and(|start| !start.is_empty() && start.log.is_empty()) {
                 self.add(&source, Outputs::read(&source)?, news)?;
                 is_known = true;
             } else if let Some(outputs) = empty_output(&source) {
@@ -147,6 +159,31 @@ impl Hosts {
             }
         }
         Ok(is_known)
+    }
+
+    /// Adds a file if its `text` shows settings of the storage that are in effect. Returns whether it does.
+    fn add_report(&mut self, source: &Source, text: &str) -> bool {
+        let Some(report) = Report::read(source, text) else { return false };
+        // A file that is named beside its folder must not count as a second host.
+        if !self.reports.iter().any(|known| known.name == report.name) {
+            self.reports.push(report);
+        }
+        true
+    }
+
+    fn settings(&self) -> Vec<effect::Host<'_>> {
+        effect::hosts(&self.configurations, &self.files, &self.reports)
+    }
+
+    /// Names the settings that were judged only by the files of some host.
+    fn only_in_files(&self) -> Vec<&'static str> {
+        let mut all = Vec::new();
+        for setting in self.settings().iter().flat_map(effect::Host::only_in_files) {
+            if !all.contains(&setting) {
+                all.push(setting);
+            }
+        }
+        all
     }
 
     /// Adds a log that lies in a folder. One that is large or cannot be read is only listed: the user has not asked for it.
@@ -209,13 +246,18 @@ impl Hosts {
         self.files.iter().map(File::lines).collect()
     }
 
-    /// States for each configuration which files were read.
+    /// States for each configuration which files were read, and for which settings no output shows the value in effect.
     pub fn extents(&self) -> String {
         let line = |configuration: &Configuration| match self.configurations.len() {
             1 => format!("{}\n", configuration.extent()),
             _ => format!("{}: {}\n", configuration.peer.label, configuration.extent()),
         };
-        self.configurations.iter().map(line).collect()
+        let mut text = self.configurations.iter().map(line).collect::<String>();
+        let unseen = self.only_in_files().join(", ");
+        if !unseen.is_empty() {
+            text += &format!("Judged only by files, so other values may be in effect: {unseen}.\n");
+        }
+        text
     }
 
     /// Returns where the daemons disagree with a disk.
@@ -229,6 +271,10 @@ impl Hosts {
         scope.compared.extend(self.shows_liveness().then(|| "the renewals of the hosts".to_owned()));
         scope.compared.extend((!disk.volumes.is_empty()).then(|| "the records on the disk".to_owned()));
         scope.compared.extend((!self.configurations.is_empty()).then(|| "the settings".to_owned()));
+        if !self.reports.is_empty() {
+            scope.compared.push("the settings of the storage that are in effect".to_owned());
+        }
+        scope.only_in_files = self.only_in_files();
         scope.unread_logs = self.unread_logs.difference(&self.read_logs).map(|log| shown(log).to_string()).collect();
         scope.searched_logs = self.logs.iter().filter(|log| log.is_only_searched).map(|log| log.name.clone()).collect();
         scope.is_static = self.files.is_empty() && !scope.compared.is_empty();
@@ -257,7 +303,7 @@ impl Hosts {
             }
         }
         found.extend(unknown.into_iter().chain(logs::findings(&self.logs, &self.files)));
-        found.extend(self.configurations.iter().flat_map(|configuration| configuration.findings.clone()));
+        found.extend(self.settings().iter().flat_map(effect::Host::findings));
         found.sort();
         found.dedup();
         found

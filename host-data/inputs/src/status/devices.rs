@@ -3,9 +3,9 @@
 use crate::lvm::lockspace_of;
 
 /// What LVM appends to the name of a volume to name its hidden parts. Users cannot choose such names.
-const PARTS: [&str; 15] = [
-    "_cdata", "_cmeta", "_corig", "_cpool", "_cvol", "_wcorig", "_iorig", "_mimage", "_mlog", "_pmspare", "_rimage",
-    "_rmeta", "_tdata", "_tmeta", "_vdata",
+const PARTS: [&str; 16] = [
+    "_cdata", "_cmeta", "_corig", "_cpool", "_cvol", "_wcorig", "_imeta", "_iorig", "_mimage", "_mlog", "_pmspare",
+    "_rimage", "_rmeta", "_tdata", "_tmeta", "_vdata",
 ];
 
 /// How a host uses a logical volume.
@@ -32,6 +32,54 @@ pub struct Device {
     pub volume: String,
     /// How the host uses it.
     pub activity: Activity,
+    vdo: Option<Vdo>,
+}
+
+/// The sectors that a VDO pool keeps before its volume by default, and as many behind it.
+const VDO_HEADER: u64 = 1024;
+/// Where the first volume on a disk begins by default, in sectors.
+const FIRST_EXTENT: u64 = 2048;
+
+/// A line of `dmsetup table` that may belong to VDO, and has no partner yet. Sizes are in sectors.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Vdo {
+    Pool {
+        length: u64,
+    },
+    /// A linear table that begins where a disk has LVM's own records.
+    Volume {
+        length: u64,
+        offset: u64,
+    },
+}
+
+impl Vdo {
+    /// Reads a table from its start, its length and its target on.
+    fn read(words: &[&str]) -> Option<Vdo> {
+        match words {
+            ["0", length, "vdo", ..] => Some(Vdo::Pool { length: length.parse().ok()? }),
+            ["0", length, "linear", _, offset] => {
+                let offset = offset.parse().ok().filter(|offset| *offset < FIRST_EXTENT)?;
+                Some(Vdo::Volume { length: length.parse().ok()?, offset })
+            }
+            _ => None,
+        }
+    }
+}
+
+/// If the devices are a VDO pool and its volume, notes that the pool has the lock for both. The volume's table names its
+/// pool only by a number that the output does not explain, so their sizes must tell.
+fn pair_vdo(pool: &mut Device, volume: &mut Device) {
+    let (Some(Vdo::Pool { length: whole }), Some(Vdo::Volume { length, offset })) = (pool.vdo, volume.vdo) else {
+        return;
+    };
+    // A volume that was reduced no longer fills its pool.
+    let fits =
+        whole.checked_sub(length).is_some_and(|rest| rest == 2 * offset || offset == VDO_HEADER && rest > offset);
+    if fits && pool.lockspace == volume.lockspace && volume.activity == Activity::Active {
+        (pool.activity, volume.activity) = (Activity::Active, Activity::Dependent);
+        (pool.vdo, volume.vdo) = (None, None);
+    }
 }
 
 impl Device {
@@ -39,7 +87,12 @@ impl Device {
         let end = PARTS.iter().filter_map(|part| name.find(part)).min();
         let is_hidden = end.is_some() || name == "lvmlock" || name.starts_with("pvmove");
         let activity = if is_hidden && activity != Activity::Inactive { Activity::Unusable } else { activity };
-        Some(Device { lockspace: lockspace_of(group)?, volume: name[..end.unwrap_or(name.len())].to_owned(), activity })
+        Some(Device {
+            lockspace: lockspace_of(group)?,
+            volume: name[..end.unwrap_or(name.len())].to_owned(),
+            activity,
+            vdo: None,
+        })
     }
 
     /// Reads the cells of a row of `lvs`. `None`: `attributes` is something else.
@@ -75,7 +128,15 @@ impl Device {
                 "thin" | "snapshot" => Activity::Dependent,
                 _ => Activity::Active,
             };
-            devices.extend(Device::new(group, volume, activity));
+            let Some(mut device) = Device::new(group, volume, activity) else { return true };
+            device.vdo = Vdo::read(&line.split_whitespace().skip(1).collect::<Vec<_>>());
+            if device.vdo.is_some() {
+                for other in devices.iter_mut() {
+                    pair_vdo(other, &mut device);
+                    pair_vdo(&mut device, other);
+                }
+            }
+            devices.push(device);
         }
         true
     }

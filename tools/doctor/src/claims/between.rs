@@ -66,8 +66,8 @@ fn evidence(key: Key<'_>, one: &Holder<'_>, other: &Holder<'_>) -> Option<&'stat
     }
 }
 
-/// Reports leases that two hosts hold, unless all of them share it.
-pub(super) fn owners(table: &Table<'_>) -> Vec<Finding> {
+/// Reports leases that two hosts hold, unless all of them share it. Each finding comes with its lease.
+pub(super) fn owners<'a>(table: &'a Table<'a>) -> Vec<(Key<'a>, Finding)> {
     let mut holders = BTreeMap::<_, Vec<_>>::new();
     for host in &table.hosts {
         for (&(witness, key), &terms) in &host.held {
@@ -81,13 +81,14 @@ pub(super) fn owners(table: &Table<'_>) -> Vec<Finding> {
         let pairs = pairs.filter(|(one, other)| one.host.label != other.host.label && conflict(one.terms, other.terms));
         let evidence = pairs.map(|(one, other)| evidence(key, one, other)).max()?;
         let what = format!("{} hold it, and not only shared", labels(all.iter().map(|holder| holder.host)));
-        Some(match evidence {
+        let finding = match evidence {
             Some(evidence) => Finding::wrong("two-owners", table.lease_name(key), what).advise(evidence),
             None => Finding::open("two-owners", table.lease_name(key), what).advise(
                 "that is wrong if the outputs are of the same moment: collect `sanlock client status -D` of both hosts \
                  again. If both still list it unchanged, it has two owners",
             ),
-        })
+        };
+        Some((key, finding))
     });
     contested.collect()
 }

@@ -4,6 +4,7 @@ use crate::status::file::{File, own_name};
 use inputs::Source;
 use inputs::status::Status;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 
 /// What the path of a file says about its host.
 #[derive(Debug)]
@@ -13,6 +14,8 @@ pub(crate) struct Origin {
     tag: Option<String>,
     /// Whether the name has the form `HOST.COMMAND`.
     is_explicit: bool,
+    /// The real path of the folder that has the file. `None`: it is no file.
+    parent: Option<PathBuf>,
 }
 
 impl Origin {
@@ -25,16 +28,23 @@ impl Origin {
         self.folder == other.folder
     }
 
+    /// Whether the file is in the folder with this real path, or below it.
+    pub(crate) fn is_within(&self, folder: &Path) -> bool {
+        self.parent.as_ref().is_some_and(|parent| parent.starts_with(folder))
+    }
+
     pub(crate) fn of(source: &Source) -> Origin {
+        let parent = source.path().filter(|_| source.is_lasting()).and_then(Path::parent);
+        let parent = parent.and_then(|parent| Path::new(".").join(parent).canonicalize().ok());
         let Some(path) = source.path().filter(|_| source.host.is_none() && source.is_lasting()) else {
-            return Origin { folder: source.host.clone().unwrap_or_default(), tag: None, is_explicit: false };
+            return Origin { folder: source.host.clone().unwrap_or_default(), tag: None, is_explicit: false, parent };
         };
         let (name, tag) = (path.file_name().unwrap_or_default().to_string_lossy(), inputs::host_in_file_name(path));
         let is_explicit = name.split_once('.').is_some_and(|(first, rest)| {
             tag.as_deref() == Some(first) && !["txt", "out", "log", "gz", "xz"].contains(&rest)
         });
         let folder = inputs::host_folder(path.strip_prefix(".").unwrap_or(path)).display().to_string();
-        Origin { folder, tag, is_explicit }
+        Origin { folder, tag, is_explicit, parent }
     }
 }
 

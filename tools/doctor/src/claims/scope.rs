@@ -14,6 +14,9 @@ pub struct Scope {
     pub compared: Vec<String>,
     /// What else is needed to tell whether two hosts can write.
     pub missing: Vec<String>,
+    /// The settings that were judged only by files, each with the output that shows the value in effect.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub only_in_files: Vec<&'static str>,
     /// The logs in folders that were searched only for lost leases and resets.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub searched_logs: Vec<String>,

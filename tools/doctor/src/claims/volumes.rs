@@ -98,7 +98,8 @@ fn volume_name((lockspace, name): Key<'_>) -> String {
     format!("logical volume {}/{}", shown(names::group(lockspace).unwrap_or(lockspace)), shown(name))
 }
 
-pub(super) fn check(table: &Table<'_>) -> Vec<Finding> {
+/// Compares the volumes of all groups with their locks. `owned_twice` are the locks that are proven to have two owners.
+pub(super) fn check(table: &Table<'_>, owned_twice: &[Key<'_>]) -> Vec<Finding> {
     let mut found = Vec::new();
     for lockspace in &table.groups {
         let members = table.hosts.iter().map(|host| Member {
@@ -117,7 +118,15 @@ pub(super) fn check(table: &Table<'_>) -> Vec<Finding> {
                 let is_shared = users.clone().all(|member| member.shares(uuid));
                 unreported.push(Volume { name, hosts: users.map(|member| member.host).collect(), is_shared });
             }
-            found.extend(findings);
+            let is_its_lock = |lock: &Key<'_>| {
+                lock.0 == *lockspace && is_volume_lock(*lock) && uuid.is_none_or(|uuid| uuid == lock.1)
+            };
+            // Below the proof, a doubt about the same volume would only weaken it.
+            let is_proven = owned_twice.iter().any(is_its_lock);
+            for finding in findings {
+                let is_doubt = is_proven && finding.weight == Weight::Open;
+                found.push(if is_doubt { finding.only_in_json(Some("two-owners")) } else { finding });
+            }
         }
         found.extend(shared::check(lockspace, &unreported));
         found.extend(members.iter().flat_map(|member| check_locks(table, lockspace, member)));

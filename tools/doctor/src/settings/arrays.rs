@@ -6,9 +6,11 @@
 //! the watchdog may reset the host.
 
 use super::hardware::ARRAYS;
-use super::multipath::{Device, Located, Multipath, Retry, Values};
+use super::multipath::{Device, Listing, Located, Multipath, Retry, Values};
 use super::patterns::{example, matches};
+use super::storage::OwnDisks;
 use crate::findings::Finding;
+use explain::settings::BOOT_DISK_RETRY;
 use lease_core::printable::shown;
 use tune::evidence::USUAL_IO_TIMEOUT;
 use tune::formulas::{Setting, queue};
@@ -70,6 +72,7 @@ struct QueueChecker<'a> {
     multipath: &'a Multipath,
     /// The `device` sections that a person has configured.
     devices: Vec<&'a Device>,
+    own_disks: &'a OwnDisks,
     /// The host's io_timeout and watchdog timeout.
     setting: Setting,
     /// The time in seconds between two checks of a failed path.
@@ -94,10 +97,14 @@ impl QueueChecker<'_> {
         self.queued_seconds(retry) > self.setting.longest_queue()
     }
 
+    /// Returns the largest number of checks for which `queued_seconds` stays within the limit.
+    fn most_retries(&self) -> u32 {
+        ((self.setting.longest_queue() - queue(0)) / self.interval).max(0.0) as u32
+    }
+
     /// Returns the advice for storage that is queued for too long.
     fn advice(&self) -> String {
-        // The largest number of checks for which `queued_seconds` stays within the limit.
-        let most = ((self.setting.longest_queue() - queue(0)) / self.interval).max(0.0) as u32;
+        let most = self.most_retries();
         format!(
             "set no_path_retry to at most {most} in \"overrides\", which counts for all arrays (leaselab tune says more)"
         )
@@ -175,7 +182,7 @@ impl QueueChecker<'_> {
             let sets_retry = sections.iter().any(|values| values.retry.is_some());
             let built_in = ARRAYS.iter().rev().find(|(vendor, product, _)| ArrayKind(vendor, product).covers(kind));
             // Unless one of them sets `no_path_retry`, multipath's built-in table decides.
-            match built_in.filter(|_| !sets_retry) {
+            match built_in.filter(|_| !sets_retry && multipath.listing == Listing::Configured) {
                 Some((_, _, retry)) => {
                     let located = Located { value: *retry, place: device.place.clone() };
                     self.check_retry(&format!("{which} (by multipath's own table)"), &located);
@@ -208,8 +215,48 @@ impl QueueChecker<'_> {
                 .flatten()
                 .map(|name| shown(name).to_string())
                 .collect::<Vec<_>>();
-            if let Some(located) = own_retry_setting(&own, &[], &[&multipath.overrides, &multipath.defaults]) {
-                self.check_retry(&format!("map {}", names.join(" ")), &located);
+            let is_own_disk = sections.iter().any(|map| self.own_disks.has(map));
+            let located = own_retry_setting(&own, &[], &[&multipath.overrides, &multipath.defaults]);
+            if let Some(located) = located.filter(|_| !is_own_disk) {
+                self.check_map(&format!("map {}", names.join(" ")), &located);
+            }
+        }
+    }
+
+    /// Checks a map that has a value of its own, which `overrides` cannot change.
+    fn check_map(&mut self, which: &str, located: &Located<Retry>) {
+        self.check_retry(which, located);
+        let advice = format!(
+            "set no_path_retry to at most {} in this section: \"overrides\" does not change it. But if the host boots from \
+             this disk, and no VM or lease is on it, keep \"queue\". More: `leaselab explain {}`",
+            self.most_retries(),
+            BOOT_DISK_RETRY.name
+        );
+        if self.is_too_long(located.value)
+            && let Some(finding) = self.found.last_mut()
+        {
+            finding.advice = Some(advice);
+        }
+    }
+
+    /// Reports the disks that vdsm leaves to the host, and whose I/O fails in an outage.
+    fn check_own_disks(&mut self) {
+        let multipath = self.multipath;
+        for (wwid, place) in &self.own_disks.wwids {
+            let sections = multipath.maps.iter().rev().filter(|map| map.wwid.as_ref() == Some(wwid));
+            let retry = effective_retry(sections.map(|map| &map.values).chain([&multipath.overrides]));
+            if retry.is_some_and(|located| located.value != Retry::Queue) {
+                let what = format!(
+                    "vdsm leaves the disk {} to the host, but multipath does not queue its I/O for ever. If the host boots \
+                     from it, a long outage breaks its root file system",
+                    shown(wwid)
+                );
+                let advice = format!(
+                    "give it \"{}\" in the section \"multipaths\". More: `leaselab explain {}`",
+                    BOOT_DISK_RETRY.line("queue"),
+                    BOOT_DISK_RETRY.name
+                );
+                self.found.push(Finding::note("boot-disk-not-queued", place, what).advise(advice));
             }
         }
     }
@@ -255,17 +302,20 @@ fn own_retry_setting(own: &[&Values], before: &[&Values], after: &[&Values]) -> 
 
 /// Returns a finding for each array whose storage is queued for longer than a client may take to die. Also reports
 /// settings that multipath ignores, and a line with which multipathd does not start.
-pub(super) fn check_queueing(multipath: &Multipath, setting: Setting) -> Vec<Finding> {
+pub(super) fn check_queueing(multipath: &Multipath, setting: Setting, own_disks: &OwnDisks) -> Vec<Finding> {
     let (devices, interval) = (configured_devices(multipath), multipath.interval());
-    let mut checker = QueueChecker { multipath, devices, setting, interval, found: Vec::new() };
+    let mut checker = QueueChecker { multipath, devices, own_disks, setting, interval, found: Vec::new() };
     checker.check_maps();
+    checker.check_own_disks();
     let everywhere = effective_retry([&multipath.overrides, &multipath.defaults].into_iter());
     match (&multipath.overrides.retry, everywhere) {
         // `no_path_retry` in `overrides` replaces the value of each array, so those need no check.
         (Some(located), _) => checker.check_retry("all arrays", located),
         (None, located) => {
             checker.check_arrays();
-            checker.check_built_in_arrays();
+            if multipath.listing == Listing::Configured {
+                checker.check_built_in_arrays();
+            }
             if let Some(located) = located {
                 checker.check_retry("each array without a no_path_retry of its own", &located);
             }
@@ -314,7 +364,10 @@ mod tests {
         };
         let kinds = |devices: &[(&str, &str, Retry)]| {
             let multipath = Multipath { devices: devices.iter().map(device).collect(), ..Multipath::default() };
-            check_queueing(&multipath, Setting::new(10.0)).iter().map(|found| found.kind).collect::<Vec<_>>()
+            check_queueing(&multipath, Setting::new(10.0), &OwnDisks::default())
+                .iter()
+                .map(|found| found.kind)
+                .collect::<Vec<_>>()
         };
         assert_eq!(kinds(&ARRAYS), ["built-in-arrays"]);
         let own = ("X", "Y", Retry::Queue);

@@ -125,6 +125,12 @@ impl Folder {
         self.etc.canonicalize().unwrap_or_else(|_| self.etc.clone())
     }
 
+    /// Returns the real path of the folder that has all files of the host.
+    pub(super) fn home(&self) -> PathBuf {
+        let etc = self.real_path();
+        etc.parent().filter(|_| self.root.is_some()).unwrap_or(&etc).to_owned()
+    }
+
     fn new(etc: PathBuf, root: Option<PathBuf>) -> Folder {
         Folder { etc, root, unreadable: Vec::new() }
     }

@@ -4,8 +4,10 @@
 //!
 //! qemu.conf chooses the lock manager, and qemu-sanlock.conf configures libvirt's sanlock *plugin*.
 
+use super::effect::Stated;
 use super::files::{File, Folder, name_of};
 use crate::findings::Finding;
+use explain::settings::{ADD_LOCKSPACE_IO_TIMEOUT, LIBVIRT_AUTO_DISK_LEASES, LIBVIRT_IO_TIMEOUT, VDSM_IO_TIMEOUT};
 
 /// A value without its quotes, its name, and its line.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -140,8 +142,10 @@ fn last_entry<'a>(entries: &'a [Entry], name: &str) -> Option<&'a Entry> {
 /// The settings of libvirt that concern leases.
 #[derive(Debug, Default)]
 pub(super) struct Libvirt {
-    /// The io_timeout for lockspaces that libvirt joins itself.
-    pub(super) io_timeout: Option<f64>,
+    /// Whether sanlock is its lock manager.
+    pub(super) uses_sanlock: bool,
+    /// The io_timeout of libvirt's own lockspace. `None`: it has none, or sanlock chooses it.
+    pub(super) io_timeout: Option<Stated>,
     /// The host id with which libvirt joins its own lockspace. `None`: it has none.
     pub(super) host_id: Option<u64>,
     /// The findings about both files.
@@ -177,6 +181,7 @@ impl Libvirt {
         {
             libvirt.check_plugin(file, &entries, managed);
         }
+        libvirt.uses_sanlock = uses_sanlock;
         let files = qemu.into_iter().chain(plugin).collect::<Vec<_>>();
         let known = !files.is_empty();
         (files, known.then_some(libvirt))
@@ -187,8 +192,13 @@ impl Libvirt {
     fn check_plugin(&mut self, file: &File, entries: &[Entry], managed: bool) {
         let number = |name: &str| last_entry(entries, name).and_then(|entry| entry.value.parse::<u32>().ok());
         let place = |name: &str| last_entry(entries, name).map(|entry| file.line(entry.line));
-        self.io_timeout = number("io_timeout").filter(|seconds| *seconds > 0).map(f64::from);
         let automatic = number("auto_disk_leases").is_some_and(|value| value != 0);
+        if let Some((seconds, place)) = number("io_timeout").filter(|seconds| *seconds > 0).zip(place("io_timeout")) {
+            match automatic {
+                true => self.io_timeout = Some(Stated { setting: &LIBVIRT_IO_TIMEOUT, seconds: seconds.into(), place }),
+                false => self.found.push(ignored_io_timeout(seconds, place, managed)),
+            }
+        }
         // A missing host id counts as 0, which is invalid.
         let host_id = number("host_id").unwrap_or(0);
         self.host_id = (automatic && host_id > 0).then_some(u64::from(host_id));
@@ -209,4 +219,22 @@ impl Libvirt {
             );
         }
     }
+}
+
+/// Says that libvirt ignores an io_timeout, and where it belongs. `managed`: whether vdsm joins the lockspaces.
+fn ignored_io_timeout(seconds: u32, place: String, managed: bool) -> Finding {
+    let what = format!(
+        "libvirt ignores {} without {}. The lockspace of a <lease> has the io_timeout with which it was joined",
+        LIBVIRT_IO_TIMEOUT.line(seconds),
+        LIBVIRT_AUTO_DISK_LEASES.line(1)
+    );
+    let advice = match managed {
+        true => format!("with oVirt, the io_timeout belongs under {}", VDSM_IO_TIMEOUT.place),
+        false => format!(
+            "join with `sanlock client {}`. Without the output of `sanlock client status -D`, sanlock's own io_timeout \
+             is assumed",
+            ADD_LOCKSPACE_IO_TIMEOUT.line(seconds)
+        ),
+    };
+    Finding::note("setting-ignored", place, what).advise(advice)
 }

@@ -1,17 +1,19 @@
 //! Reads the settings of lvmlockd, the daemon that takes sanlock's leases for LVM's shared volume groups: its options,
 //! and lvm.conf with lvmlocal.conf.
 
+use super::effect::Stated;
 use super::files::{File, Folder};
 use super::sanlock::atoi;
 use super::systemd::{Line, Service};
 use crate::findings::Finding;
+use explain::settings::LVMLOCKD_IO_TIMEOUT;
 use regex::Regex;
 
 /// The settings of lvmlockd that concern leases.
 #[derive(Debug, Default)]
 pub(super) struct Lvm {
     /// The io_timeout with which lvmlockd joins the lockspaces of volume groups. `None`: sanlock chooses it.
-    pub(super) io_timeout: Option<f64>,
+    pub(super) io_timeout: Option<Stated>,
     /// The host id in all volume groups. `None`: no file states a valid one.
     pub(super) host_id: Option<u64>,
     /// The findings about these settings.
@@ -35,8 +37,12 @@ impl Lvm {
         if !is_on && timeout.is_none() && host_id.is_none() {
             return (Vec::new(), None);
         }
-        let io_timeout = timeout.map(|line| atoi(&line.value)).filter(|seconds| *seconds > 0);
-        let mut lvm = Lvm { io_timeout: io_timeout.map(|seconds| seconds as f64), ..Lvm::default() };
+        let io_timeout = timeout.filter(|line| atoi(&line.value) > 0).map(|Line { value, place }| Stated {
+            setting: &LVMLOCKD_IO_TIMEOUT,
+            seconds: atoi(&value).unsigned_abs(),
+            place,
+        });
+        let mut lvm = Lvm { io_timeout, ..Lvm::default() };
         if let Some(Line { value, place }) = host_id {
             lvm.host_id = u64::try_from(atoi(&value)).ok().filter(|id| (1..=2_000).contains(id));
             if lvm.host_id.is_none() {

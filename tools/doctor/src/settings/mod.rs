@@ -1,10 +1,11 @@
 //! Reads the configuration of a host as far as leases depend on it: multipath, sanlock and wdmd, vdsm, libvirt, lvmlockd
 //! and NFS mounts. Each file is read in the same way as its own program reads it.
 //!
-//! Findings about a line have the place `file:line`. wdmd is sanlock's daemon that pings the watchdog, and A *drop-in*
-//! is a file in a `.d` folder that adds to a main file. A `Setting` is the host's io_timeout and watchdog timeout.
+//! Findings about a line have the place `file:line`. wdmd is sanlock's daemon that pings the watchdog, and a *drop-in*
+//! is a file in a `.d` folder that adds to a main file. `effect.rs` judges the timeouts, because outputs may show other values.
 
 mod arrays;
+pub(crate) mod effect;
 mod files;
 mod hardware;
 mod ini;
@@ -13,22 +14,26 @@ mod lvm;
 mod multipath;
 mod nfs;
 mod patterns;
+pub(crate) mod report;
 mod sanlock;
+mod storage;
 mod systemd;
 mod vdsm;
 
 use crate::findings::{Finding, Weight};
 use crate::peers::{Peer, Scope};
+use effect::Stated;
 pub use files::NoSettings;
 use files::{File, Folder, name_of};
 use lease_core::printable::shown;
 use libvirt::Libvirt;
 use lvm::Lvm;
 use multipath::Multipath;
+use nfs::Mount;
 use sanlock::Sanlock;
 use serde::Serialize;
 use std::path::{Path, PathBuf};
-use tune::formulas::Setting;
+use storage::Storage;
 use vdsm::Vdsm;
 
 /// The main configuration files. Each is important for leases, so the report also names those that are missing.
@@ -52,6 +57,24 @@ pub struct Configuration {
     /// The real path of the host's `/etc`.
     #[serde(skip)]
     path: PathBuf,
+    /// The real path of the folder that may also have outputs of this host: `path`, or the one above an `etc`.
+    #[serde(skip)]
+    home: PathBuf,
+    /// The io_timeouts with which the host will join lockspaces, in seconds.
+    #[serde(skip)]
+    io_timeouts: Vec<u64>,
+    /// Those of them that a line states.
+    #[serde(skip)]
+    stated: Vec<Stated>,
+    /// What the files say about multipath and the mounts.
+    #[serde(skip)]
+    storage: Storage,
+    /// What `/proc/mounts` beside `/etc` lists. Empty if it is not there.
+    #[serde(skip)]
+    mounted: Vec<Mount>,
+    /// The findings that do not depend on the values in effect.
+    #[serde(skip)]
+    of_lines: Vec<Finding>,
     /// What must agree with other hosts, or differ from them.
     #[serde(skip)]
     pub(crate) peer: Peer,
@@ -72,7 +95,7 @@ impl Configuration {
     /// Fails if the folder does not exist, if it contains several hosts, or if no file in it concerns leases.
     pub fn read(folder: &Path) -> Result<Configuration, NoSettings> {
         let mut files = Folder::find(folder)?;
-        let mut all = Configuration { path: files.real_path(), ..Configuration::default() };
+        let mut all = Configuration { path: files.real_path(), home: files.home(), ..Configuration::default() };
         let (read, vdsm) = Vdsm::read(&mut files);
         let vdsm_files = all.register_files("vdsm", read);
         let (read, sanlock) = Sanlock::read(&mut files);
@@ -84,14 +107,17 @@ impl Configuration {
 
         // The program that joins a lockspace may pass an io_timeout to sanlock. vdsm always does. Otherwise sanlock's
         // own setting counts, or its default of 10 s. The watchdog's default is 60 s.
-        let own = sanlock.as_ref().and_then(Sanlock::io_timeout).unwrap_or(10.0);
-        let of_machines = vdsm.as_ref().map(Vdsm::io_timeout).or_else(|| libvirt.as_ref()?.io_timeout);
-        let of_groups = lvm.as_ref().map(|lvm| lvm.io_timeout.unwrap_or(own));
-        // Queued I/O must end in time for the shortest io_timeout, and NFS must wait for the longest.
-        let in_use = [of_machines, of_groups].into_iter().flatten();
-        let io_timeout = in_use.clone().reduce(f64::min).unwrap_or(own);
-        let longest = in_use.reduce(f64::max).unwrap_or(own);
-        let setting = Setting { io_timeout, watchdog: sanlock.as_ref().map_or(60.0, Sanlock::watchdog) };
+        let own = sanlock.as_ref().and_then(Sanlock::io_timeout).map_or(10, |seconds| seconds as u64);
+        let of_libvirt = libvirt.as_ref().filter(|libvirt| libvirt.uses_sanlock).map(|libvirt| &libvirt.io_timeout);
+        let or_own = |stated: &Option<Stated>| stated.as_ref().map_or(own, |stated| stated.seconds);
+        let of_machines = vdsm.as_ref().map(Vdsm::io_timeout).or(of_libvirt.map(or_own));
+        let of_groups = lvm.as_ref().map(|lvm| or_own(&lvm.io_timeout));
+        // On a host of LVM alone, sanlock's own io_timeout counts only through lvmlockd.
+        let of_others = of_machines.or(of_groups.is_none().then_some(own));
+        all.io_timeouts = [of_groups, of_others].into_iter().flatten().collect();
+        all.stated.extend(vdsm.as_ref().and_then(|vdsm| vdsm.io_timeout.clone()));
+        all.stated.extend(of_libvirt.cloned().flatten());
+        all.stated.extend(lvm.as_ref().and_then(|lvm| lvm.io_timeout.clone()));
 
         let hosted = Vec::from_iter(files.open(&["ovirt-hosted-engine/hosted-engine.conf", "hosted-engine.conf"]));
         let host_ids = [
@@ -102,55 +128,57 @@ impl Configuration {
                 lvm::last_number(&hosted, "host_id").and_then(|id| id.value.parse().ok()),
             ),
         ];
+        let (nfs_files, mounts) = nfs::read(&mut files);
+        all.storage.own_disks.add_mounts(&mounts);
+        all.storage.mounts = mounts;
+        all.storage.mounts.extend(hosted.iter().filter_map(nfs::of_hosted_engine));
         let hosted_files = all.register_files("the hosted engine", hosted);
-        // On a host of LVM alone, sanlock's own io_timeout counts only through lvmlockd.
-        let of_others = of_machines.or(of_groups.is_none().then_some(own));
         let io_timeouts = [(Scope::LVM, of_groups), (Scope::Program("the lockspaces"), of_others)];
         all.peer = Peer {
             label: name_of(files.name()),
             host_name: sanlock.as_ref().and_then(|sanlock| sanlock.word("our_host_name")).map(str::to_owned),
             host_ids: host_ids.into_iter().filter_map(|(scope, id)| Some((scope, id?))).collect(),
-            io_timeouts: io_timeouts
-                .into_iter()
-                .filter_map(|(scope, seconds)| Some((scope, seconds? as u64)))
-                .collect(),
-            watchdog: Some(setting.watchdog as u64),
+            io_timeouts: io_timeouts.into_iter().filter_map(|(scope, seconds)| Some((scope, seconds?))).collect(),
+            watchdog: Some(sanlock.as_ref().map_or(60.0, Sanlock::watchdog) as u64),
             ..Peer::default()
         };
 
-        let (read, found) = check_multipath(&mut files, setting);
-        all.findings.extend(found);
+        let read = all.read_multipath(&mut files);
         let multipath_files = all.register_files("multipath", read);
-        all.findings.extend(vdsm.into_iter().flat_map(Vdsm::findings));
+        if let Some(vdsm) = vdsm {
+            all.storage.possible_mounts = vdsm.possible_mounts();
+            all.storage.has_possible_mount = vdsm.own_nfs_timeouts().is_some();
+            all.storage.own_disks.wwids.clone_from(&vdsm.blacklist);
+            all.of_lines.extend(vdsm.findings());
+        }
         all.refuses_caw = sanlock.as_ref().and_then(|sanlock| sanlock.word("use_compare_and_write")) == Some("no");
-        all.findings.extend(sanlock.into_iter().flat_map(Sanlock::findings));
-        all.findings.extend(libvirt.into_iter().flat_map(|libvirt| libvirt.found));
-        all.findings.extend(lvm.into_iter().flat_map(|lvm| lvm.found));
+        all.of_lines.extend(sanlock.into_iter().flat_map(Sanlock::findings));
+        all.of_lines.extend(libvirt.into_iter().flat_map(|libvirt| libvirt.found));
+        all.of_lines.extend(lvm.into_iter().flat_map(|lvm| lvm.found));
+        let mounted = files.place_of("/proc/mounts").and_then(|path| files.read(path));
+        all.mounted = mounted.as_ref().and_then(report::mounts).unwrap_or_default();
+        let has_problem = effect::Host::of(&all).findings().iter().any(|finding| finding.weight != Weight::Note);
         // Each Linux host has an fstab. So an fstab alone does not show that the host uses leases.
         let has_lease_files = all.files > 0 || !files.unreadable.is_empty();
-        let (read, found) = nfs::check_mounts(&mut files, longest);
-        if !has_lease_files && found.is_empty() {
+        if !has_lease_files && !has_problem {
             let expected = "expected the configuration of a host (multipath.conf, sanlock/sanlock.conf, default/sanlock, \
                             vdsm/vdsm.conf or libvirt/qemu.conf)";
             return Err(NoSettings(format!("{}: {expected}, found none of these files", name_of(folder))));
         }
-        all.findings.extend(found);
         all.read = [multipath_files, sanlock_files, vdsm_files, libvirt_files, lvm_files, hosted_files].concat();
         // If all files are without settings, somebody has probably failed to copy them.
-        if !all.has_settings
-            && files.unreadable.is_empty()
-            && all.findings.iter().all(|finding| finding.weight == Weight::Note)
-        {
+        if !all.has_settings && files.unreadable.is_empty() && !has_problem {
             let expected = "expected the settings of a host, found none in";
             return Err(NoSettings(format!("{}: {expected} {}", name_of(folder), all.read.join(", "))));
         }
         // The files with mounts are counted only here, so that an fstab does not count as settings above.
-        let nfs_files = all.register_files("NFS", read);
+        let nfs_files = all.register_files("NFS", nfs_files);
         all.read.extend(nfs_files);
         let is_unreadable = |name: &str| files.unreadable.iter().any(|file| file.place.ends_with(name));
         let is_read = |name: &str| all.read.iter().any(|read| read.strip_suffix(EMPTY).unwrap_or(read) == name);
         all.missing = MAIN.into_iter().filter(|name| !is_read(name) && !is_unreadable(name)).collect();
-        all.findings.extend(files.unreadable);
+        all.of_lines.extend(files.unreadable);
+        all.findings = effect::Host::of(&all).findings();
         all.findings.sort();
         all.findings.dedup();
         Ok(all)
@@ -209,7 +237,7 @@ impl Configuration {
                     "this file {how}, and {program} does not read it so. It was judged as if it were plain text"
                 );
                 let advice = "if this is no copy, save it as UTF-8 without a byte-order mark";
-                self.findings.push(Finding::note("other-encoding", name_of(&file.path), what).advise(advice));
+                self.of_lines.push(Finding::note("other-encoding", name_of(&file.path), what).advise(advice));
             }
         }
         if drop_ins > 0 {
@@ -217,44 +245,41 @@ impl Configuration {
         }
         names
     }
-}
 
-/// Reads multipath.conf and its drop-in files. Returns them, and findings about storage that is queued for too long.
-fn check_multipath(folder: &mut Folder, setting: Setting) -> (Vec<File>, Vec<Finding>) {
-    /// Where multipath looks for drop-in files since version 0.9.
-    const DROP_INS: &str = "/etc/multipath/conf.d";
-    let main = folder.open(&["multipath.conf"]);
-    let check_with = |drop_ins: &[File]| {
-        let mut multipath = Multipath::default();
-        // The flag says whether the file is the main one.
-        main.iter().for_each(|file| multipath.read(file, true));
-        drop_ins.iter().for_each(|file| multipath.read(file, false));
-        (arrays::check_queueing(&multipath, setting), multipath.config_dir)
-    };
-    let mut drop_ins = folder.read_all(&[DROP_INS], ".conf");
-    let (mut found, config_dir) = check_with(&drop_ins);
-    // Versions of multipath differ in whether they follow `config_dir`, so check that folder, too.
-    if let Some(other) = config_dir.filter(|path| path.trim_end_matches('/') != DROP_INS) {
-        let more = folder.read_all(&[&other], ".conf");
-        found.extend(check_with(&more).0);
-        found.sort();
-        found.dedup();
-        let what = format!(
-            "config_dir: multipath before version 0.9 reads drop-in files from {} only, later versions from {DROP_INS} only",
-            shown(&other)
-        );
-        let place = main.as_ref().map_or_else(String::new, |file| name_of(&file.path));
-        found.push(
-            Finding::note("config-dir", place, what)
-                .advise("both were judged; keep the files in /etc/multipath/conf.d"),
-        );
-        drop_ins.extend(more);
+    /// Reads multipath.conf and its drop-in files, and returns them.
+    fn read_multipath(&mut self, folder: &mut Folder) -> Vec<File> {
+        /// Where multipath looks for drop-in files since version 0.9.
+        const DROP_INS: &str = "/etc/multipath/conf.d";
+        let main = folder.open(&["multipath.conf"]);
+        let merged_with = |drop_ins: &[File]| {
+            let mut multipath = Multipath::default();
+            // The flag says whether the file is the main one.
+            main.iter().for_each(|file| multipath.read(file, true));
+            drop_ins.iter().for_each(|file| multipath.read(file, false));
+            multipath
+        };
+        let mut drop_ins = folder.read_all(&[DROP_INS], ".conf");
+        // Without any file, the host may not use multipath at all.
+        if main.is_none() && drop_ins.is_empty() {
+            return Vec::new();
+        }
+        let usual = merged_with(&drop_ins);
+        // Versions of multipath differ in whether they follow `config_dir`, so check that folder, too.
+        if let Some(other) = usual.config_dir.as_ref().filter(|path| path.trim_end_matches('/') != DROP_INS) {
+            let more = folder.read_all(&[other], ".conf");
+            self.storage.multipaths.push(merged_with(&more));
+            let what = format!(
+                "config_dir: multipath before version 0.9 reads drop-in files from {} only, later versions from {DROP_INS} only",
+                shown(other)
+            );
+            let place = main.as_ref().map_or_else(String::new, |file| name_of(&file.path));
+            let advice = "both were judged; keep the files in /etc/multipath/conf.d";
+            self.of_lines.push(Finding::note("config-dir", place, what).advise(advice));
+            drop_ins.extend(more);
+        }
+        self.storage.multipaths.push(usual);
+        main.into_iter().chain(drop_ins).collect()
     }
-    // Without any file, the findings are only about the built-in table, and the host may not use multipath at all.
-    if main.is_none() && drop_ins.is_empty() {
-        found.clear();
-    }
-    (main.into_iter().chain(drop_ins).collect(), found)
 }
 
 /// Returns the findings about the configuration below `etc`. If there is no configuration, the result is empty, and

@@ -29,7 +29,7 @@ pub(super) struct Located<T> {
 }
 
 /// The settings of a section that determine how long I/O is queued.
-#[derive(Clone, PartialEq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Values {
     /// `no_path_retry`.
     pub(super) retry: Option<Located<Retry>>,
@@ -38,7 +38,7 @@ pub(super) struct Values {
 }
 
 /// A `device` section in `devices`: it applies to all arrays whose names match.
-#[derive(Clone, PartialEq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Device {
     /// A regular expression for the vendor.
     pub(super) vendor: Option<String>,
@@ -52,7 +52,7 @@ pub(super) struct Device {
 }
 
 /// A `multipath` section in `multipaths`: it applies to one map.
-#[derive(Clone, PartialEq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Map {
     /// The id of the map's storage.
     pub(super) wwid: Option<String>,
@@ -70,14 +70,27 @@ pub(super) struct Ignored {
     pub(super) why: String,
 }
 
+/// Which arrays the `device` sections are about.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(super) enum Listing {
+    /// Those that a person has configured. multipath's built-in table adds to them.
+    #[default]
+    Configured,
+    /// Those that the host has, with the values that count.
+    OwnArrays,
+    /// All that multipath knows. That says nothing about the host, so the sections are left out.
+    AllArrays,
+}
+
 /// The settings of all files, merged as multipath does.
-#[derive(Clone, PartialEq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Multipath {
     /// The name of the first file.
     pub(super) place: String,
     pub(super) defaults: Values,
     pub(super) overrides: Values,
     pub(super) devices: Vec<Device>,
+    pub(super) listing: Listing,
     pub(super) maps: Vec<Map>,
     /// The `no_path_retry` of a `device` with `all_devs yes`. Only multipath of Red Hat Enterprise Linux 7 supports it,
     /// and applies it to all arrays in its built-in table.

@@ -1,73 +1,230 @@
-//! Finds NFS mounts that time out before sanlock does. sanlock considers an I/O lost after its io_timeout, so NFS must
-//! not send the I/O again before that. The mount option `timeo` sets when NFS does so.
+//! Finds NFS mounts whose timeouts do not fit the io_timeout. NFS should not send an I/O again before sanlock considers
+//! it lost (`timeo`). It should not fail an I/O in an outage that the leases survive, nor hold it back for so long that
+//! the watchdog resets the host.
 
 use super::files::{File, Folder};
 use super::ini::Entry;
+use super::storage::Limits;
 use super::systemd;
 use crate::findings::Finding;
+use explain::settings::{HOSTED_ENGINE_MOUNT_OPTIONS, NFS_RETRANS, NFS_TIMEO, OVIRT_RETRANS, OVIRT_TIMEO};
 use lease_core::printable::shown;
+use tune::evidence::USUAL_IO_TIMEOUT;
+use tune::formulas::Setting;
 
-/// Returns the `timeo` in mount options, in tenths of a second. If there are several, the last one counts.
-pub(super) fn timeo(options: &str) -> Option<f64> {
-    options.split(',').rev().find_map(|option| option.trim().strip_prefix("timeo=")?.parse().ok())
+/// The options with which vdsm mounts a storage domain, before those that the user adds.
+pub(super) const OF_VDSM: &str = "soft,timeo=100,retrans=3";
+/// Where vdsm mounts storage domains.
+const DOMAINS: &str = "/rhev/data-center/mnt/";
+
+/// Who chooses the options of a mount.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Mounter {
+    /// fstab, a mount unit or a person.
+    System,
+    /// oVirt's manager.
+    Ovirt,
+    /// The agent of the hosted engine.
+    HostedEngine,
 }
 
-/// Returns a finding if `timeo`, in tenths of a second, is below the io_timeout, in seconds. `what` names the mount.
-pub(super) fn check_timeo(what: &str, timeo: f64, io_timeout: f64, place: &str) -> Option<Finding> {
-    (timeo < 10.0 * io_timeout).then(|| {
-        let what =
-            format!("{what}: timeo={timeo} is {} s, which is below the io_timeout of {io_timeout} s", timeo / 10.0);
-        let advice = format!("if leases are on this storage, set timeo to {} or more", 10.0 * io_timeout);
-        Finding::wrong("nfs-timeo-too-short", place, what).advise(advice)
-    })
+/// A file system that is mounted, or will be.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct Mount {
+    /// The `file:line` that states it.
+    pub(super) place: String,
+    /// The device, or `server:/path`.
+    pub(super) source: String,
+    /// The mount point, or other words for the mount if that is unknown.
+    pub(super) point: String,
+    pub(super) is_nfs: bool,
+    pub(super) options: String,
+    pub(super) mounter: Mounter,
+}
+
+impl Mount {
+    /// Reads a line of fstab, of `/proc/mounts`, or of the output of `mount`. `None`: it is something else.
+    pub(super) fn read(line: &str, place: String) -> Option<Mount> {
+        let words = line.split_whitespace().take_while(|word| !word.starts_with('#')).collect::<Vec<_>>();
+        let (source, point, kind, options) = match words[..] {
+            [source, "on", ref point @ .., "type", kind, options] => (source, point.join(" "), kind, options),
+            [source, point, kind, options, ref numbers @ ..]
+                if numbers.iter().all(|word| word.parse::<u32>().is_ok()) =>
+            {
+                (source, point.to_owned(), kind, options)
+            }
+            _ => return None,
+        };
+        let mounter = if point.starts_with(DOMAINS) { Mounter::Ovirt } else { Mounter::System };
+        let (source, options) = (source.to_owned(), options.trim_matches(['(', ')']).to_owned());
+        Some(Mount { place, source, point, is_nfs: is_nfs(kind), options, mounter })
+    }
+
+    /// Returns the options, the last one first, because that one counts.
+    fn options(&self) -> impl Iterator<Item = &str> {
+        self.options.rsplit(',').map(str::trim)
+    }
+
+    /// Returns the value of an option whose name, with its `=`, is `prefix`.
+    fn number(&self, prefix: &str) -> Option<u32> {
+        self.options().find_map(|option| option.strip_prefix(prefix)?.parse().ok())
+    }
+
+    /// Returns the timeouts: as set, or else Linux's defaults for TCP. An unknown version counts as NFS 3.
+    fn timeouts(&self) -> scenarios::Mount {
+        let timeo = self.number("timeo=").filter(|timeo| *timeo > 0).unwrap_or(600).min(6_000);
+        let retrans = self.number("retrans=").unwrap_or(2).min(u16::MAX.into());
+        let timeouts = match self.options().find(|option| ["soft", "softerr", "hard"].contains(option)) {
+            Some("hard") | None => scenarios::Mount::hard(timeo, retrans),
+            Some(_) => scenarios::Mount::soft(timeo, retrans),
+        };
+        let version = self.options().find_map(|option| option.trim_start_matches("nfs").strip_prefix("vers="));
+        if version.is_some_and(|version| version.starts_with('4')) { timeouts.with_version_4() } else { timeouts }
+    }
+
+    /// Returns a finding if the timeouts of this mount do not fit those of the host.
+    pub(super) fn check(&self, limits: Limits) -> Option<Finding> {
+        if !self.is_nfs {
+            return None;
+        }
+        let timeouts = self.timeouts();
+        let (point, timeo, io_timeout) = (shown(&self.point), f64::from(timeouts.timeo), limits.longest.io_timeout);
+        let finding = match timeouts.first_failure().map(|micros| micros as f64 / 1e6) {
+            _ if timeo < 10.0 * io_timeout => {
+                let seconds = timeo / 10.0;
+                let what =
+                    format!("{point}: timeo={timeo} is {seconds} s, which is below the io_timeout of {io_timeout} s");
+                Finding::wrong("nfs-timeo-too-short", &self.place, what)
+            }
+            Some(seconds) if seconds < limits.longest.survives() => self.fails_early(seconds, limits.longest),
+            Some(seconds) if seconds <= limits.shortest.longest_queue() => return None,
+            seconds => self.waits_long(seconds, limits.shortest),
+        };
+        Some(finding.advise(self.advice(limits.longest)))
+    }
+
+    /// Reports I/O that fails in an outage that the leases survive. That is a choice with the usual io_timeout, but it
+    /// defeats the purpose of a raised one.
+    fn fails_early(&self, seconds: f64, setting: Setting) -> Finding {
+        let what = format!(
+            "{}: the mount is soft, so I/O can fail after {seconds} s, although the leases survive {:.0} s (io_timeout {}). \
+             VMs then pause",
+            shown(&self.point),
+            setting.survives(),
+            setting.io_timeout
+        );
+        match setting.io_timeout > USUAL_IO_TIMEOUT {
+            true => Finding::wrong("nfs-fails-early", &self.place, what),
+            false => Finding::note("nfs-fails-early", &self.place, what),
+        }
+    }
+
+    /// Reports I/O that waits until after the watchdog's reset. Most mounts are `hard`, and have no VMs. So it is wrong
+    /// only for a storage domain.
+    fn waits_long(&self, seconds: Option<f64>, setting: Setting) -> Finding {
+        let waits = seconds.map_or("for ever".to_owned(), |seconds| format!("for {seconds} s"));
+        let what = format!(
+            "{}: I/O waits {waits}. If a VM with a lease has its disk there, an outage of more than {:.0} s can make the \
+             watchdog reset the host (io_timeout {})",
+            shown(&self.point),
+            setting.longest_queue(),
+            setting.io_timeout
+        );
+        match self.mounter {
+            Mounter::System => Finding::note("nfs-waits-too-long", &self.place, what),
+            Mounter::Ovirt | Mounter::HostedEngine => Finding::wrong("nfs-waits-too-long", &self.place, what),
+        }
+    }
+
+    /// Says which values fit, and where they are set for this mount.
+    fn advice(&self, setting: Setting) -> String {
+        let (timeo, retrans) = fitting(setting);
+        let options = format!("{},{}", NFS_TIMEO.line(timeo), NFS_RETRANS.line(retrans));
+        let hosted = format!("{} in {}", HOSTED_ENGINE_MOUNT_OPTIONS.line(&options), HOSTED_ENGINE_MOUNT_OPTIONS.place);
+        match self.mounter {
+            Mounter::System => format!("if leases are on this storage, mount it again with soft,{options}"),
+            Mounter::HostedEngine => {
+                format!("set {hosted}. More: `leaselab explain {}`", HOSTED_ENGINE_MOUNT_OPTIONS.name)
+            }
+            Mounter::Ovirt => format!(
+                "keep the mount soft, and set {} and {} in {}; for the hosted engine's domain, {hosted}. More: \
+                 `leaselab explain {}`",
+                OVIRT_TIMEO.line(timeo),
+                OVIRT_RETRANS.line(retrans),
+                OVIRT_TIMEO.place,
+                OVIRT_TIMEO.name
+            ),
+        }
+    }
+}
+
+/// Returns the `timeo` and the `retrans` of a soft mount that waits for as long as the leases last, and ends before the reset.
+fn fitting(setting: Setting) -> (u32, u32) {
+    // NFS 4 fails no I/O before 90 s, and a VM needs 10 s to end.
+    let wanted = (setting.lost_after().max(90.0) / setting.io_timeout).ceil();
+    let allowed = ((setting.longest_queue() - 10.0) / setting.io_timeout).floor();
+    (10 * setting.io_timeout as u32, wanted.min(allowed).max(2.0) as u32 - 1)
 }
 
 fn is_nfs(kind: &str) -> bool {
     matches!(kind, "nfs" | "nfs4")
 }
 
-/// Returns the NFS mounts in `fstab`, each as its `file:line`, its mount point and its options.
-fn fstab_mounts(file: &File) -> Vec<(String, String, String)> {
-    let mounts = (1..).zip(file.text.lines()).filter_map(|(number, line)| {
-        let mut fields = line.split_whitespace().take_while(|field| !field.starts_with('#'));
-        let (_, point, kind, options) = (fields.next()?, fields.next()?, fields.next()?, fields.next()?);
-        is_nfs(kind).then(|| (file.line(number), point.to_owned(), options.to_owned()))
-    });
-    mounts.collect()
+/// Returns the mounts in the lines of a file.
+pub(super) fn listed(file: &File) -> Vec<Mount> {
+    (1..).zip(file.text.lines()).filter_map(|(number, line)| Mount::read(line, file.line(number))).collect()
 }
 
-/// Returns the `file:line`, the mount point and the options of a mount unit of systemd. `None`: it is no NFS mount, or
-/// has no options.
-fn unit_mount(file: &File, entries: &[Entry]) -> Option<(String, String, String)> {
+/// Returns the mount of a unit of systemd. `None`: it is no NFS mount, or has no options.
+fn unit_mount(file: &File, entries: &[Entry]) -> Option<Mount> {
     let value = |key: &str| entries.iter().rev().find(|entry| entry.section == "Mount" && entry.key == key);
     let text = |key: &str| value(key).map_or("", |entry| entry.value.as_str());
     let options = value("Options")?;
     // Without a type, a source such as `server:/path` means NFS.
-    let nfs = is_nfs(text("Type")) || text("Type").is_empty() && text("What").contains(":/");
-    nfs.then(|| (file.line(options.line), text("Where").to_owned(), options.value.clone()))
+    let is_nfs = is_nfs(text("Type")) || text("Type").is_empty() && text("What").contains(":/");
+    is_nfs.then(|| Mount {
+        place: file.line(options.line),
+        source: text("What").to_owned(),
+        point: text("Where").to_owned(),
+        is_nfs,
+        options: options.value.clone(),
+        mounter: Mounter::System,
+    })
 }
 
-/// Checks all NFS mounts in the configuration. Returns the files that contain an NFS mount, and the findings.
-pub(super) fn check_mounts(folder: &mut Folder, io_timeout: f64) -> (Vec<File>, Vec<Finding>) {
-    let mut files = Vec::new();
-    let mut found = Vec::new();
-    let mut check_file = |file: File, mounts: Vec<(String, String, String)>| {
-        for (place, point, options) in &mounts {
-            let too_short =
-                timeo(options).and_then(|timeo| check_timeo(&shown(point).to_string(), timeo, io_timeout, place));
-            found.extend(too_short);
-        }
-        if !mounts.is_empty() {
+/// Returns the mount that hosted-engine.conf describes. `None`: its domain is not on NFS.
+pub(super) fn of_hosted_engine(file: &File) -> Option<Mount> {
+    let value = |key: &str| {
+        let entries = (1..).zip(file.text.lines()).filter_map(|(number, line)| Some((number, line.split_once('=')?)));
+        let (number, (_, value)) = entries.filter(|(_, (name, _))| name.trim() == key).last()?;
+        Some((number, value.trim()))
+    };
+    let (line, _) = value("domainType").filter(|(_, kind)| kind.starts_with("nfs"))?;
+    let (line, added) = value("mnt_options").unwrap_or((line, ""));
+    Some(Mount {
+        place: file.line(line),
+        source: value("storage").map_or("", |(_, storage)| storage).to_owned(),
+        point: "the hosted engine's domain".to_owned(),
+        is_nfs: true,
+        options: format!("{OF_VDSM},{added}"),
+        mounter: Mounter::HostedEngine,
+    })
+}
+
+/// Reads fstab and the mount units. Returns the files that contain an NFS mount, and all mounts.
+pub(super) fn read(folder: &mut Folder) -> (Vec<File>, Vec<Mount>) {
+    let (mut files, mut mounts) = (Vec::new(), Vec::new());
+    if let Some(file) = folder.open(&["fstab"]) {
+        mounts = listed(&file);
+        if mounts.iter().any(|mount| mount.is_nfs) {
             files.push(file);
         }
-    };
-    if let Some(file) = folder.open(&["fstab"]) {
-        let mounts = fstab_mounts(&file);
-        check_file(file, mounts);
     }
     for (file, entries) in systemd::units(folder, ".mount") {
-        let mount = unit_mount(&file, &entries).into_iter().collect();
-        check_file(file, mount);
+        if let Some(mount) = unit_mount(&file, &entries) {
+            mounts.push(mount);
+            files.push(file);
+        }
     }
-    (files, found)
+    (files, mounts)
 }

@@ -32,15 +32,21 @@ struct Settings {
     has_other_release: bool,
     /// Whether leases never expire, so that no silence frees them.
     is_lasting: bool,
+    /// Whether lvmlockd asks for the leases. It never waits for an owner, but reads its records three times.
+    is_of_lvm: bool,
 }
 
 pub(super) fn findings(disk: &Disk, hosts: &Hosts) -> Vec<Finding> {
     let mut found = Vec::new();
-    let mut with_fault = Vec::new();
+    let (mut with_fault, mut with_slow_storage) = (Vec::new(), Vec::new());
     for (place, settings) in settings(disk, hosts).into_iter().filter(|(_, settings)| !settings.is_lasting) {
         // An owner renews every two io_timeouts.
         let (io_timeout, wait) = (settings.io_timeout, settings.wait.unwrap_or(WATCHDOG));
-        if !explain::weak_points::newcomer_needs_no_fault(io_timeout, wait) {
+        if settings.is_of_lvm {
+            if 3 * io_timeout >= wait && (settings.wait.is_some() || !settings.has_other_release) {
+                with_slow_storage.push(place);
+            }
+        } else if !explain::weak_points::newcomer_needs_no_fault(io_timeout, wait) {
             with_fault.extend(settings.wait.map(|_| place));
         } else if settings.wait.is_some() {
             found.push(without_fault(Finding::wrong(NEWCOMER, place, "with sanlock 5.1.1"), io_timeout, wait));
@@ -52,6 +58,13 @@ pub(super) fn findings(disk: &Disk, hosts: &Hosts) -> Vec<Finding> {
         let what = "with sanlock 5.1.1, a host that has just joined can take a lease too early from an owner whose \
                     storage pauses";
         found.push(Finding::note(NEWCOMER, place, what).advise(format!("More: `leaselab explain {NEWCOMER}`")));
+    }
+    if let Some(place) = super::summed_up(with_slow_storage.iter().collect()) {
+        let what = "if a host has sanlock 5.1.1, it can take a lock too early just after it has started the group. With so \
+                    long an io_timeout, very slow storage is enough for that";
+        let advice =
+            format!("after a start, wait until all hosts list each other. More: `leaselab explain {NEWCOMER}`");
+        found.push(Finding::note(NEWCOMER, place, what).advise(advice));
     }
     found
 }
@@ -72,7 +85,7 @@ fn without_fault(finding: Finding, io_timeout: u64, wait: u64) -> Finding {
     Finding { what, ..finding }.advise(advice)
 }
 
-/// Collects the settings by the place that they are for. Those of lvmlockd are left out: it never waits for an owner.
+/// Collects the settings by the place that they are for.
 fn settings(disk: &Disk, hosts: &Hosts) -> BTreeMap<String, Settings> {
     let mut by_name = BTreeMap::<String, Settings>::new();
     for status in hosts.statuses() {
@@ -90,27 +103,34 @@ fn settings(disk: &Disk, hosts: &Hosts) -> BTreeMap<String, Settings> {
             by_name.entry(space.name.to_string()).or_default().add(lease.io_timeout.into(), never_expires(lease));
         }
     }
-    by_name.retain(|name, _| names::group(name).is_none());
-    if by_name.is_empty() {
-        return configured(hosts);
+    for (name, settings) in &mut by_name {
+        settings.is_of_lvm = names::group(name).is_some();
     }
-    by_name.into_iter().map(|(name, settings)| (names::lockspace(&name), settings)).collect()
+    // Where no lockspace is joined yet, the configuration says what will be.
+    let mut by_place = BTreeMap::new();
+    for (is_of_lvm, place) in [(false, "the configuration"), (true, "the configuration of lvmlockd")] {
+        if !by_name.values().any(|settings| settings.is_of_lvm == is_of_lvm) {
+            by_place.extend(configured(hosts, is_of_lvm).map(|settings| (place.to_owned(), settings)));
+        }
+    }
+    by_place.extend(by_name.into_iter().map(|(name, settings)| (names::lockspace(&name), settings)));
+    by_place
 }
 
-/// Returns the settings with which the hosts will join lockspaces other than lvmlockd's.
-fn configured(hosts: &Hosts) -> BTreeMap<String, Settings> {
-    let mut settings = Settings::default();
+/// Returns the settings with which the hosts will join lvmlockd's lockspaces, or all others. `None`: they will join none.
+fn configured(hosts: &Hosts, is_of_lvm: bool) -> Option<Settings> {
+    let mut settings = Settings { is_of_lvm, ..Settings::default() };
     let all = hosts.configurations.iter().flat_map(|configuration| &configuration.peer.io_timeouts);
-    for (_, io_timeout) in all.filter(|(scope, _)| *scope != Scope::LVM) {
+    for (_, io_timeout) in all.filter(|(scope, _)| (*scope == Scope::LVM) == is_of_lvm) {
         settings.add(*io_timeout, false);
     }
     if settings.io_timeout == 0 {
-        return BTreeMap::new();
+        return None;
     }
     for status in hosts.statuses() {
         settings.add_daemon(status);
     }
-    [("the configuration".to_owned(), settings)].into()
+    Some(settings)
 }
 
 impl Settings {

@@ -200,15 +200,12 @@ fn the_interval_of_the_pool_managers_watchdog_is_twice_the_io_timeout() {
     let file = |text: &str| read(&[("vdsm/vdsm.conf", text)]);
     let unset = file("[sanlock]\nio_timeout = 15\n");
     assert_eq!(of(&unset, Weight::Wrong), [""; 0]);
-    assert!(
-        of(&unset, Weight::Note)
-            .iter()
-            .any(|note| note.contains("watchdog_interval is not set (20 s) and should be twice the io_timeout, 30 s"))
-    );
+    assert!(of(&unset, Weight::Note).iter().any(|note| {
+        note.contains("watchdog_interval is not set (20 s), and vdsm recommends twice the io_timeout, 30 s")
+    }));
     let set = file("[sanlock]\nio_timeout = 15\n[spm]\nwatchdog_interval = 20\n");
-    assert!(
-        of(&set, Weight::Wrong)[0].starts_with("spm-watchdog-interval vdsm/vdsm.conf:4: watchdog_interval is 20 s")
-    );
+    let start = "spm-watchdog-interval vdsm/vdsm.conf:4: watchdog_interval is 20 s";
+    assert!(of(&set, Weight::Note).iter().any(|note| note.starts_with(start)));
     assert_eq!(of(&file("[sanlock]\nio_timeout = 15\n[spm]\nwatchdog_interval = 30\n"), Weight::Wrong), [""; 0]);
 }
 
@@ -265,5 +262,6 @@ fn nfs_must_not_give_up_before_sanlock() {
         &["nfs-timeo-too-short systemd/system/leases.mount:8: /leases"],
     );
     let vdsm = "[irs]\nnfs_mount_options = soft,nosharecache,timeo=60\n";
-    wrong(&[("vdsm/vdsm.conf", vdsm)], &["nfs-timeo-too-short vdsm/vdsm.conf:2: storage domains on NFS"]);
+    let open = of(&read(&[("vdsm/vdsm.conf", vdsm)]), Weight::Open);
+    assert!(open[0].starts_with("nfs-timeo-too-short vdsm/vdsm.conf:2: storage domains on NFS"), "{open:?}");
 }

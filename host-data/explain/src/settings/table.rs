@@ -1,0 +1,324 @@
+//! The table of settings. The manual names the versions of the sources that were read.
+
+use super::Setting;
+
+/// All settings, in the order of the manual.
+pub static ALL: [&Setting; 17] = [
+    &VDSM_IO_TIMEOUT,
+    &VDSM_WATCHDOG_INTERVAL,
+    &HOSTED_ENGINE_IO_TIMEOUT,
+    &LIBVIRT_IO_TIMEOUT,
+    &LIBVIRT_AUTO_DISK_LEASES,
+    &ADD_LOCKSPACE_IO_TIMEOUT,
+    &LVMLOCKD_IO_TIMEOUT,
+    &OVIRT_TIMEO,
+    &OVIRT_RETRANS,
+    &HOSTED_ENGINE_MOUNT_OPTIONS,
+    &NFS_TIMEO,
+    &NFS_RETRANS,
+    &NFS_SOFT,
+    &NO_PATH_RETRY,
+    &BOOT_DISK_RETRY,
+    &POLLING_INTERVAL,
+    &ISCSI_RECOVERY,
+];
+
+const IN_STATUS: &str = "`sanlock client status -D` has `io_timeout=` below the lockspace.";
+const IN_MOUNTS: &str = "`/proc/mounts` has the options of each mount.";
+const IN_MULTIPATHD: &str = "`multipathd show config local` prints it.";
+const AT_MOUNT: &str = "It counts from the next mount. A remount does not change it.";
+const AT_ACTIVATION: &str = "It counts when a host next mounts the domain. vdsm does not mount again what is mounted.";
+const AT_RELOAD: &str = "It counts after `multipathd reconfigure`.";
+const IN_MOUNT_OPTIONS: &str = "It is a mount option, in `/etc/fstab` or a mount unit. With oVirt it is set elsewhere.";
+const BY_FIRST_MOUNT: &str = "A later option in the list wins. Mounts of one server can share the options of the first, \
+    unless they have `nosharecache`.";
+const OF_LINUX: &str = "Linux, `nfs_init_timeout_values` and `xprt_calc_majortimeo`; nfs(5).";
+const OF_OVIRT: &str = "oVirt's manager, `NFS_MANAGED_OPTIONS`; vdsm, `NFSConnection` and `tryDeprecatedNfsParams`.";
+
+/// The io_timeout of oVirt's storage domains.
+pub static VDSM_IO_TIMEOUT: Setting = Setting {
+    name: "vdsm-io-timeout",
+    key: "io_timeout",
+    synonyms: &[],
+    program: "oVirt",
+    place: "[sanlock] in vdsm.conf",
+    before_value: "io_timeout = ",
+    means: "The io_timeout of all storage domains of a host, and so of the leases of all VMs; 10 by default.",
+    set_in: "It is set in the section `[sanlock]` of `/etc/vdsm/vdsm.conf`, from vdsm 4.40.39.",
+    overridden_by: "The files in `vdsm.conf.d` override it, the last by name most. sanlock.conf does not.",
+    takes_effect: "It counts when vdsm has restarted and then joins a domain. A domain that stays joined keeps its value.",
+    shown_by: IN_STATUS,
+    source: "vdsm, `SANLock.acquireHostId`.",
+};
+
+/// How often oVirt's pool manager looks at its lease.
+pub static VDSM_WATCHDOG_INTERVAL: Setting = Setting {
+    name: "vdsm-watchdog-interval",
+    key: "watchdog_interval",
+    synonyms: &[],
+    program: "oVirt",
+    place: "[spm] in vdsm.conf",
+    before_value: "watchdog_interval = ",
+    means: "How often the pool manager asks sanlock whether it still has its lease; 20 s by default. vdsm recommends \
+        twice the io_timeout. The question needs no I/O, so no value costs a lease.",
+    set_in: "It is set in the section `[spm]` of `/etc/vdsm/vdsm.conf`, and may have decimals.",
+    overridden_by: "The files in `vdsm.conf.d` override it. In another section, vdsm ignores it.",
+    takes_effect: "It counts when vdsm has restarted and then becomes the pool manager.",
+    shown_by: "No command is known to show it.",
+    source: "vdsm, `storage/spwd.py` and `storage/sp.py`.",
+};
+
+/// The io_timeout of the lockspace `hosted-engine`.
+pub static HOSTED_ENGINE_IO_TIMEOUT: Setting = Setting {
+    name: "hosted-engine-io-timeout",
+    key: "io_timeout",
+    synonyms: &[],
+    program: "sanlock",
+    place: "sanlock.conf; sanlock after 3.8.5",
+    before_value: "io_timeout = ",
+    means: "The io_timeout of the lockspace `hosted-engine`; 10 by default. That lockspace has only the host ids of the \
+        agents. Its loss ends no VM, so it can stay as it is.",
+    set_in: "The broker passes none, so sanlock's own counts: `io_timeout` in `/etc/sanlock/sanlock.conf`.",
+    overridden_by: "sanlock up to 3.8.5 ignores the line, and always uses 10. vdsm.conf does not count.",
+    takes_effect: "It counts when sanlock has started again, and the broker joins.",
+    shown_by: IN_STATUS,
+    source: "ovirt-hosted-engine-ha, `_acquire_whiteboard_lock`; sanlock, `cmd_add_lockspace`.",
+};
+
+/// The io_timeout of libvirt's own lockspace.
+pub static LIBVIRT_IO_TIMEOUT: Setting = Setting {
+    name: "libvirt-io-timeout",
+    key: "io_timeout",
+    synonyms: &[],
+    program: "libvirt",
+    place: "qemu-sanlock.conf, with auto_disk_leases",
+    before_value: "io_timeout = ",
+    means: "The io_timeout of libvirt's own lockspace, `__LIBVIRT__DISKS__`; by default sanlock's own.",
+    set_in: "It is set in `/etc/libvirt/qemu-sanlock.conf`.",
+    overridden_by: "Without `auto_disk_leases = 1`, libvirt ignores it. It never counts for a `<lease>` element.",
+    takes_effect: "It counts when libvirt's daemon starts while the host is not in the lockspace. Otherwise the old value \
+        stays, without a message.",
+    shown_by: IN_STATUS,
+    source: "libvirt, `virLockManagerSanlockInit` and `virLockManagerSanlockSetupLockspace`.",
+};
+
+/// Whether libvirt has a lockspace of its own.
+pub static LIBVIRT_AUTO_DISK_LEASES: Setting = Setting {
+    name: "auto-disk-leases",
+    key: "auto_disk_leases",
+    synonyms: &[],
+    program: "libvirt",
+    place: "qemu-sanlock.conf",
+    before_value: "auto_disk_leases = ",
+    means: "Whether libvirt joins a lockspace of its own, and takes a lease there for each disk; off by default.",
+    set_in: "It is set in `/etc/libvirt/qemu-sanlock.conf`, together with a `host_id`.",
+    overridden_by: "Without `lock_manager = \"sanlock\"` in qemu.conf, libvirt does not read that file.",
+    takes_effect: "It counts when libvirt's daemon starts.",
+    shown_by: "`sanlock client status` lists the lockspace `__LIBVIRT__DISKS__`.",
+    source: "libvirt, `virLockManagerSanlockInit`.",
+};
+
+/// The io_timeout of a lockspace that an operator's own script joins.
+pub static ADD_LOCKSPACE_IO_TIMEOUT: Setting = Setting {
+    name: "add-lockspace-io-timeout",
+    key: "add_lockspace",
+    synonyms: &["add_lockspace -o", "io_timeout"],
+    program: "sanlock",
+    place: "sanlock client, for <lease> elements",
+    before_value: "add_lockspace -o ",
+    means: "The io_timeout of a lockspace that you join yourself, as for libvirt's `<lease>` elements.",
+    set_in: "It is the option `-o` of `sanlock client add_lockspace`, in the script or unit that joins.",
+    overridden_by: "Without it, sanlock's own counts: 10, or after 3.8.5 the `io_timeout` of sanlock.conf.",
+    takes_effect: "It counts from the join. If the host is in the lockspace already, the command fails with -17.",
+    shown_by: IN_STATUS,
+    source: "sanlock, `cmd_add_lockspace`.",
+};
+
+/// The io_timeout of shared volume groups.
+pub static LVMLOCKD_IO_TIMEOUT: Setting = Setting {
+    name: "lvmlockd-io-timeout",
+    key: "--sanlock-timeout",
+    synonyms: &["io_timeout"],
+    program: "lvmlockd",
+    place: "option of lvmlockd",
+    before_value: "--sanlock-timeout ",
+    means: "The io_timeout of all shared volume groups of a host; by default sanlock's own.",
+    set_in: "It is the option `--sanlock-timeout` of lvmlockd, in a drop-in of its unit.",
+    overridden_by: "A later drop-in with its own `ExecStart` overrides it. lvm.conf has no such setting.",
+    takes_effect: "It counts when lvmlockd has restarted and then starts a group: see the procedure `new-timeout`.",
+    shown_by: IN_STATUS,
+    source: "LVM, `lm_add_lockspace_sanlock`. It was tried on emulated hosts.",
+};
+
+/// NFS's `timeo` for a storage domain of oVirt.
+pub static OVIRT_TIMEO: Setting = Setting {
+    name: "ovirt-timeo",
+    key: "timeo",
+    synonyms: &["nfs_mount_options"],
+    program: "oVirt",
+    place: "the domain's Custom Connection Parameters",
+    before_value: "Timeout ",
+    means: "NFS's `timeo` for a storage domain of oVirt, in tenths of a second; 100 by default.",
+    set_in: "It is the field Timeout in the domain's Custom Connection Parameters, with the domain in maintenance. The \
+        manager refuses `timeo` as a mount option.",
+    overridden_by: "`nfs_mount_options` of vdsm.conf counts only if the manager sends no version, timeout or \
+        retransmissions, and by default it sends a version. For the hosted engine's domain, `mnt_options` counts.",
+    takes_effect: AT_ACTIVATION,
+    shown_by: IN_MOUNTS,
+    source: OF_OVIRT,
+};
+
+/// NFS's `retrans` for a storage domain of oVirt.
+pub static OVIRT_RETRANS: Setting = Setting {
+    name: "ovirt-retrans",
+    key: "retrans",
+    synonyms: &[],
+    program: "oVirt",
+    place: "the domain's Custom Connection Parameters",
+    before_value: "Retransmissions ",
+    means: "NFS's `retrans` for a storage domain of oVirt; 3 by default. vdsm mounts `soft`.",
+    set_in: "It is the field Retransmissions in the domain's Custom Connection Parameters, with the domain in \
+        maintenance. The manager refuses `retrans` as a mount option.",
+    overridden_by: "The same settings override it as override the field Timeout.",
+    takes_effect: AT_ACTIVATION,
+    shown_by: IN_MOUNTS,
+    source: OF_OVIRT,
+};
+
+/// The mount options of the hosted engine's storage domain.
+pub static HOSTED_ENGINE_MOUNT_OPTIONS: Setting = Setting {
+    name: "hosted-engine-mount-options",
+    key: "mnt_options",
+    synonyms: &[],
+    program: "oVirt",
+    place: "hosted-engine.conf",
+    before_value: "mnt_options=",
+    means: "The mount options of the hosted engine's domain. vdsm appends them to its own, so here `timeo` and `retrans` \
+        count.",
+    set_in: "It is set in `/etc/ovirt-hosted-engine/hosted-engine.conf` of each host that has an agent.",
+    overridden_by: "A host without an agent mounts the domain with the manager's values. A host that is deployed again \
+        gets the copy on the shared storage.",
+    takes_effect: "It counts when the agent next mounts the domain, as after a reboot.",
+    shown_by: IN_MOUNTS,
+    source: "ovirt-hosted-engine-ha, `lib/storage_server.py`; vdsm, `NFSConnection`.",
+};
+
+/// How long NFS waits for an answer.
+pub static NFS_TIMEO: Setting = Setting {
+    name: "nfs-timeo",
+    key: "timeo",
+    synonyms: &[],
+    program: "NFS",
+    place: "mount option, in 0.1 s",
+    before_value: "timeo=",
+    means: "How long NFS waits for an answer, in tenths of a second; 600 by default. It should be no shorter than the \
+        io_timeout.",
+    set_in: IN_MOUNT_OPTIONS,
+    overridden_by: BY_FIRST_MOUNT,
+    takes_effect: AT_MOUNT,
+    shown_by: IN_MOUNTS,
+    source: OF_LINUX,
+};
+
+/// How often NFS waits.
+pub static NFS_RETRANS: Setting = Setting {
+    name: "nfs-retrans",
+    key: "retrans",
+    synonyms: &[],
+    program: "NFS",
+    place: "mount option",
+    before_value: "retrans=",
+    means: "How often NFS waits again; 2 by default. A `soft` mount can fail an I/O after `timeo` × (`retrans` + 1). \
+        NFS 4 waits for a multiple of that, and at least for the server's lease time, such as 90 s.",
+    set_in: IN_MOUNT_OPTIONS,
+    overridden_by: BY_FIRST_MOUNT,
+    takes_effect: AT_MOUNT,
+    shown_by: IN_MOUNTS,
+    source: OF_LINUX,
+};
+
+/// Whether NFS ever gives up.
+pub static NFS_SOFT: Setting = Setting {
+    name: "nfs-soft-or-hard",
+    key: "soft",
+    synonyms: &["hard"],
+    program: "NFS",
+    place: "mount option",
+    before_value: "",
+    means: "A `soft` mount fails an I/O in the end, and a `hard` one waits for ever. Linux's default is `hard`, and \
+        vdsm's is `soft`. A VM that waits for its I/O may not end in time, and the watchdog then resets the host.",
+    set_in: "It is a mount option, in `/etc/fstab` or a mount unit. With oVirt, it is an additional mount option of the \
+        domain.",
+    overridden_by: BY_FIRST_MOUNT,
+    takes_effect: AT_MOUNT,
+    shown_by: IN_MOUNTS,
+    source: "nfs(5); vdsm, `NFSConnection`.",
+};
+
+/// How long multipath queues I/O.
+pub static NO_PATH_RETRY: Setting = Setting {
+    name: "multipath-no-path-retry",
+    key: "no_path_retry",
+    synonyms: &[],
+    program: "multipath",
+    place: "section overrides",
+    before_value: "no_path_retry ",
+    means: "For how many checks of the paths multipath queues I/O while all paths are down.",
+    set_in: "It is set in the section `overrides`, in a file `/etc/multipath/conf.d/*.conf`.",
+    overridden_by: "A map's own value in `multipaths` overrides it. It overrides `devices`, multipath's built-in values \
+        for arrays, and `defaults`.",
+    takes_effect: AT_RELOAD,
+    shown_by: IN_MULTIPATHD,
+    source: "multipath-tools, `select_no_path_retry`.",
+};
+
+/// The queueing of the disk from which a host boots.
+pub static BOOT_DISK_RETRY: Setting = Setting {
+    name: "boot-disk-no-path-retry",
+    key: "no_path_retry",
+    synonyms: &["boot disk", "boot from SAN"],
+    program: "multipath",
+    place: "section multipaths, for a boot disk",
+    before_value: "no_path_retry ",
+    means: "A host that boots from the SAN must queue the I/O of its own disk for ever, or an outage breaks its root file \
+        system. No lease or disk of a VM may be on that disk.",
+    set_in: "It is `no_path_retry queue` with the disk's `wwid`, in the section `multipaths`. With oVirt, also list the \
+        `wwid` as `blacklist` in the section `[multipath]` of vdsm.conf.",
+    overridden_by: "Nothing overrides it. Without it, the value in `overrides` counts for this disk, too.",
+    takes_effect: "It counts after `multipathd reconfigure`, and during the boot when the initramfs has been built again.",
+    shown_by: IN_MULTIPATHD,
+    source: "vdsm, `[multipath] blacklist` in `config.py.in`; multipath-tools, `select_no_path_retry`.",
+};
+
+/// The time between two checks of a path.
+pub static POLLING_INTERVAL: Setting = Setting {
+    name: "multipath-polling-interval",
+    key: "polling_interval",
+    synonyms: &[],
+    program: "multipath",
+    place: "section defaults",
+    before_value: "polling_interval ",
+    means: "The seconds between two checks of a failed path; 5 by default. I/O is queued for `no_path_retry` times as long.",
+    set_in: "It is set in the section `defaults`, in a file `/etc/multipath/conf.d/*.conf`.",
+    overridden_by: "A lower `max_polling_interval` overrides it. In other sections, multipath ignores it.",
+    takes_effect: AT_RELOAD,
+    shown_by: IN_MULTIPATHD,
+    source: "multipath-tools 0.9.4, as `multipath -t` prints it.",
+};
+
+/// How long iSCSI waits for a lost session.
+pub static ISCSI_RECOVERY: Setting = Setting {
+    name: "iscsi-recovery-timeout",
+    key: "fast_io_fail_tmo",
+    synonyms: &["replacement_timeout", "recovery_tmo"],
+    program: "iSCSI",
+    place: "section defaults",
+    before_value: "fast_io_fail_tmo ",
+    means: "How long iSCSI holds I/O back for a lost session, before the path fails and multipath begins to count. \
+        leaselab advises no value, and counts with a few seconds, as vdsm's 5.",
+    set_in: "It is `fast_io_fail_tmo` in multipath's section `defaults`.",
+    overridden_by: "It overrides `replacement_timeout` of iscsid.conf, which is 120 s, and counts without multipath.",
+    takes_effect: "It counts when multipathd sets up or reloads the map.",
+    shown_by: "`/sys/class/iscsi_session/session*/recovery_tmo` has it.",
+    source: "vdsm, `storage/mpathconf.py`.",
+};

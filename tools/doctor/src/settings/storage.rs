@@ -1,0 +1,94 @@
+//! Judges how long the storage of a host holds I/O back in an outage: multipath's queue, and the timeouts of NFS. The same
+//! checks serve for what the files configure and for what is in effect.
+
+use super::arrays;
+use super::multipath::{Map, Multipath};
+use super::nfs::Mount;
+use crate::findings::{Finding, Weight};
+use tune::formulas::Setting;
+
+/// The timeouts of a host's lockspaces. Queued I/O must end in time for the shortest, and NFS must wait for the longest.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(super) struct Limits {
+    pub(super) shortest: Setting,
+    pub(super) longest: Setting,
+}
+
+impl Limits {
+    /// Takes times in seconds. `None`: there is no io_timeout.
+    pub(super) fn of(io_timeouts: &[u64], watchdog: u64) -> Option<Limits> {
+        let setting = |seconds: &u64| Setting { io_timeout: *seconds as f64, watchdog: watchdog as f64 };
+        Some(Limits { shortest: setting(io_timeouts.iter().min()?), longest: setting(io_timeouts.iter().max()?) })
+    }
+}
+
+/// The settings of multipath and of the mounts.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(super) struct Storage {
+    /// The settings of multipath. There are several if its versions read different files.
+    pub(super) multipaths: Vec<Multipath>,
+    pub(super) mounts: Vec<Mount>,
+    /// Mounts that the host may have, or may have with other options. They give only notes.
+    pub(super) possible_mounts: Vec<Mount>,
+    /// Whether a line shows that the host has one of them. Then their findings stay open.
+    pub(super) has_possible_mount: bool,
+    /// What shows the disks that the host needs for itself.
+    pub(super) own_disks: OwnDisks,
+}
+
+impl Storage {
+    pub(super) fn check_queues(&self, limits: Limits, own_disks: &OwnDisks) -> Vec<Finding> {
+        let check = |multipath| arrays::check_queueing(multipath, limits.shortest, own_disks);
+        self.multipaths.iter().flat_map(check).collect()
+    }
+
+    pub(super) fn check_mounts(&self, limits: Limits) -> Vec<Finding> {
+        self.mounts.iter().filter_map(|mount| mount.check(limits)).collect()
+    }
+
+    /// Returns findings about the possible mounts. One that fails early is left out with the usual io_timeout, or each host
+    /// of oVirt would get that note, whatever its storage.
+    pub(super) fn check_possible_mounts(&self, limits: Limits) -> Vec<Finding> {
+        let found = self.possible_mounts.iter().filter_map(|mount| mount.check(limits));
+        let wrong = found.filter(|finding| finding.weight == Weight::Wrong);
+        let weight = if self.has_possible_mount { Weight::Open } else { Weight::Note };
+        wrong.map(|finding| Finding { weight, ..finding }).collect()
+    }
+}
+
+/// The disks that a host needs for itself, as when it boots from the SAN.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(super) struct OwnDisks {
+    /// The wwids that vdsm is told to leave alone, each with the `file:line` that says so.
+    pub(super) wwids: Vec<(String, String)>,
+    /// The devices of the root and boot file systems.
+    devices: Vec<String>,
+}
+
+impl OwnDisks {
+    pub(super) fn add_mounts(&mut self, mounts: &[Mount]) {
+        let own = mounts.iter().filter(|mount| ["/", "/boot", "/boot/efi"].contains(&mount.point.as_str()));
+        self.devices.extend(own.map(|mount| mount.source.clone()));
+    }
+
+    pub(super) fn has(&self, map: &Map) -> bool {
+        let is_listed = self.wwids.iter().any(|(wwid, _)| Some(wwid) == map.wwid.as_ref());
+        let mut names = map.wwid.iter().chain(&map.alias);
+        is_listed || names.any(|name| self.devices.iter().any(|device| is_on_map(device, name)))
+    }
+}
+
+/// Whether a device is the map with this name, or one of its partitions.
+fn is_on_map(device: &str, name: &str) -> bool {
+    let Some(rest) = device.strip_prefix("/dev/mapper/").and_then(|device| device.strip_prefix(name)) else {
+        return false;
+    };
+    let number = match rest.strip_prefix("-part").or_else(|| rest.strip_prefix('p')) {
+        Some("") => return false,
+        Some(number) => number,
+        // After a digit, a further digit makes the name of another map.
+        None if name.ends_with(|char: char| char.is_ascii_digit()) => return rest.is_empty(),
+        None => rest,
+    };
+    number.bytes().all(|byte| byte.is_ascii_digit())
+}
