@@ -25,6 +25,8 @@ mod violation;
 mod words;
 
 pub use advice::advice;
+#[doc(hidden)]
+pub use advice::{longest_reconnect, surviving_io_timeout, tune_command};
 pub use aftermath::aftermath;
 pub use facts::Fact;
 pub(crate) use facts::{Kind, Narrator, Place};

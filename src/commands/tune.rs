@@ -17,6 +17,7 @@ use crate::misuse::Misuse;
 use crate::progress::Progress;
 use crate::screen::Screen;
 use crate::selection::command_line;
+use crate::statement::StatedCluster;
 use clap::Args;
 use compared::Compared;
 use inputs::boot::USUAL_WATCHDOG;
@@ -25,6 +26,7 @@ use kinds::Kinds;
 use lease_core::printable::shown;
 use lvm::Choices;
 use reports::table::columns;
+use scenarios::Product;
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -38,7 +40,8 @@ use tune::length::Length;
 use tune::measurements::{Measured, measured};
 use tune::multipath::{Danger, Retries};
 use tune::page::{Cluster, Page};
-use tune::scenario::Trial;
+use tune::scenario::{Trial, USUAL_HOSTS};
+use tune::statement::Statement;
 use tune::words;
 use tune::{listing, other_causes, simulated};
 
@@ -48,8 +51,9 @@ const EPISODES: u64 = 26_000;
 
 #[derive(Args, Debug)]
 #[command(
-    after_help = "tune tries each whole second up to io_timeout 60. It lowers an io_timeout only if a file shows the latency.\n\n\
-    Exit status: 0 there is a recommendation, or the comparison that --leases or --lvm asks for, 1 no io_timeout can be recommended, a failure was no outage, or no_path_retry can \
+    after_help = "tune tries each whole second up to io_timeout 60. It lowers an io_timeout only if a file shows the latency. \
+    With --product and --storage, it tests its advice on that cluster, and prints only that cluster's settings and steps.\n\n\
+    Exit status: 0 there is a recommendation, or the comparison that --leases or --lvm asks for, 1 no io_timeout can be recommended or none is safe, a failure was no outage, or no_path_retry can \
     reset hosts, 2 misuse, or nothing in the files was understood, 3 the files cannot show whether there were outages."
 )]
 pub(crate) struct Arguments {
@@ -60,8 +64,8 @@ pub(crate) struct Arguments {
     /// How long each log was kept, if it is silent while all is well: 12h, 30d, 2y
     #[arg(long, value_name = "D", value_parser = period)]
     observed: Option<Duration>,
-    /// The outage that the hosts must survive, such as 90s. With --outages also 10s..100s, exponential:20s or
-    /// lognormal:8s:1 (median and spread)
+    /// The outage that the hosts must survive, such as 90s; with --storage, tune adds the time to reconnect. With
+    /// --outages also 10s..100s, exponential:20s or lognormal:8s:1 (median and spread)
     #[arg(long, alias = "outage", value_name = "LENGTH")]
     length: Option<Length>,
     /// Write a scenario for the gate, with the outage and the recommended settings. It forbids kills and resets
@@ -82,9 +86,11 @@ pub(crate) struct Arguments {
     /// multipath's no_path_retry, to see whether it fits: a number, fail or queue
     #[arg(long, value_name = "N")]
     no_path_retry: Option<Retries>,
-    /// The number of hosts in the cluster, to compute a total per year
-    #[arg(long, value_name = "N", default_value_t = 1)]
-    hosts: u32,
+    #[command(flatten)]
+    cluster: StatedCluster,
+    /// The number of hosts, for the test and the scenario, which otherwise have 3, and for totals per year [default: 1]
+    #[arg(long, value_name = "N")]
+    hosts: Option<u32>,
     /// The number of storage domains with leases on each host; each may fail separately
     #[arg(long, value_name = "N", default_value_t = 1)]
     domains: u32,
@@ -120,6 +126,25 @@ pub(crate) struct Arguments {
     force: Force,
 }
 
+impl Arguments {
+    /// Returns the cluster that the options state. `None`: they state none.
+    fn statement(&self) -> Result<Option<Statement>, Misuse> {
+        if self.lvm && self.cluster.product().is_some_and(|product| product != Product::Lvm) {
+            return Err(Misuse::new("--lvm: expected --product lvm or no --product, found another product"));
+        }
+        let hosts = self.hosts.map_or(USUAL_HOSTS, |hosts| hosts as usize).clamp(2, model::setup::HOSTS_MAX);
+        let statement = self.cluster.statement(self.lvm.then_some(Product::Lvm), hosts)?;
+        if self.no_path_retry.is_some() && statement.is_some_and(|stated| stated.is_on_nfs()) {
+            return Err(Misuse::new("--no-path-retry: expected --storage iscsi or fc, which use multipath, found nfs"));
+        }
+        Ok(statement)
+    }
+
+    fn is_for_lvm(&self) -> bool {
+        self.lvm || self.cluster.product() == Some(Product::Lvm)
+    }
+}
+
 /// What the user's files say about the storage.
 struct Measurements {
     /// The files that were read, and the records in the logs.
@@ -144,6 +169,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             return Err(Misuse::new(format_args!("{flag}: expected a number above 0, found {number}")));
         }
     }
+
+    let statement = arguments.statement()?;
 
     // Find the outages.
     let mut measurements = read_files(&arguments.files, screen.is_quiet)?;
@@ -170,13 +197,20 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let current = current(&measurements, arguments);
     // With different watchdogs, the shortest one limits no_path_retry.
     let stated = arguments.watchdog.map(u32::from).or_else(|| Some(answer::watchdogs(&measurements.evidence)?.0));
-    let mut answer = answer::answer(&outages, current, f64::from(stated.unwrap_or(USUAL_WATCHDOG)), arguments.accept);
+    let watchdog = f64::from(stated.unwrap_or(USUAL_WATCHDOG));
+    let (outages, reconnect) = match &statement {
+        Some(statement) => outages.with_reconnect(statement),
+        None => (outages, 0.0),
+    };
+    let mut answer = Answer { statement, reconnect, ..answer::answer(&outages, current, watchdog, arguments.accept) };
     if other_causes.is_some() || measurements.collection.files.iter().any(Extent::may_hide_failures) {
         answer.limit_to(&outages);
     }
     let lockspaces = measurements.evidence.iter().flat_map(|host| &host.lockspaces);
     let (groups, others): (Vec<_>, Vec<_>) = lockspaces.partition(|name| name.starts_with(inputs::lvm::PREFIX));
-    answer.is_for_lvm = arguments.lvm || !groups.is_empty() && others.is_empty();
+    answer.is_for_lvm = arguments.is_for_lvm() || statement.is_none() && !groups.is_empty() && others.is_empty();
+    tune::plan::add_to(&mut answer, &outages, arguments.no_path_retry, arguments.jobs.number())
+        .map_err(|why| Misuse::new(format_args!("the advice cannot be tested: {why}")))?;
 
     // A dangerous no_path_retry comes before all else.
     let danger = arguments.no_path_retry.and_then(|own| Danger::of(&answer, own));
@@ -197,12 +231,13 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
     // Print the answer.
     let seen = if has_only_other_causes { String::new() } else { listing::seen(&outages, arguments.verbose) };
-    let basis = seen + &notes(&measurements, &answer, arguments) + &files;
+    let basis = seen + &notes(&measurements, &answer, &outages, arguments) + &files;
     let needs_care = danger.is_some() || other_causes.is_some();
     let other_causes = other_causes.map(|text| text + "\n").unwrap_or_default();
     let trial = Trial::of(&answer, &outages, arguments.no_path_retry);
+    let trial = trial.map(|trial| arguments.hosts.map_or(trial, |hosts| trial.with_hosts(hosts as usize)));
     if let Some((file, trial)) = scenario.as_ref().zip(trial) {
-        next::parsed(&trial).map_err(|why| Misuse::new(format_args!("--scenario: {why}")))?;
+        next::parsed(&trial.text()).map_err(|why| Misuse::new(format_args!("--scenario: {why}")))?;
         file.write_text(&trial.text())?;
     }
     let mut text =
@@ -231,7 +266,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let compare = || Choices::run(&answer, &outages, arguments.no_path_retry, arguments.jobs.number());
     let is_plain = matches!(outages, Outages::ToSurvive { .. });
     let shows_choices = arguments.verbose || !is_plain;
-    let choices = match arguments.lvm {
+    let choices = match arguments.is_for_lvm() {
         _ if !shows_choices && json.is_none() && page.is_none() => None,
         true => Some(compare()?),
         // Without the flag, a setting that no scenario can have only leaves the comparison out.
@@ -258,6 +293,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         text["proven"] = answer.is_proven().into();
         text["other_causes"] = other_causes::described(&measurements.evidence).into();
         text["danger"] = danger.as_ref().map(|danger| danger.headline.clone()).into();
+        if let Some(plan) = &answer.plan {
+            text["cluster"] = plan.as_json();
+        }
         if let Some(kinds) = &kinds {
             text["leases"] = serde_json::to_value(kinds).map_err(|error| Misuse::new(error.to_string()))?;
         }
@@ -269,14 +307,15 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     if let Some(page) = page {
         let no_path_retry = arguments.no_path_retry.map(|own| own.count);
-        let cluster = Cluster { hosts: arguments.hosts, machines: arguments.machines, no_path_retry };
-        let basis = other_causes + &time_to_log_in(arguments) + &basis;
+        let cluster = Cluster { hosts: arguments.hosts.unwrap_or(1), machines: arguments.machines, no_path_retry };
+        let basis = other_causes + &reconnect_line(&answer) + &basis;
         let content = Page { answer: &answer, outages: &outages, cluster, seen: &basis, again: &command_line() };
         let availability = trial.and_then(|trial| next::availability(&trial, arguments.jobs.number()));
         let comparisons = of_choices.iter().chain(&of_kinds).map(Compared::html).collect::<Html>();
         page.write_text(&content.with_simulations(availability.unwrap_or_default(), comparisons))?;
     }
-    let is_answered = answer.recommended.is_some() || arguments.leases || arguments.lvm && !is_plain;
+    let is_compared = arguments.leases || arguments.is_for_lvm() && !is_plain;
+    let is_answered = answer.recommended.is_some() || is_compared && answer.plan.is_none();
     Ok(u8::from(!is_answered || needs_care || lacks_scenario))
 }
 
@@ -300,18 +339,19 @@ fn uncounted(read: &Measurements, arguments: &Arguments) -> Vec<Outage> {
 /// Returns the text below the headline: the reason, the settings, the `basis` (outages, assumptions and
 /// files), the tables that were asked for, and how certain the advice is.
 fn answer_text(answer: &Answer, outages: &Outages, basis: &str, arguments: &Arguments) -> String {
-    let has_table = arguments.verbose || answer.recommended.is_none();
+    let has_table = arguments.verbose || answer.recommended.is_none() && answer.plan.is_none();
     let tables = if has_table { format!("\n{}", settings_table(answer, outages)) } else { String::new() }
         + &cluster_losses(answer, arguments)
         + &retry_checks(answer, arguments)
         + &machines_table(answer, outages, arguments);
-    let mut text = paragraph(&format!("{}.", answer.why), "", "") + &time_to_log_in(arguments);
+    let mut text = paragraph(&format!("{}.", answer.why), "", "") + &reconnect_line(answer);
     // No empty line precedes the settings, so that the usual answer fits 24 lines.
     text.extend(words::product_warning(answer).map(|warning| paragraph(&warning, "", "")));
     text += &words::settings(answer, arguments.verbose);
-    if !basis.is_empty() {
-        let _ = write!(text, "\n{basis}");
+    if !arguments.files.is_empty() || answer.recommended.is_none() {
+        text.push('\n');
     }
+    text += basis;
     text += &tables;
     if let Some(certainty) = words::certainty(answer, outages) {
         let _ = write!(text, "\n{}", paragraph(&certainty, "", ""));
@@ -319,14 +359,10 @@ fn answer_text(answer: &Answer, outages: &Outages, basis: &str, arguments: &Argu
     text
 }
 
-/// Says that hosts see a longer outage than the array has. Empty if the user has stated no length.
-fn time_to_log_in(arguments: &Arguments) -> String {
-    /// The longest that login and path test took on real hosts.
-    const SECONDS: f64 = 15.0;
-    arguments.length.and_then(Length::longest).map_or(String::new(), |length| {
-        let longer = (length + SECONDS).ceil();
-        format!("Is that the array's own time? iSCSI adds up to {SECONDS} s, so use --length {longer}s.\n")
-    })
+/// Says how much time was added to the stated length of an outage. Empty if none was.
+fn reconnect_line(answer: &Answer) -> String {
+    let plan = answer.plan.as_ref().filter(|_| answer.reconnect > 0.0);
+    plan.map_or(String::new(), |plan| paragraph(&plan.reconnect_sentence(), "", ""))
 }
 
 /// Turns the reason why a file cannot be read into an error for the user.
@@ -369,14 +405,17 @@ fn read_files(paths: &[PathBuf], is_quiet: bool) -> Result<Measurements, Misuse>
 
 /// Returns the paragraphs about signs of outages of unknown length, what was assumed, which io_timeout the hosts have,
 /// and their slowest I/O.
-fn notes(read: &Measurements, answer: &Answer, arguments: &Arguments) -> String {
+fn notes(read: &Measurements, answer: &Answer, outages: &Outages, arguments: &Arguments) -> String {
     let mut notes = listing::traces(&read.evidence);
     notes.extend(other_causes::left_out(&read.evidence));
     let (Current { seconds, stated, differs, .. }, watchdog) = (answer.current, answer.current_row().setting.watchdog);
     let logged = answer::watchdogs(&read.evidence).filter(|_| arguments.watchdog.is_none());
     // A log that is silent about the watchdog stands for the default, so only another timeout counts as stated.
     let is_logged = logged.is_some_and(|(shortest, _)| shortest != USUAL_WATCHDOG);
-    let assumed = format!("Assumed: io_timeout {seconds} today (--io-timeout states yours)");
+    let assumed = match answer.plan.as_ref().and_then(|plan| plan.assumed_wait()) {
+        Some(wait) => format!("Assumed today: io_timeout {seconds}, {wait}"),
+        None => format!("Assumed: io_timeout {seconds} today (--io-timeout states yours)"),
+    };
     notes.push(match (stated, differs) {
         (false, _) if is_logged => format!("{assumed}. Watchdog today: {watchdog} s."),
         (false, _) => format!("{assumed}; watchdog {watchdog} s."),
@@ -386,6 +425,10 @@ fn notes(read: &Measurements, answer: &Answer, arguments: &Arguments) -> String 
             format!("Hosts have different io_timeouts, up to {seconds}: while they do, two hosts can own one lease.")
         }
     });
+    notes.extend(words::assumed_cluster(answer, outages));
+    if answer.plan.is_some() && matches!(outages, Outages::Assumed { .. }) && outages.stated_length().is_none() {
+        notes.push("These lengths have no end, so they are taken to include the time to reconnect.".to_owned());
+    }
     if let Some((shortest, longest)) = logged.filter(|(shortest, longest)| shortest != longest) {
         notes.push(format!(
             "Hosts have different watchdog timeouts, from {shortest} to {longest} s: while they do, two hosts can own one \
@@ -466,12 +509,13 @@ fn settings_table(answer: &Answer, outages: &Outages) -> String {
 /// domain, or if no rate is known.
 fn cluster_losses(answer: &Answer, arguments: &Arguments) -> String {
     let mut text = String::new();
-    let host_id_leases = f64::from(arguments.hosts) * f64::from(arguments.domains);
+    let hosts = arguments.hosts.unwrap_or(1);
+    let host_id_leases = f64::from(hosts) * f64::from(arguments.domains);
     if host_id_leases > 1.0 && answer.rows.iter().any(|row| row.kills.is_some()) {
         let _ = writeln!(
             text,
-            "\nLeases lost in the cluster per year ({} hosts, {} storage domains):",
-            arguments.hosts, arguments.domains
+            "\nLeases lost in the cluster per year ({hosts} hosts, {} storage domains):",
+            arguments.domains
         );
         for row in &answer.rows {
             let lost = row.kills.map_or("?".to_owned(), |kills| rate_text(kills.estimate * host_id_leases));
@@ -485,7 +529,7 @@ fn cluster_losses(answer: &Answer, arguments: &Arguments) -> String {
 /// that of `--no-path-retry` if it is given.
 fn retry_checks(answer: &Answer, arguments: &Arguments) -> String {
     let mut text = String::new();
-    if arguments.verbose {
+    if arguments.verbose && !answer.statement.is_some_and(|stated| stated.is_on_nfs()) {
         text += "\nvdsm's documented rows. A client must be able to die before the watchdog fires:\n";
         for (io_timeout, retries, outage) in VDSM {
             let setting =

@@ -43,7 +43,7 @@ fn check_advice(seconds: u32) {
     assert_eq!(lost.share, 0.0, "{seconds} s");
     for is_for_lvm in [false, true] {
         let trial = trial(seconds, (advised.io_timeout as u32 - 1).max(10), is_for_lvm);
-        let scenario = Scenario::parse("outage", "outage.toml", &trial.text()).expect("it is well-formed");
+        let scenario = Scenario::parse("outage", "outage.toml", &trial.text_of_outage()).expect("it is well-formed");
         let is_harmed = |scenario: &Scenario, seed| {
             let harm = harm(Case::new(scenario, scenario.sanlock_profile(), seed), &|| true).expect("it ends");
             !harm.details.kills.is_empty() || harm.resets + harm.paused > 0
@@ -200,7 +200,7 @@ fn too_low_a_no_path_retry_is_named() {
 fn pages_plot_the_availability() {
     let folder = folder("availability");
     let mut cases = vec![
-        ("tune --length 75s", ["VMs that can work", "<code>leaselab explain new-timeout</code>"]),
+        ("tune --length 75s", ["VMs that can work", "stop the lockspace on all hosts first"]),
         ("what-if vm-storage-loss --outage 75s --set io_timeout=13 --seeds 9", ["VMs that can work", "<h1>With the"]),
     ];
     // This page compares all kinds of lease, which takes seconds.

@@ -58,6 +58,7 @@ mod shared_lvm;
 mod shrink;
 mod snapshots;
 mod spellings;
+mod stated_cluster;
 mod status;
 mod steps;
 mod stories;

@@ -196,6 +196,17 @@ fn other_trouble_is_named_beside_no_outage() {
 }
 
 #[test]
+fn a_timeout_of_any_io_is_an_outage() {
+    for line in [
+        "r2 ballot 2 dblock read2 error -202",
+        "s1:r2 release_token timeout r_flags 0",
+        "write_sectors leader offset 1048576 rv -202 /dev/vg/leases",
+    ] {
+        check(&tune(&log(&[JOINS, (600, line)])), 0, &["1 outage in"], &["No outage"]);
+    }
+}
+
+#[test]
 fn logs_of_newer_daemons_are_read_whole() {
     for version in ["3.9.5", "5.1.1"] {
         let has = ["io_timeout today: 7.", "lease lost at"];

@@ -531,10 +531,28 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         },
     },
     Advice {
-        words: "oVirt: put the storage domain into maintenance",
-        evidence: "the recommended io_timeout is not the present one",
+        words: "Shut down all VMs, and put all storage domains and hosts into maintenance",
+        evidence: "a tested setting differs from today's",
         source: "the scenario mixed-io-timeouts",
-        input: |_, evidence| format!("tune --length {}s", if evidence { 75 } else { 50 }),
+        input: |_, evidence| tune_for("ovirt", if evidence { 75 } else { 20 }),
+    },
+    Advice {
+        words: "edit vdsm.conf, and restart vdsmd",
+        evidence: "a tested setting differs from today's",
+        source: "vdsm, doc/io-timeouts.md",
+        input: |_, evidence| tune_for("ovirt", if evidence { 75 } else { 400 }),
+    },
+    Advice {
+        words: "Shut down all other VMs, and put the other storage domains into maintenance",
+        evidence: "a tested setting differs from today's",
+        source: "the scenario mixed-io-timeouts",
+        input: |_, evidence| tune_for("ovirt-hosted", if evidence { 75 } else { 400 }),
+    },
+    Advice {
+        words: "shut down the VMs, and stop libvirt's daemon",
+        evidence: "a tested setting differs from today's",
+        source: "libvirt, virLockManagerSanlockInit",
+        input: |_, evidence| tune_for("libvirt", if evidence { 75 } else { 400 }),
     },
     Advice {
         words: "So stop the lockspace on all hosts first",
@@ -543,6 +561,10 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         input: |_, evidence| format!("tune --length 75s --io-timeout {}", if evidence { 10 } else { 13 }),
     },
 ];
+
+fn tune_for(product: &str, seconds: u32) -> String {
+    format!("tune --length {seconds}s --product {product} --storage fc --hosts 2")
+}
 
 /// Collects the string literals of the product's code in a folder, without those of comments, tests, procedures and findings.
 fn literals(path: &Path, found: &mut Vec<String>) {

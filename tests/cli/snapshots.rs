@@ -251,23 +251,23 @@ fn tune_recommends_from_an_assumption() {
             io_timeout 13 is the shortest with which a host loses its lease at most 0.1
             times per year, if outages are as assumed. With it, a lease of a dead host is
             free after about 165 s instead of 141 s.
-            Warning: with oVirt on NFS, timeo=130 can fail the I/O of VMs after only 52 s.
             Set on every host:
               oVirt       io_timeout = 13          [sanlock] in vdsm.conf
-              oVirt       watchdog_interval = 26   [spm] in vdsm.conf
-              LVM, Incus  --sanlock-timeout 13     option of the host's lvmlockd
-              libvirt     io_timeout = 13          qemu-sanlock.conf
-              NFS         timeo=130                mount option, in 0.1 s; or more
+              oVirt       watchdog_interval = 26   [spm] in vdsm.conf; only recommended
+              LVM, Incus  --sanlock-timeout 13     option of lvmlockd; explain new-timeout
+              libvirt     io_timeout = 13          qemu-sanlock.conf, with auto_disk_leases
+              sanlock     add_lockspace -o 13      sanlock client, for <lease> elements
+              NFS         timeo=130,retrans=7      soft; in oVirt, fields of the domain
               multipath   no_path_retry 20         section overrides; never above 23
               multipath   polling_interval 5       section defaults
-            Put the last two into a file in /etc/multipath/conf.d. With no_path_retry above
-            23, queued I/O can delay a kill until the watchdog resets the host. While hosts
-            have different io_timeouts, two can own one lease. So stop the lockspace on all
-            hosts first, and change all values then. oVirt: put the storage domain into
-            maintenance. LVM and Incus: `leaselab explain new-timeout`.
-
+            Put the last two into a file in /etc/multipath/conf.d; only a boot disk keeps
+            `queue`. If I/O waits longer, the watchdog can reset hosts. While hosts have
+            different io_timeouts, two can own one lease. So stop the lockspace on all hosts
+            first. oVirt is tested only with io_timeout 10.
             Assumed: 12 outages per host and year (lognormal, median 8 s, spread 1).
             Assumed: io_timeout 10 today (--io-timeout states yours); watchdog 60 s.
+            Also assumed: sanlock 3.8.5, no hosted engine. For tested settings and steps,
+            state your cluster, as in `--product ovirt --storage nfs`.
 
             Write a scenario for your gate (for Incus add --lvm; --verbose says more):
             leaselab tune --outages 12 --length lognormal:8s:1 --scenario outage.toml
@@ -286,20 +286,19 @@ fn tune_recommends_from_logs() {
             io_timeout 25 would have survived all that was seen (longest outage 123 to
             143 s, on 17 Dec 2026). With it, a lease of a dead host is free after about
             261 s instead of 141 s.
-            Warning: with oVirt on NFS, timeo=250 can fail the I/O of VMs after only 100 s.
             Set on every host:
               oVirt       io_timeout = 25          [sanlock] in vdsm.conf
-              oVirt       watchdog_interval = 50   [spm] in vdsm.conf
-              LVM, Incus  --sanlock-timeout 25     option of the host's lvmlockd
-              libvirt     io_timeout = 25          qemu-sanlock.conf
-              NFS         timeo=250                mount option, in 0.1 s; or more
+              oVirt       watchdog_interval = 50   [spm] in vdsm.conf; only recommended
+              LVM, Incus  --sanlock-timeout 25     option of lvmlockd; explain new-timeout
+              libvirt     io_timeout = 25          qemu-sanlock.conf, with auto_disk_leases
+              sanlock     add_lockspace -o 25      sanlock client, for <lease> elements
+              NFS         timeo=250,retrans=6      soft; in oVirt, fields of the domain
               multipath   no_path_retry 37         section overrides; never above 37
               multipath   polling_interval 5       section defaults
-            Put the last two into a file in /etc/multipath/conf.d. With no_path_retry above
-            37, queued I/O can delay a kill until the watchdog resets the host. While hosts
-            have different io_timeouts, two can own one lease. So stop the lockspace on all
-            hosts first, and change all values then. oVirt: put the storage domain into
-            maintenance. LVM and Incus: `leaselab explain new-timeout`.
+            Put the last two into a file in /etc/multipath/conf.d; only a boot disk keeps
+            `queue`. If I/O waits longer, the watchdog can reset hosts. While hosts have
+            different io_timeouts, two can own one lease. So stop the lockspace on all hosts
+            first. oVirt is tested only with io_timeout 10.
 
             2 outages in 8.4 minutes of 2 hosts:
               17 Dec 2026 15:23:03  node1, 18 to 39 s (sanlock.log)
@@ -308,6 +307,8 @@ fn tune_recommends_from_logs() {
             Not counted: on node2, processes were killed at 17 Dec 2026 15:26:11 to leave
             6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01.
             io_timeout today: 10. Assumed: watchdog 60 s.
+            Also assumed: sanlock 3.8.5, no hosted engine. For tested settings and steps,
+            state your cluster, as in `--product ovirt --storage nfs`.
             Read all 202 lines of 2 files
 
             8.4 minutes of logs show what happened, and not how often it happens. sanlock
@@ -332,7 +333,7 @@ fn what_if_compares_two_timeouts() {
             whenever that begins. With multipath, no_path_retry 68 goes with it (section
             overrides, with polling_interval 5). The price: a lease of a dead host is free
             after about 469 s instead of 141 s.
-            Warning: with sanlock 5.1.1, do not use an io_timeout above 30. A host that has
+            Warning: with sanlock 5.1.1, do not use an io_timeout above 29. A host that has
             just joined can then take the lease of a healthy host, without any fault, and
             both keep it. This concerns clients that wait for a lease, not lvmlockd.
 

@@ -182,22 +182,22 @@ fn each_product_gets_its_setting_and_a_limit_is_called_one() {
     assert!(text.contains("no_path_retry is a limit") && page.contains("Limit of no_path_retry"), "{text}");
 }
 
-const ABOVE_30: &str = "do not use an io_timeout above 30";
+const ABOVE_29: &str = "do not use an io_timeout above 29";
 
 #[test]
 fn warnings_accompany_the_advice() {
-    let (nfs, incus) = ("with oVirt on NFS", "Incus keeps the disks of VMs active in shared mode");
+    let incus = "Incus keeps the disks of VMs active in shared mode";
     for (arguments, io_timeout, expected) in [
-        ("--length 178s", 30, &[nfs][..]),
-        ("--length 180s", 31, &[ABOVE_30, nfs]),
-        ("--length 20s --io-timeout 31", 31, &[ABOVE_30, nfs]),
+        ("--length 172s", 29, &[][..]),
+        ("--length 173s", 30, &[ABOVE_29]),
+        ("--length 20s --io-timeout 31", 31, &[ABOVE_29]),
     ] {
         let folder = folder("tune-warnings");
         let output = leaselab_in(&folder, &format!("tune {arguments} --page page.html --json answer.json"));
         let answer = json(&folder.join("answer.json"));
         assert_eq!((output.status.code(), &answer["recommended"]), (Some(0), &io_timeout.into()), "{arguments}");
         for text in [unwrapped(&stdout(&output)), read(&folder.join("page.html")), answer["warnings"].to_string()] {
-            let found = [ABOVE_30, nfs, incus].into_iter().filter(|warning| text.contains(warning));
+            let found = [ABOVE_29, incus].into_iter().filter(|warning| text.contains(warning));
             assert_eq!(found.collect::<Vec<_>>(), expected, "{arguments}: {text}");
         }
     }
@@ -207,7 +207,7 @@ fn warnings_accompany_the_advice() {
     assert!(status == Some(0) && text.contains("--sanlock-timeout 31"), "{text}");
     let (_, answer, page) = &*crate::shared_lvm::TUNED;
     for text in [&text, page, &answer["warnings"].to_string()] {
-        assert!(text.contains(incus) && !text.contains(ABOVE_30) && !text.contains(nfs), "{text}");
+        assert!(text.contains(incus) && !text.contains(ABOVE_29), "{text}");
     }
 }
 
@@ -216,13 +216,13 @@ fn warnings_of_a_long_io_timeout_reach_short_answers_and_comparisons() {
     for (command, warns) in [
         ("tune --length 180s --quiet", true),
         ("what-if vm-storage-loss --seeds 2 --outage 180s --set io_timeout=20", true),
-        ("what-if vm-power-loss --seeds 2 --set io_timeout=31", true),
-        ("what-if vm-power-loss --seeds 2 --set io_timeout=30", false),
+        ("what-if vm-power-loss --seeds 2 --set io_timeout=30", true),
+        ("what-if vm-power-loss --seeds 2 --set io_timeout=29", false),
         ("what-if lvm-storage-lost --seeds 2 --set io_timeout=31", false),
     ] {
         let output = leaselab_in(root(), command);
         let text = unwrapped(&stdout(&output));
-        assert_eq!((output.status.code(), text.contains(ABOVE_30)), (Some(0), warns), "{command}: {text}");
+        assert_eq!((output.status.code(), text.contains(ABOVE_29)), (Some(0), warns), "{command}: {text}");
     }
 }
 

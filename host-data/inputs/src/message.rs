@@ -240,10 +240,9 @@ impl<'a> Message<'a> {
         if first == "cmd_add_lockspace" && rest.contains(" timeout ") {
             return number_after(rest, " timeout ").filter(|seconds| *seconds > 0.0).map(Message::IoTimeout);
         }
-        // The tag of a resource may lack that of its lockspace.
-        if is_tag(first) && rest.starts_with("release_token timeout")
-            || first.starts_with('r') && is_tag(first) && has_timed_out(rest)
-        {
+        // Lines about a resource may lack the tag of its lockspace, and those about sectors have no tag.
+        let is_untagged = is_tag(first) && tag(first).is_none() || matches!(first, "read_sectors" | "write_sectors");
+        if is_untagged && has_timed_out(rest) {
             return Some(Message::ResourceTimeout);
         }
         // All other messages begin with the tag of their lockspace.
@@ -338,9 +337,10 @@ impl<'a> Message<'a> {
     }
 }
 
-/// Whether a message has the result -202, SANLK_AIO_TIMEOUT: an I/O got no answer.
-fn has_timed_out(message: &str) -> bool {
-    message.split(' ').any(|word| word.trim_end_matches([',', ';', ')']) == "-202")
+/// Whether a message, after its tag, says that an I/O got no answer. -202 is SANLK_AIO_TIMEOUT.
+fn has_timed_out(rest: &str) -> bool {
+    let is_of_release = rest.starts_with("release_token timeout ") || rest.starts_with("release async timeout ");
+    is_of_release || rest.split(' ').any(|word| word.trim_end_matches([',', ';', ')']) == "-202")
 }
 
 /// Parses `daemon started 3.8.5 host NAME (node1.example.org)`. Older versions write more before the name.

@@ -3,10 +3,12 @@
 use super::facts::Kind;
 use super::{Account, Advice, Names, SECOND, State, lvm};
 use model::history::Property;
-use scenarios::{Case, Verdict};
+use scenarios::{Case, Command, Scenario, StorageKind, Verdict};
 
 /// An outage this long is no failover of a storage, and nothing for which one would choose timeouts.
 const OUTAGE_MAX: u64 = 300 * SECOND;
+/// The same for a stated cluster, for which `tune` also says what would help if no setting does.
+const STATED_OUTAGE_MAX: u64 = 360 * SECOND;
 /// A loss that comes later than this after the end of an outage has another cause.
 const EFFECT_MAX: u64 = 30 * SECOND;
 
@@ -19,13 +21,13 @@ pub fn advice(case: &Case<'_>, account: &Account) -> Vec<Advice> {
         Verdict::Asserted { .. } => false,
     };
     // An incident gets its advice from its logs.
-    let advice = against_outage(Names(&case.setup), account).filter(|_| is_about_availability && !account.is_incident);
+    let advice = against_outage(case, account).filter(|_| is_about_availability && !account.is_incident);
     advice.into_iter().chain(if has_lvm { lvm::advice(case, account) } else { Vec::new() }).collect()
 }
 
 /// Returns the advice for a host that has lost its leases or stopped a VM in an outage of its storage.
-fn against_outage(names: Names<'_>, account: &Account) -> Option<Advice> {
-    let steps = &account.finding.steps;
+fn against_outage(case: &Case<'_>, account: &Account) -> Option<Advice> {
+    let (scenario, names, steps) = (case.scenario, Names(&case.setup), &account.finding.steps);
     let loss = steps.iter().find(|step| {
         matches!(step.kind, Kind::LeasesLost | Kind::KillPath | Kind::MachineKilled | Kind::MachinePaused)
     })?;
@@ -34,18 +36,63 @@ fn against_outage(names: Names<'_>, account: &Account) -> Option<Advice> {
     let outage =
         account.spans.iter().find(|span| (span.host, span.state, span.from) == (host, State::NoStorage, cut.at))?;
     let lasted = outage.to.micros_since(outage.from);
-    if lasted >= OUTAGE_MAX || loss.at > outage.to.after_micros(EFFECT_MAX) {
+    let longest = if scenario.site().is_some() { STATED_OUTAGE_MAX } else { OUTAGE_MAX };
+    if lasted >= longest || loss.at > outage.to.after_micros(EFFECT_MAX) || has_settings_for(scenario, lasted) {
         return None;
     }
     let seconds = lasted.div_ceil(SECOND);
     let text = format!(
-        "{} for {seconds} s. `leaselab tune{} --length {seconds}s` looks for settings that survive this outage, \
-         and says what they cost.",
+        "{} for {seconds} s. `{}` looks for settings that survive this outage, and says what they cost.",
         match cut.merged[..] {
             [] => format!("{:#} was without its storage", names.host(host)),
             _ => "The storage was away".to_owned(),
         },
-        if names.0.lvm.is_empty() { "" } else { " --lvm" },
+        tune_command(scenario, seconds),
     );
     Some(Advice::new("Choose timeouts for such an outage", text, None))
+}
+
+/// Whether the scenario already has settings such as `tune` recommends for an outage of so many microseconds.
+fn has_settings_for(scenario: &Scenario, outage: u64) -> bool {
+    let keeps_leases =
+        scenario.hosts.iter().all(|host| host.io_timeout.low >= surviving_io_timeout(outage.div_ceil(SECOND)));
+    let waits =
+        scenario.storages.iter().all(|storage| storage.kind != StorageKind::Hard && storage.gives_up.low >= outage);
+    keeps_leases && waits
+}
+
+/// Returns the io_timeout that `tune` recommends for an outage of so many seconds. The leases last for 8 io_timeouts from
+/// a renewal, and the outage can begin a moment more than 2 io_timeouts after one.
+#[doc(hidden)]
+pub fn surviving_io_timeout(seconds: u64) -> u64 {
+    (seconds + 2).div_ceil(6)
+}
+
+/// Returns the longest time that a host of the scenario needs to use a storage that is back, in microseconds.
+#[doc(hidden)]
+pub fn longest_reconnect(scenario: &Scenario) -> u64 {
+    (0..scenario.storages.len())
+        .filter_map(|storage| scenario.reconnect(storage))
+        .map(|time| time.high)
+        .max()
+        .unwrap_or(0)
+}
+
+/// Returns the command that tunes the scenario's cluster for an outage that its hosts see for so many seconds.
+#[doc(hidden)]
+pub fn tune_command(scenario: &Scenario, seen: u64) -> String {
+    let Some(site) = scenario.site() else {
+        let lvm = if scenario.lvm.is_empty() { "" } else { " --lvm" };
+        return format!("leaselab tune{lvm} --length {seen}s");
+    };
+    // For a stated cluster, `tune` adds the time to reconnect itself.
+    let reconnect = longest_reconnect(scenario).div_ceil(SECOND);
+    let cuts = scenario.script.iter().filter(|event| matches!(event.command, Command::Cut(..)));
+    let scripted = cuts.filter_map(|event| event.lasts).map(|lasts| lasts.high.div_ceil(SECOND));
+    let length = scripted.filter(|length| (*length..=length + reconnect).contains(&seen)).max().unwrap_or(seen);
+    let of_mount = scenario.mount(0).map(|mount| mount.reconnect().high.div_ceil(SECOND));
+    let usual = site.storage.usual_reconnect_seconds().map(u64::from).or(of_mount);
+    let is_stated = usual.is_some_and(|usual| usual != reconnect) && scenario.reconnect(0).is_some();
+    let reconnect = if is_stated { format!(" --reconnect {reconnect}s") } else { String::new() };
+    format!("leaselab tune --length {length}s {}{reconnect}", site.options())
 }

@@ -7,13 +7,16 @@ use crate::destination::{Content, Destination};
 use crate::misuse::Misuse;
 use crate::recipes::{self, Recipe};
 use crate::screen::Screen;
+use crate::statement::StatedCluster;
 use clap::ValueEnum;
 use clap::builder::PossibleValue;
 use import::toml_string;
 use lease_core::printable::{quoted, shown};
-use scenarios::Scenario;
+use scenarios::{Product, ProfileName, Scenario};
 use std::path::PathBuf;
 use std::sync::LazyLock;
+use tune::formulas::Setting;
+use tune::statement::{ENGINE, Statement};
 
 /// What a new scenario is about.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -66,9 +69,13 @@ impl Kind {
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct New {
-    /// What the scenario is about. From controller-failover on, these are recipes, each with its harm and its remedy
+    /// What the scenario is about. From controller-failover on, these are recipes, each with its harm and its remedy.
+    /// With --product, the default is vm or lvm
     #[arg(value_name = "KIND", default_value = "lease")]
+    #[arg(default_value_ifs = [("product", "lvm", "lvm"), ("product", "ovirt", "vm"), ("product", "ovirt-hosted", "vm"), ("product", "libvirt", "vm")])]
     kind: Kind,
+    #[command(flatten)]
+    cluster: StatedCluster,
     /// The hosts: their number, or their names with commas between them
     #[arg(long, value_name = "N|NAMES", default_value = "3", value_parser = hosts)]
     hosts: Names,
@@ -129,8 +136,9 @@ pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
              simulate or gate --set io_timeout={found}"
         )));
     }
+    let statement = statement(arguments)?;
     let output = Destination::of(arguments.output.as_deref(), Content::Other, arguments.force)?;
-    let text = text(arguments);
+    let text = text(arguments, statement);
     if Scenario::parse("new", "the new scenario", &text)?.vms.is_empty() && arguments.vms.is_some() {
         let (found, _) = arguments.kind.name_and_help();
         return Err(Misuse::new(format_args!("--vms: expected a kind with VMs, such as vm or cluster, found {found}")));
@@ -148,8 +156,37 @@ pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
     Ok(0)
 }
 
+/// Returns the cluster that the options state, if the kind can be about it. `None`: they state none.
+fn statement(arguments: &New) -> Result<Option<Statement>, Misuse> {
+    let implied = (arguments.kind == Kind::Lvm).then_some(Product::Lvm);
+    let Some(statement) = arguments.cluster.statement(implied, arguments.hosts.0.len())? else { return Ok(None) };
+    let product = statement.site.product;
+    let (fits, expected) = match product {
+        Product::Lvm => (arguments.kind == Kind::Lvm, "lvm"),
+        Product::OvirtHosted => (matches!(arguments.kind, Kind::Vm | Kind::Cluster), "vm or cluster"),
+        _ => (matches!(arguments.kind, Kind::Lease | Kind::Vm | Kind::Cluster), "lease, vm or cluster"),
+    };
+    if fits {
+        return Ok(Some(statement));
+    }
+    let (product, (found, _)) = (product.id(), arguments.kind.name_and_help());
+    Err(Misuse::new(format_args!("--product {product}: expected the kind {expected}, found {found}")))
+}
+
+/// Returns the tables that describe a stated cluster. `engine_host` runs the manager's VM, if there is one.
+fn tables_of(statement: &Statement, io_timeout: u64, engine_host: &str) -> String {
+    let wait = statement.usual_wait(&Setting::new(io_timeout as f64));
+    let mut text = statement.tables(&wait.keys()) + &statement.hosted_tables();
+    if statement.site.product == Product::OvirtHosted {
+        let name = toml_string(ENGINE);
+        text +=
+            &format!("[[resource]]\nname = {name}\n\n[[vm]]\nname = {name}\non = {engine_host}\nlease = {name}\n\n");
+    }
+    text
+}
+
 /// Returns the text of the scenario.
-fn text(arguments: &New) -> String {
+fn text(arguments: &New, statement: Option<Statement>) -> String {
     let New { kind, hosts, io_timeout, .. } = arguments;
     let hosts = hosts.0.iter().map(|name| toml_string(name)).collect::<Vec<_>>();
     let count = if *kind == Kind::Cluster { hosts.len() } else { 1 };
@@ -166,7 +203,15 @@ fn text(arguments: &New) -> String {
     };
     // For a single lease, the other hosts come later, so that the first one gets it.
     let late = if *kind == Kind::Lease { "starts = \"40s..90s\"\n" } else { "" };
-    let value = |word: &str| match word {
+    let stated = statement.map(|statement| tables_of(&statement, *io_timeout, &hosts[1]));
+    let value = |word: &str| {
+        match word {
+        "profile" => statement.map_or(ProfileName::Sanlock385, |stated| stated.site.profile).id().to_owned(),
+        "stated cluster" => stated.clone().unwrap_or_default(),
+        "storage of lvm" => stated.clone().unwrap_or_else(|| {
+            let comment = "How long multipath queues I/O without a path (5 s for each no_path_retry). A kill command must wait for that.";
+            format!("[[storage]]\n# {comment}\nfails_after = \"{}s\"\n\n", 2 * io_timeout)
+        }),
         "first" => hosts[0].clone(),
         "second" => hosts[1].clone(),
         "other hosts" => hosts[1..].iter().map(|host| format!("[[host]]\nlabel = {host}\n{late}\n")).collect(),
@@ -182,6 +227,7 @@ fn text(arguments: &New) -> String {
         "outage" => (24 * io_timeout + 60).to_string(),
         "duration" => (40 * io_timeout + 300).to_string(),
         _ => unreachable!("the templates have no other words"),
+    }
     };
     // Every second piece was in braces. Values are never searched for braces, so names stay as they are.
     let pieces = kind.template().split(['{', '}']).enumerate();

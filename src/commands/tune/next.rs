@@ -9,15 +9,18 @@ use reports::availability::Availability;
 use scenarios::{Case, Scenario};
 use std::fmt::Write as _;
 use text::html::Html;
+use text::wrap::paragraph;
 use tune::answer::{Answer, Outages};
 use tune::formulas::Setting;
 use tune::kinds::RUNS;
+use tune::plan::Plan;
 use tune::scenario::Trial;
 use tune::scripted;
+use tune::wait::Wait;
 
-/// Reads the scenario of a trial. Fails if no simulated host can have its settings.
-pub(super) fn parsed(trial: &Trial) -> Result<Scenario, String> {
-    Scenario::parse("outage", "outage.toml", &trial.text()).map_err(|bad| bad.what)
+/// Reads a scenario of a trial. Fails if no simulated host can have its settings.
+pub(super) fn parsed(text: &str) -> Result<Scenario, String> {
+    Scenario::parse("outage", "outage.toml", text).map_err(|bad| bad.what)
 }
 
 /// Whether a scenario can have today's io_timeout.
@@ -27,24 +30,18 @@ fn can_run_today(trial: &Trial) -> bool {
 
 /// Returns the end of the answer: how to get a scenario or how to run it, and with `--verbose` a `what-if`.
 pub(super) fn commands(trial: &Trial, answer: &Answer, outages: &Outages, arguments: &Arguments) -> String {
-    let mut text = match &arguments.scenario {
-        None => {
+    let tested = answer.plan.as_ref().and_then(Plan::tested);
+    let mut text = match (&arguments.scenario, tested) {
+        (None, Some(tested)) => {
+            paragraph(&format!("{tested} Add `--scenario outage.toml` to keep that test as a gate."), "", "")
+        }
+        (None, None) => {
             let more =
                 if answer.is_for_lvm { "--verbose says more" } else { "for Incus add --lvm; --verbose says more" };
             format!("\nWrite a scenario for your gate ({more}):\n{} --scenario outage.toml\n", command_line())
         }
-        Some(path) if is_standard_output(path) => String::new(),
-        Some(path) => {
-            let (file, seconds, [today, _]) = (quoted(&path.to_string_lossy()), trial.seconds, trial.choices());
-            let old = if arguments.no_path_retry.is_some() { "today's" } else { "the assumed old" };
-            match trial.today != trial.advised && can_run_today(trial) {
-                true => format!(
-                    "Test an outage of {seconds} s with {old} settings, and with the new ones:\n\
-                     leaselab gate {file} --set {today}\nleaselab gate {file}\n"
-                ),
-                false => format!("Test an outage of {seconds} s with these settings:\nleaselab gate {file}\n"),
-            }
-        }
+        (Some(path), _) if is_standard_output(path) => String::new(),
+        (Some(path), tested) => gates(trial, &quoted(&path.to_string_lossy()).to_string(), tested, arguments),
     };
     if let Some((failure, command)) = what_if(trial, answer, outages).filter(|_| arguments.verbose) {
         let _ = writeln!(text, "\nTo see both in {failure}:\n{command}");
@@ -52,10 +49,27 @@ pub(super) fn commands(trial: &Trial, answer: &Answer, outages: &Outages, argume
     text
 }
 
+/// Returns the commands that run the scenario in `file`. `tested` says what `tune` has run itself.
+fn gates(trial: &Trial, file: &str, tested: Option<String>, arguments: &Arguments) -> String {
+    let (seconds, [today, _]) = (trial.seconds, trial.choices());
+    let old = if arguments.no_path_retry.is_some() { "today's" } else { "the assumed old" };
+    let (settings, before) = match trial.today != trial.advised && can_run_today(trial) {
+        true => (format!("{old} settings, and with the new ones"), format!("leaselab gate {file} --set {today}\n")),
+        false => ("these settings".to_owned(), String::new()),
+    };
+    let title = match tested {
+        Some(tested) => format!("{tested} Run the gate with {settings}:"),
+        None => format!("Test an outage of {seconds} s with {settings}:"),
+    };
+    format!("{}{before}leaselab gate {file}\n", paragraph(&title, "", ""))
+}
+
 /// Returns the words for the failure for which a change is recommended, and a `what-if` command that compares today's
 /// settings with the recommended ones in it. `None`: nothing should change, or no scenario can have today's io_timeout.
 fn what_if(trial: &Trial, answer: &Answer, outages: &Outages) -> Option<(String, String)> {
     let ((today, own), (advised, _)) = (trial.today, trial.advised);
+    // The scenarios of the catalogue use multipath.
+    let Wait::Multipath(own) = own else { return None };
     let storage_loss = if answer.is_for_lvm { "lvm-storage-lost" } else { "vm-storage-loss" };
     let outage = |seconds: f64| (format!("an outage of {seconds} s"), format!("{storage_loss} --outage {seconds}s"));
     let (failure, scenario) = match answer.recommended? {
@@ -76,7 +90,8 @@ fn what_if(trial: &Trial, answer: &Answer, outages: &Outages) -> Option<(String,
 
 /// Runs the trial at random moments with both settings, and plots what can work. `None`: no scenario can have them.
 pub(super) fn availability(trial: &Trial, jobs: usize) -> Option<Html> {
-    let (scenario, mut choices) = (parsed(trial).ok()?, trial.choices().to_vec());
+    let trial = trial.with_few_hosts();
+    let (scenario, mut choices) = (parsed(&trial.text_of_outage()).ok()?, trial.choices().to_vec());
     choices.dedup();
     let mut curves = Vec::new();
     for choice in &choices {

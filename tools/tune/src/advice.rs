@@ -13,8 +13,8 @@ use crate::words::{length, longest_known_length};
 pub const IO_TIMEOUT_MAX: u32 = 60;
 
 /// The longest io_timeout that is safe with sanlock 5.1.1, in seconds. That release waits only 60 s for an owner that it
-/// has not scanned yet, and an owner renews every two io_timeouts.
-const SAFE_IO_TIMEOUT_MAX: u32 = 30;
+/// has not scanned yet, and an owner renews a moment after two io_timeouts.
+const SAFE_IO_TIMEOUT_MAX: u32 = 29;
 
 /// Returns the warning that must accompany an io_timeout, unless lvmlockd is the only client. `None`: it needs none.
 pub fn warning(io_timeout: u32) -> Option<String> {

@@ -10,6 +10,9 @@ use crate::advice::{Advice, candidates, limit, survives, with_silent_ends};
 use crate::evidence::{Evidence, Outage, USUAL_IO_TIMEOUT};
 use crate::formulas::{POLLING_INTERVAL, Setting};
 use crate::length::Length;
+use crate::plan::Plan;
+use crate::statement::Statement;
+use crate::wait::fitting_mount;
 use crate::words::reason;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -85,6 +88,20 @@ impl Outages {
             Outages::Assumed { length, .. } => length.longest(),
             Outages::Seen { .. } | Outages::Unknown => None,
         }
+    }
+
+    /// Returns the outages as hosts see them, which need time to reconnect when their storage is back. Logs already
+    /// show that, and a distribution without an end is taken to have it. Also returns the seconds that were added.
+    pub fn with_reconnect(self, statement: &Statement) -> (Outages, f64) {
+        let added = self.stated_length().map_or(0.0, |_| statement.reconnect_seconds());
+        let longer = match self {
+            Outages::ToSurvive { seconds } => Outages::ToSurvive { seconds: seconds + added },
+            Outages::Assumed { rate, length: Length::Between { low, high } } => {
+                Outages::Assumed { rate, length: Length::Between { low: low + added, high: high + added } }
+            }
+            other => other,
+        };
+        (longer, added)
     }
 
     /// Returns the advice that survives the stated or the logged outages. `None`: no length is known.
@@ -277,6 +294,22 @@ pub struct Row {
     pub pareto: bool,
 }
 
+impl Row {
+    /// Computes the effects of a setting. `logged` are the logged ones of the `outages`, with their silent ends.
+    fn of(setting: Setting, outages: &Outages, logged: &[Outage]) -> Row {
+        let survived = logged.iter().filter(|outage| survives(setting.io_timeout as u32, outage));
+        Row {
+            setting,
+            survives: setting.survives(),
+            most_retries: setting.most_retries(),
+            kills: outages.kills(&setting),
+            survived: matches!(outages, Outages::Seen { .. }).then(|| survived.count()),
+            next_owner: [0.5, 0.9, 0.99].map(|share| setting.next_owner(share)),
+            pareto: true,
+        }
+    }
+}
+
 /// The other settings that fit an io_timeout.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 pub struct Settings {
@@ -286,19 +319,22 @@ pub struct Settings {
     pub polling_interval: u32,
     /// vdsm's `[spm] watchdog_interval`, in seconds.
     pub spm_watchdog_interval: u32,
-    /// The minimum of `timeo` for NFS mounts, in tenths of a second.
+    /// `timeo` for soft NFS mounts, in tenths of a second.
     pub nfs_timeo: u32,
+    /// Their `retrans`, which is right only for that `timeo`.
+    pub nfs_retrans: u32,
 }
 
 impl Settings {
     /// Returns the settings of multipath, vdsm and NFS that fit an io_timeout.
     pub fn of(setting: &Setting) -> Settings {
-        let io_timeout = setting.io_timeout as u32;
+        let (io_timeout, mount) = (setting.io_timeout as u32, fitting_mount(setting));
         Settings {
             no_path_retry: setting.fitting_retries(POLLING_INTERVAL),
             polling_interval: POLLING_INTERVAL as u32,
             spm_watchdog_interval: 2 * io_timeout,
-            nfs_timeo: 10 * io_timeout,
+            nfs_timeo: mount.timeo,
+            nfs_retrans: mount.retrans,
         }
     }
 }
@@ -323,6 +359,15 @@ pub struct Answer {
     /// Whether the hosts use sanlock for shared LVM alone, so that the words leave out other products.
     #[serde(skip)]
     pub is_for_lvm: bool,
+    /// The user's cluster. `None`: it was not stated.
+    #[serde(skip)]
+    pub statement: Option<Statement>,
+    /// The seconds that were added to the stated length of an outage, for the reconnect.
+    #[serde(skip)]
+    pub reconnect: f64,
+    /// The tested advice for that cluster.
+    #[serde(skip)]
+    pub plan: Option<Plan>,
 }
 
 impl Answer {
@@ -336,6 +381,19 @@ impl Answer {
     /// have lines that were not understood.
     pub fn limit_to(&mut self, outages: &Outages) {
         self.why = reason(self, outages, "the outages that were recognised");
+    }
+
+    /// Replaces the recommendation. The caller must reword the reason.
+    pub(crate) fn recommend(&mut self, io_timeout: Option<u32>, outages: &Outages) {
+        let today = self.current_row().setting;
+        let setting = io_timeout.map(|seconds| Setting { io_timeout: f64::from(seconds), ..today });
+        if let Some(setting) = setting
+            && let Err(index) = self.rows.binary_search_by(|row| row.setting.io_timeout.total_cmp(&setting.io_timeout))
+        {
+            let logged = with_silent_ends(outages.logged(), self.current.seconds);
+            self.rows.insert(index, Row::of(setting, outages, &logged));
+        }
+        (self.recommended, self.settings) = (io_timeout, setting.as_ref().map(Settings::of));
     }
 
     /// Returns the row of the current io_timeout.
@@ -363,18 +421,7 @@ pub fn answer(outages: &Outages, current: Current, watchdog: f64, accepted: f64)
     let logged = with_silent_ends(outages.logged(), current.seconds);
     let survived = |io_timeout: u32| logged.iter().filter(|outage| survives(io_timeout, outage)).count();
     let setting = |io_timeout: u32| Setting { io_timeout: f64::from(io_timeout), watchdog };
-    let row = |io_timeout: u32| {
-        let setting = setting(io_timeout);
-        Row {
-            setting,
-            survives: setting.survives(),
-            most_retries: setting.most_retries(),
-            kills: outages.kills(&setting),
-            survived: matches!(outages, Outages::Seen { .. }).then(|| survived(io_timeout)),
-            next_owner: [0.5, 0.9, 0.99].map(|share| setting.next_owner(share)),
-            pareto: true,
-        }
-    };
+    let row = |io_timeout: u32| Row::of(setting(io_timeout), outages, &logged);
     let advice = Advice::of(&logged, current.seconds);
     let survivor = advice.as_ref().map(|advice| Survivor {
         io_timeout: advice.io_timeout,
@@ -408,6 +455,9 @@ pub fn answer(outages: &Outages, current: Current, watchdog: f64, accepted: f64)
         survivor,
         settings: recommended.map(|io_timeout| Settings::of(&setting(io_timeout))),
         is_for_lvm: false,
+        statement: None,
+        reconnect: 0.0,
+        plan: None,
     };
     answer.why = reason(&answer, outages, "all that was seen");
     answer
@@ -479,7 +529,13 @@ mod tests {
     #[test]
     fn other_settings_fit_the_io_timeout() {
         let settings = |io_timeout| Settings::of(&Setting::new(io_timeout));
-        let expected = Settings { no_path_retry: 16, polling_interval: 5, spm_watchdog_interval: 20, nfs_timeo: 100 };
+        let expected = Settings {
+            no_path_retry: 16,
+            polling_interval: 5,
+            spm_watchdog_interval: 20,
+            nfs_timeo: 100,
+            nfs_retrans: 8,
+        };
         assert_eq!(settings(10.0), expected);
         // vdsm recommends 32 for an io_timeout of 20, which is one too many.
         assert_eq!((settings(20.0).no_path_retry, settings(25.0).no_path_retry), (31, 37));

@@ -6,6 +6,7 @@
 //! the engine itself. [`advice`] decides which io_timeout survives known outages, also those that [`scripted`] finds in
 //! a scenario. [`other_causes`] has the failures that no io_timeout changes. [`kinds`] compares the kinds of lease of
 //! sanlock 5, and [`lvm`] the choices of shared LVM. [`scenario`] turns the advice into a file for the gate.
+//! If the user has made a [`statement`] about the cluster, [`plan`] tests the advice, and has its settings and steps.
 //!
 //! A few outages are enough for a recommendation, and the answer states how certain it is. Files that cannot show
 //! outages never count as proof of reliable storage.
@@ -22,8 +23,12 @@ pub mod measurements;
 pub mod multipath;
 pub mod other_causes;
 pub mod page;
+pub mod plan;
 pub mod plots;
+mod proof;
 pub mod scenario;
 pub mod scripted;
 pub mod simulated;
+pub mod statement;
+pub mod wait;
 pub mod words;

@@ -41,7 +41,7 @@ pub struct Page<'a> {
 }
 
 fn caution(text: String) -> Html {
-    html!("<p class=caution>{}</p>", text)
+    html!("<p class=caution>{}</p>", with_code(&text))
 }
 
 impl Page<'_> {
@@ -95,6 +95,7 @@ impl Page<'_> {
             None => {
                 let fits = own.map(|own| own.sentence(&answer.chosen_row().setting));
                 let (tone, status) = match answer.recommended {
+                    None if answer.plan.is_some() => (Tone::Bad, "No safe setting"),
                     None => (Tone::Warning, "Not decided"),
                     Some(_) if answer.is_proven() || outages.stated_length().is_some() => {
                         (Tone::Advice, "Recommendation")
@@ -183,7 +184,7 @@ impl Page<'_> {
             Outages::ToSurvive { seconds } => (
                 "Assumed,",
                 "not measured".to_owned(),
-                format!("You said: the hosts must survive an outage of {seconds} s."),
+                format!("You said: the hosts must survive an outage of {} s.", seconds - self.answer.reconnect),
             ),
             Outages::Assumed { rate, length } => {
                 let length = match length {
@@ -279,6 +280,9 @@ impl Page<'_> {
     /// Lists the settings to make on each host, and how to change them without harm. Empty if no io_timeout is
     /// recommended.
     fn instructions(&self) -> Html {
+        if let Some(plan) = &self.answer.plan {
+            return plan.html();
+        }
         let places = words::places(self.answer).into_iter().map(|words::Place { of, setting, place }| {
             html!("<dt>{}</dt><dd><code>{}</code></dd><dd>{}</dd>\n", of, setting, place)
         });

@@ -1,23 +1,37 @@
-//! Writes the advice as a scenario for the gate: the outage, the recommended settings, and the harm that must not happen.
+//! Writes the advice as scenarios: the one for the user's gate, and those with which `tune` tests the advice.
 
-use crate::answer::{Answer, Outages, Settings};
+use crate::answer::{Answer, Outages};
 use crate::formulas::Setting;
 use crate::multipath::Retries;
+use crate::statement::{ENGINE, Statement};
+use crate::wait::{Knob, Wait};
+use model::setup::HOSTS_MAX;
+use scenarios::{Product, ProfileName};
 use std::fmt::Write as _;
 
-/// The seconds that hosts get after their joins to start their VMs or to activate their volumes.
-const START_UP: f64 = 60.0;
+/// The number of hosts if the user has stated none.
+pub const USUAL_HOSTS: usize = 3;
+/// The most hosts that `tune` simulates itself.
+const FEW_HOSTS: usize = 8;
+/// The seconds that hosts need, apart from their join, to boot and to start their VMs or to activate their volumes.
+const START_UP: f64 = 50.0;
+/// The further seconds until a hosted engine has booted and has started the other VMs.
+const ENGINE_BOOT: f64 = 180.0;
+/// The shortest length of the outage that no setting survives, in seconds.
+const LONG_OUTAGE: f64 = 400.0;
 
 /// Today's and the recommended settings, and an outage that the latter survive.
 #[derive(Clone, Copy, PartialEq, Debug)]
 #[non_exhaustive]
 pub struct Trial {
-    /// The length of the outage.
+    /// The length of the outage, without the time to reconnect that a statement adds.
     pub seconds: f64,
-    /// Today's timeouts and `no_path_retry`.
-    pub today: (Setting, Retries),
+    /// Today's timeouts and wait.
+    pub today: (Setting, Wait),
     /// The recommended ones.
-    pub advised: (Setting, Retries),
+    pub advised: (Setting, Wait),
+    pub(crate) hosts: usize,
+    statement: Option<Statement>,
     is_for_lvm: bool,
 }
 
@@ -26,69 +40,228 @@ impl Trial {
     /// `no_path_retry`; without it, today's is taken to fit. `None`: there is no recommendation.
     pub fn of(answer: &Answer, outages: &Outages, own: Option<Retries>) -> Option<Trial> {
         answer.recommended?;
-        let (today, advised) = (answer.current_row().setting, answer.chosen_row().setting);
-        let fitting = |setting: &Setting| Retries::new(Settings::of(setting).no_path_retry);
+        let (today, advised, statement) = (answer.current_row().setting, answer.chosen_row().setting, answer.statement);
+        let usual = statement.map_or(Wait::of_multipath(&today), |stated| stated.usual_wait(&today));
         let known = outages.advice(answer.current.seconds).and_then(|advice| advice.survived?.most());
+        let seen = known.unwrap_or(f64::INFINITY).ceil().min(advised.survives());
+        let reconnect = statement.map_or(0.0, |stated| stated.reconnect_seconds());
         Some(Trial {
-            seconds: known.unwrap_or(f64::INFINITY).ceil().min(advised.survives()),
-            today: (today, own.map_or(fitting(&today), Retries::in_scenario)),
-            advised: (advised, fitting(&advised)),
+            seconds: (seen - reconnect).max(1.0),
+            today: (today, own.map_or(usual, |own| Wait::Multipath(own.in_scenario()))),
+            advised: (advised, statement.map_or(Wait::of_multipath(&advised), |stated| stated.fitting_wait(&advised))),
+            hosts: statement.map_or(USUAL_HOSTS, |stated| stated.site.hosts),
+            statement,
             is_for_lvm: answer.is_for_lvm,
         })
     }
 
-    /// Returns today's and the recommended settings as `--set` takes them.
-    pub fn choices(&self) -> [String; 2] {
-        let key = if self.is_for_lvm { "sanlock-timeout" } else { "io_timeout" };
-        [self.today, self.advised].map(|(it, retries)| format!("{key}={},no_path_retry={retries}", it.io_timeout))
+    /// Returns the trial for so many hosts, as far as a scenario with a failover can have them.
+    pub fn with_hosts(self, hosts: usize) -> Trial {
+        Trial { hosts: hosts.clamp(2, HOSTS_MAX), ..self }
     }
 
-    /// Returns the text of the scenario file.
-    pub fn text(&self) -> String {
-        let Trial { seconds, today: (today, _), advised: (advised, retries), .. } = *self;
-        let (faster, slower) = if today.io_timeout < advised.io_timeout { (today, advised) } else { (advised, today) };
-        let spread = slower.period().ceil();
-        let nth = ((spread + START_UP) / faster.period()).ceil() + 1.0;
-        // The start, the join and the wait for the outage take up to one period each.
-        let duration = (nth + 3.0) * spread + seconds + slower.lost_after() + slower.watchdog + START_UP;
-        let (mut clients, harm) = match self.is_for_lvm {
-            true => (GROUP.to_owned(), "cost a lock"),
-            false => (String::new(), "kill a VM"),
-        };
-        for (number, host) in (1..).zip(["A", "B", "C"]) {
-            let _ = match self.is_for_lvm {
-                true => write!(clients, "[[volume]]\nname = \"lv{number}\"\non = \"{host}\"\n\n"),
-                false => write!(
-                    clients,
-                    "[[resource]]\nname = \"vm{number}\"\n\n[[vm]]\nname = \"vm{number}\"\non = \"{host}\"\nlease = \"vm{number}\"\n\n"
-                ),
-            };
+    /// Returns the trial with no more hosts than are worth the time of many runs. Each renews its own lease.
+    pub fn with_few_hosts(self) -> Trial {
+        self.with_hosts(self.hosts.min(FEW_HOSTS))
+    }
+
+    /// Returns the profile of the cluster's sanlock.
+    pub(crate) fn profile(&self) -> ProfileName {
+        self.statement.map_or(ProfileName::Sanlock385, |stated| stated.site.profile)
+    }
+
+    /// Returns the length of the outage as a host may see it, in seconds.
+    pub(crate) fn seen(&self) -> f64 {
+        self.seconds + self.statement.map_or(0.0, |stated| stated.reconnect_seconds())
+    }
+
+    /// Returns each of the `settings` as `--set` takes it.
+    pub(crate) fn choices_of(&self, (setting, wait): (Setting, Wait)) -> Vec<(Knob, String)> {
+        let key = if self.is_for_lvm { "sanlock-timeout" } else { "io_timeout" };
+        [vec![(Knob::IoTimeout, format!("{key}={}", setting.io_timeout))], wait.choices()].concat()
+    }
+
+    /// Returns today's and the recommended settings as `--set` takes them.
+    pub fn choices(&self) -> [String; 2] {
+        let mut both = [self.today, self.advised].map(|settings| self.choices_of(settings));
+        if both[0].iter().any(|choice| choice.0 == Knob::Soft && both[1].contains(choice)) {
+            both.iter_mut().for_each(|choices| choices.retain(|(knob, _)| *knob != Knob::Soft));
         }
+        both.map(|choices| choices.into_iter().map(|(_, text)| text).collect::<Vec<_>>().join(","))
+    }
+
+    /// Returns the text of the file for the gate. It has the outage, and later one that outlasts the leases of the last
+    /// host.
+    pub fn text(&self) -> String {
+        let (first, spread, slower) = (self.first_fault(), self.spread(), self.slower());
+        let second = first + 3.0 * spread + self.seen() + 30.0;
+        let long = (slower.lost_after() + slower.watchdog + 60.0).max(LONG_OUTAGE);
+        let last = default_label(self.hosts - 1);
+        let rest = format!(
+            "{}{}\
+             # No setting survives this outage. The host loses its leases, but must not be reset, as it is if I/O waits too long.\n\
+             [[event]]\nat = \"{second}s..{end}s\"\nhost = \"{last}\"\ndo = \"cut\"\nlasts = \"{long}s\"\n\n\
+             [expect]\nnever = [\"kill\", \"reset\"]\nkills_allowed_on = [\"{last}\"]\n",
+            self.clients(Aim::Gate),
+            self.outage(),
+            end = second + spread,
+        );
+        self.file(second + spread, &rest)
+    }
+
+    /// Returns a scenario with the outage alone, which lasts until each failover is over.
+    pub fn text_of_outage(&self) -> String {
+        let duration = self.first_fault() + self.spread() + self.seen() + self.failover();
+        let rest = format!("{}{}[expect]\nnever = [\"kill\", \"reset\"]\n", self.clients(Aim::Outage), self.outage());
+        self.file(duration, &rest)
+    }
+
+    /// Returns a scenario in which the first host loses power. Another host must take its VM or its volume over.
+    pub(crate) fn text_of_host_loss(&self) -> String {
+        let (first, last) = (self.first_fault(), self.first_fault() + self.spread());
+        let rest = format!(
+            "{}[[event]]\nat = \"{first}s..{last}s\"\nhost = \"A\"\ndo = \"power-loss\"\n\n\
+             [expect]\nnever = [\"kill\", \"reset\"]\nmax_downtime = \"1h\"\n",
+            self.clients(Aim::Takeover)
+        );
+        self.file(last + self.failover(), &rest)
+    }
+
+    /// Returns a scenario in which host B joins, and at once asks for the lease of A. A join takes as long as the time
+    /// between two renewals. So B asks just after a renewal of A, when A is silent for the longest time.
+    pub fn text_of_join(&self) -> String {
+        let event = |of: &str, at: &str, verb: &str| {
+            format!(
+                "[[event]]\nafter = \"renewal\"\nof = \"{of}\"\nat = \"{at}\"\nhost = \"{of}\"\ndo = \"{verb}\"\n\n"
+            )
+        };
+        let mut rest = "[[host]]\nstarts = \"0s\"\n\n[[host]]\nstarts = \"1d\"\n\n\
+             [[event]]\nafter = \"renewal\"\nof = \"A\"\nnth = 2\nat = \"0s..2s\"\nhost = \"B\"\ndo = \"power-on\"\n\n\
+             [workload]\nrejoin = \"100ms\"\n"
+            .to_owned();
+        if self.is_for_lvm {
+            rest += "\n[[volume_group]]\n\n[[volume]]\non = \"A\"\nstandby = [\"B\"]\n";
+        } else {
+            rest += "processes = 0\n\n";
+            for (host, at) in [("A", "2s"), ("B", "1ms")] {
+                rest += &event(host, "0s", "spawn");
+                rest += &event(host, at, "acquire");
+            }
+        }
+        let advised = self.advised.0;
+        self.with_hosts(2).file(4.0 * advised.period() + 2.0 * advised.watchdog, &rest)
+    }
+
+    /// Returns a whole file with the recommended settings, and the tables in `rest`.
+    fn file(&self, duration: f64, rest: &str) -> String {
+        let (advised, wait) = self.advised;
+        let storage = match self.statement {
+            Some(statement) => statement.tables(&wait.keys()),
+            None => format!("[[storage]]\n{}\n", wait.keys()),
+        };
         format!(
             include_str!("scenario.toml"),
-            seconds = seconds,
-            harm = harm,
+            seconds = self.seconds,
+            harm = if self.is_for_lvm { "cost a lock" } else { "kill a VM" },
             before = self.choices()[0],
-            duration = duration,
+            profile = self.profile().id(),
+            duration = duration.ceil(),
+            hosts = self.hosts,
             io_timeout = advised.io_timeout,
-            retries = retries,
             watchdog = advised.watchdog,
             test_interval = advised.test_interval(),
             kill_grace = advised.kill_grace(),
-            spread = spread,
-            clients = clients,
-            old = today.io_timeout,
-            nth = nth,
-            from = 2.0 * today.io_timeout - 1.0,
-            to = 2.0 * today.io_timeout + 1.0,
+            storage = storage,
+            rest = rest,
         )
+    }
+
+    fn outage(&self) -> String {
+        let (first, last) = (self.first_fault(), self.first_fault() + self.spread());
+        format!(
+            "# The outage begins at any moment between two renewals.\n\
+             [[event]]\nat = \"{first}s..{last}s\"\ndo = \"cut\"\nlasts = \"{}s\"\n\n",
+            self.seconds
+        )
+    }
+
+    /// Returns the tables of a VM or a volume on each host.
+    fn clients(&self, aim: Aim) -> String {
+        let clients = if self.is_for_lvm { self.volumes(aim) } else { self.vms(aim) };
+        clients
+            + "[workload]\n\
+               # No administrator asks for host_status. In a long outage, sanlock 3.8.5 can list a healthy host as dead there.\n\
+               inquire = \"0s\"\n\n"
+    }
+
+    fn volumes(&self, aim: Aim) -> String {
+        let mut text = format!(
+            "[[volume_group]]\nname = \"vg0\"\n\
+             # Whether lvmlockctl_kill_command is set. Without it, each outage that outlasts the locks resets the host.\n\
+             kill_command = {}\n\n",
+            aim == Aim::Gate
+        );
+        for index in 0..self.hosts {
+            let standby = if aim == Aim::Takeover && index == 0 { "standby = [\"B\"]\n" } else { "" };
+            let _ =
+                write!(text, "[[volume]]\nname = \"lv{}\"\non = \"{}\"\n{standby}\n", index + 1, default_label(index));
+        }
+        text
+    }
+
+    fn vms(&self, aim: Aim) -> String {
+        let mut text = self.statement.map(|stated| stated.hosted_tables()).unwrap_or_default();
+        // With a very short watchdog, no wait can outlast the outage.
+        let forbids_errors = aim == Aim::Gate && self.advised.1.seconds() >= self.seen();
+        if forbids_errors {
+            text += "# With restart_within = \"0s\", a VM may wait for its storage, but no I/O error may pause it.\n";
+        }
+        for index in 0..self.hosts {
+            let name = if index == 0 && self.is_hosted() { ENGINE.to_owned() } else { format!("vm{}", index + 1) };
+            let limit = if forbids_errors && index + 1 < self.hosts { "restart_within = \"0s\"\n" } else { "" };
+            let host = default_label(index);
+            let _ = write!(
+                text,
+                "[[resource]]\nname = \"{name}\"\n\n[[vm]]\nname = \"{name}\"\non = \"{host}\"\nlease = \"{name}\"\n{limit}\n"
+            );
+        }
+        text
+    }
+
+    fn is_hosted(&self) -> bool {
+        self.statement.is_some_and(|stated| stated.site.product == Product::OvirtHosted)
+    }
+
+    /// Returns the longer of today's and the recommended timeouts. The times of a scenario fit both.
+    fn slower(&self) -> Setting {
+        if self.today.0.io_timeout < self.advised.0.io_timeout { self.advised.0 } else { self.today.0 }
+    }
+
+    /// Returns the time between two renewals, in whole seconds.
+    fn spread(&self) -> f64 {
+        self.slower().period().ceil()
+    }
+
+    /// Returns the second at which all hosts have joined, and all VMs run.
+    fn first_fault(&self) -> f64 {
+        START_UP + 2.0 * self.slower().io_timeout + if self.is_hosted() { ENGINE_BOOT } else { 0.0 }
+    }
+
+    /// Returns the seconds from the loss of a host until its leases are in use again.
+    fn failover(&self) -> f64 {
+        self.slower().lost_after() + self.slower().watchdog + START_UP
     }
 }
 
-const GROUP: &str = "\
-[[volume_group]]
-name = \"vg0\"
-# Whether lvmlockctl_kill_command is set. With or without it, a host that loses its locks counts as a kill.
-kill_command = false
+/// Returns what a scenario calls the host with this index.
+fn default_label(index: usize) -> String {
+    ('A'..='Z').nth(index).map_or(format!("H{}", index + 1), String::from)
+}
 
-";
+/// What a scenario is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Aim {
+    Gate,
+    Outage,
+    Takeover,
+}

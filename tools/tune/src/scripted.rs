@@ -9,17 +9,19 @@
 use crate::evidence::Outage;
 use crate::formulas::Setting;
 use model::lvm::LvmVerb;
+use model::setup::Host;
 use scenarios::{Anchor, Command, LvmOrder, Moment, RandomStream, Range, Scenario, ScriptedEvent};
 
 /// One second, in the microseconds of a scenario.
 const SECOND: u64 = 1_000_000;
 
 /// Whether an event takes the storage with the leases away from a host, at a time of its own. A cut that waits for a
-/// ballot or a kill is aimed at that moment, and is no such outage.
+/// ballot or a kill is aimed at that moment, and is no such outage. Nor is one that the scenario allows to kill.
 fn is_outage(scenario: &Scenario, event: &ScriptedEvent) -> bool {
     use Moment::{Grant, Join, Renewal, Up, VmUp};
     let has_leases = |storage: u8| scenario.lockspaces.iter().any(|lockspace| lockspace.storage == storage);
     matches!(event.command, Command::Cut(_, only) if only.is_none_or(has_leases))
+        && !event.host.is_some_and(|host| scenario.forbidden().kills_allowed_on.contains(Host(host)))
         && matches!(event.anchor, Anchor::Start | Anchor::After { what: Grant | Join | Renewal | Up | VmUp, .. })
 }
 

@@ -3,10 +3,12 @@
 //! The length of an outage is known only as a range.
 
 use crate::advice::{Advice, limit, survives, warning};
-use crate::answer::{Answer, IO_TIMEOUTS, LATENCY_MARGIN, Outages, Settings, VDSM, YEAR, poisson};
-use crate::evidence::{Clock, Outage};
+use crate::answer::{Answer, IO_TIMEOUTS, LATENCY_MARGIN, Outages, Settings, YEAR, poisson};
+use crate::evidence::{Clock, Outage, USUAL_IO_TIMEOUT};
 use crate::multipath::Retries;
+use crate::wait::Wait;
 use explain::procedures::{Instructions, NEW_TIMEOUT, Names};
+use explain::settings as table;
 use inputs::moment::date_words;
 use text::number::counted;
 use text::wrap::paragraph;
@@ -58,12 +60,17 @@ pub fn harm(answer: &Answer, outages: &Outages, own: Option<Retries>) -> Option<
         false => ("kills each VM that has a lease", "can kill VMs that have a lease"),
     };
     if let Some(seconds) = outages.stated_length() {
+        let stated = ((seconds - answer.reconnect) * 1e3).round() / 1e3;
         if seconds > today.survives {
-            let effect = if seconds > today.setting.lost_after() { does } else { can };
-            return Some(format!("With io_timeout {current}, an outage of {seconds} s {effect}"));
+            let effect = if stated > today.setting.lost_after() { does } else { can };
+            return Some(format!("With io_timeout {current}, an outage of {stated} s {effect}"));
         }
-        let own = own.filter(|own| own.queues_for() < seconds)?;
-        return Some(format!("With no_path_retry {own}, I/O can fail in an outage of {seconds} s"));
+        let usual = answer.statement.map(|statement| statement.usual_wait(&today.setting));
+        if let Some(endless) = usual.filter(|wait| wait.seconds().is_infinite()) {
+            return Some(format!("With {}, a long outage resets hosts", endless.words()));
+        }
+        let wait = own.map(Wait::Multipath).or(usual).filter(|wait| wait.seconds() < seconds)?;
+        return Some(format!("With {}, I/O can fail in an outage of {stated} s", wait.words()));
     }
     if let Outages::Assumed { .. } = outages {
         let rate = today.kills.map(|kills| kills.estimate).filter(|rate| *rate > answer.accepted)?;
@@ -82,7 +89,12 @@ pub fn harm(answer: &Answer, outages: &Outages, own: Option<Retries>) -> Option<
 /// Returns the answer in a few words, without a full stop. It is an order only if the rate of lost leases is known.
 /// Otherwise it names the evidence.
 pub fn headline(answer: &Answer, outages: &Outages) -> String {
+    if let Some(refusal) = answer.plan.as_ref().and_then(|plan| plan.refusal()) {
+        return refusal;
+    }
     let advice = Advice::of_logs(outages.logged(), answer.current.seconds).filter(|_| !answer.is_proven());
+    // A plan may have lowered the io_timeout.
+    let advice = advice.filter(|advice| answer.recommended == Some(advice.io_timeout));
     if let (Some(advice), Outages::Seen { observed, outages, .. }) = (advice, outages)
         && (advice.raises() || !answer.current.differs)
     {
@@ -269,50 +281,60 @@ pub(crate) struct Place {
 /// Returns the settings of the recommendation for each product. Empty without a recommendation.
 pub(crate) fn places(answer: &Answer) -> Vec<Place> {
     let Some((io_timeout, settings)) = answer.recommended.zip(answer.settings) else { return Vec::new() };
-    let Settings { no_path_retry, polling_interval, spm_watchdog_interval, nfs_timeo } = settings;
-    let place = |of, setting: String, place: &str| Place { of, setting, place: place.to_owned() };
-    let limit = answer.chosen_row().most_retries;
-    let lvm = place("LVM, Incus", format!("--sanlock-timeout {io_timeout}"), "option of the host's lvmlockd");
-    // In `defaults`, no_path_retry misses the arrays for which multipath has a value of its own.
-    let retries = place(
-        "multipath",
-        format!("no_path_retry {no_path_retry}"),
-        &format!("section overrides; never above {limit}"),
-    );
-    let polling = place("multipath", format!("polling_interval {polling_interval}"), "section defaults");
+    let Settings { no_path_retry, polling_interval, spm_watchdog_interval, nfs_timeo, nfs_retrans } = settings;
+    let place = |setting: &table::Setting, value: u32| Place {
+        of: setting.program,
+        setting: setting.line(value),
+        place: setting.place.to_owned(),
+    };
+    let mut lvm = Place { of: "LVM, Incus", ..place(&table::LVMLOCKD_IO_TIMEOUT, io_timeout) };
+    let mut retries = place(&table::NO_PATH_RETRY, no_path_retry);
+    retries.place += &format!("; never above {}", answer.chosen_row().most_retries);
+    let polling = place(&table::POLLING_INTERVAL, polling_interval);
     if answer.is_for_lvm {
         return vec![lvm, retries, polling];
     }
+    if changes(answer) {
+        lvm.place += &format!("; explain {}", NEW_TIMEOUT.name);
+    }
+    let mut interval = place(&table::VDSM_WATCHDOG_INTERVAL, spm_watchdog_interval);
+    interval.place += "; only recommended";
+    let mount = Place {
+        of: table::NFS_TIMEO.program,
+        setting: format!("{},{}", table::NFS_TIMEO.line(nfs_timeo), table::NFS_RETRANS.line(nfs_retrans)),
+        place: "soft; in oVirt, fields of the domain".to_owned(),
+    };
     vec![
-        place("oVirt", format!("io_timeout = {io_timeout}"), "[sanlock] in vdsm.conf"),
-        place("oVirt", format!("watchdog_interval = {spm_watchdog_interval}"), "[spm] in vdsm.conf"),
+        place(&table::VDSM_IO_TIMEOUT, io_timeout),
+        interval,
         lvm,
-        place("libvirt", format!("io_timeout = {io_timeout}"), "qemu-sanlock.conf"),
-        place("NFS", format!("timeo={nfs_timeo}"), "mount option, in 0.1 s; or more"),
+        place(&table::LIBVIRT_IO_TIMEOUT, io_timeout),
+        place(&table::ADD_LOCKSPACE_IO_TIMEOUT, io_timeout),
+        mount,
         retries,
         polling,
     ]
 }
 
+/// What vdsm's documentation says about other io_timeouts.
+pub(crate) const OVIRT_UNTESTED: &str = "oVirt is tested only with io_timeout 10.";
+
 /// Says what to mind with the recommended settings, and how to change the io_timeout without harm.
 pub(crate) fn cautions(answer: &Answer) -> String {
     let row = answer.chosen_row();
-    let mut text = format!(
-        "Put the last two into a file in /etc/multipath/conf.d. With no_path_retry above {}, queued I/O can delay a kill until the \
-         watchdog resets the host.",
-        row.most_retries
-    );
+    let mut text =
+        "Put the last two into a file in /etc/multipath/conf.d; only a boot disk keeps `queue`. If I/O waits \
+                    longer, the watchdog can reset hosts."
+            .to_owned();
     if changes(answer) {
-        text += " While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all hosts first, \
-                 and change all values then.";
-        if !answer.is_for_lvm {
-            text += " oVirt: put the storage domain into maintenance.";
+        text +=
+            " While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all hosts first.";
+        if answer.is_for_lvm {
+            text += " `leaselab explain new-timeout` has the steps.";
         }
-        text += " LVM and Incus: `leaselab explain new-timeout`.";
     }
-    let documented = VDSM[VDSM.len() - 1].0;
-    if !answer.is_for_lvm && answer.recommended > Some(documented) {
-        text += &format!(" vdsm documents io_timeouts only up to {documented}.");
+    if !answer.is_for_lvm && row.setting.io_timeout != USUAL_IO_TIMEOUT {
+        text += &format!(" {OVIRT_UNTESTED}");
     }
     let queued = Retries::new(Settings::of(&row.setting).no_path_retry).queues_for();
     if queued < row.survives {
@@ -321,32 +343,48 @@ pub(crate) fn cautions(answer: &Answer) -> String {
     text
 }
 
-/// Warns if the answer shows or suggests an io_timeout that is not safe with sanlock 5.1.1. `None`: it does not, or it
-/// is for LVM.
-pub fn timeout_warning(answer: &Answer, outages: &Outages) -> Option<String> {
-    let shown = answer.rows.iter().map(|row| row.setting.io_timeout as u32);
-    let suggested = outages.advice(answer.current.seconds).map(|advice| advice.longest_suggested());
-    shown.chain(suggested).max().filter(|_| !answer.is_for_lvm).and_then(warning)
+/// Says what an answer without a statement has assumed, and how to state the cluster. `None`: it has a statement, or no
+/// recommendation.
+pub fn assumed_cluster(answer: &Answer, outages: &Outages) -> Option<String> {
+    answer.recommended.filter(|_| answer.statement.is_none())?;
+    let (engine, options) = match answer.is_for_lvm {
+        true => ("", "--storage iscsi"),
+        false => (", no hosted engine", "--product ovirt --storage nfs"),
+    };
+    let iscsi = scenarios::Transport::Iscsi.usual_reconnect_seconds().unwrap_or_default();
+    let reconnect = outages.stated_length().map(|seconds| {
+        format!(", and that the {seconds} s include the time to reconnect (iSCSI needed up to {iscsi} s in one set-up)")
+    });
+    Some(format!(
+        "Also assumed: sanlock 3.8.5{engine}{}. For tested settings and steps, state your cluster, as in `{options}`.",
+        reconnect.unwrap_or_default()
+    ))
 }
 
-/// Warns of what the settings do not protect with Incus, or with oVirt on NFS. `None`: the answer is not for LVM, and
-/// has no settings.
+/// Warns if the answer shows or suggests an io_timeout that is not safe with sanlock 5.1.1. `None`: it does not, it is for
+/// LVM, or it has a plan, which knows the release.
+pub fn timeout_warning(answer: &Answer, outages: &Outages) -> Option<String> {
+    let shown = answer.rows.iter().map(|row| row.setting.io_timeout as u32);
+    // Each table has the rows of `IO_TIMEOUTS`, for comparison only.
+    let shown = shown.filter(|seconds| !IO_TIMEOUTS.contains(seconds));
+    let suggested = outages.advice(answer.current.seconds).map(|advice| advice.longest_suggested());
+    let all = shown.chain(suggested).chain(answer.recommended).chain([answer.current.seconds]);
+    all.max().filter(|_| !answer.is_for_lvm && answer.plan.is_none()).and_then(warning)
+}
+
+/// What no setting protects with Incus.
+pub(crate) const INCUS: &str = "Warning: Incus keeps the disks of VMs active in shared mode, so no lease protects them. A \
+    second host can write to such a disk, whatever the timeout.";
+
+/// Warns of what the settings do not protect. `None`: the answer is not for LVM, or its plan says so.
 pub fn product_warning(answer: &Answer) -> Option<String> {
-    /// vdsm mounts NFS `soft` with `retrans=3`, and Linux then fails an I/O after `timeo` × (`retrans` + 1).
-    const NFS_ATTEMPTS: u32 = 4;
-    if answer.is_for_lvm {
-        let text = "Warning: Incus keeps the disks of VMs active in shared mode, so no lease protects them. A second host \
-                    can write to such a disk, whatever the timeout.";
-        return Some(text.to_owned());
-    }
-    let timeo = answer.settings?.nfs_timeo;
-    let seconds = NFS_ATTEMPTS * timeo / 10;
-    Some(format!("Warning: with oVirt on NFS, timeo={timeo} can fail the I/O of VMs after only {seconds} s."))
+    (answer.is_for_lvm && answer.plan.is_none()).then(|| INCUS.to_owned())
 }
 
 /// Returns all warnings that belong beside the recommendation.
 pub fn warnings(answer: &Answer, outages: &Outages) -> Vec<String> {
-    timeout_warning(answer, outages).into_iter().chain(product_warning(answer)).collect()
+    let of_plan = answer.plan.iter().flat_map(|plan| plan.limits().iter().cloned());
+    timeout_warning(answer, outages).into_iter().chain(product_warning(answer)).chain(of_plan).collect()
 }
 
 /// Returns the steps that set the recommended io_timeout. `None`: the answer is not for LVM, or changes nothing.
@@ -361,21 +399,31 @@ pub(crate) fn changes(answer: &Answer) -> bool {
 }
 
 pub(crate) fn settings_title(answer: &Answer) -> &'static str {
-    if changes(answer) { "Set on every host" } else { "Check on every host" }
+    match &answer.plan {
+        Some(plan) if plan.is_safe() => "Settings and steps",
+        Some(_) => "What would help",
+        None if changes(answer) => "Set on every host",
+        None => "Check on every host",
+    }
 }
 
-/// Lists the settings for each host, and what to mind. Empty if no io_timeout is recommended. `with_steps` adds LVM's
-/// commands for a change.
-pub fn settings(answer: &Answer, with_steps: bool) -> String {
-    if answer.recommended.is_none() {
-        return String::new();
-    }
+/// Lists the settings for each host, and what to mind. Empty without a recommendation or a plan. `is_verbose` adds
+/// LVM's commands for a change.
+pub fn settings(answer: &Answer, is_verbose: bool) -> String {
+    let mut text = match &answer.plan {
+        Some(plan) => plan.text(is_verbose),
+        None if answer.recommended.is_some() => settings_of_all_products(answer),
+        None => String::new(),
+    };
+    text.extend(steps_for_lvm(answer).filter(|_| is_verbose).map(|steps| format!("\n{}", steps.text())));
+    text
+}
+
+fn settings_of_all_products(answer: &Answer) -> String {
     let mut text = format!("{}:\n", settings_title(answer));
     for Place { of, setting, place } in places(answer) {
         let start = format!("  {of:<10}  {setting:<23}  ");
         text += &paragraph(&place, &start, &" ".repeat(start.len()));
     }
-    text += &paragraph(&cautions(answer), "", "");
-    text.extend(steps_for_lvm(answer).filter(|_| with_steps).map(|steps| format!("\n{}", steps.text())));
-    text
+    text + &paragraph(&cautions(answer), "", "")
 }

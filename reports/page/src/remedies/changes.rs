@@ -9,9 +9,9 @@ use lease_core::printable::shown;
 use model::Instant;
 use model::history::Property;
 use model::setup::{Device, Host};
-use reports::account::{Account, SECOND, State};
+use reports::account::{Account, SECOND, State, longest_reconnect, surviving_io_timeout, tune_command};
 use reports::weak_points;
-use scenarios::{Behaviours, Command, HostPlan, ProfileName, Range, ResourcePlan, Scenario, StorageKind, Trace};
+use scenarios::{Behaviours, Command, HostPlan, Mount, ProfileName, Range, ResourcePlan, Scenario, StorageKind, Trace};
 
 /// sanlock's defaults, in seconds.
 const IO_TIMEOUT: u64 = 10;
@@ -24,6 +24,10 @@ const OUTAGE_MAX: u64 = 300;
 /// The seconds between two of multipath's retries, and how much later than their sum it may give up.
 const RETRY: u64 = 5;
 const NOTICED: u64 = 10;
+/// With the default watchdog, I/O may wait for 6 io_timeouts and so many seconds.
+const QUEUE_BEYOND_SURVIVAL: u64 = 38;
+/// With a wait of at least so many seconds, NFS 4.2 behaves as NFS 3.
+const VERSION_4_WAIT: u64 = 90;
 
 /// A variant of a run's scenario or engine.
 pub(super) struct Change {
@@ -136,9 +140,7 @@ impl Settings<'_> {
 
     /// Returns the scenario as `--set` changes it. `None`: it cannot have this setting.
     fn set(&self, key: &str, value: impl ToString) -> Option<Scenario> {
-        let settings = scenarios::Settings(vec![(key.to_owned(), value.to_string())]);
-        let changed = self.head.scenario.to_judge_with(&settings).ok()?;
-        Some(Scenario { behaviours: self.head.scenario.behaviours.clone(), ..changed })
+        with_settings(&self.head.scenario, &[(key, value.to_string())])
     }
 
     fn values(&self, setting: Setting) -> String {
@@ -215,25 +217,24 @@ impl Settings<'_> {
     /// Adds the timeouts of the storage and of sanlock that fit the scenario's outages.
     fn add_outage_settings(&mut self) {
         let scenario = &self.head.scenario;
-        let io_timeout = scenario.hosts.iter().map(|host| host.io_timeout.low).min().unwrap_or(IO_TIMEOUT);
+        let io_timeout = io_timeout_of(scenario);
         let outage = self.longest_outage();
         let longer = outage.and_then(|outage| Some((outage, Queue::longer(scenario, outage)?)));
         if let Some((outage, queue)) = &longer {
             let cause = format!("{}, but the outage lasts {outage} s.", queue.before);
             self.add(Key::FailsAfter, queue.scenario.clone(), cause, format!("Set {}.", queue.setting));
         }
-        if let Some(queue) = Queue::shorter(scenario, 8 * io_timeout) {
+        // With a long io_timeout, the watchdog can fire before a queue as long as the leases has ended.
+        if let Some(queue) = Queue::shorter(scenario, (8 * io_timeout).min(6 * io_timeout + QUEUE_BEYOND_SURVIVAL)) {
             let cause = format!("{}, although sanlock gives its leases up after {} s.", queue.before, 8 * io_timeout);
             self.add(Key::FailsAfter, queue.scenario, cause, format!("Set {}.", queue.setting));
         }
         let Some(outage) = outage else { return };
-        let lvm = if scenario.lvm.is_empty() { "" } else { " --lvm" };
         let price = format!(
-            "Each failover then takes longer. `leaselab tune{lvm} --length {outage}s` says by how much, and how to \
-             change the io_timeout safely."
+            "Each failover then takes longer. `{}` says by how much, and how to change the io_timeout safely.",
+            tune_command(scenario, outage)
         );
-        // The leases last for 8 io_timeouts from a renewal, and the outage can begin 2 io_timeouts after one.
-        for seconds in [outage / 6 + 1, outage / 5 + 2] {
+        for seconds in [surviving_io_timeout(outage), outage / 5 + 2] {
             if seconds <= io_timeout || seconds > IO_TIMEOUT_MAX {
                 continue;
             }
@@ -248,10 +249,11 @@ impl Settings<'_> {
         }
     }
 
-    /// Returns the longest outage for which one would choose timeouts, in seconds.
+    /// Returns the longest outage for which one would choose timeouts, as a host sees it, in seconds.
     fn longest_outage(&self) -> Option<u64> {
         let cuts = self.head.scenario.script.iter().filter(|event| matches!(event.command, Command::Cut(..)));
-        let scripted = cuts.filter_map(|event| event.lasts).map(|lasts| lasts.high);
+        let scripted =
+            cuts.filter_map(|event| event.lasts).map(|lasts| lasts.high + longest_reconnect(&self.head.scenario));
         let ended = self.account.spans.iter().filter(|it| it.state == State::NoStorage && it.to != Instant::NEVER);
         let lengths = scripted.chain(ended.map(|span| span.to.micros_since(span.from)));
         lengths.map(|micros| micros.div_ceil(SECOND)).filter(|seconds| *seconds < OUTAGE_MAX).max()
@@ -276,6 +278,18 @@ impl Settings<'_> {
             }
         }
     }
+}
+
+/// Returns a scenario as `--set` changes it. `None`: it cannot have these settings.
+fn with_settings(scenario: &Scenario, pairs: &[(&str, String)]) -> Option<Scenario> {
+    let settings = scenarios::Settings(pairs.iter().map(|(key, value)| ((*key).to_owned(), value.clone())).collect());
+    let changed = scenario.to_judge_with(&settings).ok()?;
+    Some(Scenario { behaviours: scenario.behaviours.clone(), ..changed })
+}
+
+/// Returns the shortest io_timeout of the hosts, in seconds.
+fn io_timeout_of(scenario: &Scenario) -> u64 {
+    scenario.hosts.iter().map(|host| host.io_timeout.low).min().unwrap_or(IO_TIMEOUT)
 }
 
 /// Gives a VM a lease behind all other areas. Returns false if it has one, or if no lockspace is there.
@@ -303,20 +317,30 @@ impl Queue {
     /// Lets the I/O outlast an outage of so many seconds. `None`: it already does.
     fn longer(scenario: &Scenario, outage: u64) -> Option<Queue> {
         let fails_early = |kind, after: Range| kind != StorageKind::Hard && after.low <= outage * SECOND;
-        Queue::of(scenario, outage + 2, fails_early)
+        Queue::of(scenario, |step| (outage + 2).div_ceil(step), fails_early)
     }
 
     /// Lets the I/O fail after so many seconds. `None`: it waits no longer.
     fn shorter(scenario: &Scenario, seconds: u64) -> Option<Queue> {
-        Queue::of(scenario, seconds, |kind, after| kind == StorageKind::Hard || after.low > (seconds + RETRY) * SECOND)
+        let fails_late = |kind, after: Range| kind == StorageKind::Hard || after.low > (seconds + RETRY) * SECOND;
+        Queue::of(scenario, |step| seconds / step, fails_late)
     }
 
-    /// Gives each storage that `is_unfit` a wait of so many seconds. The words are about the first one.
-    fn of(scenario: &Scenario, seconds: u64, is_unfit: impl Fn(StorageKind, Range) -> bool) -> Option<Queue> {
+    /// Gives each storage that `is_unfit` another wait. `steps` returns its length in steps of so many seconds. The words
+    /// are about the first storage.
+    fn of(
+        scenario: &Scenario,
+        steps: impl Fn(u64) -> u64,
+        is_unfit: impl Fn(StorageKind, Range) -> bool,
+    ) -> Option<Queue> {
         if scenario.vms.is_empty() && scenario.lvm.is_empty() {
             return None;
         }
-        let (mut scenario, mut words, retries) = (scenario.clone(), None, seconds.div_ceil(RETRY));
+        let first = scenario.storages.iter().position(|storage| is_unfit(storage.kind, storage.gives_up))?;
+        if let Some(mount) = scenario.mount(first) {
+            return Queue::of_mount(scenario, first, mount, steps(io_timeout_of(scenario)));
+        }
+        let (mut scenario, mut words, seconds, retries) = (scenario.clone(), None, steps(1), steps(RETRY));
         for storage in scenario.storages.iter_mut().filter(|storage| is_unfit(storage.kind, storage.gives_up)) {
             let (name, after) = (shown(&storage.name).to_string(), storage.gives_up.low / SECOND);
             let before = match storage.kind {
@@ -330,9 +354,7 @@ impl Queue {
             };
             let setting = if storage.kind == StorageKind::Nfs {
                 storage.gives_up = Range::secs(seconds, seconds);
-                format!(
-                    "`fails_after = \"{seconds}s\"` for that storage. On a host, the mount's timeo and retrans decide it"
-                )
+                format!("`fails_after = \"{seconds}s\"` for that storage, or its mount's `timeo` and `retrans`")
             } else {
                 storage.kind = StorageKind::Multipath;
                 storage.gives_up = Range::secs(retries * RETRY, retries * RETRY + NOTICED);
@@ -342,5 +364,26 @@ impl Queue {
         }
         let (before, setting) = words?;
         Some(Queue { scenario, before, setting })
+    }
+
+    /// Makes all mounts soft, and lets them wait for so many io_timeouts. `storage` has the unfit `mount`.
+    fn of_mount(scenario: &Scenario, storage: usize, mount: Mount, attempts: u64) -> Option<Queue> {
+        let io_timeout = io_timeout_of(scenario);
+        // No fewer than `tune` recommends.
+        let fitting = 8.max(VERSION_4_WAIT.div_ceil(io_timeout)).min(6 + QUEUE_BEYOND_SURVIVAL / io_timeout);
+        let (timeo, retrans) = (10 * io_timeout, attempts.max(fitting) - 1);
+        let pairs = [("soft", true.to_string()), ("timeo", timeo.to_string()), ("retrans", retrans.to_string())];
+        let name = shown(&scenario.storages[storage].name);
+        let before = match mount.first_failure() {
+            Some(micros) => format!(
+                "The mount (timeo={},retrans={}) ends I/O to storage {name} after {} s",
+                mount.timeo,
+                mount.retrans,
+                micros / SECOND
+            ),
+            None => format!("The hard mount lets I/O to storage {name} wait for ever"),
+        };
+        let setting = format!("`soft = true`, `timeo = {timeo}` and `retrans = {retrans}`");
+        Some(Queue { scenario: with_settings(scenario, &pairs)?, before, setting })
     }
 }

@@ -138,7 +138,7 @@ impl Mount {
 
     /// Says which values fit, and where they are set for this mount.
     fn advice(&self, setting: Setting) -> String {
-        let (timeo, retrans) = fitting(setting);
+        let scenarios::Mount { timeo, retrans, .. } = tune::wait::fitting_mount(&setting);
         let options = format!("{},{}", NFS_TIMEO.line(timeo), NFS_RETRANS.line(retrans));
         let hosted = format!("{} in {}", HOSTED_ENGINE_MOUNT_OPTIONS.line(&options), HOSTED_ENGINE_MOUNT_OPTIONS.place);
         match self.mounter {
@@ -156,14 +156,6 @@ impl Mount {
             ),
         }
     }
-}
-
-/// Returns the `timeo` and the `retrans` of a soft mount that waits for as long as the leases last, and ends before the reset.
-fn fitting(setting: Setting) -> (u32, u32) {
-    // NFS 4 fails no I/O before 90 s, and a VM needs 10 s to end.
-    let wanted = (setting.lost_after().max(90.0) / setting.io_timeout).ceil();
-    let allowed = ((setting.longest_queue() - 10.0) / setting.io_timeout).floor();
-    (10 * setting.io_timeout as u32, wanted.min(allowed).max(2.0) as u32 - 1)
 }
 
 fn is_nfs(kind: &str) -> bool {

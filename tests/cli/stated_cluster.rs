@@ -1,0 +1,256 @@
+//! The user states the cluster once. `tune` then gives tested settings and steps for it, and its files carry the
+//! statement.
+
+use crate::support::{
+    depth, folder, is_deep, is_misuse, json, leaselab, leaselab_in, printed, read, stdout, unwrapped,
+};
+use scenarios::{Case, Product, ProfileName, RunRequest, Scenario, Site, Transport};
+use std::collections::BTreeSet;
+use std::path::Path;
+use tune::answer::{Answer, Current, Outages, answer};
+use tune::formulas::Setting;
+use tune::scenario::Trial;
+use tune::statement::Statement;
+use tune::wait::{Wait, fitting_mount};
+
+#[track_caller]
+fn run(folder: &Path, command: &str, status: i32) -> String {
+    let output = leaselab_in(folder, command);
+    assert_eq!(output.status.code(), Some(status), "{command}: {}", printed(&output));
+    stdout(&output)
+}
+
+#[track_caller]
+fn check(text: &str, has: &[&str], lacks: &[&str]) {
+    let text = unwrapped(text);
+    for part in has {
+        assert!(text.contains(part), "expected {part:?} in {text}");
+    }
+    for part in lacks {
+        assert!(!text.contains(part), "expected no {part:?} in {text}");
+    }
+}
+
+#[track_caller]
+fn assert_fits_a_screen(text: &str) {
+    assert!(text.lines().count() <= 24 && text.lines().all(|line| line.len() <= 80), "{text}");
+}
+
+/// Whether one of the first seeds of a file fails with some settings, as a gate runs it.
+fn is_red(file: &Path, settings: &str, seeds: u64) -> bool {
+    let scenario = Scenario::parse("outage", "outage.toml", &read(file)).expect("it is well-formed");
+    let scenario = scenario.to_judge_with(&settings.parse().expect("they are settings")).expect("it can have them");
+    (0..seeds).any(|seed| {
+        !RunRequest::of(&Case::new(&scenario, scenario.sanlock_profile(), seed)).run().outcome.verdict.holds()
+    })
+}
+
+#[test]
+fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
+    let folder = folder("stated-hosted");
+    let cluster = format!("--product ovirt-hosted --storage nfs --hosts {} --release 3.8.5", depth(2, 6));
+    let text = run(&folder, &format!("tune --length 100s {cluster} --scenario filer.toml --json t.json"), 0);
+    assert_fits_a_screen(&text);
+    let has = [
+        "an outage of 100 s kills each VM",
+        "necessary io_timeout = 19 [sanlock] in vdsm.conf",
+        "recommended watchdog_interval = 38",
+        // The engine refuses both as mount options.
+        "necessary Timeout 190 the domain's Custom Connection Parameters",
+        "necessary Retransmissions 7",
+        "mnt_options=timeo=190,retrans=7 hosted-engine.conf",
+        "--mode=global",
+        "the agents' own lockspace keeps io_timeout 10",
+        "oVirt is tested only with io_timeout 10. Its `vdsTimeout`",
+        "24 outages, 8 lost hosts and 24 joins passed",
+    ];
+    check(&text, &has, &["multipath", "libvirt", "lvmlockd", "mount option"]);
+    assert_eq!(json(&folder.join("t.json"))["cluster"]["tests"]["joins"], 24);
+
+    for old in ["io_timeout=10", "timeo=100", "retrans=3", "hard=true"] {
+        assert!(is_red(&folder.join("filer.toml"), old, 4), "{old}");
+    }
+    if is_deep() {
+        let gates = text.lines().filter_map(|line| line.strip_prefix("leaselab ")).collect::<Vec<_>>();
+        run(&folder, &format!("{} --quick --fail-fast", gates[0]), 1);
+        run(&folder, &format!("{} --quick", gates[1]), 0);
+    }
+}
+
+#[test]
+fn libvirt_gets_both_places_of_the_io_timeout_and_a_boot_disk_keeps_its_queue() {
+    let folder = folder("stated-libvirt");
+    let text = run(&folder, "tune --length 100s --product libvirt --storage iscsi --hosts 2 --scenario o.toml", 0);
+    assert_fits_a_screen(&text);
+    let has = [
+        "Hosts get 15 s more to reconnect, as in one set-up",
+        "io_timeout = 20 qemu-sanlock.conf, with auto_disk_leases",
+        "add_lockspace -o 20",
+        "necessary no_path_retry 31",
+        "no_path_retry queue section multipaths, for a boot disk",
+        "stop libvirt's daemon with its sockets",
+        "sanlock client rem_lockspace",
+    ];
+    check(&text, &has, &["vdsm", "oVirt", "timeo="]);
+    for settings in ["no_path_retry=16", "no_path_retry=queue"] {
+        assert!(is_red(&folder.join("o.toml"), settings, 2), "{settings}");
+    }
+}
+
+#[test]
+fn no_setting_is_safe_if_sanlock_5_needs_an_io_timeout_of_30() {
+    let folder = folder("stated-unsafe");
+    let tune = |rest: &str, status| {
+        run(&folder, &format!("tune --product ovirt --storage iscsi --hosts 2 --release 5.1.1 {rest}"), status)
+    };
+    let text = tune("--length 240s --scenario o.toml --json t.json --report p.html", 1);
+    let has = ["No setting is safe", "of 24 simulated joins", "`--length 157s`", "`--watchdog 90`"];
+    check(&text, &has, &["Set io_timeout", "vdsm.conf"]);
+    check(&read(&folder.join("p.html")), &["No setting is safe", "back within 157 s"], &["vdsm.conf"]);
+    assert!(json(&folder.join("t.json"))["recommended"].is_null() && !folder.join("o.toml").exists());
+    // Two owners are too rare here for a few runs.
+    check(&tune("--length 158s", 1), &["need io_timeout 30"], &[]);
+    check(&tune("--length 400s", 1), &["No setting is safe", "`--length 157s`"], &[]);
+    if is_deep() {
+        check(&tune("--length 157s", 0), &["Set io_timeout to 29", "host_status"], &[]);
+        check(&tune("--length 240s --watchdog 90", 0), &["Set io_timeout to 43"], &[]);
+        check(&tune("--length 60s --io-timeout 40", 0), &["Set io_timeout to 29", "Today's is not safe"], &[]);
+    }
+}
+
+#[test]
+fn a_mount_outlasts_the_outages_that_the_leases_survive_and_ends_before_a_reset() {
+    for io_timeout in 10..=40 {
+        let setting = Setting::new(f64::from(io_timeout));
+        let seconds = Wait::Nfs(fitting_mount(&setting)).seconds();
+        assert!((setting.survives().max(90.0)..=setting.longest_queue()).contains(&seconds), "{io_timeout}: {seconds}");
+    }
+}
+
+#[test]
+fn the_quick_answer_says_what_it_has_assumed() {
+    let folder = folder("stated-nothing");
+    let text = run(&folder, "tune --length 90s --hosts 2 --scenario o.toml", 0);
+    let has = [
+        "timeo=160,retrans=7",
+        "with auto_disk_leases",
+        "boot disk",
+        "oVirt is tested only with io_timeout 10",
+        "Also assumed: sanlock 3.8.5, no hosted engine",
+        "in one set-up",
+        "`--product ovirt --storage nfs`",
+    ];
+    check(&text, &has, &["mount option", "into maintenance"]);
+    assert!(read(&folder.join("o.toml")).contains("hosts = 2"));
+    assert!(is_red(&folder.join("o.toml"), "no_path_retry=queue", 1));
+}
+
+#[test]
+fn a_new_scenario_carries_the_statement_into_its_advice() {
+    let folder = folder("stated-new");
+    for (options, product, storage) in [
+        ("--product ovirt-hosted --storage nfs", Product::OvirtHosted, Transport::Nfs),
+        ("lease --product libvirt --storage nfs", Product::Libvirt, Transport::Nfs),
+        ("cluster --product ovirt --storage fc", Product::Ovirt, Transport::FibreChannel),
+        ("lvm --storage iscsi", Product::Lvm, Transport::Iscsi),
+        ("--product lvm --storage fc", Product::Lvm, Transport::FibreChannel),
+    ] {
+        let text = run(&folder, &format!("scenario new {options} --hosts a,b --release 5.1.1"), 0);
+        let scenario = Scenario::parse("new", "new.toml", &text).expect("it is well-formed");
+        assert_eq!(scenario.site(), Some(Site::new(product, storage, 2, ProfileName::Sanlock51)), "{options}");
+    }
+
+    let cluster = "--product libvirt --storage fc --hosts 2 --release 3.8.5 --reconnect 9s";
+    let text = run(&folder, &format!("scenario new {cluster}"), 0).replace("lasts = \"300s\"", "lasts = \"100s\"");
+    std::fs::write(folder.join("own.toml"), text + "[expect]\nnever = [\"kill\"]\n").expect("it can be written");
+    check(&run(&folder, "simulate own.toml --seed 0", 1), &[&format!("`leaselab tune --length 100s {cluster}`")], &[]);
+}
+
+#[test]
+fn advice_does_not_repeat_a_tune_whose_answer_is_in_the_file() {
+    let folder = folder("stated-repeat");
+    let file = trial(Product::Ovirt, Transport::Nfs, ProfileName::Sanlock385, 100.0).with_hosts(2).text();
+    std::fs::write(folder.join("o.toml"), file.replace("[expect]", "[expect]\nmax_downtime = \"90s\""))
+        .expect("it can be written");
+    check(&run(&folder, "simulate o.toml --seed 0", 1), &[], &["leaselab tune"]);
+    std::fs::write(folder.join("o.toml"), file).expect("it can be written");
+    check(
+        &run(&folder, "simulate o.toml --seed 0 --set hard=true", 1),
+        &["`soft = true`, `timeo = 190` and `retrans = 7`"],
+        &["leaselab tune"],
+    );
+}
+
+#[test]
+fn half_a_statement_and_an_impossible_one_are_refused() {
+    is_misuse("tune --length 90s --product ovirt", &["--storage nfs|iscsi|fc"]);
+    is_misuse("tune --length 90s --release 5.1.1", &["--product ovirt|"]);
+    is_misuse("tune --length 90s --lvm --storage nfs", &["expected iscsi or fc"]);
+    is_misuse("tune --length 90s --lvm --product ovirt --storage fc", &["expected --product lvm"]);
+    is_misuse("tune --length 90s --product ovirt --storage nfs --no-path-retry 4", &["found nfs"]);
+    is_misuse("scenario new host-dies --product ovirt --storage nfs", &["found host-dies"]);
+    assert!(leaselab("tune --length 90s --lvm").status.success());
+}
+
+/// Returns the untested advice for three hosts.
+fn trial(product: Product, storage: Transport, profile: ProfileName, seconds: f64) -> Trial {
+    let statement = Statement::new(Site::new(product, storage, 3, profile), None);
+    let (outages, _) = Outages::ToSurvive { seconds }.with_reconnect(&statement);
+    let usual = answer(&outages, Current::of(&[]), 60.0, 0.1);
+    let answer = Answer { statement: Some(statement), is_for_lvm: product == Product::Lvm, ..usual };
+    Trial::of(&answer, &outages, None).expect("an io_timeout is long enough")
+}
+
+/// The environment variable `CLUSTERS` chooses those whose options contain it.
+#[test]
+#[ignore = "minutes: cargo test --workspace --test cli each_cluster -- --ignored --nocapture"]
+fn each_cluster_gets_a_green_gate_or_is_told_that_no_setting_is_safe() {
+    let (folder, wanted) = (folder("stated-all"), std::env::var("CLUSTERS").unwrap_or_default());
+    let (mut gates, mut joins, mut files) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
+    for (site, seconds) in all_cases() {
+        let options = format!("{} --length {seconds}s", site.options());
+        if !options.contains(&wanted) {
+            continue;
+        }
+        let output = leaselab_in(&folder, &format!("tune {options} --scenario o.toml --force"));
+        let text = stdout(&output);
+        println!("{options}: {}", text.lines().find(|line| !line.starts_with("With ")).unwrap_or_default());
+        if !output.status.success() {
+            check(&text, &["No setting is safe", "a host that has just joined"], &[]);
+            continue;
+        }
+        // Neither comments nor `[site]` change a run.
+        let runs_of = |file: &str| {
+            let is_idle = |line: &&str| ["#", "product =", "storage ="].iter().any(|start| line.starts_with(start));
+            file.lines().filter(|line| !is_idle(line)).collect::<String>()
+        };
+        if gates.insert(runs_of(&read(&folder.join("o.toml")))) {
+            let name = format!("{}-{}-{}-{seconds}.toml", site.product.id(), site.storage.id(), site.release());
+            std::fs::rename(folder.join("o.toml"), folder.join(&name)).expect("it can be renamed");
+            files.push(name);
+        }
+        // A join has no outage, so only the timeouts and the client matter.
+        let trial = trial(site.product, site.storage, site.profile, seconds);
+        if joins.insert((site.product == Product::Lvm, site.profile.id(), trial.advised.0.io_timeout as u32)) {
+            std::fs::write(folder.join("join.toml"), trial.text_of_join()).expect("it can be written");
+            run(&folder, "simulate join.toml --seeds 0..1000 --jobs 1", 0);
+        }
+    }
+    println!("{} joins\n{}", joins.len(), run(&folder, &format!("gate {} --jobs 1", files.join(" ")), 0));
+}
+
+fn all_cases() -> Vec<(Site, f64)> {
+    let mut cases = Vec::new();
+    for product in Product::ALL {
+        for storage in
+            Transport::ALL.into_iter().filter(|storage| (product, *storage) != (Product::Lvm, Transport::Nfs))
+        {
+            for profile in [ProfileName::Sanlock385, ProfileName::Sanlock51] {
+                cases.extend(
+                    [30.0, 90.0, 180.0, 300.0].map(|seconds| (Site::new(product, storage, 3, profile), seconds)),
+                );
+            }
+        }
+    }
+    cases
+}

@@ -1,0 +1,236 @@
+//! The *plan*: the tested advice for a stated cluster, or the reason why no setting is safe there.
+
+mod refusal;
+mod settings;
+mod steps;
+
+use crate::answer::{Answer, Outages};
+use crate::evidence::USUAL_IO_TIMEOUT;
+use crate::multipath::Retries;
+use crate::proof::Proof;
+use crate::scenario::Trial;
+use crate::statement::Statement;
+use crate::wait::Wait;
+use crate::words::changes;
+use scenarios::{Product, ProfileName, Transport};
+use serde_json::{Value, json};
+use settings::Entry;
+use text::html;
+use text::html::{Html, with_code};
+use text::wrap::{labelled, paragraph};
+
+/// What to do on a stated cluster.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Plan {
+    statement: Statement,
+    /// `None`: no io_timeout is long enough, so nothing was run.
+    proof: Option<Proof>,
+    /// Empty if no setting is safe.
+    entries: Vec<Entry>,
+    /// The wait that the hosts are taken to have today, if the user has not stated it.
+    assumed: Option<Wait>,
+    /// What the user must avoid, in sentences.
+    caution: String,
+    steps: Vec<String>,
+    /// What the settings cannot save, in sentences.
+    limits: Vec<String>,
+    /// If no setting is safe: what would help.
+    remedies: Vec<String>,
+}
+
+/// Returns the longest io_timeout with which a host that joins waits long enough for a healthy owner. sanlock 5.1.1 waits
+/// only for the watchdog's timeout, and an owner renews every two io_timeouts. `None`: there is no such limit.
+fn longest_safe(statement: &Statement, watchdog: f64) -> Option<u32> {
+    // lvmlockd does not wait for an owner.
+    let is_exposed = statement.site.profile == ProfileName::Sanlock51 && statement.site.product != Product::Lvm;
+    is_exposed.then(|| (watchdog / 2.0).ceil() as u32 - 1)
+}
+
+/// Tests the recommendation on the cluster of the answer's statement, and gives the answer its plan. Takes the
+/// recommendation back if it is not safe. Does nothing without a statement, or if too little is known about outages. `own`
+/// is the user's `no_path_retry`, and `jobs` the number of threads.
+///
+/// # Errors
+///
+/// Returns one line if no simulated host can have the recommended settings.
+pub fn add_to(answer: &mut Answer, outages: &Outages, own: Option<Retries>, jobs: usize) -> Result<(), String> {
+    let Some(statement) = answer.statement else { return Ok(()) };
+    let safe = longest_safe(&statement, answer.current_row().setting.watchdog);
+    if let Some(safe) = safe {
+        lower_to(answer, outages, safe);
+    }
+    let mut plan = Plan::empty(statement);
+    let Some(trial) = Trial::of(answer, outages, own) else {
+        if matches!(outages, Outages::ToSurvive { .. }) {
+            (answer.why, plan.remedies) = refusal::too_long(answer, &statement, safe);
+            answer.plan = Some(plan);
+        }
+        return Ok(());
+    };
+    let proof = Proof::of(&trial, jobs)?;
+    let exceeded = safe.filter(|safe| answer.recommended > Some(*safe));
+    let refused = match (exceeded, &proof.failure) {
+        (Some(safe), _) => Some(refusal::newcomer(&trial, &statement, safe, &proof)),
+        (None, Some(failure)) => Some(refusal::failed(&trial, failure)),
+        (None, None) => None,
+    };
+    if let Some((why, remedies)) = refused {
+        answer.recommend(None, outages);
+        (answer.why, plan.remedies) = (why, remedies);
+    } else {
+        let needs_change =
+            changes(answer) || !proof.necessary.is_empty() || trial.today.1.can_reset_on_version_4(&trial.today.0);
+        plan.entries = settings::entries(&statement, &trial, &proof.necessary);
+        plan.assumed = own.is_none().then_some(trial.today.1);
+        plan.caution = settings::caution(&trial, changes(answer));
+        plan.steps = steps::steps(&statement, &trial, changes(answer), needs_change);
+        plan.limits = steps::limits(&statement, &trial, &proof);
+        if matches!(outages, Outages::ToSurvive { .. }) && answer.recommended >= Some(answer.current.seconds) {
+            answer.why = price(&trial);
+        }
+    }
+    answer.plan = Some(Plan { proof: Some(proof), ..plan });
+    Ok(())
+}
+
+/// Recommends the io_timeout `safe` if the hosts have a longer one, and do not need it for these outages.
+fn lower_to(answer: &mut Answer, outages: &Outages, safe: u32) {
+    let is_enough = outages.advice(safe).is_some_and(|advice| advice.is_met_by(safe));
+    // Less than the default needs evidence about latency.
+    if answer.current.seconds > safe
+        && answer.recommended > Some(safe)
+        && is_enough
+        && f64::from(safe) >= USUAL_IO_TIMEOUT
+    {
+        answer.recommend(Some(safe), outages);
+        answer.why = format!("Today's is not safe. {}", refusal::newcomer_reason(safe));
+    }
+}
+
+/// Says what the recommended io_timeout costs, without a full stop.
+fn price(trial: &Trial) -> String {
+    let [old, new] = [trial.today.0, trial.advised.0].map(|setting| setting.next_owner(0.5).round());
+    match old == new {
+        true => format!("A lease of a dead host is free after about {new} s"),
+        false => format!("A lease of a dead host is then free after about {new} s instead of {old} s"),
+    }
+}
+
+impl Plan {
+    fn empty(statement: Statement) -> Plan {
+        Plan {
+            statement,
+            proof: None,
+            entries: Vec::new(),
+            assumed: None,
+            caution: String::new(),
+            steps: Vec::new(),
+            limits: Vec::new(),
+            remedies: Vec::new(),
+        }
+    }
+
+    /// Whether there are settings that have passed the tests.
+    pub fn is_safe(&self) -> bool {
+        !self.entries.is_empty()
+    }
+
+    /// Returns the headline if no setting is safe, without a full stop.
+    pub(crate) fn refusal(&self) -> Option<String> {
+        let release = self.statement.site.release();
+        (!self.is_safe()).then(|| format!("No setting is safe for such an outage with sanlock {release}"))
+    }
+
+    /// Returns today's wait as an operator types it. `None`: the user has stated it, or it does not matter.
+    pub fn assumed_wait(&self) -> Option<String> {
+        self.assumed.map(Wait::words)
+    }
+
+    /// Returns what the settings cannot save, in sentences.
+    pub(crate) fn limits(&self) -> &[String] {
+        &self.limits
+    }
+
+    /// Says how much time is allowed for the reconnect, and where that figure comes from.
+    pub fn reconnect_sentence(&self) -> String {
+        let source = match self.statement.site.storage {
+            _ if self.statement.reconnect.is_some() => ", as you have stated",
+            Transport::Nfs => ". Behind a router, state more with --reconnect",
+            Transport::Iscsi => ", as in one set-up. --reconnect states yours",
+            _ => ", an estimate. --reconnect states yours",
+        };
+        format!("Hosts get {} s more to reconnect{source}.", self.statement.reconnect_seconds())
+    }
+
+    /// Says what was run. `None`: the advice has not passed.
+    pub fn tested(&self) -> Option<String> {
+        let proof = self.proof.as_ref().filter(|_| self.is_safe())?;
+        let Proof { hosts, joins, outages, host_losses, .. } = proof;
+        let release = self.statement.site.release();
+        Some(format!(
+            "Simulated with {hosts} hosts and sanlock {release}: {outages} outages, {host_losses} lost hosts and {joins} joins \
+             passed."
+        ))
+    }
+
+    /// Returns the settings, the steps and the limits for a terminal, or else what would help. `is_verbose` adds where
+    /// each setting counts.
+    pub fn text(&self, is_verbose: bool) -> String {
+        if !self.is_safe() {
+            let remedies = self.remedies.iter().map(|remedy| labelled("* ", remedy));
+            return format!("What would help:\n{}", remedies.collect::<String>());
+        }
+        let mut text = self.entries.iter().map(Entry::line).collect::<String>();
+        text += &paragraph(&self.caution, "", "");
+        for (number, step) in (1..).zip(&self.steps) {
+            text += &labelled(&format!("{number}. "), step);
+        }
+        if !self.limits.is_empty() {
+            text += &paragraph(&self.limits.join(" "), "", "");
+        }
+        if is_verbose {
+            text.extend(self.details().iter().map(|detail| format!("\n{}", paragraph(detail, "", ""))));
+            text.push('\n');
+        }
+        text
+    }
+
+    /// Returns a paragraph about each setting, and about the timeouts that stay.
+    fn details(&self) -> Vec<String> {
+        let fixed = self.statement.is_ovirt().then(|| steps::FIXED_IN_OVIRT.to_owned());
+        self.entries.iter().map(Entry::details).chain(fixed).collect()
+    }
+
+    /// Returns [`Plan::text`] for a page, without the limits, which stand at its top.
+    pub(crate) fn html(&self) -> Html {
+        let items = |texts: &[String]| texts.iter().map(|text| html!("<li>{}</li>", with_code(text))).collect::<Html>();
+        if !self.is_safe() {
+            return html!("<ul>{}</ul>", items(&self.remedies));
+        }
+        html!(
+            "<dl class=places>{}</dl><p class=caution>{}</p><ol>{}</ol><p>{}</p><ul class=small>{}</ul>",
+            self.entries.iter().map(Entry::html).collect::<Html>(),
+            with_code(&self.caution),
+            items(&self.steps),
+            self.tested().unwrap_or_default(),
+            items(&self.details())
+        )
+    }
+
+    /// Returns the key `cluster` of the JSON.
+    pub fn as_json(&self) -> Value {
+        let site = self.statement.site;
+        json!({
+            "product": site.product.id(),
+            "storage": site.storage.id(),
+            "hosts": site.hosts,
+            "release": site.release(),
+            "reconnect_seconds": self.statement.reconnect_seconds(),
+            "is_safe": self.is_safe(),
+            "settings": self.entries.iter().map(Entry::as_json).collect::<Vec<_>>(),
+            "steps": self.steps,
+            "would_help": self.remedies,
+            "tests": self.proof,
+        })
+    }
+}

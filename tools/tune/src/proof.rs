@@ -1,0 +1,131 @@
+//! Tests an advice in the simulator before it is given. The *proof* has what was run, and the first failure.
+//!
+//! The amount of work depends only on the trial, so each computer gives the same answer.
+
+use crate::scenario::Trial;
+use crate::wait::Knob;
+use scenarios::{Case, RunReport, RunRequest, Scenario, Settings, Tested, Verdict};
+use serde::Serialize;
+
+/// The number of runs of the gate's scenario, with the loss of a host, and with a join.
+const OUTAGES: u64 = 24;
+const HOST_LOSSES: u64 = 8;
+const JOINS: u64 = 24;
+
+/// A kind of runs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Test {
+    Outage,
+    HostLoss,
+    Join,
+}
+
+/// The runs of one kind that went wrong.
+#[derive(Clone, PartialEq, Debug, Serialize)]
+pub(crate) struct Failure {
+    pub(crate) test: Test,
+    pub(crate) failed: usize,
+    pub(crate) runs: u64,
+    /// What happened in the first of them, as a clause.
+    pub(crate) what: String,
+}
+
+/// What the runs with an advice have shown.
+#[derive(Clone, PartialEq, Debug, Default, Serialize)]
+pub(crate) struct Proof {
+    /// The number of simulated hosts.
+    pub(crate) hosts: usize,
+    /// The number of runs of each kind. After a failure, the further kinds have none.
+    pub(crate) joins: u64,
+    pub(crate) outages: u64,
+    pub(crate) host_losses: u64,
+    /// The longest time for which the VM or the volume of a lost host was down.
+    pub(crate) failover_seconds_max: Option<f64>,
+    pub(crate) failure: Option<Failure>,
+    /// The settings without which the gate's scenario fails.
+    #[serde(skip)]
+    pub(crate) necessary: Vec<Knob>,
+}
+
+impl Proof {
+    /// Runs the tests until one fails. `jobs` is the number of threads.
+    ///
+    /// # Errors
+    ///
+    /// Returns one line if no scenario can have the recommended settings.
+    pub(crate) fn of(trial: &Trial, jobs: usize) -> Result<Proof, String> {
+        let trial = trial.with_few_hosts();
+        let mut proof = Proof { hosts: trial.hosts, joins: JOINS, ..Proof::default() };
+        proof.failure = Runs::of(&trial.text_of_join(), JOINS, jobs)?.failure(Test::Join);
+        if proof.failure.is_some() {
+            return Ok(proof);
+        }
+
+        let outages = Runs::of(&trial.text(), OUTAGES, jobs)?;
+        (proof.outages, proof.failure) = (OUTAGES, outages.failure(Test::Outage));
+        if proof.failure.is_some() {
+            return Ok(proof);
+        }
+
+        let losses = Runs::of(&trial.text_of_host_loss(), HOST_LOSSES, jobs)?;
+        (proof.host_losses, proof.failure) = (HOST_LOSSES, losses.failure(Test::HostLoss));
+        proof.failover_seconds_max = losses.longest_downtime();
+        proof.necessary = necessary(&trial, &outages.scenario);
+        Ok(proof)
+    }
+}
+
+/// Returns the settings whose old value alone makes a run of the gate's scenario fail, as `gate --set` runs it.
+fn necessary(trial: &Trial, scenario: &Scenario) -> Vec<Knob> {
+    let advised = trial.choices_of(trial.advised);
+    let mut necessary = Vec::new();
+    for (knob, old) in trial.choices_of(trial.today).into_iter().filter(|old| !advised.contains(old)) {
+        let without = old.parse::<Settings>().and_then(|old| scenario.to_judge_with(&old));
+        // No simulated host can have some old values, such as an io_timeout of 1.
+        if !without.is_ok_and(|without| (0..OUTAGES).all(|seed| run(&without, seed).outcome.verdict.holds())) {
+            necessary.push(knob);
+        }
+    }
+    necessary
+}
+
+fn run(scenario: &Scenario, seed: u64) -> RunReport {
+    RunRequest::of(&Case::new(scenario, scenario.sanlock_profile(), seed)).run()
+}
+
+/// The first seeds of a scenario.
+struct Runs {
+    scenario: Scenario,
+    reports: Vec<RunReport>,
+}
+
+impl Runs {
+    fn of(text: &str, runs: u64, jobs: usize) -> Result<Runs, String> {
+        let scenario = Scenario::parse("advice", "the test of the advice", text).map_err(|bad| bad.what)?;
+        let reports = scenarios::map_in_parallel(0..runs, jobs, &|| true, |seed| run(&scenario, seed));
+        Ok(Runs { scenario, reports })
+    }
+
+    /// Returns what went wrong. Runs that cannot show harm count as a failure, too.
+    fn failure(&self, test: Test) -> Option<Failure> {
+        let (mut tested, mut violations) = (Tested::default(), Vec::new());
+        for report in &self.reports {
+            tested.add(&self.scenario, report);
+            match &report.outcome.verdict {
+                Verdict::Holds => {}
+                Verdict::Violated(violation) => violations.push(violation.what.clone()),
+                Verdict::Asserted { what, .. } => violations.push(what.clone()),
+            }
+        }
+        let (failed, runs) = (violations.len(), self.reports.len() as u64);
+        let doubts = tested.doubts(&self.scenario).into_iter().map(|(doubt, _)| doubt);
+        let what = violations.into_iter().chain(doubts).next()?;
+        Some(Failure { test, failed, runs, what })
+    }
+
+    fn longest_downtime(&self) -> Option<f64> {
+        let downtimes = self.reports.iter().flat_map(|report| &report.harm.downtimes);
+        downtimes.map(|down| down.micros()).max().map(|micros| (micros as f64 / 1e6).ceil())
+    }
+}

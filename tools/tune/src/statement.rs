@@ -1,0 +1,81 @@
+//! The *statement*: what the user has said about the cluster. `tune` and `scenario new` take it from the same options, and
+//! write it into their files in the same way.
+
+use crate::formulas::Setting;
+use crate::wait::{Wait, fitting_mount, longest};
+use scenarios::{Mount, Product, Site, Transport};
+
+/// The user's cluster.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Statement {
+    /// Its product, storage, hosts and release of sanlock.
+    pub site: Site,
+    /// How long a host needs to use a storage that is back, in seconds. `None`: as usual for this storage.
+    pub reconnect: Option<u32>,
+}
+
+impl Statement {
+    /// Creates a statement.
+    pub fn new(site: Site, reconnect: Option<u32>) -> Statement {
+        Statement { site, reconnect }
+    }
+
+    /// Whether the hosts mount their storage. If not, they use multipath.
+    pub fn is_on_nfs(&self) -> bool {
+        self.site.storage == Transport::Nfs
+    }
+
+    pub(crate) fn is_ovirt(&self) -> bool {
+        matches!(self.site.product, Product::Ovirt | Product::OvirtHosted)
+    }
+
+    /// Returns the wait that hosts have if nobody has tuned them for an outage: vdsm's or Linux's mount, or the
+    /// `no_path_retry` that fits `today`.
+    pub fn usual_wait(&self, today: &Setting) -> Wait {
+        match (self.is_on_nfs(), self.is_ovirt()) {
+            (true, true) => Wait::Nfs(Mount::VDSM),
+            (true, false) => Wait::Nfs(Mount::hard(600, 2)),
+            (false, _) => Wait::of_multipath(today),
+        }
+    }
+
+    /// Returns the wait to recommend with some timeouts.
+    pub(crate) fn fitting_wait(&self, setting: &Setting) -> Wait {
+        if self.is_on_nfs() { Wait::Nfs(fitting_mount(setting)) } else { Wait::of_multipath(setting) }
+    }
+
+    /// Returns the time to reconnect, in seconds.
+    pub fn reconnect_seconds(&self) -> f64 {
+        let known = self.reconnect.or(self.site.storage.usual_reconnect_seconds());
+        known.map_or_else(|| longest(Mount::VDSM.reconnect()).ceil(), f64::from)
+    }
+
+    /// Returns the tables that carry the statement in a scenario. `wait` has the other lines of its `[[storage]]`.
+    pub fn tables(&self, wait: &str) -> String {
+        format!(
+            "[[storage]]\n{wait}# How long a host needs to use the storage again when it is back.\nreconnect = \"0s..{}s\"\n\n\
+             # Advice about this file fits this cluster.\n[site]\nproduct = \"{}\"\nstorage = \"{}\"\n\n",
+            self.reconnect_seconds(),
+            self.site.product.id(),
+            self.site.storage.id()
+        )
+    }
+
+    /// Returns the tables of the hosted engine, without those of its VM, [`ENGINE`]. Empty for another product.
+    pub fn hosted_tables(&self) -> String {
+        if self.site.product != Product::OvirtHosted {
+            return String::new();
+        }
+        format!(
+            "# vdsm joins the lockspace of the storage domain. All VMs have their leases there, also the manager's.\n\
+             [[lockspace]]\nname = \"domain\"\n\n\
+             # The agents' own lockspace has no leases, and vdsm.conf does not change its io_timeout.\n\
+             [[lockspace]]\nname = \"hosted-engine\"\nio_timeout = 10\n\n\
+             [hosted_engine]\nvm = \"{ENGINE}\"\nlockspace = \"hosted-engine\"\n\n"
+        )
+    }
+}
+
+/// The name of the manager's VM.
+pub const ENGINE: &str = "HostedEngine";

@@ -1,0 +1,108 @@
+//! The *wait*: how long a host lets the I/O of a VM wait for a silent storage. It must outlast the outages that the leases
+//! survive, or the VM gets errors. It must also end before the watchdog fires, because a VM cannot be killed meanwhile.
+
+use crate::formulas::{POLLING_INTERVAL, Setting};
+use crate::multipath::Retries;
+use scenarios::{Mount, Range};
+
+/// NFS 4.2 fails no I/O before so many seconds, the server's lease time. With a wait at least as long, it behaves as NFS 3.
+const VERSION_4_WAIT: f64 = 90.0;
+/// A mount gives up so many seconds before the earliest reset, which leaves the VM time to end.
+const MARGIN: f64 = 10.0;
+
+/// The settings that decide the wait.
+#[derive(Clone, Copy, PartialEq, Debug)]
+#[non_exhaustive]
+pub enum Wait {
+    /// multipath's `no_path_retry`.
+    Multipath(Retries),
+    /// The options of an NFS mount.
+    Nfs(Mount),
+}
+
+/// Returns the end of a range of microseconds, in seconds.
+pub(crate) fn longest(micros: Range) -> f64 {
+    micros.high as f64 / 1e6
+}
+
+/// Returns the mount that fits some timeouts. Its `timeo` is the io_timeout, as vdsm's documentation asks. It waits
+/// as long as the leases last, and for [`VERSION_4_WAIT`], unless the watchdog could fire before.
+pub fn fitting_mount(setting: &Setting) -> Mount {
+    let with = |retrans| Mount::soft(10 * setting.io_timeout as u32, retrans);
+    let ends_in_time =
+        |mount: &Mount| mount.fails_after().is_some_and(|after| longest(after) <= setting.longest_queue() - MARGIN);
+    let attempts = (setting.lost_after().max(VERSION_4_WAIT) / setting.io_timeout).ceil() as u32;
+    (1..attempts).rev().map(with).find(ends_in_time).unwrap_or(with(1))
+}
+
+impl Wait {
+    /// Returns the `no_path_retry` that fits some timeouts.
+    pub fn of_multipath(setting: &Setting) -> Wait {
+        Wait::Multipath(Retries::new(setting.fitting_retries(POLLING_INTERVAL)))
+    }
+
+    /// Returns the time for which I/O is sure to wait, in seconds.
+    pub fn seconds(self) -> f64 {
+        match self {
+            Wait::Multipath(retries) => retries.queues_for(),
+            Wait::Nfs(mount) => mount.fails_after().map_or(f64::INFINITY, |after| after.low as f64 / 1e6),
+        }
+    }
+
+    /// Whether this is a soft mount that waits until the watchdog can fire, if it has NFS 4.2.
+    pub(crate) fn can_reset_on_version_4(self, setting: &Setting) -> bool {
+        let Wait::Nfs(mount) = self else { return false };
+        mount.with_version_4().first_failure().is_some_and(|micros| micros as f64 / 1e6 > setting.longest_queue())
+    }
+
+    /// Returns each setting as `--set` takes it. Two waits of one kind have them in the same order.
+    pub(crate) fn choices(self) -> Vec<(Knob, String)> {
+        match self {
+            Wait::Multipath(retries) => vec![(Knob::Retries, format!("no_path_retry={retries}"))],
+            Wait::Nfs(mount) => vec![
+                (Knob::Soft, format!("{}=true", kind_of(mount))),
+                (Knob::Timeo, format!("timeo={}", mount.timeo)),
+                (Knob::Retrans, format!("retrans={}", mount.retrans)),
+            ],
+        }
+    }
+
+    /// Returns the lines of a `[[storage]]` with this wait.
+    pub fn keys(self) -> String {
+        match self {
+            Wait::Multipath(retries) if retries.count == u32::MAX => "no_path_retry = \"queue\"\n".to_owned(),
+            Wait::Multipath(retries) => {
+                format!("# For multipath's polling_interval {POLLING_INTERVAL}.\nno_path_retry = {retries}\n")
+            }
+            Wait::Nfs(mount) => format!(
+                "kind = \"nfs\"\n# The options of the mount. timeo is in tenths of a second.\n{} = true\ntimeo = {}\n\
+                 retrans = {}\n",
+                kind_of(mount),
+                mount.timeo,
+                mount.retrans
+            ),
+        }
+    }
+
+    /// Returns the settings as an operator types them.
+    pub(crate) fn words(self) -> String {
+        match self {
+            Wait::Multipath(retries) => format!("no_path_retry {retries}"),
+            Wait::Nfs(mount) => format!("{},timeo={},retrans={}", kind_of(mount), mount.timeo, mount.retrans),
+        }
+    }
+}
+
+fn kind_of(mount: Mount) -> &'static str {
+    if mount.is_soft { "soft" } else { "hard" }
+}
+
+/// A setting that a scenario can have, or leave at today's value.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Knob {
+    IoTimeout,
+    Retries,
+    Soft,
+    Timeo,
+    Retrans,
+}
