@@ -73,7 +73,7 @@ fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
     if is_deep() {
         let gates = text.lines().filter_map(|line| line.strip_prefix("leaselab ")).collect::<Vec<_>>();
         run(&folder, &format!("{} --quick --fail-fast", gates[0]), 1);
-        run(&folder, &format!("{} --quick", gates[1]), 0);
+        check(&run(&folder, &format!("{} --quick", gates[1]), 0), &["only on the hosts of kills_allowed_on"], &[]);
     }
 }
 
@@ -179,6 +179,15 @@ fn advice_does_not_repeat_a_tune_whose_answer_is_in_the_file() {
         &["`soft = true`, `timeo = 190` and `retrans = 7`"],
         &["leaselab tune"],
     );
+}
+
+#[test]
+fn an_outage_of_five_minutes_needs_a_more_patient_manager() {
+    let folder = folder("stated-manager");
+    let file = trial(Product::Ovirt, Transport::Iscsi, ProfileName::Sanlock385, 300.0).text();
+    std::fs::write(folder.join("o.toml"), file).expect("it can be written");
+    assert!(is_red(&folder.join("o.toml"), "StorageDomainFailureTimeoutInMinutes=5", 24));
+    assert!(!is_red(&folder.join("o.toml"), "io_timeout=53", 4));
 }
 
 #[test]

@@ -93,7 +93,17 @@ pub(super) fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
         harm => {
             harm + "\nThese are sums over all runs, and waiting for storage counts as down. [expect] allows this \
                  harm; its keys never and max_downtime set the limits.\n"
+                + kills_only_where_allowed(checked)
         }
+    }
+}
+
+/// Says where the kills were, if each scenario allows them only on some hosts. Otherwise empty.
+fn kills_only_where_allowed(checked: &[GateCheck<'_>]) -> &'static str {
+    let mut limits = checked.iter().filter(|check| check.harm.has_runs()).map(|check| check.scenario.forbidden());
+    match limits.all(|limits| limits.kill && !limits.kills_allowed_on.is_empty()) {
+        true => "Kills happened only on the hosts of kills_allowed_on, which the file does not expect to survive.\n",
+        false => "",
     }
 }
 

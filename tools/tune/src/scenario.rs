@@ -17,6 +17,8 @@ const FEW_HOSTS: usize = 8;
 const START_UP: f64 = 50.0;
 /// The further seconds until a hosted engine has booted and has started the other VMs.
 const ENGINE_BOOT: f64 = 180.0;
+/// The default of `StorageDomainFailureTimeoutInMinutes` in oVirt's manager.
+const USUAL_DOMAIN_FAILURE_MINUTES: f64 = 5.0;
 /// The shortest length of the outage that no setting survives, in seconds.
 const LONG_OUTAGE: f64 = 400.0;
 
@@ -73,6 +75,14 @@ impl Trial {
     /// Returns the length of the outage as a host may see it, in seconds.
     pub(crate) fn seen(&self) -> f64 {
         self.seconds + self.statement.map_or(0.0, |stated| stated.reconnect_seconds())
+    }
+
+    /// Returns for how many minutes oVirt's manager must bear a host that cannot read its storage. `None`: its default
+    /// is enough.
+    pub(crate) fn domain_failure_minutes(&self) -> Option<f64> {
+        // A host reports a working storage only after its next check.
+        let minutes = ((self.seen() + 30.0) / 60.0).ceil();
+        (minutes > USUAL_DOMAIN_FAILURE_MINUTES).then_some(minutes)
     }
 
     /// Returns each of the `settings` as `--set` takes it.
@@ -211,6 +221,11 @@ impl Trial {
 
     fn vms(&self, aim: Aim) -> String {
         let mut text = self.statement.map(|stated| stated.hosted_tables()).unwrap_or_default();
+        if let Some(minutes) = self.domain_failure_minutes() {
+            text +=
+                "[manager]\n# With less, oVirt's manager moves the VMs off a host that reconnects later than others.\n";
+            let _ = write!(text, "StorageDomainFailureTimeoutInMinutes = {minutes}\n\n");
+        }
         // With a very short watchdog, no wait can outlast the outage.
         let forbids_errors = aim == Aim::Gate && self.advised.1.seconds() >= self.seen();
         if forbids_errors {

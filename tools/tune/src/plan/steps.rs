@@ -9,9 +9,8 @@ use explain::procedures::NEW_TIMEOUT;
 use scenarios::{Product, ProfileName};
 
 /// The timeouts of oVirt that no setting of a plan changes.
-pub(super) const FIXED_IN_OVIRT: &str = "oVirt's own timeouts stay: vdsm waits 180 s for its host id, and the engine has \
-    `vdsTimeout` 180 s and `StorageDomainFailureTimeoutInMinutes` 5. vdsm's documentation says that the engine may need \
-    longer ones. Their effect was not tested.";
+pub(super) const FIXED_IN_OVIRT: &str = "oVirt has timeouts of its own: vdsm waits 180 s for its host id, and the manager \
+    has `vdsTimeout` 180 s. vdsm's documentation says that the manager may need longer ones. Their effect was not tested.";
 
 /// From this length on, in seconds, an outage comes near the 300 s for which the agent of a hosted engine bears a silent
 /// manager.
@@ -129,6 +128,12 @@ pub(super) fn limits(statement: &Statement, trial: &Trial, proof: &Proof) -> Vec
     }
     if statement.is_ovirt() && advised.io_timeout != USUAL_IO_TIMEOUT {
         limits.push(format!("{} Its `vdsTimeout` stays 180 s.", crate::words::OVIRT_UNTESTED));
+    }
+    if let Some(minutes) = trial.domain_failure_minutes().filter(|_| statement.is_ovirt()) {
+        limits.push(format!(
+            "Recommended: `engine-config -s StorageDomainFailureTimeoutInMinutes={minutes}`, or the manager moves VMs off \
+             hosts that reconnect late."
+        ));
     }
     if statement.site.product == Product::Lvm {
         if trial.today.1.seconds() < seen {
