@@ -71,7 +71,10 @@ fn users_and_writers(subject: &Value) -> (usize, usize) {
 
 fn check_run(name: &str) {
     let (here, record) = (unpacked(name, "doctor-records"), json(&records().join(format!("{name}.json"))));
-    let hosts = ["A", "B", "C", "D"].into_iter().filter(|host| here.join(host).is_dir()).collect::<Vec<_>>();
+    let hosts = ["A", "B", "C", "D", "node1", "node2", "node3"]
+        .into_iter()
+        .filter(|host| here.join(host).is_dir())
+        .collect::<Vec<_>>();
     let output = leaselab_in(&here, &format!("doctor {} --json", hosts.join(" ")));
     let report: Value =
         serde_json::from_str(&stdout(&output)).unwrap_or_else(|_| panic!("{name}: {}", printed(&output)));

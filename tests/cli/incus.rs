@@ -181,3 +181,10 @@ fn explain_says_what_the_locks_protect() {
         check(&leaselab(&["explain", question]), 0, &[said]);
     }
 }
+
+/// Renewals that succeed again prolong the grace period until sanlock has stopped counting its signals.
+#[test]
+fn no_signal_is_demanded_beyond_sanlocks_limit() {
+    let here = with_scenario("limit", &healing(""));
+    check(&leaselab_in(&here, "simulate it.toml --seed 49"), 0, &["!did not end its programs"]);
+}

@@ -61,6 +61,7 @@ mod spellings;
 mod stated_cluster;
 mod status;
 mod steps;
+mod storage_settings;
 mod stories;
 mod stuck_states;
 #[path = "../support/mod.rs"]

@@ -206,6 +206,48 @@ fn the_share_counts_the_simulated_runs_that_have_all_answers() {
 }
 
 #[test]
+fn in_an_outage_of_100_s_the_defaults_lose_the_leases_and_the_advice_of_tune_keeps_them() {
+    let here = folder("cluster-advice");
+    for storage in ["iscsi", "nfs"] {
+        let tune =
+            format!("tune --length 100s --product ovirt --storage {storage} --hosts 3 --scenario {storage}.toml");
+        assert!(leaselab_in(&here, &tune).status.success());
+        let advised =
+            Scenario::parse("x", "x.toml", &read(&here.join(format!("{storage}.toml")))).expect("it is a scenario");
+        let mut counts = [0, 0];
+        for (file, record) in
+            records().into_iter().filter(|(_, record)| record.scenario.starts_with(&format!("vms-{storage}")))
+        {
+            let (is_tuned, tried) = (record.scenario.ends_with("tuned"), scenario_named(&record.scenario));
+            let settings = |scenario: &Scenario| (scenario.hosts[0].io_timeout, scenario.storages[0].gives_up);
+            assert_eq!(settings(&tried) == settings(&advised), is_tuned, "{}", file.display());
+            let Comparison { harms, forbidden, .. } = compared(&trial_of(&record), &record, 1);
+            assert_eq!((harms.is_empty(), forbidden.is_empty()), (is_tuned, is_tuned), "{}: {harms:?}", file.display());
+            assert!(is_tuned || harms.contains(&"A and B and C lost a lockspace".to_owned()), "{harms:?}");
+            counts[usize::from(is_tuned)] += 1;
+        }
+        assert_eq!(counts, [2, 2]);
+    }
+}
+
+#[test]
+fn the_cluster_accepts_the_files_that_leaselab_writes() {
+    let (here, releases) = (folder("cluster-files"), record_named("debian-12/new-lvm").releases);
+    for (command, has_vms) in [
+        ("scenario new lvm -o x.toml", false),
+        ("tune --length 90s --lvm --scenario x.toml", false),
+        ("tune --length 90s --scenario x.toml", true),
+        ("tune --length 30s --product ovirt-hosted --storage nfs --hosts 3 --scenario x.toml", true),
+    ] {
+        assert!(leaselab_in(&here, &format!("{command} --force")).status.success(), "{command}");
+        let scenario = Scenario::parse("x", "x.toml", &read(&here.join("x.toml"))).expect("it is a scenario");
+        let trial = Trial::new(&scenario, &releases, Some(0)).expect(command);
+        assert_eq!(trial.remarks.iter().any(|remark| remark.contains("stands for each VM")), has_vms, "{command}");
+        assert!(trial.simulate(0).lines().iter().any(|line| line.contains(" has ")), "{command}");
+    }
+}
+
+#[test]
 fn the_hosts_collect_with_the_commands_of_the_guide() {
     let guide = read(&root().join("docs/guides/inspect-a-host.md"));
     let block = guide.split("```sh\n").nth(1).and_then(|rest| rest.split("```").next()).expect("it has commands");
@@ -226,7 +268,9 @@ fn what_real_hosts_cannot_repeat_is_refused_by_name_before_anything_starts() {
         (format!("{group}[[event]]\nat = \"5s\"\ndo = \"list-group\"\nprocedure = \"pray\"\n"), "found \"pray\""),
         (format!("{group}[faults.cut]\n"), "[faults.cut]"),
         ("[faults.late-write]\n".to_owned(), "[faults.late-write]"),
-        ("[[vm]]\nname = \"db\"\n".to_owned(), "[[vm]]"),
+        ("[[vm]]\nname = \"db\"\n".to_owned(), "a [[vm]] without a lease"),
+        ("[[storage]]\nkind = \"nfs\"\n".to_owned(), "NFS without `timeo` and `retrans`"),
+        (format!("{group}[[event]]\nafter = \"ballot\"\ndo = \"cut\"\n"), "Use `at`"),
         ("[[resource]]\nname = \"a;reboot\"\n".to_owned(), "the name \"a;reboot\""),
         ("[[host]]\nlabel = \"../A\"\n".to_owned(), "the name \"../A\""),
     ];

@@ -15,7 +15,7 @@ pub(crate) const RECIPES: [(&str, &str, Option<&str>); 12] = [
     ("lvm-paths-lost", "The watchdog reset node1", Some("sanlock took the lock")),
     ("lvm-watchdog-off", "node1 wrote to volume vg0/data after", Some("The watchdog reset")),
     ("lvm-rolling-reboot", "vg0/data was down", Some("No rule was broken")),
-    ("incus-healing", "node1 wrote to volume pool/vm-disk after", Some("volumes were down")),
+    ("incus-healing", "node1 wrote to volume pool/virtual-machines_web.block after", Some("volumes were down")),
 ];
 
 /// Edits a recipe as its comment says.

@@ -153,3 +153,11 @@ fn a_fault_that_no_change_survives_has_no_cause() {
         assert!(named.is_none() && !page.contains("What would have prevented it"), "{named:?}");
     }
 }
+
+/// `rejoin` and `caw_join` each let the new daemon join at once, so no single fix helps.
+#[test]
+fn a_bystander_is_not_blamed_if_two_weak_points_each_suffice() {
+    let scenario = Scenario::named("caw-daemon-crash").expect("it is in the catalogue");
+    let run = run_of(&scenario, ProfileName::Sanlock51, 1).expect("it has two owners");
+    assert_eq!(page_of(&run).0, None);
+}

@@ -1,5 +1,5 @@
 //! How deep the tests go. `cargo test` runs every kind of test with few seeds and small worlds. With
-//! `LEASELAB_DEPTH=deep`, as in `.ci/run`, the same tests take all of them.
+//! `LEASELAB_DEPTH=deep`, as in `.ci/run --long`, the same tests take all of them.
 
 // Each test program uses a part of this module.
 #![allow(dead_code)]

@@ -1,4 +1,4 @@
-//! A *session*: plain commands that two emulated hosts run one after the other, and what they print.
+//! A *console session*: plain commands that two emulated hosts run one after the other, and what they print.
 //!
 //! The reports in `docs/findings/reports` are sessions. The hosts have the settings of their packages, one empty disk,
 //! and no daemon of sanlock or LVM running. The simulator has no part in a session.

@@ -4,7 +4,6 @@
 
 use crate::file::random::Range;
 use crate::file::reader::{BadScenario, Reader};
-use crate::file::vms::StorageKind;
 use std::fmt;
 
 /// The keys of `[[storage]]` that are mount options.
@@ -68,7 +67,7 @@ impl Mount {
     /// Reads the mount options of a storage. `None`: it has none.
     pub(crate) fn read(
         table: &mut Reader<'_>,
-        kind: StorageKind,
+        is_nfs: bool,
         has_fails_after: bool,
     ) -> Result<Option<Mount>, BadScenario> {
         let stated = KEYS.into_iter().find_map(|key| Some((key, table.position(key)?)));
@@ -79,7 +78,7 @@ impl Mount {
         let is_soft = table.flag_or("soft", !is_hard)?;
         let version = table.word("vers", &[("3", false), ("4.2", true)])?;
         let Some((key, at)) = stated else { return Ok(None) };
-        if kind != StorageKind::Nfs {
+        if !is_nfs {
             return Err(table.error(at, key, "kind = \"nfs\"", "another kind"));
         }
         if has_fails_after {

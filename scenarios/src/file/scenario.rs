@@ -18,7 +18,8 @@ use crate::file::profile::ProfileName;
 use crate::file::random::{Range, Signed};
 use crate::file::reader::BadScenario;
 use crate::file::records::RecordPlan;
-use crate::file::vms::{ManagerPlan, StoragePlan, VmCommand, VmPlan};
+use crate::file::site::{Product, Site, Transport};
+use crate::file::vms::{ManagerPlan, StorageKind, StoragePlan, VmCommand, VmPlan};
 use lease_core::api::{EventTerms, IndexOperation, Request};
 use lease_core::format::{Geometry, HostEvent, LeaseFormat};
 use model::action::Part;
@@ -528,6 +529,23 @@ impl Scenario {
 
     pub(crate) fn extras(&self) -> &Extras {
         &self.manager.settings.extras
+    }
+
+    /// Returns the site that the file states. Its other tables win over `[site]`, because they decide the runs. `None`:
+    /// the product or the storage is unknown.
+    #[doc(hidden)]
+    pub fn site(&self) -> Option<Site> {
+        let stated = self.extras().site;
+        let product = if !self.lvm.is_empty() {
+            Product::Lvm
+        } else if self.hosted.is_some() {
+            Product::OvirtHosted
+        } else {
+            stated.product.or((!self.vms.is_empty()).then_some(Product::Ovirt))?
+        };
+        let has_nfs = self.storages.iter().any(|storage| storage.kind == StorageKind::Nfs);
+        let storage = if has_nfs { Transport::Nfs } else { stated.storage? };
+        Some(Site::new(product, storage, self.hosts.len(), self.sanlock_profile()))
     }
 
     /// Returns the mount options of a storage. `None`: the file states none.

@@ -3,8 +3,6 @@
 
 use crate::file::profile::ProfileName;
 use crate::file::reader::{BadScenario, Reader};
-use crate::file::scenario::Scenario;
-use crate::file::vms::StorageKind;
 
 /// The program that uses sanlock.
 #[doc(hidden)]
@@ -98,8 +96,8 @@ impl Site {
 /// The table `[site]`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct SiteTable {
-    product: Option<Product>,
-    storage: Option<Transport>,
+    pub(crate) product: Option<Product>,
+    pub(crate) storage: Option<Transport>,
 }
 
 impl SiteTable {
@@ -107,24 +105,5 @@ impl SiteTable {
         let product = table.word("product", &Product::ALL.map(|product| (product.id(), product)))?;
         let storage = table.word("storage", &Transport::ALL.map(|storage| (storage.id(), storage)))?;
         Ok(SiteTable { product: product.map(|found| found.value), storage: storage.map(|found| found.value) })
-    }
-}
-
-impl Scenario {
-    /// Returns the site that the file states. Its other tables win over `[site]`, because they decide the runs. `None`:
-    /// the product or the storage is unknown.
-    #[doc(hidden)]
-    pub fn site(&self) -> Option<Site> {
-        let stated = self.extras().site;
-        let product = if !self.lvm.is_empty() {
-            Product::Lvm
-        } else if self.hosted.is_some() {
-            Product::OvirtHosted
-        } else {
-            stated.product.or((!self.vms.is_empty()).then_some(Product::Ovirt))?
-        };
-        let has_nfs = self.storages.iter().any(|storage| storage.kind == StorageKind::Nfs);
-        let storage = if has_nfs { Transport::Nfs } else { stated.storage? };
-        Some(Site::new(product, storage, self.hosts.len(), self.sanlock_profile()))
     }
 }

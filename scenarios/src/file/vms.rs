@@ -274,7 +274,7 @@ pub(crate) fn read_storages(reader: &mut Reader<'_>, extras: &mut Extras) -> Rea
         };
         let fails_after = table.durations("fails_after")?.map(|found| found.value);
         let mut storage = StoragePlan { name, kind, gives_up: fails_after.unwrap_or(usual_gives_up) };
-        let mount = Mount::read(table, kind, fails_after.is_some())?;
+        let mount = Mount::read(table, kind == StorageKind::Nfs, fails_after.is_some())?;
         match mount.map(Mount::fails_after) {
             Some(Some(time)) => storage.gives_up = time,
             Some(None) => storage.kind = StorageKind::Hard,

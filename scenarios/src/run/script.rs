@@ -122,10 +122,12 @@ fn run_and_count(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), 
         cx.fired.count(fault);
     }
     // The world may have refused all actions, so the event counts only if there was one. The commands listed here
-    // need no action, because they affect later ones.
+    // need no action, because they affect later ones. A cut and its end need none while the host reconnects.
     let needs_no_action = matches!(
         event.command,
         Command::StartDaemon
+            | Command::Cut(..)
+            | Command::Mend
             | Command::Refuse { .. }
             | Command::Vm(_)
             | Command::Pool(_)

@@ -373,8 +373,9 @@ fn story(event: &[&Explanation], is_open: bool) -> String {
     }
     let facts = messages.filter(|it| WITH_FACTS.contains(&it.id) || !OF_AN_OUTAGE.contains(&it.id));
     let mut label = " Also logged: ";
-    let mut said = BTreeSet::from([&first.means]);
-    for fact in facts.filter(|it| said.insert(&it.means)).take(if is_open { usize::MAX } else { 1 }) {
+    // sanlock and wdmd word one kind of message in several ways.
+    let mut said = BTreeSet::from([first.id]);
+    for fact in facts.filter(|it| said.insert(it.id)).take(if is_open { usize::MAX } else { 1 }) {
         what.extend([std::mem::replace(&mut label, " "), &fact.means]);
     }
     what

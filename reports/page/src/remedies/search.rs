@@ -105,7 +105,10 @@ impl<'a> Search<'a> {
         let is_eliminable = is_of_engine
             && self.prevents(&hardened)
             && self.series(&hardened, Measure::Violated(self.property)).count_until_above(CONTROL_RUNS, 0).is_never();
-        if is_eliminable && let Some(change) = self.find_by_elimination(tried) {
+        if is_eliminable
+            && let Some(change) = self.find_by_elimination(tried)
+            && !self.mostly_fails_with(&change)
+        {
             return Some(Found { change, pairs: None });
         }
         if let Some(found) = self.find_setting() {
@@ -180,6 +183,13 @@ impl<'a> Search<'a> {
         }
         // After an interrupt, some changes were not tried.
         left.pop().filter(|_| left.is_empty() && (self.go_on)())
+    }
+
+    /// Whether most seeds violate the property in spite of a change. If two weak points each suffice, no change cures the
+    /// run, but one that only shifts its I/O can make the replay look cured.
+    fn mostly_fails_with(&self, change: &Change) -> bool {
+        let half = FIRST_RUNS / 2;
+        self.series(change, Measure::Violated(self.property)).count_until_above(FIRST_RUNS, half).found > half
     }
 
     /// Returns the changes whose weak point has made a check excuse the grant of a lease in this run.
