@@ -25,11 +25,12 @@ const COMMANDS: [(&str, &[&str]); 6] = [
 
 /// The options in groups, by their long names, or else their letters. Options that are not listed come first, under
 /// "Options". The groups for operators come before those for specialists.
-const OPTIONS: [(&str, &str); 17] = [
+const OPTIONS: [(&str, &str); 18] = [
     ("Search", "seed seeds property all count quick fail-fast search in campaigns at-least no-worlds"),
     ("Part of the run", "at from to"),
     ("Inputs", "from-image outage status etc observed outages length"),
-    ("Your cluster", "product storage release reconnect io-timeout watchdog no-path-retry hosts domains machines vms"),
+    ("Your cluster", "product storage release reconnect hosts domains machines vms"),
+    ("Your timeouts", "io-timeout watchdog no-path-retry"),
     ("Certificates", "tls ca showcerts"),
     ("Contents", "uuid vm disk block format description remote-path"),
     ("Sizes", "Z A"),

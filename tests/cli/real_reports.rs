@@ -54,6 +54,7 @@ fn the_hosts_have_run_the_commands_of_each_report_and_printed_its_output() {
 
 #[test]
 #[ignore = "needs QEMU, an idle computer, and the variables REPORT and SUITE"]
+#[expect(clippy::disallowed_methods, reason = "a test has no arguments")]
 fn record_a_report() {
     let variable = |name| std::env::var(name).expect(name);
     let (report, suite) = (variable("REPORT"), variable("SUITE"));

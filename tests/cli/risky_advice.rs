@@ -543,7 +543,7 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         input: |_, evidence| tune_for("ovirt", if evidence { 75 } else { 400 }),
     },
     Advice {
-        words: "Shut down all other VMs, and put the other storage domains into maintenance",
+        words: "Shut down all other VMs. Put the other domains into maintenance",
         evidence: "a tested setting differs from today's",
         source: "the scenario mixed-io-timeouts",
         input: |_, evidence| tune_for("ovirt-hosted", if evidence { 75 } else { 400 }),

@@ -339,7 +339,7 @@ impl<'a> Message<'a> {
 
 /// Whether a message, after its tag, says that an I/O got no answer. -202 is SANLK_AIO_TIMEOUT.
 fn has_timed_out(rest: &str) -> bool {
-    let is_of_release = rest.starts_with("release_token timeout ") || rest.starts_with("release async timeout ");
+    let is_of_release = rest.starts_with("release_token timeout") || rest.starts_with("release async timeout");
     is_of_release || rest.split(' ').any(|word| word.trim_end_matches([',', ';', ')']) == "-202")
 }
 

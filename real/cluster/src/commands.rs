@@ -150,6 +150,7 @@ impl<'a> Commands<'a> {
             };
             for lockspace in 0..lockspaces.len() as u8 {
                 let area = self.lockspace(LockspaceIx(lockspace), 0);
+                let timeout = self.trial.setup.lockspace(LockspaceIx(lockspace)).io_timeout;
                 lines.push(format!("sanlock client init -s {area} -o {timeout}{}", kind(lockspace)));
             }
             for (resource, plan) in (0..).zip(resources) {
@@ -223,8 +224,17 @@ impl<'a> Commands<'a> {
         self.trial.setup.lvm.lock(lock).name.replace('-', "--").replace('/', "-")
     }
 
+    /// Joins all lockspaces of plain leases side by side, as a simulated host does.
+    pub(crate) fn join_all(&self, host: Host) -> String {
+        let mut script = String::new();
+        for lockspace in 0..self.trial.scenario.lockspaces.len() as u8 {
+            script += &format!("{} & joins=\"$joins $!\"\n", self.join(host, LockspaceIx(lockspace)));
+        }
+        script + "for join in $joins; do wait $join || failed=1; done; exit ${failed:-0}"
+    }
+
     /// Joins a lockspace of plain leases, unless the host has joined it.
-    pub(crate) fn join(&self, host: Host, lockspace: LockspaceIx) -> String {
+    fn join(&self, host: Host, lockspace: LockspaceIx) -> String {
         let plan = &self.trial.scenario.hosts[usize::from(host.0)];
         let own_timeout = self.trial.scenario.own_io_timeout(lockspace.0.into()).map(u64::from);
         let (area, timeout) = (self.lockspace(lockspace, plan.host_id), own_timeout.unwrap_or(plan.io_timeout.low));

@@ -74,7 +74,7 @@ impl Mount {
         let (says_soft, says_hard) = (table.has("soft"), table.has("hard"));
         let timeo = table.number("timeo")?.map_or(Mount::VDSM.timeo, |found| found.value as u32);
         let retrans = table.number("retrans")?.map_or(Mount::VDSM.retrans, |found| found.value as u32);
-        let is_hard = table.flag("hard")?;
+        let is_hard = table.flag_or("hard", false)?;
         let is_soft = table.flag_or("soft", !is_hard)?;
         let version = table.word("vers", &[("3", false), ("4.2", true)])?;
         let Some((key, at)) = stated else { return Ok(None) };

@@ -1,4 +1,4 @@
-//! The *plan*: the tested advice for a stated cluster, or the reason why no setting is safe there.
+//! The *plan of a change*: the tested advice for a stated cluster, or the reason why no setting is safe there.
 
 mod refusal;
 mod settings;

@@ -1,4 +1,4 @@
-//! The *wait*: how long a host lets the I/O of a VM wait for a silent storage. It must outlast the outages that the leases
+//! The *wait for storage*: how long a host lets the I/O of a VM wait for a silent storage. It must outlast the outages that the leases
 //! survive, or the VM gets errors. It must also end before the watchdog fires, because a VM cannot be killed meanwhile.
 
 use crate::formulas::{POLLING_INTERVAL, Setting};

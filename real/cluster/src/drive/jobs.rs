@@ -8,7 +8,7 @@ use crate::record::ProcedureRun;
 use explain::procedures::{self, Names, Procedure, Step};
 use lease_core::api::Mode;
 use model::lvm::{LvmCommand, LvmVerb};
-use model::setup::{Host, LockspaceIx, ResourceIx};
+use model::setup::{Host, ResourceIx};
 use scenarios::{Command, LvmOrder, LvmPlan, Moment, ScriptedEvent};
 
 /// How long both hosts have a volume in a migration, unless its event says so.
@@ -23,8 +23,8 @@ pub(super) enum Job {
     Shell(String),
     /// Starts the group with this index if necessary. Then the host tries to activate what it wants there.
     Tend(u8),
-    /// Joins a lockspace of plain leases if necessary.
-    Join(LockspaceIx),
+    /// Joins the lockspaces of plain leases if necessary.
+    Join,
     Lvm(LvmCommand, Option<Migration>),
     /// A step of the procedure with this index in the record, and whether it is the last.
     Step {
@@ -153,13 +153,12 @@ impl Driver<'_> {
 
     fn choose_jobs(&mut self, host: Host) {
         let scenario = &self.trial.scenario;
-        for index in 0..scenario.lockspaces.len() as u8 {
-            if scenario.lvm.is_empty() {
-                let state = self.state(host);
-                if state.is_disturbed || !state.joined.contains(&index) {
-                    self.queue(host, Job::Join(LockspaceIx(index)));
-                }
-            } else if self.state(host).joined.remove(&index)
+        let state = self.state(host);
+        if scenario.lvm.is_empty() && (state.is_disturbed || state.joined.is_empty()) {
+            self.queue(host, Job::Join);
+        }
+        for index in 0..scenario.lvm.groups.len() as u8 {
+            if self.state(host).joined.remove(&index)
                 || self.volumes().any(|lock| self.group_of(lock) == index && self.follower.mode(host, lock).is_some())
             {
                 self.queue_activations(host, index);
@@ -200,7 +199,7 @@ impl Driver<'_> {
         let with_users = |script: String| format!("{script}\nstatus=$?; volumes use{devices};{awaited} exit $status");
         let script = match job {
             Job::Boot(script) | Job::Shell(script) => return Some(script.clone()),
-            Job::Join(lockspace) => return Some(self.commands.join(host, *lockspace)),
+            Job::Join => return Some(self.commands.join_all(host)),
             Job::Tend(group) => {
                 let has_run = |procedure: &Procedure| self.record.procedures.iter().any(|it| it.name == procedure.name);
                 return Some(self.commands.tend(*group, has_run));
@@ -249,8 +248,8 @@ impl Driver<'_> {
                 return Ok(());
             }
             Job::Tend(group) if is_done => self.queue_activations(host, group),
-            Job::Join(lockspace) if is_done => drop(self.state(host).joined.insert(lockspace.0)),
-            Job::Shell(_) | Job::Tend(_) | Job::Join(_) => {}
+            Job::Join if is_done => self.state(host).joined = (0..self.trial.setup.lockspaces.len() as u8).collect(),
+            Job::Shell(_) | Job::Tend(_) | Job::Join => {}
             Job::Lvm(command, migration) => {
                 let mode = match command.verb {
                     LvmVerb::Share => Some(Mode::Shared),

@@ -188,21 +188,21 @@ pub static SECTIONS: &[Section] = sections! {
         "no_path_retry": Text(retries::VALUES), Follows("as in `[cluster]`", "16");
         /// With `kind = "nfs"`, the mount option of this name, in tenths of a second. The mount options stand in place
         /// of `fails_after`. If a file has one of them, the others are those of vdsm.
-        "timeo": Number(10, 6000), Follows("100 beside another mount option", "100");
+        "timeo": Number(10, 6000), Means("100 beside another mount option");
         /// The mount option of this name. On a soft mount, the I/O of a VM fails after `timeo` × (`retrans` + 1).
-        "retrans": Number(1, 100), Follows("3 beside another mount option", "3");
+        "retrans": Number(1, 100), Means("3 beside another mount option");
         /// Whether the mount is soft, so that I/O fails at some time.
-        "soft": Flag, Follows("`true` beside another mount option", "true");
+        "soft": Flag, Means("`true` beside another mount option");
         /// Whether the mount is hard, so that I/O waits until the path is back.
-        "hard": Flag, Is("false");
+        "hard": Flag, Means("the opposite of `soft`");
         /// The version of NFS.
         "vers": Word(&[
             ("3", "Each I/O fails when its own time is over."),
             ("4.2", "No I/O fails in the first 90 s of an outage. One whose time is over by then waits as long again."),
-        ]), Follows("`\"3\"` beside another mount option", "\"3\"");
+        ]), Means("`\"3\"` beside another mount option");
         /// How long a host needs to use the storage again when a cut is over, as for iSCSI's new login. Until then its
         /// path hangs, and a further cut continues the outage.
-        "reconnect": Duration, Follows("no time, or what Linux needs with the mount options", "\"0s..15s\"");
+        "reconnect": Duration, Means("no time, or `\"0s..10s\"` with mount options");
     }
     "lockspace" in ["lockspace"] {
         /// The name of the lockspace.
@@ -210,7 +210,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// The disk that has the lockspace and its resources.
         "storage": STORAGE, FIRST_STORAGE;
         /// The io_timeout with which all hosts join this lockspace, in seconds. `--set io_timeout` does not change it.
-        "io_timeout": Number(3, 255), Follows("that of each host", "10");
+        "io_timeout": Number(3, 255), Means("that of each host");
         /// The kind of lease of the lockspace and its resources.
         "leases": LEASES, Is("\"classic\"");
         /// Whether the leases of a silent host expire. If not, they stay until another host marks it dead.

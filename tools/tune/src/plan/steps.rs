@@ -64,17 +64,17 @@ fn of_ovirt(statement: &Statement, changes_io_timeout: bool) -> Vec<String> {
 
 fn of_hosted_engine(statement: &Statement) -> Vec<String> {
     let (fields, files) = match statement.is_on_nfs() {
-        true => (" Set their Timeout and Retransmissions.", "vdsm.conf and hosted-engine.conf"),
+        true => ("; edit them", "vdsm.conf and hosted-engine.conf"),
         false => ("", "vdsm.conf and /etc/multipath/conf.d"),
     };
     vec![
-        format!("Shut down all other VMs, and put the other storage domains into maintenance.{fields}"),
+        format!("Shut down all other VMs. Put the other domains into maintenance{fields}."),
         "Run `hosted-engine --set-maintenance --mode=global`, then `--vm-shutdown`.".to_owned(),
         format!(
-            "On all hosts, stop ovirt-ha-agent, ovirt-ha-broker and vdsmd, and leave each lockspace. Only then edit \
-             {files}, and reboot them."
+            "On all hosts, stop ovirt-ha-agent, ovirt-ha-broker and vdsmd, and leave each lockspace with \
+             `sanlock client rem_lockspace -s`. Only then edit {files}, and reboot them."
         ),
-        "Run `leaselab doctor`, set `--mode=none`, and activate the domains and VMs.".to_owned(),
+        "Run `leaselab doctor --etc /etc`, set `--mode=none`, and start the rest.".to_owned(),
     ]
 }
 
@@ -151,14 +151,14 @@ fn of_agents(statement: &Statement, seen: f64) -> Vec<String> {
     let mut limits = Vec::new();
     if seen > Setting::new(USUAL_IO_TIMEOUT).survives() {
         limits.push(format!(
-            "Not saved: the agents' own lockspace keeps io_timeout {USUAL_IO_TIMEOUT}. They rejoin; no VM is lost."
+            "Only the agents' own lockspace keeps io_timeout {USUAL_IO_TIMEOUT}. They rejoin; no VM is lost."
         ));
     }
     if seen >= NEAR_BAD_HEALTH {
         limits.push("An agent may end and boot the manager's VM if that is silent for 300 s.".to_owned());
     }
     if statement.is_on_nfs() {
-        limits.push("Hosts without an agent mount the manager's domain as before.".to_owned());
+        limits.push("Hosts without an agent keep the old mount, so give each host one.".to_owned());
     }
     limits
 }
