@@ -359,7 +359,7 @@ fn ending<'a>(event: &[&'a Explanation]) -> Option<&'a str> {
 }
 
 /// Tells what the messages of an event mean, the most telling first. `is_open`: whether it may still go on.
-/// Otherwise it is told briefly.
+/// If not, the text is brief.
 fn story(event: &[&Explanation], is_open: bool) -> String {
     let mut messages = event.iter().filter(|message| message.id != "host-reset");
     let Some(first) = messages.next() else { return "nothing more.".to_owned() };

@@ -30,7 +30,7 @@ impl Statement {
         matches!(self.site.product, Product::Ovirt | Product::OvirtHosted)
     }
 
-    /// Returns the wait that hosts have if nobody has tuned them for an outage: vdsm's or Linux's mount, or the
+    /// Returns the wait that hosts have before any tuning for an outage: vdsm's or Linux's mount, or the
     /// `no_path_retry` that fits `today`.
     pub fn usual_wait(&self, today: &Setting) -> Wait {
         match (self.is_on_nfs(), self.is_ovirt()) {
