@@ -69,6 +69,7 @@ impl Acquire {
 
     /// Starts the compare-and-write that makes this instance the owner of the next version.
     pub(super) fn start_swap(&mut self, worker: u8, cx: &mut Cx<'_>) -> Progress {
+        assert!(self.token.is_caw(), "a classic lease is not taken without a ballot");
         let (found, stamp) = (self.found_leader(), cx.now.second().stamp());
         let Token { host, generation, .. } = self.token;
         let leader = Leader {

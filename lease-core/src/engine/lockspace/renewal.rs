@@ -126,6 +126,12 @@ impl Lockspace {
             cx.covered(Coverage::RenewalTooOld);
             return self.fail_renewal(id, Refusal::Aborted, cx);
         }
+        // Only 5.1.1 goes on with the generation of a late dead mark.
+        let is_own_generation = found.owner_generation == self.generation || cx.config.profile.follows_5();
+        assert!(
+            found.owner_id == self.host_id && is_own_generation,
+            "a host renews only the instance that it joined as"
+        );
         cx.mark_renewal(&found, &self.record);
         // The stamp is taken before the write is submitted, so an age that is counted from it is never too small. That
         // is the safe side (safety-argument SA10).
