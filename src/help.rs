@@ -41,7 +41,7 @@ const OPTIONS: [(&str, &str); 18] = [
         "output trace report json junit csv perfetto keep-image export",
     ),
     ("The real sanlock", "sanlock wdmd"),
-    ("Real hosts", "cluster suite overlay outputs"),
+    ("Emulated hosts", "cluster suite overlay outputs"),
     ("Rare bugs and long searches", "generated sanlock-5 keep-scenario guided route estimate shard"),
     ("Model checker", "bfs stateright no-reduction stuck-states serve"),
     ("Root causes", "root-causes states"),

@@ -166,7 +166,7 @@ pub fn document() -> String {
          A scenario with a star goes beyond the [fault model](../concepts/fault-model.md#the-fault-model), so its two owners are no bug of sanlock.\n\n\
          {}\n### Two hosts write to one volume\n\n\
          In these scenarios of [shared LVM](../guides/shared-lvm.md), sanlock and wdmd are real, and lvmlockd is simulated.\n\
-         [Some were also tried on real hosts](lvm.md#what-ends-with-two-writers).\n\n{}",
+         [Some were also tried on emulated hosts](lvm.md#what-ends-with-two-writers).\n\n{}",
         table(Property::Exclusion),
         table(Property::ActiveVolume)
     );

@@ -37,7 +37,7 @@ const NOT_DRAWN: &[(&str, Reason)] = &[
     ("*.init event.init-as event.format", Beyond("Nothing is initialised while it is used.")),
     ("event.join-as.offset", Beyond("Each sector has one writer.")),
     ("*.repeat-report", Beyond("A report of a host reaches the manager at most once.")),
-    ("incident site host.label event.procedure", Irrelevant("only reports and real hosts read them")),
+    ("incident site host.label event.procedure", Irrelevant("only reports and emulated hosts read them")),
     (
         "expect.hardened expect.sanlock_3_8_5 expect.sanlock_5_1 expect.without_leases expect.bugs expect.pinned \
          expect.never expect.kills_allowed_on expect.max_downtime run.bound",

@@ -1,4 +1,4 @@
-//! Tests how `doctor` compares outputs: of real hosts, of simulated ones, and model-written ones.
+//! Tests how `doctor` compares outputs: of emulated hosts, of simulated ones, and model-written ones.
 
 use crate::operators_hosts::{check, with_files};
 use crate::support::{folder, leaselab_in, read, root, shell};

@@ -256,13 +256,13 @@ fn the_hosts_collect_with_the_commands_of_the_guide() {
 }
 
 #[test]
-fn what_real_hosts_cannot_repeat_is_refused_by_name_before_anything_starts() {
+fn what_emulated_hosts_cannot_repeat_is_refused_by_name_before_anything_starts() {
     let folder = folder("cluster-refusals");
     let group = "[[volume_group]]\nname = \"vg0\"\n";
     let cases = [
         (
             format!("{group}[[event]]\nat = \"5s\"\nhost = \"A\"\ndo = \"reads-fail\"\n"),
-            "x.toml:3: expected an event that real hosts can repeat, found `reads-fail`",
+            "x.toml:3: expected an event that emulated hosts can repeat, found `reads-fail`",
         ),
         (format!("{group}[[event]]\nat = \"5s\"\ndo = \"cut\"\nstate = \"gone\"\n"), "`cut` with another state"),
         (format!("{group}[[event]]\nat = \"5s\"\ndo = \"list-group\"\nprocedure = \"pray\"\n"), "found \"pray\""),
@@ -296,7 +296,7 @@ fn guests_of(folder: &Path) -> usize {
 
 #[test]
 #[ignore = "needs QEMU, an idle computer and ten minutes"]
-fn real_hosts_repeat_two_records_and_end_with_the_command() {
+fn emulated_hosts_repeat_two_records_and_end_with_the_command() {
     let folder = folder("cluster-runs");
     for (name, suite, harm) in
         [("lvm-reset-of-the-services", "debian-12", "vg0/db"), ("caw-daemon-crash", "unstable", "LS:R1")]

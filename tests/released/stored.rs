@@ -1,5 +1,5 @@
 //! Tests that files from earlier releases can still be opened, and have the same results: scenarios, state spaces,
-//! traces, pages, parts of campaigns, estimates, records of real hosts, and images of lease disks. `flags.tsv` has a
+//! traces, pages, parts of campaigns, estimates, records of emulated hosts, and images of lease disks. `flags.tsv` has a
 //! call with the files of a gate.
 
 use super::calls::{STORED, breaks, call, kept};
@@ -133,7 +133,7 @@ fn a_page_gives_its_trace_and_its_scenario() {
 
 /// Only QEMU could write a new record, so this test reads stored ones, and writes them again.
 #[test]
-fn records_of_real_hosts_keep_their_keys_and_values() {
+fn records_of_emulated_hosts_keep_their_keys_and_values() {
     for name in ["adoption-by-option.json", "daemon-crash.19.json", "lvm-changes-at-once.json"] {
         let stored: Value = serde_json::from_slice(STORED.bytes(name)).expect("it is JSON");
         let record: cluster::Record = serde_json::from_value(stored.clone()).expect(name);

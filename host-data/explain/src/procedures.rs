@@ -1,5 +1,5 @@
 //! The procedures for shared LVM. Each command that leaselab advises for a lock service or a group's locks is here, and
-//! nowhere else. Terminal, pages and manual print these steps, and real hosts run them.
+//! nowhere else. Terminal, pages and manual print these steps, and emulated hosts run them.
 //!
 //! `procedures/table.rs` has the procedures, and `procedures/printed.rs` writes them for people.
 
@@ -24,7 +24,7 @@ pub struct Procedure {
     pub caution: &'static str,
     /// The releases of LVM for which it works, each by the last number of 2.03.N. `u32::MAX` leaves a range open.
     pub releases: &'static [RangeInclusive<u32>],
-    /// The releases of LVM with which it has worked on real hosts, such as `2.03.16`.
+    /// The releases of LVM with which it has worked on emulated hosts, such as `2.03.16`.
     pub tried: &'static [&'static str],
     /// Whether all hosts of the group run the steps together. Otherwise one host does.
     pub is_for_all_hosts: bool,

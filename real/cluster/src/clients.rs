@@ -23,7 +23,7 @@ const REFUSALS_APART: u64 = 20 * SECOND;
 const NEVER: Range = Range::secs(1_000_000, 1_000_000);
 
 /// Returns the trial of the first seed that has two owners in each prediction, if the scenario expects them. A seed
-/// that needs a lucky timing would say nothing about real hosts. Without such a seed, returns the closest one.
+/// that needs a lucky timing would say nothing about the real programs. Without such a seed, returns the closest one.
 pub(crate) fn telling_trial(scenario: &Scenario, profile: ProfileName, of_seed: &dyn Fn(u64) -> Trial) -> Trial {
     let expects = scenario.expected(profile).names(Property::Exclusion.id());
     let mut best = (0, of_seed(0));

@@ -64,7 +64,7 @@ fn formatted_disks(commands: &Commands<'_>, image: &Image, folder: &Path, watch:
 }
 
 /// Sets the wall clock before a script. A snapshot still has the time at which it was made.
-#[expect(clippy::disallowed_methods, reason = "the logs of real hosts have real times")]
+#[expect(clippy::disallowed_methods, reason = "the logs of emulated hosts have real times")]
 pub(crate) fn with_date(script: &str) -> String {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     format!("date -s @{} >/dev/null\n{script}", now.as_secs())

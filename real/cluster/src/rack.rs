@@ -95,7 +95,7 @@ pub(crate) struct Rack<'a> {
 
 impl<'a> Rack<'a> {
     /// Returns a rack without guests. The transcript goes to `folder`, and each host's outputs to a folder of its name.
-    #[expect(clippy::disallowed_methods, reason = "real hosts run in real time")]
+    #[expect(clippy::disallowed_methods, reason = "emulated hosts run in real time")]
     pub(crate) fn new(folder: &Path, hosts: Vec<String>, step: &str, watch: Watch<'a>) -> Result<Rack<'a>, String> {
         let names: Vec<_> = ["array".to_owned()].into_iter().chain(hosts).collect();
         names[1..].iter().try_for_each(|name| fs::create_dir_all(folder.join(name))).map_err(about(folder))?;

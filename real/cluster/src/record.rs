@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 const FORMAT: &str = "leaselab-cluster";
 const VERSION: u32 = 1;
 
-/// What real hosts did in a trial.
+/// What emulated hosts did in a trial.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Record {

@@ -1,4 +1,4 @@
-//! Says which scenarios real hosts can run.
+//! Says which scenarios emulated hosts can run.
 
 use crate::SECOND;
 use explain::procedures;
@@ -18,7 +18,7 @@ const DISKS_MAX: usize = 16;
 /// The data of plain leases begins at this byte of a disk, so their areas must lie before it.
 pub(crate) const DATA_OFFSET: u64 = 256 << 20;
 
-/// The faults that real hosts can have, with LVM and without it.
+/// The faults that emulated hosts can have, with LVM and without it.
 const FAULTS: [Fault; 11] = [
     Fault::CutOne,
     Fault::CutAll,
@@ -35,18 +35,20 @@ const FAULTS: [Fault; 11] = [
 /// These faults only prolong the end of a client. A trial leaves them out, and says so.
 pub(crate) const FAULTS_LEFT_OUT: [Fault; 2] = [Fault::IgnoreTerm, Fault::SlowDeath];
 
-/// Checks that real hosts can run a scenario. The error names the first event or setting that they cannot repeat.
+/// Checks that emulated hosts can run a scenario. The error names the first event or setting that they cannot repeat.
 pub fn check(scenario: &Scenario) -> Result<(), String> {
     let file = &scenario.file;
     if let Some((event, what)) = scenario.script.iter().find_map(|it| Some((it, unrepeatable_event(scenario, it)?))) {
-        return Err(format!("{file}:{}: expected an event that real hosts can repeat, found {what}", event.line));
+        let line = event.line;
+        return Err(format!("{file}:{line}: expected an event that emulated hosts can repeat, found {what}"));
     }
     if let Some((event, name)) = scenario.lvm.procedures.iter().find(|(_, name)| procedures::named(name).is_none()) {
         let (line, all) = (scenario.script[*event].line, procedures::ALL.map(|it| it.name).join(", "));
         return Err(format!("{file}:{line}: procedure: expected one of {all}, found \"{name}\""));
     }
     let found = unrepeatable_fault(scenario).or_else(|| unrepeatable_setting(scenario));
-    found.map_or(Ok(()), |what| Err(format!("{file}: expected a scenario that real hosts can repeat, found {what}")))
+    found
+        .map_or(Ok(()), |what| Err(format!("{file}: expected a scenario that emulated hosts can repeat, found {what}")))
 }
 
 fn unrepeatable_event(scenario: &Scenario, event: &ScriptedEvent) -> Option<String> {

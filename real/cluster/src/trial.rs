@@ -1,7 +1,7 @@
 //! The *trial*: a scenario with fixed times, which the cluster and the simulator both run.
 //!
 //! The seed draws each time and setting that the file gives as a range. The ranges that a trial still has are
-//! *allowances*: the cluster acts at the lower end, but real hosts need some time that the simulator does not model. So
+//! *allowances*: the cluster acts at the lower end, but emulated hosts need some time that the simulator does not model. So
 //! the simulator draws from the whole range, and its runs together are the prediction.
 
 use crate::image::Releases;

@@ -88,7 +88,7 @@ pub(crate) fn run(folder: &Path, arguments: &str) -> String {
     output
 }
 
-/// Whether a command is a run on real hosts. Panics if there is no record of that run.
+/// Whether a command is a run on emulated hosts. Panics if there is no record of that run.
 fn is_recorded(arguments: &str) -> bool {
     let ["confirm", scenario, "--cluster", ..] = arguments.split(' ').collect::<Vec<_>>()[..] else { return false };
     let mut records = Vec::new();

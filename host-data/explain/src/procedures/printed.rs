@@ -64,8 +64,8 @@ impl Procedure {
             (first, last) => format!("2.03.{first} to 2.03.{last}"),
         });
         let tried = match self.tried {
-            [] => "not tried on real hosts".to_owned(),
-            releases => format!("tried on real hosts with {}", releases.join(" and ")),
+            [] => "not tried on emulated hosts".to_owned(),
+            releases => format!("tried on emulated hosts with {}", releases.join(" and ")),
         };
         format!("For LVM {}; {tried}.", ranges.collect::<Vec<_>>().join(" and "))
     }

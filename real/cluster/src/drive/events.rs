@@ -1,4 +1,4 @@
-//! Carries out the events of a trial on real hosts.
+//! Carries out the events of a trial on emulated hosts.
 
 use super::jobs::Job;
 use super::{Driver, Due, guest_of};
@@ -84,7 +84,7 @@ impl Driver<'_> {
             Command::Acquire(process, resource) => self.acquire(host, process, ResourceIx(resource)),
             Command::Release(process, _) => self.end_client(host, process, true),
             Command::Exit(process) => self.end_client(host, process, false),
-            _ => return Err(format!("real hosts cannot repeat `{}`", event.word)),
+            _ => return Err(format!("emulated hosts cannot repeat `{}`", event.word)),
         }
         Ok(())
     }

@@ -132,7 +132,7 @@ impl Adviser<'_> {
                 "Reboot a host whose lvmlockd has died",
                 "In a group that fences, do not start the group again: that replaces the key by which others fence the \
                  host. Deactivate the volumes, and reboot the host. Adoption is no way out: LVM then refuses all \
-                 activations and changes there. That is read from LVM's source, and was not tried on real hosts.",
+                 activations and changes there. That is read from LVM's source, and was not tried on emulated hosts.",
                 None,
             ),
             Hazard::OrphanLeft => Advice::by(
@@ -145,7 +145,7 @@ impl Adviser<'_> {
                 "Have the storage keep its reservations",
                 "The group's setting ptpl asks it to keep them through a power loss, from each host's next start on; \
                  `leaselab explain set-up-fencing` has that step. Power a fenced host off before its storage returns: its \
-                 volumes are still active. On real hosts, a fenced host wrote again once the keys were gone. That ptpl \
+                 volumes are still active. On emulated hosts, a fenced host wrote again once the keys were gone. That ptpl \
                  prevents this is read from LVM's source, and was not tried.",
                 None,
             ),
@@ -153,13 +153,13 @@ impl Adviser<'_> {
                 "Give each host its own host id",
                 "Compare host_id in /etc/lvm/lvmlocal.conf on all hosts before a new one starts a group. Only classic \
                  leases refuse the second host, and with sanlock 5 a new group has compare-and-write leases by default \
-                 (both seen on real hosts). For classic ones: `leaselab explain classic-leases`",
+                 (both seen on emulated hosts). For classic ones: `leaselab explain classic-leases`",
                 procedures::CLASSIC_LEASES.scenario,
             ),
             Hazard::ConversionFailed => Advice::new(
                 "End a migration whose conversion fails",
                 "If `lvchange -asy` fails on the source, its lock may be shared on disk all the same. Activate the volume on \
-                 no other host until `lvchange -an` has succeeded on the source. This was not tried on real hosts.",
+                 no other host until `lvchange -an` has succeeded on the source. This was not tried on emulated hosts.",
                 None,
             ),
         }
@@ -176,7 +176,7 @@ impl Adviser<'_> {
         });
         if has_shared && !self.has_timeout() && !plan.join_watchdog {
             let text = "A shared lock expires in spite of notimeout, and lvmlockd then removes no key. So leave nowatchdog \
-                out of `--setlockargs` for a group whose volumes are ever shared, as in a live migration. Real hosts had two \
+                out of `--setlockargs` for a group whose volumes are ever shared, as in a live migration. Emulated hosts had two \
                 writers with nowatchdog, and were not tried without it.";
             return Some(Advice::new("Keep the watchdog where volumes are shared", text, None));
         }
@@ -184,7 +184,7 @@ impl Adviser<'_> {
             watchdog device, run wdmd, and start sanlock with `-w 1`, not `-w 0`. Change that with a reboot of the host.";
         let advice = Advice::new("Run sanlock with a watchdog", text, "lvm-storage-lost");
         let of_kill = || {
-            let text = "If lvmlockd is killed before sanlock has read its request, sanlock releases all its locks. Real hosts \
+            let text = "If lvmlockd is killed before sanlock has read its request, sanlock releases all its locks. Emulated hosts \
                 showed that with LVM 2.03.31, while sanlock was stopped. So kill no lock service while a volume is \
                 active. If a command hangs for good, reboot the host.";
             let advice = Advice::new("Do not kill lvmlockd while a volume is active", text, "lvm-reset-by-a-reboot");
@@ -193,7 +193,7 @@ impl Adviser<'_> {
         (!plan.use_watchdog).then_some(advice).or_else(of_kill)
     }
 
-    /// Returns what to do if a volume is active on two real hosts.
+    /// Returns what to do if a volume is active on two of the user's hosts.
     fn for_overlap(&self) -> Option<Advice> {
         let (Some(Subject::Lease(lock)), Some(_)) = (self.account.finding.subject, self.account.finding.overlap) else {
             return None;
