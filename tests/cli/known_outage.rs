@@ -1,24 +1,14 @@
 //! From an outage of known length to settings and to a gate: `tune`, `what-if` and `doctor` agree, and the simulator
 //! confirms them.
 
-use crate::support::{
-    depth, folder, is_deep, is_misuse, json, leaselab, leaselab_in, printed, read, stdout, unwrapped,
-};
+use crate::support::{depth, folder, is_deep, is_misuse, json, leaselab, read, run, stdout, unwrapped};
 use reports::account::harm;
 use scenarios::{Case, Scenario};
 use serde_json::Value;
-use std::path::Path;
 use tune::answer::{Current, Outages, answer};
 use tune::length::Length;
 use tune::scenario::Trial;
 use tune::simulated::simulated;
-
-#[track_caller]
-fn run(folder: &Path, command: &str, status: i32) -> String {
-    let output = leaselab_in(folder, command);
-    assert_eq!(output.status.code(), Some(status), "{command}: {}", printed(&output));
-    stdout(&output)
-}
 
 fn text_of(command: &str) -> String {
     unwrapped(&stdout(&leaselab(command)))

@@ -1,7 +1,7 @@
 //! A violation is the same in each form that leaselab gives it, whichever check has found it.
 
 use crate::pages;
-use crate::support::{assert_misuse, folder, json, leaselab_in, printed, read, stdout, unwrapped};
+use crate::support::{assert_misuse, folder, json, leaselab_in, printed, read, run, stdout, unwrapped};
 use model::history::{Property, Symptom};
 use std::path::Path;
 
@@ -19,13 +19,6 @@ const OF_WITNESSES: [(&str, &str, &str); 3] = [
 /// For each audit: its symptom, a scenario, and a mutant that breaks its rules there.
 const OF_AUDITS: [(Symptom, &str, &str); 2] =
     [(Symptom::CommandBreaksRule, "lvm-migration", "P13"), (Symptom::ManagerActsWithoutNeed, "vm-power-loss", "P16")];
-
-#[track_caller]
-fn run(folder: &Path, line: &str, status: i32) -> String {
-    let output = leaselab_in(folder, line);
-    assert_eq!(output.status.code(), Some(status), "{line}\n{}", printed(&output));
-    stdout(&output)
-}
 
 /// Returns the text that a reader sees of a page.
 fn page(folder: &Path, file: &str) -> String {

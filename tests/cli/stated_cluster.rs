@@ -1,9 +1,7 @@
 //! The user states the cluster once. `tune` then gives tested settings and steps for it, and its files carry the
 //! statement.
 
-use crate::support::{
-    depth, folder, is_deep, is_misuse, json, leaselab, leaselab_in, printed, read, stdout, unwrapped,
-};
+use crate::support::{depth, folder, is_deep, is_misuse, json, leaselab, leaselab_in, read, run, stdout, unwrapped};
 use scenarios::{Case, Product, ProfileName, RunRequest, Scenario, Site, Transport};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -12,13 +10,6 @@ use tune::formulas::Setting;
 use tune::scenario::Trial;
 use tune::statement::Statement;
 use tune::wait::{Wait, fitting_mount};
-
-#[track_caller]
-fn run(folder: &Path, command: &str, status: i32) -> String {
-    let output = leaselab_in(folder, command);
-    assert_eq!(output.status.code(), Some(status), "{command}: {}", printed(&output));
-    stdout(&output)
-}
 
 #[track_caller]
 fn check(text: &str, has: &[&str], lacks: &[&str]) {

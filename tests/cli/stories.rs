@@ -1,9 +1,7 @@
 //! A story points to the right place: to the hosts that a fault has hit, the lease of a violation, the harm that has
 //! made a gate red, and the run that it tells.
 
-use crate::support::{
-    assert_misuse, folder, leaselab_in, printed, read, root, sanlock_is_installed, stdout, unwrapped,
-};
+use crate::support::{assert_misuse, folder, leaselab_in, read, root, run, sanlock_is_installed, unwrapped};
 use std::path::Path;
 
 /// Four hosts, of which A and B each run a VM.
@@ -26,13 +24,6 @@ hosts = 2
 io_timeout = 3
 starts = "0s"
 "#;
-
-#[track_caller]
-fn run(folder: &Path, command: &str, status: i32) -> String {
-    let output = leaselab_in(folder, command);
-    assert_eq!(output.status.code(), Some(status), "{}", printed(&output));
-    stdout(&output)
-}
 
 fn write(folder: &Path, name: &str, text: &str) {
     std::fs::write(folder.join(name), text).unwrap();

@@ -100,6 +100,14 @@ pub(crate) fn leaselab_in(folder: &Path, arguments: &(impl Arguments + ?Sized)) 
     output(LEASELAB, folder, arguments)
 }
 
+/// Runs `leaselab` in a folder, checks its exit status, and returns its standard output.
+#[track_caller]
+pub(crate) fn run(folder: &Path, arguments: &str, status: i32) -> String {
+    let output = leaselab_in(folder, arguments);
+    assert_eq!(output.status.code(), Some(status), "{arguments}: {}", printed(&output));
+    stdout(&output)
+}
+
 /// Runs a line of the shell in a folder. In it, `leaselab` is the program under test.
 pub(crate) fn shell(folder: &Path, line: &str) -> Output {
     output("sh", folder, &["-c", &line.replace("leaselab ", "\"$0\" "), LEASELAB])
