@@ -63,7 +63,7 @@ impl Answers<'_> {
                 // Only seeds that ran to their end are counted.
                 screen.say(if judged.counts.seeds == 0 { "Up to the interrupt:\n" } else { "" })?;
                 described::print(account, &engine, &run.head().story, self.detail, screen)?;
-                described::print_advice(run, account, screen)?;
+                described::print_advice(run, account, self.detail, screen)?;
                 screen.lines(crash)?;
                 if let Some((sentence, command)) = reports::confirmed::of_run(run.head()) {
                     screen.prose(&format!("{sentence}\nConfirm: {command}\n"))?;

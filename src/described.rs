@@ -1,22 +1,23 @@
 //! Describes a run in two forms, and prints them: the *account* (a headline and a few steps, for all readers), and the
 //! *summary* (for engineers, down to single writes).
 
+mod advice;
+
+pub(crate) use advice::print_advice;
+
 use crate::arguments::Detail;
 use crate::interrupt::may_go_on;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
-use crate::selection::is_own;
-use crate::worse::is_split_brain;
 use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
 use model::history::Property;
 use model::{Event, Instant, Sink};
-use page::remedies::{NOT_TESTED, Remedies, general_advice, without_cause};
 use reports::account::{Account, Observer};
 use reports::outcome;
 use reports::results::CheckResult;
 use reports::story::Story;
-use scenarios::{Case, Outcome, ProfileName, Rerun, Run, RunRequest, Scenario, Trace, Verdict};
+use scenarios::{Case, Outcome, ProfileName, Rerun, RunRequest, Scenario, Trace};
 
 /// Receives the events of a run for both descriptions.
 pub(crate) struct Listener<'a> {
@@ -104,40 +105,6 @@ pub(crate) fn failure(judged: &CheckResult, profile: ProfileName, account: Optio
 /// Returns the line that names the engine of a recorded run.
 pub(crate) fn engine_of(run: &Trace) -> String {
     outcome::engine_line(run.profile, run.scenario.external.as_ref().map(|real| real.0.name()))
-}
-
-/// Prints what helps against the result of a run, in paragraphs that each end with an empty line.
-///
-/// The cause of a violation takes further runs. They are made for a split brain, and for any violation in a user's own
-/// scenario.
-pub(crate) fn print_advice(run: &dyn Run, account: &Account, screen: &mut Screen) -> Result<(), Misuse> {
-    let scenario = &run.head().scenario;
-    let is_worth_runs = match &account.verdict {
-        Verdict::Violated(violation) => is_split_brain(violation.property.rule().rank) || is_own(scenario),
-        _ => false,
-    };
-    let mut has_cause = false;
-    if is_worth_runs && scenario.external.is_none() && !screen.is_quiet {
-        let remedies = Remedies::of_few_runs(run, account, &may_go_on);
-        // The runs that an interrupt has left out might have found a cause.
-        if may_go_on() {
-            has_cause = remedies.cause.is_some();
-            match &remedies.cause {
-                Some(cause) => screen.titled("The cause", &format!("{}\n\n", cause.text))?,
-                None => screen.titled("The cause was not found", &format!("{}\n\n", without_cause(scenario)))?,
-            }
-            for remedy in &remedies.helpful {
-                let doubt = if remedy.proof.is_none() { format!(" {NOT_TESTED}") } else { String::new() };
-                screen.titled(&remedy.title, &format!("{}{doubt}\n\n", remedy.text))?;
-            }
-        }
-    }
-    for advice in general_advice(run.head(), account, has_cause) {
-        let command = advice.command().map(|command| format!("Simulate it: {command}\n"));
-        screen.titled(advice.title, &format!("{} {NOT_TESTED}\n{}\n", advice.text, command.unwrap_or_default()))?;
-        advice.procedures.iter().try_for_each(|procedure| screen.say(&(procedure.text() + "\n")))?;
-    }
-    Ok(())
 }
 
 /// Prints the account of a run and, with `--verbose`, its summary. `engine` has the lines that name the engine. Ends

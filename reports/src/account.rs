@@ -26,7 +26,7 @@ mod words;
 
 pub use advice::advice;
 #[doc(hidden)]
-pub use advice::{longest_reconnect, surviving_io_timeout, tune_command};
+pub use advice::{advice_for_lvm, longest_reconnect, reason_of_outage, surviving_io_timeout, tune_command};
 pub use aftermath::aftermath;
 pub use facts::Fact;
 pub(crate) use facts::{Kind, Narrator, Place};

@@ -78,8 +78,8 @@ fn remaining_violations(analysis: &SeedAnalysis) -> String {
 
 /// Lists each property with the number of seeds that violate it, or says "none".
 fn seeds_by_property(counts: &BTreeMap<&'static str, u64>) -> String {
-    match counts.is_empty() {
-        true => "none".to_owned(),
-        false => counts.iter().map(|(property, seeds)| format!("{property} {seeds}")).collect::<Vec<_>>().join(", "),
+    if counts.is_empty() {
+        return "none".to_owned();
     }
+    counts.iter().map(|(property, seeds)| format!("{property} {seeds}")).collect::<Vec<_>>().join(", ")
 }

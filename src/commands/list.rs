@@ -214,45 +214,52 @@ fn mutant_place(mutant: Mutant) -> String {
     }
 }
 
-/// Collects all scenarios, state spaces, properties, faults, behaviours, coverage marks, mutants and terms. Reading the
-/// catalogue is slow, so scenarios and state spaces stay empty unless they are among the `kinds`.
-fn listing(kinds: &[Kind]) -> Listing {
-    let read = |kind, all: fn() -> Vec<Scenario>| if kinds.contains(&kind) { all() } else { Vec::new() };
-    let scenarios = read(Kind::Scenario, catalogue).into_iter().map(|scenario| ListedScenario {
+fn listed_scenario(scenario: Scenario) -> ListedScenario {
+    ListedScenario {
         title: scenario.title().to_owned(),
         beyond: scenario.beyond,
         hosts: scenario.hosts.len(),
         hardened: scenario.expected(ProfileName::Hardened).to_string(),
-        sanlock_3_8_5: match scenario.can_run_under(ProfileName::Sanlock385) {
-            true => scenario.expected(ProfileName::Sanlock385).to_string(),
-            false => "-".to_owned(),
+        sanlock_3_8_5: if scenario.can_run_under(ProfileName::Sanlock385) {
+            scenario.expected(ProfileName::Sanlock385).to_string()
+        } else {
+            "-".to_owned()
         },
         sanlock_5_1: scenario.needs_sanlock_5().then(|| scenario.expected(ProfileName::Sanlock51).to_string()),
         without_leases: (!scenario.vms.is_empty()).then(|| scenario.expected(ProfileName::WithoutLeases).to_string()),
         name: scenario.name,
-    });
-    let worlds = read(Kind::World, worlds).into_iter().map(|world| {
-        let check = world.check.as_ref().expect("every world has it");
-        ListedWorld {
-            title: world.title().to_owned(),
-            beyond: world.beyond,
-            hosts: world.hosts.len(),
-            kind: match check.plan {
-                _ if world.contender().is_some() => "contender",
-                Plan::Ballots(_) => "ballots",
-                Plan::HostIds(_) => "host-ids",
-                Plan::Leases(_) => "leases",
-                Plan::Machines(_) => "machines",
-                Plan::Cluster(_) => "cluster",
-                Plan::Pool(_) => "pool",
-                Plan::Lvm(_) => "lvm",
-            },
-            long: check.long,
-            unique_states: check.unique(world.usual_profile()),
-            expected: world.profiles().map(|profile| (profile.id(), world.expected(profile).to_string())).collect(),
-            name: world.name,
-        }
-    });
+    }
+}
+
+fn listed_world(world: Scenario) -> ListedWorld {
+    let check = world.check.as_ref().expect("every world has it");
+    ListedWorld {
+        title: world.title().to_owned(),
+        beyond: world.beyond,
+        hosts: world.hosts.len(),
+        kind: match check.plan {
+            _ if world.contender().is_some() => "contender",
+            Plan::Ballots(_) => "ballots",
+            Plan::HostIds(_) => "host-ids",
+            Plan::Leases(_) => "leases",
+            Plan::Machines(_) => "machines",
+            Plan::Cluster(_) => "cluster",
+            Plan::Pool(_) => "pool",
+            Plan::Lvm(_) => "lvm",
+        },
+        long: check.long,
+        unique_states: check.unique(world.usual_profile()),
+        expected: world.profiles().map(|profile| (profile.id(), world.expected(profile).to_string())).collect(),
+        name: world.name,
+    }
+}
+
+/// Collects all scenarios, state spaces, properties, faults, behaviours, coverage marks, mutants and terms. Reading the
+/// catalogue is slow, so scenarios and state spaces stay empty unless they are among the `kinds`.
+fn listing(kinds: &[Kind]) -> Listing {
+    let read = |kind, all: fn() -> Vec<Scenario>| if kinds.contains(&kind) { all() } else { Vec::new() };
+    let scenarios = read(Kind::Scenario, catalogue).into_iter().map(listed_scenario);
+    let worlds = read(Kind::World, worlds).into_iter().map(listed_world);
     let injection = |fault: &Fault| match fault.trigger() {
         Trigger::Timed => "by the clock",
         Trigger::Io => "an I/O",
@@ -260,7 +267,9 @@ fn listing(kinds: &[Kind]) -> Listing {
         Trigger::Client => "a client",
     };
     // The profiles have the behaviours of the engine. Those of wdmd, vdsm and libvirt are only weak points.
-    let variant = |profile: Profile, name| profile.table().into_iter().find(|(known, _)| *known == name).map(|it| it.1);
+    let variant = |profile: Profile, name| {
+        profile.table().into_iter().find(|(known, _)| *known == name).map(|(_, variant)| variant)
+    };
     let behaviours = weak_points::all().map(|point| ListedBehaviour {
         name: point.behaviour,
         sanlock_3_8_5: variant(Profile::SANLOCK_3_8_5, point.behaviour).unwrap_or(point.flaw),
@@ -277,7 +286,7 @@ fn listing(kinds: &[Kind]) -> Listing {
     Listing {
         format: "leaselab-list",
         version: 1,
-        recipes: recipes::ALL.iter().map(|it| ListedRecipe { name: it.name, title: it.title() }).collect(),
+        recipes: recipes::ALL.iter().map(|recipe| ListedRecipe { name: recipe.name, title: recipe.title() }).collect(),
         scenarios: scenarios.collect(),
         worlds: worlds.collect(),
         properties: Property::ALL
@@ -338,7 +347,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     let words = &arguments.filter.words[..];
     let kind_of =
-        |word: &String| Kind::ALL.into_iter().find(|kind| kind.words().iter().any(|it| is_same_name(it, word)));
+        |word: &String| Kind::ALL.into_iter().find(|kind| kind.words().iter().any(|known| is_same_name(known, word)));
     match words.first().and_then(kind_of) {
         Some(kind) => print(&[kind], &words[1..], &arguments.filter, screen),
         None => print(&Kind::ALL, words, &arguments.filter, screen),
@@ -363,19 +372,7 @@ fn print(kinds: &[Kind], words: &[String], filter: &Filter, screen: &mut Screen)
         listing.retain(&is_wanted).into_iter().filter(|section| !section.rows.is_empty()).collect::<Vec<_>>();
     filter.json.put(&listing, screen)?;
     if !filter.json.is_printed() {
-        let width = screen.columns();
-        for (index, section) in sections.iter().enumerate() {
-            screen.say(if index > 0 { "\n" } else { "" })?;
-            match filter.verbose {
-                true => screen.table(&columns(section.heading, &section.rows))?,
-                false => screen.say(&section.brief(width))?,
-            }
-        }
-        if width.is_some() && !filter.verbose && !screen.is_quiet && !sections.is_empty() {
-            let kinds = Kind::ALL.map(|kind| kind.words()[1]).join(" ");
-            screen.say("\nMore about one: leaselab explain NAME. Fewer: leaselab list [KIND] [WORD]...\n")?;
-            screen.prose(&format!("Kinds: {kinds}\n"))?;
-        }
+        print_sections(&sections, filter.verbose, screen)?;
     }
     if sections.is_empty() {
         let kind = words.first().and_then(|word| scenarios::nearest(word, Kind::ALL.map(|kind| kind.words()[1])));
@@ -385,8 +382,63 @@ fn print(kinds: &[Kind], words: &[String], filter: &Filter, screen: &mut Screen)
     Ok(u8::from(sections.is_empty()))
 }
 
+/// Prints the tables. Only a terminal gets sentences below them, so that a pipe has one line for each entry.
+fn print_sections(sections: &[Section], is_verbose: bool, screen: &mut Screen) -> Result<(), Misuse> {
+    let width = screen.columns();
+    let has_sentences = width.is_some() && !is_verbose && !screen.is_quiet;
+    for (index, section) in sections.iter().enumerate() {
+        if index > 0 {
+            screen.say("\n")?;
+        }
+        if is_verbose {
+            screen.table(&columns(section.heading, &section.rows))?;
+        } else {
+            screen.say(&section.brief(width))?;
+        }
+        if has_sentences {
+            screen.prose(&format!("\n{}\n", caption(section.kind)))?;
+        }
+    }
+    if has_sentences && !sections.is_empty() {
+        screen.prose("To read more about one entry: leaselab explain NAME\n")?;
+    }
+    if has_sentences && sections.len() > 1 {
+        let kinds = Kind::ALL.map(|kind| kind.words()[1]).join(", ");
+        screen.prose("To list fewer entries: leaselab list [KIND] [WORD]...\n")?;
+        screen.prose(&format!("The kinds are {kinds}.\n"))?;
+    }
+    Ok(())
+}
+
+/// Says what the entries of a kind are, and how to use one.
+fn caption(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Recipe => {
+            "A recipe is a template for a failure that operators fear. `leaselab scenario new NAME -o my.toml` writes \
+             it to a file that you can edit, and `leaselab simulate my.toml` shows what happens."
+        }
+        Kind::Scenario => {
+            "A scenario describes a cluster and what goes wrong in it. `leaselab simulate NAME` runs one of these."
+        }
+        Kind::World => "A world is a cluster so small that `leaselab check NAME` can try every order of its events.",
+        Kind::Property => "leaselab checks these rules in its runs, and names a broken one by its id.",
+        Kind::Fault => "These are the failures that a scenario file can ask for, each as [faults.NAME].",
+        Kind::Behaviour => {
+            "A weak point is a flaw of sanlock or of a program around it. `leaselab simulate SCENARIO --with NAME` \
+             simulates its fix."
+        }
+        Kind::Mutant => {
+            "A mutant is a bug that is put into the simulated sanlock on purpose, to test leaselab's checks."
+        }
+        Kind::CoverageMark => "A coverage mark names a rare situation. leaselab counts how often its runs reach each.",
+        Kind::Procedure => "A procedure is a list of commands for hosts that share an LVM volume group.",
+        Kind::Term => "These are the words that leaselab and its manual use.",
+    }
+}
+
 /// The entries of one kind as a table. The first column has the names, and the last one describes them.
 struct Section {
+    kind: Kind,
     heading: &'static [&'static str],
     rows: Vec<Vec<String>>,
 }
@@ -401,7 +453,7 @@ impl Section {
         is_wanted: &dyn Fn(Kind, &[String]) -> bool,
     ) -> Section {
         entries.retain(|entry| is_wanted(kind, &row(entry)));
-        Section { heading, rows: entries.iter().map(row).collect() }
+        Section { kind, heading, rows: entries.iter().map(row).collect() }
     }
 
     /// Returns one line for each entry, with its name and description. Cuts the lines to the `width` of a terminal.
@@ -418,30 +470,32 @@ impl Listing {
     fn retain(&mut self, is_wanted: &dyn Fn(Kind, &[String]) -> bool) -> [Section; 10] {
         let cells = |cells: &[&str]| cells.iter().map(|cell| (*cell).to_owned()).collect::<Vec<_>>();
         let fault_model = |beyond: bool| if beyond { "beyond" } else { "within" };
-        let scenario = |it: &ListedScenario| {
-            let sanlock = it.sanlock_5_1.as_ref().map_or(it.sanlock_3_8_5.clone(), |result| format!("5.1: {result}"));
-            cells(&[&it.name, fault_model(it.beyond), &it.hardened, &sanlock, &it.title])
+        let scenario = |entry: &ListedScenario| {
+            let sanlock =
+                entry.sanlock_5_1.as_ref().map_or(entry.sanlock_3_8_5.clone(), |result| format!("5.1: {result}"));
+            cells(&[&entry.name, fault_model(entry.beyond), &entry.hardened, &sanlock, &entry.title])
         };
-        let world = |it: &ListedWorld| {
-            let states = it.unique_states.map_or("-".to_owned(), |states| states.to_string());
-            let length = if it.long { "long" } else { "short" };
+        let world = |entry: &ListedWorld| {
+            let states = entry.unique_states.map_or("-".to_owned(), |states| states.to_string());
+            let length = if entry.long { "long" } else { "short" };
             let [sanlock, hardened, without] =
-                ProfileName::ALL.map(|profile| it.expected.get(profile.id()).map_or("-", String::as_str));
-            let of_5_1 = it.expected.get(ProfileName::Sanlock51.id()).map(|result| format!("5.1: {result}"));
+                ProfileName::ALL.map(|profile| entry.expected.get(profile.id()).map_or("-", String::as_str));
+            let of_5_1 = entry.expected.get(ProfileName::Sanlock51.id()).map(|result| format!("5.1: {result}"));
             let sanlock = of_5_1.as_deref().unwrap_or(sanlock);
-            cells(&[&it.name, fault_model(it.beyond), length, &states, hardened, sanlock, without, &it.title])
+            cells(&[&entry.name, fault_model(entry.beyond), length, &states, hardened, sanlock, without, &entry.title])
         };
-        let property = |it: &ListedProperty| cells(&[it.name, it.violation, it.title]);
-        let fault = |it: &ListedFault| {
-            let title = format!("{}{}", if it.beyond { "Needs beyond = true. " } else { "" }, it.title);
-            cells(&[it.name, fault_model(it.beyond), it.injection, &title])
+        let property = |entry: &ListedProperty| cells(&[entry.name, entry.violation, entry.title]);
+        let fault = |entry: &ListedFault| {
+            let title = format!("{}{}", if entry.beyond { "Needs beyond = true. " } else { "" }, entry.title);
+            cells(&[entry.name, fault_model(entry.beyond), entry.injection, &title])
         };
-        let behaviour = |it: &ListedBehaviour| cells(&[it.name, it.sanlock_3_8_5, it.hardened, &it.title]);
-        let mutant = |it: &ListedMutant| cells(&[it.name, it.expected, &it.place, it.change]);
-        let mark = |it: &ListedMark| cells(&[it.name, it.what]);
-        let procedure = |it: &Instructions| cells(&[it.name, &it.scope, it.purpose]);
-        let term = |it: &ListedTerm| cells(&[&it.name, &it.synonyms.join(", "), &it.title]);
-        let recipe = |it: &ListedRecipe| cells(&[it.name, it.title]);
+        let behaviour =
+            |entry: &ListedBehaviour| cells(&[entry.name, entry.sanlock_3_8_5, entry.hardened, &entry.title]);
+        let mutant = |entry: &ListedMutant| cells(&[entry.name, entry.expected, &entry.place, entry.change]);
+        let mark = |entry: &ListedMark| cells(&[entry.name, entry.what]);
+        let procedure = |entry: &Instructions| cells(&[entry.name, &entry.scope, entry.purpose]);
+        let term = |entry: &ListedTerm| cells(&[&entry.name, &entry.synonyms.join(", "), &entry.title]);
+        let recipe = |entry: &ListedRecipe| cells(&[entry.name, entry.title]);
         let sections = [
             Section::of(Kind::Recipe, &["RECIPE ", "WHAT HAPPENS "], &mut self.recipes, recipe, is_wanted),
             Section::of(Kind::Scenario, SCENARIOS, &mut self.scenarios, scenario, is_wanted),

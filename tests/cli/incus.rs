@@ -66,7 +66,7 @@ fn two_writers_of_the_disk_of_a_vm_are_a_split_brain_that_its_trace_repeats() {
     let here = with_scenario("key", &healing("vm_disk = true\n"));
     let said = [
         "node1 wrote to volume pool/vm-disk after node2",
-        "A shared lock keeps no such host out",
+        "That mode lets several hosts write at once",
         "!lost its lock",
         "!put vm_disk",
     ];

@@ -124,7 +124,11 @@ fn each_property_of_lvm_has_its_headline_and_advice() {
         let (terminal, page) = all_agree(&folder, &format!("simulate {scenario} --seed 0 --property {id}"), id);
         assert!(terminal.replace('\n', " ").starts_with(headline) && page.contains(headline), "{terminal}");
         assert!(terminal.contains("\n  3. ") && !terminal.contains("\n  9. "), "{terminal}");
-        assert!(terminal.contains("Simulate it:") && page.contains(&format!("The rule is {id}:")), "{page}");
+        assert!(
+            terminal.contains("To see an example that follows this advice:")
+                && page.contains(&format!("The rule is {id}:")),
+            "{page}"
+        );
     }
 }
 
@@ -135,7 +139,7 @@ fn each_property_of_a_mutant_has_its_headline() {
     for (id, mutant, headline) in OF_MUTANTS {
         let (_, page) = run(&folder, &format!("report ROOT/tests/traces/mutants/{mutant}.trace -o page.html"));
         assert_eq!(page.lines().nth(2), Some(headline), "{mutant}");
-        assert!(page.contains(&format!("The rule is {id}:")) && page.contains("take the bug out"), "{page}");
+        assert!(page.contains(&format!("The rule is {id}:")) && page.contains("Take the bug out"), "{page}");
     }
 }
 
@@ -159,7 +163,7 @@ fn each_outcome_has_its_headline() {
         ),
         ("simulate idle.toml --seeds 0..3 --profile hardened", "Not tested: release (line 4) never happened"),
         ("simulate idle.toml --seed 0 --profile hardened", "Not tested: release (line 4) never happened"),
-        ("simulate blip.toml --seed 0 --profile hardened", "All VMs ran on when host A lost its storage"),
+        ("simulate blip.toml --seed 0 --profile hardened", "All VMs kept running when host A lost its storage"),
         (
             "simulate damaged-block --seeds 0..2 --property I-FMT",
             "Not decided: an expected violation did not show in 2 runs",
@@ -230,8 +234,8 @@ fn a_split_brain_shows_the_setting_that_it_blames_and_its_evidence() {
     let (_, page) = run(&folder, &format!("{MIXED_TIMEOUTS} --report page.html"));
     let ([slow, fast], (plain, technical)) = (LONG_NAMES, page.split_once("For engineers").expect("it has this part"));
     for part in [
-        &format!("has not scanned yet. Here io_timeout is 30 s on {slow} and 10 s on {fast}."),
-        "real sanlock 3.8.5 daemons made this mistake, too, and a lease had two owners",
+        &format!("that owner since it joined. In this run, io_timeout is 30 s on {slow} and 10 s on {fast}."),
+        "the real sanlock 3.8.5 made this mistake, too, and a lease had two owners",
         "the watchdog timeout is 60 s on all hosts",
     ] {
         assert!(plain.contains(part), "{part}: {plain}");
@@ -438,7 +442,8 @@ fn remedies_take_hardly_more_runs_than_the_page_counts() {
     let (_, run) = record(&Case::new(&scenario, profile, 0));
     let remedies = Remedies::of(&run, &Account::of_run(&run, &|| true).expect("it has its lines"), &go_on);
     let remedy = remedies.helpful.last().expect("a fix helps");
-    assert!(remedy.text.contains("\"rejoin\""), "{remedy:?}");
+    assert_eq!(remedies.weak_points().iter().map(|point| point.behaviour).collect::<Vec<_>>(), ["rejoin"]);
+    assert!(remedy.text.contains("wait after a restart"), "{remedy:?}");
     let (proof, spent) = (remedy.proof.as_ref().expect("it was measured"), questions.take());
 
     let mut fixed = scenario.clone();

@@ -34,16 +34,18 @@ fn simulate_explains_two_owners() {
                        leases counted as free. Host A still used it.
               5. 6:39  The watchdog reset host A. One owner was left.
 
-            The cause. sanlock 3.8.5 rejoins at once after a restart and so frees its old
-            leases, if its name is fixed: by our_host_name, or in 3.9.5 and 5.1.1 by
-            default. Here our_host_name is "hostA" on host A and "hostC" on host C. leaselab
-            gives a host such a fixed name if the scenario sets none.
+            Why it happened. The software has a flaw: sanlock frees its old leases at once
+            after a restart, even if programs still use them, provided that it keeps its
+            host name (as with our_host_name set, and by default in 3.9.5 and 5.1.1). In
+            this run, our_host_name is "hostA" on host A and "hostC" on host C. leaselab
+            chooses such a name if the scenario sets none.
 
-            In operation. Before sanlock starts again on a host, end every program there
-            that uses a lease, or reboot the host. This advice was not tested on this run.
+            What to do. Before sanlock starts again on a host, end every program there that
+            uses a lease, or reboot the host. This advice was not tested on this run.
 
-            In the software. Wait as for a dead host, unless the host has booted. leaselab
-            calls this weak point "rejoin".
+            What sanlock would have to change. It would have to wait after a restart until
+            its old leases have expired, unless the whole host has rebooted. With this
+            change, the simulated run no longer fails.
 
             This violation in this scenario with the real sanlock: 3.8.5, 3.9.5, 5.1.1
             confirmed. This finding needs a kill and restart of sanlock; compare-and-write
@@ -77,10 +79,11 @@ fn simulate_explains_two_copies_of_a_machine() {
               5. 2:37  The old copy of db on host A wrote to its disk, although db had
                        started on host C.
 
-            The cause. The VM runs without a lease.
+            Why it happened. The VM runs without a lease, so nothing keeps a second host
+            from starting it.
 
-            In operation: give the VM a lease. A second copy cannot start while the first
-            one holds the lease.
+            What to do. Give the VM a lease. A second copy then cannot start while the first
+            one holds it. With this change, the simulated run no longer fails.
 
             vm-false-confirmation (without_leases), seed 92: I-ONE is violated, as expected
             Again: leaselab simulate vm-false-confirmation --profile without_leases --seed 92
@@ -105,6 +108,13 @@ fn simulate_explains_a_failover() {
               3. 2:56  db was killed by sanlock on host A.
               4. 3:47  db began to run on host B.
               5. 6:30  The storage of host A answered again.
+
+            Why it happened. A host must keep renewing its leases on the storage. If it
+            cannot (for 80 s, by default), it must stop everything that uses them, because
+            other hosts may soon take them over.
+
+            What to do. If you cannot accept this downtime, `leaselab what-if` shows whether
+            other settings shorten it.
 
             A fault hit a host that ran a VM or held a lease in this run.
             Again: leaselab simulate vm-storage-loss --profile hardened --seed 1
@@ -157,6 +167,9 @@ fn simulate_sums_up_several_scenarios() {
                        then.
               5. 6:45  Host A stopped using lease R1.
 
+            What to do. To look for the cause and for what prevents it, let `--report FILE`
+            write a page about this run.
+
             This violation in this scenario with the real sanlock: 3.8.5 confirmed.
             Confirm: leaselab confirm no-watchdog --property I-WD
             no-watchdog (sanlock_3_8_5), seed 0: I-WD is violated, as expected
@@ -174,6 +187,9 @@ fn simulate_sums_up_several_scenarios() {
               5. 4:38  Host B joined again with host id 2.
               6. 4:41  Host B asked for lease R1.
               7. 4:41  Host B refused lease R1 for a reason that was not true.
+
+            What to do. To look for the cause and for what prevents it, let `--report FILE`
+            write a page about this run.
 
             This violation in this scenario with the real sanlock: 3.8.5 confirmed.
             Confirm: leaselab confirm mixed-io-timeouts --property I-ANS

@@ -141,7 +141,7 @@ fn steps_titles_and_commands_stand_out_on_a_terminal() {
     let text = stdout(&leaselab(&format!("{OUT_OF_MEMORY} --color always")));
     assert_in_order(
         &text,
-        &["\x1b[1m  1. 0:44\x1b[0m", "\x1b[1mIn operation.\x1b[0m", "Again: \x1b[36mleaselab simulate"],
+        &["\x1b[1m  1. 0:44\x1b[0m", "\x1b[1mWhat to do.\x1b[0m", "Again: \x1b[36mleaselab simulate"],
     );
 }
 
@@ -176,7 +176,7 @@ fn a_downtime_has_the_hang_the_kill_and_advice() {
 #[test]
 fn the_terminal_names_only_the_tested_cause_of_a_rare_kill() {
     let text = unwrapped(&stdout(&leaselab("simulate ROOT/tests/data/new-user/filer.toml --seed 86")));
-    assert_in_order(&text, &["The cause. The NFS timeout", "fails_after = \"102s\""]);
+    assert_in_order(&text, &["Why it happened. The NFS timeout", "fails_after = \"102s\""]);
     // The file already has the io_timeout that `tune` would advise.
     assert!(!text.contains("leaselab tune"), "{text}");
 }

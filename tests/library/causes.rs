@@ -67,7 +67,8 @@ fn page_of(run: &Trace) -> (Option<Culprit>, String) {
     let remedies = &Remedies::of_few_runs(run, account, &|| true);
     let explorer = Explorer { recordings: &[], divergence: None, engine: None };
     let page = RunPage { head: run, account, remedies, evidence: &[], again: "", explorer }.text();
-    assert_eq!(page.contains("The cause was not found"), remedies.cause.is_none());
+    let admits_no_cause = page.contains("could not trace this") || page.contains("The software is at fault");
+    assert_eq!(admits_no_cause, remedies.cause.is_none());
     (remedies.cause.as_ref().map(|cause| cause.culprit), page)
 }
 
@@ -159,5 +160,10 @@ fn a_fault_that_no_change_survives_has_no_cause() {
 fn a_bystander_is_not_blamed_if_two_weak_points_each_suffice() {
     let scenario = Scenario::named("caw-daemon-crash").expect("it is in the catalogue");
     let run = run_of(&scenario, ProfileName::Sanlock51, 1).expect("it has two owners");
-    assert_eq!(page_of(&run).0, None);
+    let (named, page) = page_of(&run);
+    assert_eq!(named, None);
+    for part in ["each of 2 flaws alone", "frees its old leases at once", "takes a host id", "end every program there"]
+    {
+        assert!(page.contains(part), "{part}");
+    }
 }

@@ -85,7 +85,7 @@ pub const WITHOUT_TIMEOUT: &str = "Without a timeout, the leases of a dead host 
     lease two owners.";
 
 /// A row of the data. Unknown values are empty.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct WeakPoint {
     /// The name of the behaviour.
     pub behaviour: &'static str,
@@ -211,6 +211,22 @@ impl WeakPoint {
         if self.is_of_sanlock_5() { "5.1.1" } else { "3.8.5" }
     }
 
+    /// Returns the program that needs the fix. wdmd is a part of sanlock.
+    #[doc(hidden)]
+    pub fn program(&self) -> &'static str {
+        match self.switch() {
+            Some(Behaviour::SafeXleases) => "vdsm",
+            Some(Behaviour::ResumedVersion | Behaviour::DrainedRelease) => "libvirt",
+            _ => "sanlock",
+        }
+    }
+
+    /// Returns [`WeakPoint::fix`] as words that can follow "would have to".
+    #[doc(hidden)]
+    pub fn fix_within_sentence(&self) -> String {
+        self.fix[..1].to_lowercase() + &self.fix[1..]
+    }
+
     /// Says what goes wrong, as a sentence without its full stop. It begins with sanlock's release, unless the flaw
     /// begins with the name of another program.
     pub fn sentence(&self) -> String {
@@ -246,28 +262,25 @@ pub fn of_kinds(formats: &[LeaseFormat]) -> Vec<String> {
     };
     let mut paragraphs = Vec::new();
     if formats.iter().any(|format| !format.has_timeout()) {
-        paragraphs.push(format!(
-            "{WITHOUT_TIMEOUT} sanlock 5.1.1 has a weak point there. {}",
-            explained(Leases::WithoutTimeout)
-        ));
+        let flaws = explained(Leases::WithoutTimeout);
+        paragraphs.push(format!("{WITHOUT_TIMEOUT} sanlock 5.1.1 has a flaw there. {flaws}"));
     }
     if formats.iter().any(|format| format.is_caw()) {
-        paragraphs.push(format!(
-            "With compare-and-write leases, sanlock 5.1.1 has weak points of its own. {}",
-            explained(Leases::Caw)
-        ));
+        let flaws = explained(Leases::Caw);
+        paragraphs.push(format!("With compare-and-write leases, sanlock 5.1.1 has flaws of its own. {flaws}"));
     }
     if formats.iter().any(|format| !format.is_caw()) {
         let names = of(Leases::Classic).filter(WeakPoint::gives_two_owners).map(|point| point.behaviour);
         paragraphs.push(format!(
-            "With classic leases, further weak points can give two owners, most of them in a ballot ({}).",
+            "With classic leases, those without compare-and-write, further flaws can give a lease two owners. Most \
+             are in the vote on the disk that chooses the owner ({}).",
             names.collect::<Vec<_>>().join(", ")
         ));
     }
     paragraphs.push(
-        "Runs show a weak point only if they have its fault. Other weak points are common to all kinds; `leaselab explain \
-         NAME` describes each. To change the kind, leases must be formatted again, which is safe only while no host uses \
-         their lockspace. The kinds of sanlock 5 need that release on all hosts."
+        "A run shows a flaw only if it has the failure that provokes it. Other flaws are common to all kinds of \
+         lease; `leaselab explain NAME` describes each. To change the kind, leases must be formatted again, which is \
+         safe only while no host uses their lockspace. The kinds of sanlock 5 need that release on all hosts."
             .to_owned(),
     );
     paragraphs

@@ -58,32 +58,31 @@ impl Cause {
 
 /// Describes the shared mode of a VM's disk as the cause of its two writers.
 pub(crate) fn of_shared_mode() -> Cause {
-    let text = "Both hosts activated the disk of a VM in shared mode, as Incus does. A shared lock keeps no such host \
-        out, so no timeout and no release of sanlock would have prevented this.";
+    let text = "Both hosts activated the disk of a VM in shared mode, as Incus does. That mode lets several hosts \
+        write at once, so no timeout and no other version of sanlock would have prevented this.";
     Cause::new(Culprit::Setting(Key::Mode), text.to_owned())
 }
 
 /// Describes a weak point as the cause of a violation. `hosts` are those that the violation is about.
 pub(crate) fn of(point: WeakPoint, case: &Case<'_>, hosts: &[Host]) -> Cause {
-    let mut values =
-        blamed(point).map_or(String::new(), |setting| format!(" Here {}.", setting.values(&case.setup, hosts)));
-    if blamed(point) == Some(Setting::HostName) && hosts.iter().any(|host| !case.scenario.names_host(*host)) {
-        values += " leaselab gives a host such a fixed name if the scenario sets none.";
+    let mut text = format!("The software has a flaw: {}.", point.sentence_about("sanlock"));
+    if let Some(setting) = blamed(point) {
+        text += &format!(" In this run, {}.", setting.values(&case.setup, hosts));
+        if setting == Setting::HostName && hosts.iter().any(|host| !case.scenario.names_host(*host)) {
+            text += " leaselab chooses such a name if the scenario sets none.";
+        }
     }
-    let seen = format!("In an earlier test, real sanlock {} daemons made this mistake, too", point.release());
-    let real = match point.shown() {
-        Shown::Never => {
-            "No earlier test has shown this mistake with real daemons; `leaselab confirm` tries this run with them."
-        }
-        Shown::TwoOwners => &format!("{seen}, and a lease had two owners."),
-        _ => {
-            &format!("{seen}. That test did not go as far as two owners; `leaselab confirm` tries this run with them.")
-        }
-    };
-    Cause {
-        text: format!("{}.{values}", point.sentence()),
-        evidence: real.to_owned(),
-        culprit: Culprit::WeakPoint(point.behaviour),
+    Cause { text, evidence: evidence(point), culprit: Culprit::WeakPoint(point.behaviour) }
+}
+
+/// Says whether the real sanlock was seen to have a weak point.
+fn evidence(point: WeakPoint) -> String {
+    const HOW_TO_TRY: &str = "`leaselab confirm` tries this run with the real sanlock.";
+    let seen = format!("In an earlier test, the real sanlock {} made this mistake, too", point.release());
+    match point.shown() {
+        Shown::Never => format!("No earlier test has shown this flaw in the real programs. {HOW_TO_TRY}"),
+        Shown::TwoOwners => format!("{seen}, and a lease had two owners."),
+        _ => format!("{seen}. That test did not go as far as two owners. {HOW_TO_TRY}"),
     }
 }
 

@@ -6,29 +6,22 @@
 mod changes;
 mod search;
 mod series;
+mod words;
 
 pub use crate::cause::{Cause, Culprit, Key};
+#[doc(hidden)]
+pub use words::{NOT_TESTED, WHAT_TO_DO, WHY};
 
 use explain::procedures::Instructions;
+use explain::weak_points::WeakPoint;
 use model::history::Property;
-use reports::account::{Account, Advice, advice};
+use reports::account::{Account, Advice, advice, advice_for_lvm};
 use scenarios::{Case, ProfileName, Run, Scenario, Trace, Verdict};
 use search::Search;
 use series::{Measure, Series, count_runs};
 
 /// The largest number of runs with one change.
 const RUNS: u64 = 100;
-
-/// The sentence that follows each advice without a proof.
-#[doc(hidden)]
-pub const NOT_TESTED: &str = "This advice was not tested on this run.";
-
-/// Returns the sentences that follow "The cause was not found."
-#[doc(hidden)]
-pub fn without_cause(scenario: &Scenario) -> String {
-    let beyond = if scenario.beyond { " The scenario breaks an assumption on which leases rely." } else { "" };
-    format!("No single weak point or setting was shown to be at fault.{beyond}")
-}
 
 /// In how many runs the counted harm, such as two owners, happened.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -79,6 +72,17 @@ impl Remedy {
     }
 }
 
+/// What is known about single weak points if all fixes together prevent a violation, but no cause is proved.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+struct Suspects {
+    /// Those that each violate the rule with this seed when all others are fixed. Empty unless `preventing` is.
+    sufficient: Vec<WeakPoint>,
+    /// Those whose fix alone prevents it in this run, perhaps only by shifting its times.
+    preventing: Vec<WeakPoint>,
+    /// Whether each fix was tried alone, and none prevents it in this run.
+    is_no_fix_enough: bool,
+}
+
 /// All that further runs say about a finding.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Remedies {
@@ -90,6 +94,14 @@ pub struct Remedies {
     pub prevented: Option<Remedy>,
     /// Of an incident: the replays with two owners.
     pub two_owners: Option<Count>,
+    /// Whether a cause was looked for.
+    is_searched: bool,
+    /// The one of `helpful` that changes a program.
+    fix: Option<Remedy>,
+    /// The weak point that `cause` blames.
+    weak_point: Option<WeakPoint>,
+    /// `None`: there is a cause, or the fixes of all weak points were not shown to help.
+    suspects: Option<Suspects>,
 }
 
 impl Remedies {
@@ -116,7 +128,13 @@ impl Remedies {
         if account.has_two_sharers() {
             return Remedies { cause: Some(crate::cause::of_shared_mode()), ..Remedies::default() };
         }
-        Search::new(run, account, violation.property, go_on).remedies(runs)
+        Remedies { is_searched: true, ..Search::new(run, account, violation.property, go_on).remedies(runs) }
+    }
+
+    /// Whether only the developers of a program can carry a remedy out, and no operator.
+    #[doc(hidden)]
+    pub fn is_for_developers(&self, remedy: &Remedy) -> bool {
+        self.fix.as_ref() == Some(remedy)
     }
 
     /// Returns the advice that follows from the steps of a run. No run tests it.
@@ -129,12 +147,14 @@ impl Remedies {
 /// has procedures. The other advice says where to look for a cause.
 #[doc(hidden)]
 pub fn general_advice(head: &Trace, account: &Account, has_cause: bool) -> Vec<Advice> {
-    if has_cause && head.scenario.lvm.is_empty() { Vec::new() } else { advice(&head.case(), account) }
+    if has_cause { advice_for_lvm(&head.case(), account) } else { advice(&head.case(), account) }
 }
 
 fn untested(advice: Advice) -> Remedy {
-    let command = advice.command().map(|command| format!(" To simulate it: `{command}`"));
-    let text = advice.text + &command.unwrap_or_default();
+    let mut text = advice.text.clone();
+    if let Some(command) = advice.command() {
+        text += &format!(" To see an example that follows this advice: `{command}`");
+    }
     Remedy { procedures: advice.procedures, ..Remedy::new(advice.title, text, None) }
 }
 
@@ -156,7 +176,9 @@ pub fn lost_leases(scenario_of: &dyn Fn(u64) -> Scenario, profile: ProfileName, 
 /// two copies of a machine, otherwise `None`.
 fn harm_prevented_by_leases(head: &Trace, go_on: &dyn Fn() -> bool) -> Option<Remedy> {
     // Without a machine, there can be no second copy.
-    head.scenario.vms.first()?;
+    if head.scenario.vms.is_empty() {
+        return None;
+    }
     let series = |profile| Series::new(head.scenario.clone(), profile, head.seed, Measure::TwoCopies, go_on);
     let without = series(ProfileName::WithoutLeases).count(RUNS);
     let with = series(head.profile).count(without.runs);

@@ -3,7 +3,7 @@
 use crate::Explorer;
 use crate::engines;
 use crate::explorer::Surroundings;
-use crate::remedies::{Count, Culprit, NOT_TESTED, Proof, Remedies, Remedy, without_cause};
+use crate::remedies::{Count, NOT_TESTED, Proof, Remedies, Remedy, WHAT_TO_DO, WHY};
 use crate::settings;
 use crate::timeline::{Timeline, seconds};
 use lease_core::printable::shown;
@@ -14,6 +14,8 @@ use text::html;
 use text::html::{Document, Html, Tone, command, section, with_code};
 use text::number::grouped;
 
+/// The note below a fix of the software.
+const ONLY_SIMULATED: &str = "leaselab's fixes exist only in its simulation. You cannot install them.";
 /// The largest number of events in the list, apart from the steps and the lines of logs.
 const EVENTS_MAX: usize = 60;
 /// The terms that a page about shared LVM explains.
@@ -115,9 +117,11 @@ impl RunPage<'_> {
     /// Returns the paragraph that names the cause of a violation, or says that it was not found.
     fn cause_paragraph(&self) -> Html {
         match (&self.remedies.cause, &self.account.verdict) {
-            (Some(cause), _) => html!("<p class=lead>The cause: {} {}</p>\n", cause.text, with_code(&cause.evidence)),
+            (Some(cause), _) => {
+                html!("<p class=lead><b>{}.</b> {} {}</p>\n", WHY, cause.text, with_code(&cause.evidence))
+            }
             (None, Verdict::Violated(_)) => {
-                html!("<p class=lead>The cause was not found. {}</p>\n", without_cause(&self.head.scenario))
+                html!("<p class=lead><b>{}.</b> {}</p>\n", WHY, with_code(&self.remedies.why(&self.head.scenario)))
             }
             (None, _) => Html::default(),
         }
@@ -139,13 +143,12 @@ impl RunPage<'_> {
         // The advice for an incident follows from its logs, and says itself how sure it is.
         let is_tested = |remedy: &Remedy| remedy.proof.is_some() || self.account.is_incident;
         let (tested, untested) = self.remedies.helpful.iter().cloned().partition::<Vec<_>, _>(is_tested);
-        let is_of_engine = match &self.remedies.cause {
-            Some(cause) => matches!(cause.culprit, Culprit::WeakPoint(_)),
-            None => !self.account.verdict.holds() && tested.iter().any(|remedy| remedy.proof.is_some()),
+        let is_of_engine = tested.iter().any(|remedy| self.remedies.is_for_developers(remedy));
+        let note = if is_of_engine { html!("<p class='small note'>{}</p>", ONLY_SIMULATED) } else { Html::default() };
+        let advice = match self.remedies.last_resort(self.account) {
+            Some(text) => section(WHAT_TO_DO, html!("<p>{}</p>", with_code(&text))),
+            None => list(WHAT_TO_DO, &untested, ""),
         };
-        let note =
-            if is_of_engine { html!("<p class='small note'>{}</p>", engines::HARDENED) } else { Html::default() };
-        let advice = list("General advice", &untested, "");
         html!("<div>{}{}{}{}</div>", list(title, &tested, "this change"), note, advice, prevented)
     }
 
@@ -336,7 +339,7 @@ fn fact_markup(fact: &Fact) -> Html {
 fn remedy_item(remedy: &Remedy, change: &str) -> Html {
     let proof = match &remedy.proof {
         Some(Proof { without: Count { runs: 1, found: 1, .. }, with, .. }) if with.is_never() => {
-            html!("Tested on this run alone, which keeps the rule with {}.", change)
+            html!("Tested on this run alone, which does not fail with {}.", change)
         }
         Some(Proof { counted, without, with }) => {
             html!(

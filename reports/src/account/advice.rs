@@ -3,7 +3,7 @@
 use super::facts::Kind;
 use super::{Account, Advice, Names, SECOND, State, lvm};
 use model::history::Property;
-use scenarios::{Case, Command, Scenario, StorageKind, Verdict};
+use scenarios::{Case, Command, ProfileName, Scenario, StorageKind, Verdict};
 
 /// An outage this long is no failover of a storage, and nothing for which one would choose timeouts.
 const OUTAGE_MAX: u64 = 300 * SECOND;
@@ -20,9 +20,51 @@ pub fn advice(case: &Case<'_>, account: &Account) -> Vec<Advice> {
         Verdict::Violated(violation) => violation.property == Property::Up,
         Verdict::Asserted { .. } => false,
     };
+    let mut all = Vec::new();
     // An incident gets its advice from its logs.
-    let advice = against_outage(case, account).filter(|_| is_about_availability && !account.is_incident);
-    advice.into_iter().chain(if has_lvm { lvm::advice(case, account) } else { Vec::new() }).collect()
+    if is_about_availability
+        && !account.is_incident
+        && let Some(advice) = against_outage(case, account)
+    {
+        all.push(advice);
+    }
+    all.extend(advice_for_lvm(case, account));
+    all
+}
+
+/// Returns the part of [`advice`] that is about shared LVM.
+pub fn advice_for_lvm(case: &Case<'_>, account: &Account) -> Vec<Advice> {
+    if case.setup.lvm.is_empty() { Vec::new() } else { lvm::advice(case, account) }
+}
+
+/// Explains the rule of sanlock that is behind a kill or a downtime. `None`: the run has no such harm, or its steps
+/// show no such rule at work.
+pub fn reason_of_outage(case: &Case<'_>, account: &Account) -> Option<&'static str> {
+    let is_outage = match &account.verdict {
+        Verdict::Holds => !account.downtimes.is_empty(),
+        Verdict::Violated(violation) => matches!(violation.property, Property::Up | Property::Reactivation),
+        Verdict::Asserted { .. } => false,
+    };
+    let do_leases_expire = case.profile != ProfileName::WithoutLeases
+        && case.scenario.lockspaces.iter().all(|lockspace| lockspace.format.has_timeout());
+    if !is_outage || !do_leases_expire || account.is_incident {
+        return None;
+    }
+    let has_step = |kind| account.finding.steps.iter().any(|step| step.kind == kind);
+    let vms = &case.scenario.vms;
+    if has_step(Kind::StorageLost) && (has_step(Kind::LeasesLost) || has_step(Kind::KillPath)) {
+        Some(
+            "A host must keep renewing its leases on the storage. If it cannot (for 80 s, by default), it must stop \
+             everything that uses them, because other hosts may soon take them over.",
+        )
+    } else if has_step(Kind::PowerLost) && !vms.is_empty() && vms.iter().all(|vm| vm.lease.is_some()) {
+        Some(
+            "sanlock cannot tell a dead host from one that still writes. So while a host is silent, its leases stay \
+             blocked until they expire: by default, 140 s after its last renewal.",
+        )
+    } else {
+        None
+    }
 }
 
 /// Returns the advice for a host that has lost its leases or stopped a VM in an outage of its storage.
@@ -41,12 +83,14 @@ fn against_outage(case: &Case<'_>, account: &Account) -> Option<Advice> {
         return None;
     }
     let seconds = lasted.div_ceil(SECOND);
+    let what_happened = if cut.merged.is_empty() {
+        format!("{:#} was without its storage", names.host(host))
+    } else {
+        "The storage was away".to_owned()
+    };
     let text = format!(
         "{} for {seconds} s. `{}` looks for settings that survive this outage, and says what they cost.",
-        match cut.merged[..] {
-            [] => format!("{:#} was without its storage", names.host(host)),
-            _ => "The storage was away".to_owned(),
-        },
+        what_happened,
         tune_command(scenario, seconds),
     );
     Some(Advice::new("Choose timeouts for such an outage", text, None))

@@ -9,6 +9,7 @@ use super::{Finding, Names, Phrase, SECOND, Severity, Span, State, Subject};
 use crate::harm::{HarmIn, no_worse};
 use model::Instant;
 use model::holders::Protected;
+use model::setup::Host;
 use scenarios::Case;
 use std::collections::BTreeMap;
 use text::number::grouped;
@@ -61,7 +62,7 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
     } else if is_incident && has_lost_leases {
         (Severity::Warning, "Outage", format!("Leases were lost{when}"))
     } else if losses.is_empty() && cause.is_some() && record.facts.iter().any(|fact| fact.kind == Kind::MachineRuns) {
-        (Severity::Good, "Nothing lost", format!("All VMs ran on{when}"))
+        (Severity::Good, "Nothing lost", format!("All VMs kept running{when}"))
     } else if is_incident {
         (Severity::Good, "Nothing lost", format!("No lease was lost in this replay{when}"))
     } else if let Some(worst) = worst {
@@ -72,18 +73,7 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
         (Severity::Good, "No violation", format!("{} in this run", crate::outcome::nothing_broken(case.wanted)))
     };
 
-    // Write the lead: when the machines were down, and what else the reader must know.
-    let run_noun = if is_incident { "replay" } else { "run" };
-    let down = if is_incident { down } else { times_without_work(record) };
-    let mut lead = down
-        .iter()
-        .take(NAMED)
-        .map(|(vm, times)| downtime_sentence(&names.subject(*vm), times, record, run_noun))
-        .collect::<Vec<_>>();
-    lead.extend(killing_leave_sentence(names, record));
-    if down.len() > NAMED {
-        lead.push(format!("Other VMs that were down: {}.", grouped((down.len() - NAMED) as u64)));
-    }
+    let mut lead = downtime_sentences(names, record, &down, is_incident);
     if let Some(fact) = gave_up.filter(|_| down.is_empty() && is_incident) {
         let (time, who) = (record.clock.time(fact.at), fact.host.map_or(faulty_host, |host| names.host(host)));
         let effect = if case.setup.lvm.is_empty() { ", which ends all programs that use them" } else { "" };
@@ -93,20 +83,49 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
         lead.insert(0, "No file shows a lost lease, but this replay of the failure has one.".to_owned());
     }
 
-    // List the steps, and the hosts that occur in them.
     let steps = cause.map_or_else(Vec::new, |cause| consequences(record, cause, &first_losses));
+    let hosts = hosts_in(&steps);
+    let mut finding = Finding { severity, kind, headline, lead, steps, hosts, subject: None, overlap: None };
+    if !case.setup.lvm.is_empty() && !only_replay_loses && !only_logs_lose {
+        super::lvm::describe_failover(&mut finding, case, record);
+    }
+    if !losses.is_empty() {
+        finding.lead.push(losses.join(". ") + ".");
+    }
+    finding
+}
+
+/// Says when the first machines were down. The replay of an incident counts only the times in which they ran nowhere,
+/// which `stopped` has.
+fn downtime_sentences(
+    names: Names<'_>,
+    record: &RunRecord,
+    stopped: &BTreeMap<Subject, Vec<Downtime>>,
+    is_incident: bool,
+) -> Vec<String> {
+    let (down, run_noun) = if is_incident { (stopped, "replay") } else { (&times_without_work(record), "run") };
+    let mut sentences = Vec::new();
+    for (vm, times) in down.iter().take(NAMED) {
+        sentences.push(downtime_sentence(&names.subject(*vm), times, record, run_noun));
+    }
+    if down.len() > NAMED {
+        sentences.push(format!("In all, {} VMs were down.", grouped(down.len() as u64)));
+    }
+    if let Some(sentence) = killing_leave_sentence(names, record) {
+        sentences.push(sentence);
+    }
+    sentences
+}
+
+/// Returns the hosts of some steps, in the order in which they first occur.
+pub(super) fn hosts_in(steps: &[Fact]) -> Vec<Host> {
     let mut hosts = Vec::new();
     for host in steps.iter().filter_map(|step| step.host) {
         if !hosts.contains(&host) {
             hosts.push(host);
         }
     }
-    let mut finding = Finding { severity, kind, headline, lead, steps, hosts, subject: None, overlap: None };
-    if !case.setup.lvm.is_empty() && !only_replay_loses && !only_logs_lose {
-        super::lvm::describe_failover(&mut finding, case, record);
-    }
-    finding.lead.extend((!losses.is_empty()).then(|| losses.join(". ") + "."));
-    finding
+    hosts
 }
 
 /// Returns, for each machine that was `down`, the span with whose end that began. The earliest comes first.
@@ -157,7 +176,7 @@ fn killing_leave_sentence(names: Names<'_>, record: &RunRecord) -> Option<String
     };
     let leave = record.facts.iter().find(|fact| fact.kind == Kind::Leaves && kills_machines(fact))?;
     Some(format!(
-        "At {}, {} was told to leave a lockspace, which killed its VMs there.",
+        "At {}, {} was told to leave a lockspace (to stop using a lease disk), which killed its VMs with leases there.",
         record.clock.time(leave.at),
         names.host(leave.host?)
     ))
@@ -166,7 +185,7 @@ fn killing_leave_sentence(names: Names<'_>, record: &RunRecord) -> Option<String
 /// Returns the fault that caused the loss of a machine or of leases: the latest fault of that host shortly before.
 /// `loss` is the time and the host of the loss. Without a loss, returns the first fault of any host. `None` if there is
 /// no such fault.
-fn causing_fault(record: &RunRecord, loss: Option<(Instant, Option<model::setup::Host>)>) -> Option<&Fact> {
+fn causing_fault(record: &RunRecord, loss: Option<(Instant, Option<Host>)>) -> Option<&Fact> {
     let is_fault =
         |fact: &&Fact| matches!(fact.kind, Kind::StorageLost | Kind::DaemonKilled | Kind::PowerLost | Kind::Reset);
     let mut faults = record.facts.iter().filter(is_fault);
@@ -239,10 +258,8 @@ pub(super) fn downtimes(spans: &[Span]) -> BTreeMap<Subject, Vec<Downtime>> {
 fn lost_machines_headline(names: Names<'_>, record: &RunRecord, down: &BTreeMap<Subject, Vec<Downtime>>) -> String {
     let killed = record.facts.iter().filter(|fact| fact.kind == Kind::MachineKilled).filter_map(|fact| fact.subject);
     let killed = killed.collect::<std::collections::BTreeSet<_>>();
-    let (one, many) = match down.keys().all(|machine| killed.contains(machine)) {
-        true => ("was killed", "were killed"),
-        false => ("went down", "went down"),
-    };
+    let are_all_killed = down.keys().all(|machine| killed.contains(machine));
+    let (one, many) = if are_all_killed { ("was killed", "were killed") } else { ("went down", "went down") };
     // Three names are enough to distinguish one machine, two, and more.
     let machines = down.keys().take(3).map(|machine| names.subject(*machine)).collect::<Vec<_>>();
     match &machines[..] {

@@ -59,7 +59,7 @@ pub fn harm(case: Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
     tally.written.extend(details.shared_writes.iter().map(|write| write.lock));
     let (spans, has_volumes) = (tally.spans.finish(), !case.setup.lvm.is_empty());
     let restarts = downtimes(&spans).into_values().flatten().filter(|(_, to)| *to != Instant::NEVER);
-    let is_used_volume = |it| matches!(it, Protected::Volume(_)) && !unused.contains(&it);
+    let is_used_volume = |protected| matches!(protected, Protected::Volume(_)) && !unused.contains(&protected);
     let wait = |(micros, is_over)| if is_over { Wait::Over(micros) } else { Wait::Longer(micros) };
     (!outcome.stopped).then(|| Harm {
         has_lost_leases: details.has_lost_leases,

@@ -64,10 +64,10 @@ impl Procedure {
             (first, last) => format!("2.03.{first} to 2.03.{last}"),
         });
         let tried = match self.tried {
-            [] => "not tried on emulated hosts".to_owned(),
-            releases => format!("tried on emulated hosts with {}", releases.join(" and ")),
+            [] => "were not tried".to_owned(),
+            releases => format!("were tried on emulated hosts with {}", listed(releases)),
         };
-        format!("For LVM {}; {tried}.", ranges.collect::<Vec<_>>().join(" and "))
+        format!("The steps are for LVM {}, and {tried}.", ranges.collect::<Vec<_>>().join(" and "))
     }
 
     /// Returns the lines of a script for a person to follow. A step that is no command is a comment.
@@ -89,6 +89,14 @@ impl Procedure {
             lines.extend(step.shell().iter().flat_map(|shell| shell.lines()).flat_map(continued));
         }
         lines
+    }
+}
+
+/// Joins words as in "a, b and c".
+fn listed(words: &[&str]) -> String {
+    match words {
+        [others @ .., last] if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        _ => words.concat(),
     }
 }
 

@@ -46,10 +46,10 @@ pub static START_LOCKS: Procedure = Procedure {
 /// Restarts the services while they hold no lock.
 pub static SAFE_RESTART: Procedure = Procedure {
     name: "safe-restart",
-    purpose: "Restart lvmlockd, sanlock and wdmd while they hold no lock.",
+    purpose: "Restart lvmlockd, sanlock and its watchdog daemon wdmd while they hold no lock.",
     caution: "If a step fails or hangs, reboot the host: that ends the use of the volumes together with their locks. A \
-        plain `systemctl restart` is no shortcut. With an active volume it hangs, and kills sanlock's helper, and with \
-        it the kill command.",
+        plain `systemctl restart` is no shortcut. With an active volume it hangs, and kills the process by which \
+        sanlock would make the volumes unwritable after a loss of storage.",
     releases: ANY_RELEASE,
     tried: &["2.03.16", "2.03.31"],
     is_for_all_hosts: false,
@@ -116,7 +116,8 @@ pub static KILL_COMMAND: Procedure = Procedure {
     name: "kill-command",
     purpose: "Let a host that loses its storage make its volumes unwritable, so that it needs no reset.",
     caution: "Set it on each host. The script has about 40 s, so multipath must fail the waiting writes by then. Only \
-        after its success does lvmlockd drop the locks. With `notimeout`, sanlock does not run it.",
+        after its success does lvmlockd drop the locks. In a group with the option `notimeout`, sanlock does not \
+        run it.",
     releases: &[12..=u32::MAX],
     tried: &["2.03.16", "2.03.31", "2.03.42"],
     is_for_all_hosts: false,

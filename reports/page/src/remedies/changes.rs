@@ -10,7 +10,7 @@ use model::Instant;
 use model::history::Property;
 use model::setup::{Device, Host};
 use reports::account::{Account, SECOND, State, longest_reconnect, surviving_io_timeout, tune_command};
-use reports::weak_points;
+use reports::weak_points::{self, WeakPoint};
 use scenarios::{Behaviours, Command, HostPlan, Mount, ProfileName, Range, ResourcePlan, Scenario, StorageKind, Trace};
 
 /// sanlock's defaults, in seconds.
@@ -35,18 +35,19 @@ pub(super) struct Change {
     pub(super) profile: ProfileName,
     pub(super) mutant: Option<Mutant>,
     /// The change as a remedy, in a few words and in sentences.
-    pub(super) title: &'static str,
+    pub(super) title: String,
     pub(super) text: String,
     /// What is to blame if the change helps. `None`: it changes too much to tell.
     pub(super) cause: Option<Cause>,
-    /// How an operator avoids that cause. No run tests this.
-    pub(super) advice: Option<&'static str>,
+    /// The weak point that the change fixes, if it fixes exactly one.
+    pub(super) weak_point: Option<WeakPoint>,
 }
 
 impl Change {
     /// Returns a change that keeps the engine of the run.
-    fn new(head: &Trace, scenario: Scenario, title: &'static str, text: String, cause: Option<Cause>) -> Change {
-        Change { scenario, profile: head.profile, mutant: head.mutant, title, text, cause, advice: None }
+    fn new(head: &Trace, scenario: Scenario, title: &str, text: String, cause: Option<Cause>) -> Change {
+        let title = title.to_owned();
+        Change { scenario, profile: head.profile, mutant: head.mutant, title, text, cause, weak_point: None }
     }
 }
 
@@ -58,9 +59,13 @@ pub(super) fn hardened(head: &Trace) -> Option<Change> {
     }
     let mut scenario = Scenario { behaviours: Behaviours::default(), ..head.scenario.clone() };
     scenario.hosts.iter_mut().for_each(|host| host.profile = None);
-    let (title, text) = ("Fix sanlock", "The hardened profile prevents this. It has all known weak points fixed.");
-    let change = Change::new(head, scenario.with_leases_of(head.profile), title, text.to_owned(), None);
+    // The text depends on what the search learns about single weak points.
+    let change = Change::new(head, scenario.with_leases_of(head.profile), &fix_title("sanlock"), String::new(), None);
     Some(Change { profile: ProfileName::Hardened, mutant: None, ..change })
+}
+
+fn fix_title(program: &str) -> String {
+    format!("What {program} would have to change")
 }
 
 /// Whether any host of the run lacks a behaviour of `hardened`.
@@ -76,9 +81,10 @@ fn has_weak_point(head: &Trace, behaviour: &str) -> bool {
 pub(super) fn of_engine(head: &Trace, hosts: &[Host]) -> Vec<Change> {
     let (case, mut changes) = (head.case(), Vec::new());
     if let Some(mutant) = head.mutant {
-        let text = format!("This engine has the deliberate bug {}: {}.", mutant.name(), mutant.change());
-        let (title, cause) = ("In the engine: take the bug out", Cause::new(Culprit::Mutant, text));
-        let text = format!("Run it without {}.", mutant.name());
+        let text =
+            format!("The simulated sanlock was given the deliberate bug {}: {}.", mutant.name(), mutant.change());
+        let (title, cause) = ("Take the bug out", Cause::new(Culprit::Mutant, text));
+        let text = format!("Run the scenario without the bug {}.", mutant.name());
         changes.push(Change { mutant: None, ..Change::new(head, head.scenario.clone(), title, text, Some(cause)) });
     }
     let mut points = weak_points::all().filter(|point| has_weak_point(head, point.behaviour)).collect::<Vec<_>>();
@@ -89,10 +95,10 @@ pub(super) fn of_engine(head: &Trace, hosts: &[Host]) -> Vec<Change> {
             scenario.behaviours.with.push(point.behaviour.to_owned());
         }
         scenario.behaviours.without.retain(|name| name != point.behaviour);
-        let text = format!("{}. leaselab calls this weak point \"{}\".", point.fix, point.behaviour);
-        let advice = Some(point.advice).filter(|advice| !advice.is_empty() && scenario.lvm.is_empty());
+        let text = format!("It would have to {}.", point.fix_within_sentence());
         let cause = Some(cause::of(point, &case, hosts));
-        changes.push(Change { advice, ..Change::new(head, scenario, "In the software", text, cause) });
+        let change = Change::new(head, scenario, &fix_title(point.program()), text, cause);
+        changes.push(Change { weak_point: Some(point), ..change });
     }
     changes
 }
@@ -135,7 +141,7 @@ struct Settings<'a> {
 impl Settings<'_> {
     fn add(&mut self, key: Key, scenario: Scenario, cause: String, remedy: String) {
         let cause = Some(Cause::new(Culprit::Setting(key), cause));
-        self.changes.push(Change::new(self.head, scenario, "In the settings", remedy, cause));
+        self.changes.push(Change::new(self.head, scenario, "Change a setting", remedy, cause));
     }
 
     /// Returns the scenario as `--set` changes it. `None`: it cannot have this setting.
@@ -164,14 +170,15 @@ impl Settings<'_> {
         }
         let (title, cause, text) = match property {
             Property::PoolManager | Property::Xlease | Property::Volume if is_unused => (
-                "In the pool: leases, as oVirt has them",
-                "The pool uses no leases.",
-                "A second pool manager or job cannot begin while the first one holds its lease.",
+                "Use leases, as oVirt does",
+                "The hosts change the shared storage without leases, so nothing keeps a second host out.",
+                "Use leases, as oVirt does. A second host then cannot manage the storage, or run the same job on it, \
+                 while the first one holds the lease.",
             ),
             _ if is_unused || is_missing && matches!(property, Property::OneCopy | Property::Image) => (
-                "In operation: give the VM a lease",
-                "The VM runs without a lease.",
-                "A second copy cannot start while the first one holds the lease.",
+                "Give the VM a lease",
+                "The VM runs without a lease, so nothing keeps a second host from starting it.",
+                "Give the VM a lease. A second copy then cannot start while the first one holds it.",
             ),
             _ => return,
         };
@@ -187,12 +194,16 @@ impl Settings<'_> {
             scenario.hosts.iter_mut().for_each(|host| (host.use_watchdog, host.join_watchdog) = (true, true));
             scenario.lvm.groups.iter_mut().for_each(|group| group.has_watchdog = true);
             let cause = "sanlock runs without a watchdog, so nothing stops a host whose leases expire.";
-            self.add(Key::UseWatchdog, scenario, cause.to_owned(), "Use the watchdog on all hosts.".to_owned());
+            let remedy = "Use the watchdog on all hosts, so that it resets such a host in time.";
+            self.add(Key::UseWatchdog, scenario, cause.to_owned(), remedy.to_owned());
         }
         if self.any_host(|host| host.device != Device::Exact) {
             let mut scenario = self.head.scenario.clone();
             scenario.hosts.iter_mut().for_each(|host| host.device = Device::Exact);
-            let cause = format!("A watchdog device does not fire on time: {}.", self.values(Setting::WatchdogTimeout));
+            let cause = format!(
+                "A watchdog device does not reset its host on time: {}.",
+                self.values(Setting::WatchdogTimeout)
+            );
             self.add(Key::Device, scenario, cause, "Use a watchdog device that resets its host on time.".to_owned());
         }
     }
@@ -200,7 +211,7 @@ impl Settings<'_> {
     /// Adds the default of each timeout that the file has changed.
     fn add_defaults(&mut self) {
         let has_io_timeout = self.any_host(|host| host.io_timeout != Range::exactly(IO_TIMEOUT));
-        let has_watchdog = self.any_host(|host| host.watchdog.is_some_and(|it| it != Range::exactly(WATCHDOG)));
+        let has_watchdog = self.any_host(|host| host.watchdog.is_some_and(|time| time != Range::exactly(WATCHDOG)));
         let has_kill_grace = self.any_host(|host| host.kill_grace != KILL_GRACE);
         for (is_changed, key, name, setting, default) in [
             (has_io_timeout, Key::IoTimeout, "io_timeout", Setting::IoTimeout, IO_TIMEOUT),
@@ -208,8 +219,8 @@ impl Settings<'_> {
             (has_kill_grace, Key::KillGrace, "kill_grace", Setting::KillGrace, KILL_GRACE),
         ] {
             if is_changed && let Some(scenario) = self.set(name, default) {
-                let cause = format!("A timeout differs from its default: {}.", self.values(setting));
-                self.add(key, scenario, cause, format!("Use the default, `{name} = {default}`."));
+                let cause = format!("{} differs from its default: {}.", meaning(key), self.values(setting));
+                self.add(key, scenario, cause, format!("Go back to the default, `{name} = {default}`."));
             }
         }
     }
@@ -226,12 +237,17 @@ impl Settings<'_> {
         }
         // With a long io_timeout, the watchdog can fire before a queue as long as the leases has ended.
         if let Some(queue) = Queue::shorter(scenario, (8 * io_timeout).min(6 * io_timeout + QUEUE_BEYOND_SURVIVAL)) {
-            let cause = format!("{}, although sanlock gives its leases up after {} s.", queue.before, 8 * io_timeout);
+            let cause = format!(
+                "{}, although sanlock gives its leases up after {} s. A program cannot end while its I/O waits.",
+                queue.before,
+                8 * io_timeout
+            );
             self.add(Key::FailsAfter, queue.scenario, cause, format!("Set {}.", queue.setting));
         }
         let Some(outage) = outage else { return };
         let price = format!(
-            "Each failover then takes longer. `{}` says by how much, and how to change the io_timeout safely.",
+            "Taking over from a dead host then takes longer. `{}` says by how much, and how to change the io_timeout \
+             safely.",
             tune_command(scenario, outage)
         );
         for seconds in [surviving_io_timeout(outage), outage / 5 + 2] {
@@ -239,7 +255,11 @@ impl Settings<'_> {
                 continue;
             }
             let Some(changed) = self.set("io_timeout", seconds) else { continue };
-            let cause = format!("{}, which is too short for an outage of {outage} s.", self.values(Setting::IoTimeout));
+            let cause = format!(
+                "{}, which is too short for an outage of {outage} s. That is sanlock's time limit for one disk \
+                 request, and a host gives its leases up if it cannot renew them for 8 times as long.",
+                self.values(Setting::IoTimeout)
+            );
             let both = Queue::longer(&changed, outage);
             self.add(Key::IoTimeout, changed, cause.clone(), format!("Set `io_timeout = {seconds}`. {price}"));
             if let Some(queue) = both {
@@ -254,7 +274,8 @@ impl Settings<'_> {
         let cuts = self.head.scenario.script.iter().filter(|event| matches!(event.command, Command::Cut(..)));
         let scripted =
             cuts.filter_map(|event| event.lasts).map(|lasts| lasts.high + longest_reconnect(&self.head.scenario));
-        let ended = self.account.spans.iter().filter(|it| it.state == State::NoStorage && it.to != Instant::NEVER);
+        let ended =
+            self.account.spans.iter().filter(|span| span.state == State::NoStorage && span.to != Instant::NEVER);
         let lengths = scripted.chain(ended.map(|span| span.to.micros_since(span.from)));
         lengths.map(|micros| micros.div_ceil(SECOND)).filter(|seconds| *seconds < OUTAGE_MAX).max()
     }
@@ -264,19 +285,29 @@ impl Settings<'_> {
         let scenario = &self.head.scenario;
         let lacks_command = scenario.lvm.groups.iter().any(|group| group.kill_command.is_none());
         let fences_any = !scenario.vms.is_empty() && !scenario.manager.skips_renewing;
-        for (is_off, key, name, cause) in [
-            (lacks_command, Key::KillCommand, "kill_command", "The volume group has no kill command."),
-            (
-                fences_any,
-                Key::FencingPolicy,
-                "skip_fencing_if_sd_active",
-                "The manager fences a host that still renews its leases.",
-            ),
-        ] {
-            if is_off && let Some(changed) = self.set(name, true) {
-                self.add(key, changed, cause.to_owned(), format!("Set `{name} = true`."));
-            }
+        if lacks_command && let Some(changed) = self.set("kill_command", true) {
+            let cause = "LVM has no kill command, a script that makes the volumes unwritable when their host loses its \
+                locks. Without one, only a reset by the watchdog stops the writes.";
+            let remedy = "Set a kill command on each host; `leaselab explain kill-command` has the steps. In the \
+                scenario file, set `kill_command = true`.";
+            self.add(Key::KillCommand, changed, cause.to_owned(), remedy.to_owned());
         }
+        if fences_any && let Some(changed) = self.set("skip_fencing_if_sd_active", true) {
+            let cause = "oVirt's engine fences (powers off) a host that it cannot reach, even if that host still \
+                renews its leases on the storage.";
+            let remedy = "In the cluster's fencing policy, let oVirt skip fencing while a host has a live lease on the \
+                storage. In the scenario file, set `skip_fencing_if_sd_active = true`.";
+            self.add(Key::FencingPolicy, changed, cause.to_owned(), remedy.to_owned());
+        }
+    }
+}
+
+/// Says what a timeout is, as the subject of a sentence.
+fn meaning(timeout: Key) -> &'static str {
+    match timeout {
+        Key::IoTimeout => "sanlock's time limit for one disk request",
+        Key::Watchdog => "The time after which the watchdog resets a host",
+        _ => "The time that sanlock gives programs to end before it kills them",
     }
 }
 
@@ -349,16 +380,21 @@ impl Queue {
                     format!("multipath's queue (no_path_retry) ends I/O to storage {name} after about {after} s")
                 }
                 StorageKind::Hard => {
-                    format!("I/O to storage {name} waits for ever (no_path_retry queue, or a hard mount)")
+                    format!(
+                        "I/O to storage {name} waits for ever (multipath's no_path_retry queue, or a hard NFS mount)"
+                    )
                 }
             };
             let setting = if storage.kind == StorageKind::Nfs {
                 storage.gives_up = Range::secs(seconds, seconds);
-                format!("`fails_after = \"{seconds}s\"` for that storage, or its mount's `timeo` and `retrans`")
+                format!(
+                    "the mount options `timeo` and `retrans` so that I/O waits for {seconds} s (in the scenario file, \
+                     `fails_after = \"{seconds}s\"` for that storage)"
+                )
             } else {
                 storage.kind = StorageKind::Multipath;
                 storage.gives_up = Range::secs(retries * RETRY, retries * RETRY + NOTICED);
-                format!("`no_path_retry = {retries}`")
+                format!("multipath's `no_path_retry = {retries}`, so that I/O fails after about {} s", retries * RETRY)
             };
             words.get_or_insert((before, setting));
         }
@@ -383,7 +419,10 @@ impl Queue {
             ),
             None => format!("The hard mount lets I/O to storage {name} wait for ever"),
         };
-        let setting = format!("`soft = true`, `timeo = {timeo}` and `retrans = {retrans}`");
+        let setting = format!(
+            "the NFS mount options soft,timeo={timeo},retrans={retrans} (in the scenario file, `soft = true`, \
+             `timeo = {timeo}` and `retrans = {retrans}`)"
+        );
         Some(Queue { scenario: with_settings(scenario, &pairs)?, before, setting })
     }
 }

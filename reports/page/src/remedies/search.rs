@@ -9,7 +9,8 @@
 
 use super::changes::{self, Change};
 use super::series::{Measure, Series, report_of};
-use super::{Count, Culprit, Proof, RUNS, Remedies, Remedy};
+use super::{Count, Culprit, Proof, RUNS, Remedies, Remedy, Suspects};
+use explain::weak_points::WeakPoint;
 use model::excuse::{Excuse, Scope};
 use model::harm::Killer;
 use model::history::Property;
@@ -51,6 +52,8 @@ pub(super) struct Search<'a> {
     unchanged: Series<'a>,
     /// The same, counted by [`Measure::IoError`].
     with_io_errors: Series<'a>,
+    /// Set if only all fixes together have a proof.
+    suspects: Option<Suspects>,
 }
 
 impl<'a> Search<'a> {
@@ -59,7 +62,7 @@ impl<'a> Search<'a> {
         let series =
             |measure| Series::new(head.scenario.clone(), head.profile, head.seed, measure, go_on).with(head.mutant);
         let (unchanged, with_io_errors) = (series(Measure::Violated(property)), series(Measure::IoError(property)));
-        Search { run, head, account, property, go_on, unchanged, with_io_errors }
+        Search { run, head, account, property, go_on, unchanged, with_io_errors, suspects: None }
     }
 
     /// Returns the cause and what helps, or nothing if no change has a proof. Its counts are of at least `runs` seeds,
@@ -74,13 +77,39 @@ impl<'a> Search<'a> {
                 with: Count { found: 0, runs: 1, first_seed: None },
             },
         };
-        let mut text = change.text;
+        let mut text = self.suspects.as_ref().map_or(change.text, Suspects::fixes);
         if let Some(seed) = proof.with.first_seed {
-            text += &format!(" Some runs still fail with it, such as seed {seed}.");
+            text += &format!(" Some other runs still fail with this change, such as that of `--seed {seed}`.");
         }
-        let advice = change.advice.map(|advice| Remedy::new("In operation", advice, None));
-        let helpful = advice.into_iter().chain([Remedy::new(change.title, text, Some(proof))]).collect();
-        Remedies { cause: change.cause, helpful, ..Remedies::default() }
+        let mut helpful = self.precautions(change.weak_point);
+        let remedy = Remedy::new(change.title, text, Some(proof));
+        let is_fix = change.weak_point.is_some() || self.suspects.is_some();
+        let fix = is_fix.then(|| remedy.clone());
+        helpful.push(remedy);
+        let (cause, weak_point) = (change.cause, change.weak_point);
+        Remedies { cause, helpful, fix, weak_point, suspects: self.suspects, ..Remedies::default() }
+    }
+
+    /// Returns how an operator avoids the weak point that is the `cause`, or those that each suffice. It is untested.
+    fn precautions(&self, cause: Option<WeakPoint>) -> Vec<Remedy> {
+        // With LVM, the advice comes from the steps, and has LVM's commands.
+        if !self.head.scenario.lvm.is_empty() {
+            return Vec::new();
+        }
+        let points = self.suspects.as_ref().map_or(cause.as_slice(), |suspects| &suspects.sufficient);
+        let mut sentences = Vec::new();
+        for point in points {
+            if !point.advice.is_empty() && !sentences.contains(&point.advice) {
+                sentences.push(point.advice);
+            }
+        }
+        if sentences.is_empty() {
+            return Vec::new();
+        }
+        if points.iter().any(|point| point.advice.is_empty()) {
+            sentences.push("That does not cover each of these flaws; sanlock needs a fix.");
+        }
+        vec![Remedy::new("Avoid what provokes the flaw", sentences.join(" "), None)]
     }
 
     /// Tries the engine before the settings: a longer timeout can hide a weak point, and is not its cause.
@@ -94,11 +123,8 @@ impl<'a> Search<'a> {
                 return self.find_setting();
             }
         }
-        let mut fixes = changes::of_engine(self.head, &self.account.finding.hosts);
-        if self.head.actions.saturating_mul(fixes.len() as u64) > REPLAYED_MAX {
-            fixes.clear();
-        }
-        let mut tried = Tried { left: fixes.into_iter(), preventing: Vec::new() };
+        let mut tried =
+            Tried { left: self.single_fixes().into_iter(), preventing: Vec::new(), has_prevented: Vec::new() };
         if let Some(found) = self.find_in_pairs(&mut tried, if is_of_engine { SURE_AFTER_REPLAY } else { SURE }) {
             return Some(found);
         }
@@ -106,7 +132,7 @@ impl<'a> Search<'a> {
             && self.prevents(&hardened)
             && self.series(&hardened, Measure::Violated(self.property)).count_until_above(CONTROL_RUNS, 0).is_never();
         if is_eliminable
-            && let Some(change) = self.find_by_elimination(tried)
+            && let Some(change) = self.find_by_elimination(&mut tried)
             && !self.mostly_fails_with(&change)
         {
             return Some(Found { change, pairs: None });
@@ -115,7 +141,58 @@ impl<'a> Search<'a> {
             return Some(found);
         }
         let pairs = all_fixes.or_else(|| self.try_in_pairs(&hardened));
-        (pairs.is_some() || is_eliminable).then_some(Found { change: hardened, pairs })
+        if pairs.is_none() && !is_eliminable {
+            return None;
+        }
+        self.suspects = Some(self.find_suspects(tried, &hardened));
+        Some(Found { change: hardened, pairs })
+    }
+
+    /// Returns a change for each difference between the engine and `hardened`, or none if the run is too long for them.
+    fn single_fixes(&self) -> Vec<Change> {
+        let fixes = changes::of_engine(self.head, &self.account.finding.hosts);
+        if self.head.actions.saturating_mul(fixes.len() as u64) > REPLAYED_MAX { Vec::new() } else { fixes }
+    }
+
+    /// Tries each weak point alone: as the only one that is fixed, and as the only one that is left.
+    fn find_suspects(&self, mut tried: Tried, hardened: &Change) -> Suspects {
+        while self.try_next(&mut tried) {}
+        let fixes = self.single_fixes();
+        let mut preventing = Vec::new();
+        for fix in &fixes {
+            if let Some(point) = fix.weak_point
+                && tried.has_prevented.contains(&point)
+                && !self.mostly_fails_with(fix)
+            {
+                preventing.push(point);
+            }
+        }
+        // The removal of a deliberate bug is not among `has_prevented`.
+        let is_no_fix_enough = !fixes.is_empty() && self.head.mutant.is_none() && tried.has_prevented.is_empty();
+        // A weak point whose fix matters in this very run says more than another run of its seed.
+        let sufficient = if preventing.is_empty() { self.sufficient(&fixes, hardened) } else { Vec::new() };
+        Suspects { sufficient, preventing, is_no_fix_enough }
+    }
+
+    /// Returns the weak points that each give `hardened` the violation with the seed of this run. A replay cannot show
+    /// that, because `hardened` waits longer than the recorded actions allow.
+    fn sufficient(&self, fixes: &[Change], hardened: &Change) -> Vec<WeakPoint> {
+        let outcome_of = |change: &Change| report_of(&self.case(change), self.go_on).map(|report| report.outcome);
+        let Some(control) = outcome_of(hardened) else { return Vec::new() };
+        if !control.verdict.holds() || control.actions.saturating_mul(fixes.len() as u64) > REPLAYED_MAX {
+            return Vec::new();
+        }
+        let mut sufficient = Vec::new();
+        for fix in fixes {
+            if let Some(point) = fix.weak_point
+                && let Some(undone) = changes::undone_in_hardened(self.head, fix)
+                && let Some(outcome) = outcome_of(&undone)
+                && outcome.verdict.property() == Some(self.property.id())
+            {
+                sufficient.push(point);
+            }
+        }
+        sufficient
     }
 
     /// Whether `hardened` is meant to keep the rule in each run of the scenario. It promises nothing beyond the fault
@@ -165,6 +242,9 @@ impl<'a> Search<'a> {
     /// Tries further changes on this run until one prevents the violation. Returns false if none is left.
     fn try_next(&self, tried: &mut Tried) -> bool {
         let Some(change) = tried.left.find(|change| self.prevents(change)) else { return false };
+        if let Some(point) = change.weak_point {
+            tried.has_prevented.push(point);
+        }
         tried.preventing.push(change);
         true
     }
@@ -172,12 +252,13 @@ impl<'a> Search<'a> {
     /// Returns the only change of the engine that prevents the violation in this run. Of several, returns the only one
     /// whose weak point gives `hardened` the violation with the same actions. `hardened` cannot imitate each weak point
     /// of a release, so otherwise returns the only one that a check has seen at work in this run.
-    fn find_by_elimination(&self, mut tried: Tried) -> Option<Change> {
-        while self.try_next(&mut tried) {}
-        let mut left = tried.preventing;
+    fn find_by_elimination(&self, tried: &mut Tried) -> Option<Change> {
+        while self.try_next(tried) {}
+        let mut left = std::mem::take(&mut tried.preventing);
         if left.len() > 1 {
-            let is_enough =
-                |fix: &Change| changes::undone_in_hardened(self.head, fix).is_some_and(|it| self.replay_violates(&it));
+            let is_enough = |fix: &Change| {
+                changes::undone_in_hardened(self.head, fix).is_some_and(|undone| self.replay_violates(&undone))
+            };
             let (enough, others): (Vec<_>, Vec<_>) = left.into_iter().partition(is_enough);
             left = if enough.is_empty() { self.seen_at_work(others) } else { enough };
         }
@@ -213,7 +294,9 @@ impl<'a> Search<'a> {
     /// Finds a setting with which this seed keeps the rule, and other seeds do beyond chance.
     fn find_setting(&mut self) -> Option<Found<'a>> {
         let settings = changes::of_settings(self.head, self.account, self.property);
-        settings.first()?;
+        if settings.is_empty() {
+            return None;
+        }
         let original = report_of(&Case { wanted: Some(self.property), ..self.head.case() }, self.go_on)?;
         // The kill of a paused VM can be rare although the I/O error before it is common.
         let needs_io_error =
@@ -293,7 +376,10 @@ impl<'a> Search<'a> {
 /// The changes of the engine, as far as they were tried on this run.
 struct Tried {
     left: std::vec::IntoIter<Change>,
+    /// The changes that prevent the violation in this run, and are still candidates.
     preventing: Vec<Change>,
+    /// The weak points of all changes that have prevented it.
+    has_prevented: Vec<WeakPoint>,
 }
 
 /// Whether a run with another setting keeps the rule that the `original` broke, and not just because it has missed the

@@ -211,7 +211,9 @@ impl<'a> Series<'a> {
             if index == self.harms.len() && !self.is_over {
                 let has_harm = self.runner.has_harm(Case::new(&self.scenario, self.profile, seed).with(self.mutant));
                 self.is_over = has_harm.is_none();
-                self.harms.extend(has_harm);
+                if let Some(has_harm) = has_harm {
+                    self.harms.push(has_harm);
+                }
             }
             let Some(has_harm) = self.harms.get(index) else { break };
             count.add_run(seed, *has_harm);

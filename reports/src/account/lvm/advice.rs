@@ -27,6 +27,9 @@ pub struct Advice {
     pub procedures: Vec<Instructions>,
     /// A scenario of the catalogue that follows the advice, and holds in the simulation.
     pub scenario: Option<&'static str>,
+    /// Whether it limits the damage, and prevents nothing.
+    #[doc(hidden)]
+    pub is_for_afterwards: bool,
 }
 
 impl Advice {
@@ -35,7 +38,7 @@ impl Advice {
         text: impl Into<String>,
         scenario: impl Into<Option<&'static str>>,
     ) -> Advice {
-        Advice { title, text: text.into(), procedures: Vec::new(), scenario: scenario.into() }
+        Advice { title, text: text.into(), procedures: Vec::new(), scenario: scenario.into(), is_for_afterwards: false }
     }
 
     /// Creates an advice that some procedures carry out for a group. It has the scenario of the first that has one.
@@ -82,16 +85,19 @@ pub(in crate::account) fn advice(case: &Case<'_>, account: &Account) -> Vec<Advi
     };
     let mut all = Vec::<Advice>::new();
     for advice in hazards.into_iter().chain(others).chain(adviser.for_overlap()) {
-        all.extend((!all.contains(&advice)).then_some(advice));
+        if !all.contains(&advice) {
+            all.push(advice);
+        }
     }
     all
 }
 
 /// Returns the advice for the disk of a VM that two hosts have shared. No setting of the locks helps there.
 fn for_shared_disk() -> Advice {
-    let text = "Let a VM start on another host only when its old host is known to be off, or has deactivated the disk. With \
-        Incus, leave cluster.healing_threshold at 0, and cut the power of a lost host before you move its instances. \
-        `leaselab scenario new incus-healing` writes a scenario with this remedy.";
+    let text = "Let a VM start on another host only when its old host is known to be off, or has deactivated the \
+        disk. With Incus, leave cluster.healing_threshold at 0, so that it moves no VM by itself, and cut the power \
+        of a lost host before you move its instances. `leaselab scenario new incus-healing` writes a scenario with \
+        this remedy.";
     Advice::new("Power the old host off before its VM starts elsewhere", text, None)
 }
 
@@ -118,48 +124,54 @@ impl Adviser<'_> {
         match hazard {
             Hazard::Rejoined | Hazard::WdmdRestarted => Advice::by(
                 "Restart the lock services only when no volume is active",
-                "A new sanlock frees the locks of the old one, although their volumes stay writable.",
+                "A restarted sanlock frees the locks that it held before, although their volumes stay writable.",
                 &[&procedures::SAFE_RESTART],
                 name,
             ),
             Hazard::Dropped => Advice::by(
                 "Drop the locks only when no volume is active",
-                "Dropping them also ends the watchdog's protection.",
+                "Once a host has dropped its locks, other hosts can take them, and its watchdog no longer resets it.",
                 &[&procedures::REMOVE_AND_DROP],
                 name,
             ),
             Hazard::KeyReplaced | Hazard::KeyMissed => Advice::new(
                 "Reboot a host whose lvmlockd has died",
-                "In a group that fences, do not start the group again: that replaces the key by which others fence the \
-                 host. Deactivate the volumes, and reboot the host. Adoption is no way out: LVM then refuses all \
-                 activations and changes there. That is read from LVM's source, and was not tried on emulated hosts.",
+                "This group fences: hosts cut a failed host off from the disks by removing its SCSI reservation key. \
+                 Do not start the group again after lvmlockd has died, because that replaces the key. Deactivate the \
+                 volumes, and reboot the host. Letting a new lvmlockd adopt the old locks is no way out: LVM then \
+                 refuses all activations and changes there. That is read from LVM's source, and was not tried.",
                 None,
             ),
             Hazard::OrphanLeft => Advice::by(
                 "Let a new lvmlockd adopt its locks",
-                "Choose the way that fits your release of LVM. A reboot of the host also frees an orphan.",
+                "The locks of a dead lvmlockd stay held, and block other hosts, until a new one adopts (takes over) \
+                 them. Choose the procedure that fits your version of LVM. A reboot of the host also frees them.",
                 &[&procedures::ADOPT_BY_COMMAND, &procedures::ADOPT_BY_OPTION],
                 name,
             ),
             Hazard::KeysForgotten => Advice::new(
                 "Have the storage keep its reservations",
-                "The group's setting ptpl asks it to keep them through a power loss, from each host's next start on; \
-                 `leaselab explain set-up-fencing` has that step. Power a fenced host off before its storage returns: its \
-                 volumes are still active. On emulated hosts, a fenced host wrote again once the keys were gone. That ptpl \
-                 prevents this is read from LVM's source, and was not tried.",
+                "The storage forgot the SCSI reservation keys that keep a fenced (cut off) host from writing. The \
+                 group's setting ptpl asks it to keep them through a power loss, from each host's next start on; \
+                 `leaselab explain set-up-fencing` has that step. Power a fenced host off before its storage returns: \
+                 its volumes are still active. On emulated hosts that ran the real programs, a fenced host wrote again \
+                 once the keys were gone. That ptpl prevents this is read from LVM's source, and was not tried.",
                 None,
             ),
             Hazard::SameHostId => Advice::new(
                 "Give each host its own host id",
-                "Compare host_id in /etc/lvm/lvmlocal.conf on all hosts before a new one starts a group. Only classic \
-                 leases refuse the second host, and with sanlock 5 a new group has compare-and-write leases by default \
-                 (both seen on emulated hosts). For classic ones: `leaselab explain classic-leases`",
+                "Compare host_id in /etc/lvm/lvmlocal.conf on all hosts before a new one starts a group. With sanlock \
+                 5, a new group's leases use the disk's compare-and-write command by default, and then a second host \
+                 with the same id is let in. Only the older, classic leases refuse it. Both were seen on emulated \
+                 hosts that ran the real programs. To create a group with classic leases, see \
+                 `leaselab explain classic-leases`.",
                 procedures::CLASSIC_LEASES.scenario,
             ),
             Hazard::ConversionFailed => Advice::new(
-                "End a migration whose conversion fails",
-                "If `lvchange -asy` fails on the source, its lock may be shared on disk all the same. Activate the volume on \
-                 no other host until `lvchange -an` has succeeded on the source. This was not tried on emulated hosts.",
+                "End a migration if its volume cannot be shared",
+                "If `lvchange -asy` fails on the source host, other hosts may see the volume as shared all the same. \
+                 Activate it on no other host until `lvchange -an` has succeeded on the source. This was not tried \
+                 with the real LVM.",
                 None,
             ),
         }
@@ -175,22 +187,25 @@ impl Adviser<'_> {
             span.host == old && covers && Some(span.state) == self.account.finding.subject.map(State::Shares)
         });
         if has_shared && !self.has_timeout() && !plan.join_watchdog {
-            let text = "A shared lock expires in spite of notimeout, and lvmlockd then removes no key. So leave nowatchdog \
-                out of `--setlockargs` for a group whose volumes are ever shared, as in a live migration. Emulated hosts had two \
-                writers with nowatchdog, and were not tried without it.";
+            let text = "A shared lock expires even with LVM's option notimeout, and lvmlockd then does not cut its \
+                host off from the disks. So leave nowatchdog out of `--setlockargs` for a group whose volumes are ever \
+                shared, as in a live migration. Emulated hosts that ran the real programs had two writers with \
+                nowatchdog, and were not tried without it.";
             return Some(Advice::new("Keep the watchdog where volumes are shared", text, None));
         }
-        let text = "Only the watchdog stops a host whose volumes stay active when its locks expire. Give each host a \
-            watchdog device, run wdmd, and start sanlock with `-w 1`, not `-w 0`. Change that with a reboot of the host.";
-        let advice = Advice::new("Run sanlock with a watchdog", text, "lvm-storage-lost");
-        let of_kill = || {
-            let text = "If lvmlockd is killed before sanlock has read its request, sanlock releases all its locks. Emulated hosts \
-                showed that with LVM 2.03.31, while sanlock was stopped. So kill no lock service while a volume is \
-                active. If a command hangs for good, reboot the host.";
-            let advice = Advice::new("Do not kill lvmlockd while a volume is active", text, "lvm-reset-by-a-reboot");
-            self.has_step(Kind::ServicesKilled).then_some(advice)
-        };
-        (!plan.use_watchdog).then_some(advice).or_else(of_kill)
+        if !plan.use_watchdog {
+            let text = "Only the watchdog stops a host whose volumes stay active when its locks expire. Give each \
+                host a watchdog device, run wdmd (sanlock's watchdog daemon), and start sanlock with `-w 1`, not \
+                `-w 0`. Change that with a reboot of the host.";
+            return Some(Advice::new("Run sanlock with a watchdog", text, "lvm-storage-lost"));
+        }
+        if self.has_step(Kind::ServicesKilled) {
+            let text = "If lvmlockd is killed before sanlock has read its request, sanlock releases all its locks. \
+                Emulated hosts showed that with the real LVM 2.03.31, while sanlock was stopped. So kill no lock \
+                service while a volume is active. If a command hangs for good, reboot the host.";
+            return Some(Advice::new("Do not kill lvmlockd while a volume is active", text, "lvm-reset-by-a-reboot"));
+        }
+        None
     }
 
     /// Returns what to do if a volume is active on two of the user's hosts.
@@ -198,6 +213,9 @@ impl Adviser<'_> {
         let (Some(Subject::Lease(lock)), Some(_)) = (self.account.finding.subject, self.account.finding.overlap) else {
             return None;
         };
+        if self.case.setup.lvm.lock(lock).kind != LockKind::Volume {
+            return None;
+        }
         let old = Names(&self.case.setup).host(*self.account.finding.hosts.first()?);
         let why = if self.account.has_two_sharers() { "had it first" } else { "has lost its lock" };
         let text = format!(
@@ -205,8 +223,7 @@ impl Adviser<'_> {
              here {old}. Then check the data on the volume before you use it again.",
             quoted(&self.case.setup.lvm.group(self.group).name)
         );
-        (self.case.setup.lvm.lock(lock).kind == LockKind::Volume)
-            .then(|| Advice::new("If it has already happened", text, None))
+        Some(Advice { is_for_afterwards: true, ..Advice::new("If it has already happened", text, None) })
     }
 
     fn for_global_lock(&self) -> Option<Advice> {
@@ -214,8 +231,9 @@ impl Adviser<'_> {
         let is_left =
             |group: &LockspaceIx| self.account.facts.iter().all(|fact| fact.kind != Kind::GroupRemoved(*group));
         let other = lvm.all_groups().find(is_left).filter(|_| self.has_step(Kind::GroupRemoved(self.group)))?;
-        let (text, other) = ("Until then, no command can create or remove a group.", &lvm.group(other).name);
-        let other = shown(other).to_string();
+        let text = "LVM keeps one lock for changes to the set of volume groups, and it went with the removed group. \
+            Until another group has it, no command can create or remove a group.";
+        let other = shown(&lvm.group(other).name).to_string();
         Some(Advice::by("Enable the global lock in another group", text, &[&procedures::ENABLE_GLOBAL_LOCK], &other))
     }
 
@@ -223,20 +241,23 @@ impl Adviser<'_> {
     fn for_takeover(&self, is_off_time: bool) -> Option<Advice> {
         let plan = &self.case.scenario.lvm.groups[usize::from(self.group.0)];
         Some(if self.has_step(Kind::CommandFailed(Outcome::FencingFailed)) {
-            let text = "A host can take a volume over only if it can remove the old key from all disks of the group.";
+            let text = "To take a volume over, a host must fence the old owner: it removes that host's SCSI \
+                reservation key, so that the disks refuse its writes. That must succeed on all disks of the group.";
             Advice::by("Let each host reach all disks of the group", text, &[&procedures::REPEAT_FENCING], &self.name)
         } else if self.has_step(Kind::Reset) && self.has_step(Kind::KillPath) && plan.kill_command.is_none() {
-            let text = "Without one, only the watchdog stops the writes of a host that has lost its locks.";
+            let text = "That is a script that makes the volumes unwritable when their host loses its locks. Without \
+                one, only a reset by the watchdog stops the writes.";
             Advice::by("Set a kill command", text, &[&procedures::KILL_COMMAND], &self.name)
         } else if is_off_time && !self.has_timeout() && !plan.persist {
-            let text = "With notimeout alone, the locks of a failed host never become free by themselves. With persist in \
-                `--setlockargs`, another host removes its key and takes them.";
+            let text = "With LVM's option notimeout alone, the locks of a failed host never become free by themselves. \
+                With persist in `--setlockargs`, another host fences it (cuts it off from the disks) and takes them.";
             Advice::by("Let hosts fence each other", text, &[&procedures::SET_UP_FENCING], &self.name)
         } else if is_off_time && (self.has_step(Kind::StorageLost) || self.has_step(Kind::PowerLost)) {
-            let text = "The locks of a failed host expire after 8 io_timeouts and the watchdog's timeout. With persist in \
-                `--setlockargs`, it can be fenced after the 8 io_timeouts. `lvmlockd --sanlock-timeout` sets the io_timeout; a \
-                shorter one also survives only shorter outages. `leaselab what-if` compares such settings. For the steps, \
-                see `leaselab explain new-timeout` and `leaselab explain set-up-fencing`.";
+            let text = "The locks of a failed host expire after 8 times io_timeout (sanlock's time limit for one disk \
+                request) plus the watchdog's timeout. With persist in `--setlockargs`, another host can fence it (cut \
+                it off from the disks) without that second wait. `lvmlockd --sanlock-timeout` sets the io_timeout; a \
+                shorter one also survives only shorter outages. `leaselab what-if` compares such settings. For the \
+                steps, see `leaselab explain new-timeout` and `leaselab explain set-up-fencing`.";
             Advice::new("Choose the timeout, or fencing", text, None)
         } else {
             return None;

@@ -5,6 +5,7 @@
 use super::is_routine;
 use crate::account::facts::{Fact, Kind};
 use crate::account::observer::RunRecord;
+use crate::account::outage::hosts_in;
 use crate::account::{Finding, Names, SECOND, Severity, Span, Subject};
 use crate::harm::OF_SHARED_WRITERS;
 use model::Instant;
@@ -105,7 +106,7 @@ impl Writer<'_> {
                 && (fact.at..fact.at.after_micros(300 * SECOND)).contains(&loss.at)
         };
         let cause = facts.iter().rfind(is_fault).unwrap_or(loss);
-        let (it, who) = (self.names.guarded(lock), self.names.host(old.host));
+        let (volume, who) = (self.names.guarded(lock), self.names.host(old.host));
         let hit = self.record.hosts_hit([cause]);
         let happened = match cause.kind {
             Kind::StorageLost => self.names.lost_storage(&hit),
@@ -121,9 +122,9 @@ impl Writer<'_> {
         let (severity, kind, headline) = match next {
             Some(next) => {
                 let (new, waited) = (self.names.host(next.host), self.record.clock.between(cause.at, next.from));
-                (Severity::Good, "Failover", format!("{new:#} activated {it} {waited} after {happened}"))
+                (Severity::Good, "Failover", format!("{new:#} activated {volume} {waited} after {happened}"))
             }
-            None => (Severity::Warning, "Outage", format!("No host took {it} over after {happened}")),
+            None => (Severity::Warning, "Outage", format!("No host took {volume} over after {happened}")),
         };
         (self.finding.severity, self.finding.kind, self.finding.headline) = (severity, kind, headline);
 
@@ -141,13 +142,17 @@ impl Writer<'_> {
         let fate = match (closing.as_ref().map(|fact| (fact.kind, self.time(fact.at))), fenced) {
             (Some((Kind::Reset, time)), _) => format!("Its watchdog reset it at {time}."),
             (Some((Kind::PowerLost, time)), None) => format!("It went off at {time}."),
-            _ if refusal.is_some() => "Its key could not be removed from all disks of the group.".to_owned(),
+            _ if refusal.is_some() => "It could not be fenced (cut off) from all disks of the group.".to_owned(),
             (Some((Kind::PowerLost, time)), Some(fenced)) => {
-                format!("It went off at {time}, and was fenced at {}.", self.time(fenced.at))
+                format!("It went off at {time}, and was fenced (cut off from the disks) at {}.", self.time(fenced.at))
             }
-            (_, Some(fenced)) => format!("It was fenced at {}, and needed no reset.", self.time(fenced.at)),
+            (_, Some(fenced)) => {
+                format!("It was fenced (cut off from the disks) at {}, and needed no reset.", self.time(fenced.at))
+            }
             (Some((_, time)), None) => format!("It deactivated the volume at {time}."),
-            (None, None) => "It was neither reset nor fenced, and the volume stayed active there.".to_owned(),
+            (None, None) => {
+                "It was neither reset nor cut off from the disks, and the volume stayed active there.".to_owned()
+            }
         };
         let had = format!("{who:#} had {} active.", self.names.in_full(lock));
         self.finding.lead =
@@ -181,8 +186,8 @@ impl Writer<'_> {
                 }
             });
             let more = if spans.len() > NAMED { format!("; {} times in all", spans.len()) } else { String::new() };
-            let (it, times) = (self.names.guarded(*lock), times.collect::<Vec<_>>().join(", and "));
-            self.finding.lead.push(format!("{it:#} was active {times}{more}."));
+            let (volume, times) = (self.names.guarded(*lock), times.collect::<Vec<_>>().join(", and "));
+            self.finding.lead.push(format!("{volume:#} was active {times}{more}."));
         }
         self.finding.subject = used.first().map(|(lock, _)| Subject::Lease(*lock));
         // A host that stands by is refused all the time.
@@ -200,10 +205,7 @@ impl Writer<'_> {
                 steps.push(fact.clone());
             }
         }
-        self.finding.hosts.clear();
-        for host in steps.iter().filter_map(|step| step.host) {
-            self.finding.hosts.extend((!self.finding.hosts.contains(&host)).then_some(host));
-        }
+        self.finding.hosts = hosts_in(&steps);
         self.finding.steps = steps;
     }
 }
