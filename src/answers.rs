@@ -2,24 +2,28 @@
 //!
 //! Each scenario gets one answer. Its headline, steps, trace, page and commands all tell of the same run.
 
+mod words;
+
 use crate::arguments::Detail;
 use crate::campaigns::{CampaignOptions, Seeds, Subject};
 use crate::described::{self, DescribedRun, violating_case};
+use crate::interrupt::may_go_on;
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::run_files::{RunFiles, again, write_run_files};
 use crate::screen::Screen;
 use crate::selection::{is_own, word};
 use model::excuse::Excused;
+use model::history::Property;
 use reports::excuses::{self, ExcusedIn};
-use reports::harm::{HarmIn, OF_SHARED_WRITERS};
+use reports::harm::HarmIn;
 use reports::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
-use reports::{outcome, table};
-use scenarios::{Case, ProfileName, Run as _, SEARCHED, Scenario, Tested};
+use reports::{confirmed, outcome, table};
+use scenarios::{Case, Claim, ProfileName, Run as _, RunRequest, SEARCHED, Scenario, Tested, Trace};
 use std::path::Path;
 
-/// For how many machines an answer explains the allowed downtime.
-const WINDOWS_MAX: usize = 3;
+/// In so many runs a scenario must hold without `--set`, before the answer blames that option.
+const RUNS_WITHOUT_SETTINGS: u64 = 10;
 
 /// A finished campaign.
 pub(crate) struct Finished<'a> {
@@ -39,6 +43,8 @@ pub(crate) struct Finished<'a> {
 pub(crate) struct Answers<'a> {
     pub(crate) options: &'a CampaignOptions,
     pub(crate) invocation: &'a Invocation,
+    /// The scenarios as their files have them. Empty without `--set`.
+    pub(crate) without_settings: &'a [Scenario],
     /// Where traces and pages are written.
     pub(crate) run_files: &'a RunFiles,
     pub(crate) detail: Detail,
@@ -54,30 +60,16 @@ impl Answers<'_> {
         finished.run = finished.run.take().or_else(|| DescribedRun::run(case.as_ref()?));
         let Finished { subject, judged, run, .. } = &*finished;
         let engine = self.engine_lines(*subject, judged);
-        match run {
-            Some(DescribedRun { run, account, crash }) => {
-                // The account of this run would read as an all-clear, so first say that the check is not as expected.
-                if let Some(doubt) = outcome::doubt(judged).filter(|_| !account.is_incident) {
-                    screen.prose(&format!("{doubt}.\n"))?;
-                }
-                // Only seeds that ran to their end are counted.
-                screen.say(if judged.counts.seeds == 0 { "Up to the interrupt:\n" } else { "" })?;
-                described::print(account, &engine, &run.head().story, self.detail, screen)?;
-                described::print_advice(run, account, self.detail, screen)?;
-                screen.lines(crash)?;
-                if let Some((sentence, command)) = reports::confirmed::of_run(run.head()) {
-                    screen.prose(&format!("{sentence}\nConfirm: {command}\n"))?;
-                }
-            }
-            None => {
-                let (headline, harm) = finished.harm.opening(judged, self.options.property);
-                screen.prose(&format!("{headline}.\n{engine}{harm}"))?;
-            }
+        if let Some(described) = run {
+            self.print_run(described, judged, &engine, screen)?;
+        } else {
+            let (headline, harm) = finished.harm.opening(judged, self.options.property);
+            screen.prose(&format!("{headline}.\n{engine}{harm}"))?;
         }
         screen.prose(&self.evidence(finished))?;
 
         // If the user has interrupted the run, only its command can be given.
-        let Some(case) = run.as_ref().map(|it| it.run.head().case()).or(case) else { return Ok(()) };
+        let Some(case) = run.as_ref().map(|described| described.run.head().case()).or(case) else { return Ok(()) };
         let again = again(&case, self.invocation);
         drop(case);
         screen.prose(&format!("Again: {again}\n"))?;
@@ -87,6 +79,69 @@ impl Answers<'_> {
             }
             _ => Ok(()),
         }
+    }
+
+    /// Prints what happened in a run, why, what helps, and whether the real sanlock does the same.
+    fn print_run(
+        &self,
+        DescribedRun { run, account, crash }: &DescribedRun,
+        judged: &CheckResult,
+        engine: &str,
+        screen: &mut Screen,
+    ) -> Result<(), Misuse> {
+        // The account of this run would read as an all-clear, so first say that the check is not as expected.
+        if let Some(doubt) = outcome::doubt(judged).filter(|_| !account.is_incident) {
+            screen.prose(&format!("{doubt}.\n"))?;
+        }
+        // Only seeds that ran to their end are counted.
+        if judged.counts.seeds == 0 {
+            screen.say("Up to the interrupt:\n")?;
+        }
+        described::print(account, engine, &run.head().story, self.detail, screen)?;
+        if self.is_caused_by_settings(run.head()) {
+            self.print_advice_against_settings(&run.head().scenario, screen)?;
+        } else {
+            described::print_advice(run, account, self.detail, screen)?;
+        }
+        screen.lines(crash)?;
+        if let Some((paragraph, command)) = confirmed::of_run(run.head()) {
+            screen.prose(&format!("{paragraph}\n"))?;
+            if let Some(details) = confirmed::details(run.head()).filter(|_| self.detail.verbose) {
+                screen.prose(&format!("{details}\n"))?;
+            }
+            screen.prose(&format!("To try it with a real sanlock on this computer: {command}\n\n"))?;
+        }
+        Ok(())
+    }
+
+    /// Whether a run breaks its scenario's limits on harm only because of `--set`: with the settings of the file, its
+    /// seed and the following ones hold. The user then needs no other settings than those.
+    fn is_caused_by_settings(&self, run: &Trace) -> bool {
+        let Some(scenario) = self.without_settings.iter().find(|scenario| scenario.file == run.scenario.file) else {
+            return false;
+        };
+        let has_other_changes =
+            run.scenario.external.is_some() || run.mutant.is_some() || !self.invocation.behaviours.is_empty();
+        // Plain seeds say little about a failure that a route has led to.
+        let is_plain = !self.options.guided && self.options.route.is_plain();
+        if run.verdict != Claim::Violated(Property::Up) || has_other_changes || !is_plain {
+            return false;
+        }
+        (0..RUNS_WITHOUT_SETTINGS).all(|offset| {
+            let case = Case::new(scenario, run.profile, run.seed.wrapping_add(offset));
+            RunRequest::of(&case).go_on(|_| may_go_on()).verdict().is_some_and(|verdict| verdict.holds())
+        })
+    }
+
+    /// Returns the violation that sanlock is known to have in a scenario of the catalogue, if the answer is about
+    /// `hardened` and has none. That answer would otherwise read as an all-clear.
+    fn failure_of_sanlock(&self, Subject { scenario, profile }: Subject<'_>, judged: &CheckResult) -> Option<Property> {
+        let is_misleading = profile == ProfileName::Hardened && judged.property.is_none() && !is_own(scenario);
+        if !is_misleading || !self.is_alone || self.invocation.settings.is_some() {
+            return None;
+        }
+        let known = scenario.expected(scenario.sanlock_profile()).witnesses();
+        known.iter().map(|witness| witness.property).min_by_key(|property| property.rule().rank)
     }
 
     /// Returns the case whose run the answer describes. `None`: the answer is only about the campaign as a whole.
@@ -107,81 +162,6 @@ impl Answers<'_> {
         let route = if options.guided { case.route } else { options.route.clone() };
         Some(Case { wanted: options.property.or(case.wanted), route, ..case })
     }
-
-    /// Names the engine of a result. If `hardened` holds in a scenario of the catalogue that is about a failure of
-    /// sanlock 3.8.5, says that, too.
-    fn engine_lines(&self, Subject { scenario, profile }: Subject<'_>, judged: &CheckResult) -> String {
-        if !self.is_alone && judged.property.is_none() {
-            return String::new();
-        }
-        let mut lines = outcome::engine_line(profile, judged.sanlock.as_deref());
-        if !self.invocation.behaviours.is_empty() {
-            lines += &format!("Its behaviours are changed:{}.\n", self.invocation.behaviours);
-        }
-        lines.extend(self.options.mutant.map(|mutant| format!("It has the deliberate bug {}.\n", mutant.name())));
-        let sanlock = scenario.sanlock_profile();
-        let known = scenario.expected(sanlock).witnesses();
-        let worst = known.iter().map(|witness| witness.property).min_by_key(|it| reports::account::rule(*it).rank);
-        let is_misleading = profile == ProfileName::Hardened && judged.property.is_none() && !is_own(scenario);
-        if let Some(worst) = worst.filter(|_| is_misleading && self.invocation.settings.is_none()) {
-            lines += &format!(
-                "sanlock {} breaks a rule here ({}): leaselab simulate {} --profile {sanlock} --property {worst}\n",
-                sanlock.release().unwrap_or_default(),
-                reports::account::rule(worst).short,
-                word(scenario),
-            );
-        }
-        lines
-    }
-
-    /// Returns what supports the headline: the verdict, how far the search went, and for a scenario without a violation
-    /// what its runs have tested.
-    fn evidence(&self, finished: &Finished<'_>) -> String {
-        let Finished { subject, judged, excused, run, searched_on, .. } = finished;
-        let (scenario, first_seed) = (subject.scenario, self.options.seeds.range().start);
-        // The headline says all of a result that simply holds.
-        let mut text = match self.is_alone && holds_as_expected(judged) {
-            true => outcome::rarity(judged).map_or(String::new(), |text| text + "\n"),
-            false => outcome::line(judged),
-        };
-        let harm = finished.harm.sentences().join(". ");
-        if run.is_some() && judged.property.is_none() && judged.runs() > 1 && !harm.is_empty() {
-            text = format!("In all {} runs: {harm}.\n{text}", judged.runs());
-        }
-        // The account of a single run says that itself.
-        if judged.property.is_none() && (run.is_none() || judged.runs() > 1) {
-            text.extend(excuses::sentence(excused, self.options.property, judged.runs()).map(|text| text + "\n"));
-        }
-        if searched_on.is_some() && finished.harm.has_shared_writers() {
-            text += &format!("Two hosts also wrote to a shared volume. {OF_SHARED_WRITERS}\n");
-        } else if let Some(seeds) = searched_on.filter(|seeds| *seeds > 1) {
-            let unit = if judged.guided.is_some() { "guided runs" } else { "seeds" };
-            text += &format!("The search went on past that violation, and found no split brain in {seeds} {unit}.\n");
-        }
-        if self.options.route.is_plain() {
-            text += &witness_command(scenario, judged, self.invocation);
-        }
-        if judged.guided.is_some() {
-            text += "Guided runs have their faults at chosen moments, and more often than the scenario says. So they do not \
-                show how rare a violation is. --estimate does.\n";
-        }
-        if judged.property.is_some() || judged.guided.is_some() || !self.options.route.is_plain() {
-            text.extend(scenario.without_effect().into_iter().map(|sentence| sentence + "\n"));
-            return text;
-        }
-        if self.options.generated {
-            text += "Each seed has drawn its own scenario. To see one: leaselab scenario show ";
-            text += &format!("{}\n", scenarios::generated_like(scenario, first_seed).name);
-        } else if self.is_alone || is_own(scenario) {
-            text.extend(finished.tested.description(scenario).into_iter().map(|sentence| sentence + "\n"));
-        }
-        if self.is_alone && !matches!(self.options.seeds, Seeds::One(_)) {
-            let case = Case::new(scenario, subject.profile, first_seed);
-            let windows = (0..scenario.vms.len()).filter_map(|vm| case.explain_window(vm));
-            text.extend(windows.take(WINDOWS_MAX).map(|text| text + "\n"));
-        }
-        text
-    }
 }
 
 /// Whether a campaign has found no violation, and its scenario expects none.
@@ -199,8 +179,8 @@ pub(crate) fn witness_command(scenario: &Scenario, judged: &CheckResult, invocat
         return String::new();
     };
     let purpose = match advice {
-        WitnessAdvice::Stale(_) => "To find other seeds",
-        _ => "To accept it as an expected violation",
+        WitnessAdvice::Stale(_) => "To find other runs that show the expected failure",
+        _ => "If you accept this failure, note it as expected in the scenario's file",
     };
     let beyond = judged.seed.filter(|seed| !SEARCHED.contains(seed) && judged.property.is_some());
     let seeds = beyond.map_or(String::new(), |seed| format!(" --seeds {seed}..={seed}"));

@@ -99,7 +99,7 @@ pub(crate) fn failure(judged: &CheckResult, profile: ProfileName, account: Optio
     let engine = outcome::engine_line(profile, judged.sanlock.as_deref());
     let without_run = || format!("{}.\n{engine}", outcome::headline(judged));
     let description = account.map_or_else(without_run, |account| account.text_with(&engine));
-    format!("{description}\n{}Again: {again}\n", outcome::line(judged))
+    format!("{description}\n{}{}Again: {again}\n", outcome::legend(judged), outcome::line(judged))
 }
 
 /// Returns the line that names the engine of a recorded run.
@@ -117,8 +117,11 @@ pub(crate) fn print(
     screen: &mut Screen,
 ) -> Result<(), Misuse> {
     screen.with_headline(account.finding.severity).prose(&(account.text_with(engine) + "\n"))?;
-    match detail.verbose {
-        true => screen.lines(&(summary.iter().map(|line| format!("  {}\n", shown(line))).collect::<String>() + "\n")),
-        false => Ok(()),
+    if detail.verbose {
+        for line in summary {
+            screen.lines(&format!("  {}\n", shown(line)))?;
+        }
+        screen.say("\n")?;
     }
+    Ok(())
 }

@@ -35,6 +35,8 @@ impl Invocation {
 
     /// Returns the line of an answer that names the settings. Empty without them.
     pub(crate) fn settings_line(&self) -> String {
-        self.settings.as_ref().map_or(String::new(), |settings| format!("Simulated with {settings}.\n"))
+        self.settings
+            .as_ref()
+            .map_or(String::new(), |settings| format!("The simulation used {settings}, as --set asks.\n"))
     }
 }

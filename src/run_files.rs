@@ -134,7 +134,7 @@ impl RunFiles {
             screen.explain_missing_file("No trace or page is written of a run that was interrupted.\n")
         } else if lacks_trace && judged.iter().all(|it| it.seed.is_none()) {
             screen.explain_missing_file(
-                "No trace is written, because no run broke a rule. With --seed, any run gets its trace.\n",
+                "No trace is written, because no run failed. To record a run that does not fail, choose it with --seed.\n",
             )
         } else {
             Ok(())
@@ -177,9 +177,13 @@ pub(crate) fn write_run_files(
     }
     if let Some(file) = &judged.trace {
         let real = invocation.programs_of(&run.head().scenario);
-        screen.say(&format!("Trace: {} (leaselab replay {}{real})\n", shown(file), quoted(file)))?;
+        screen.say(&format!("Trace: {} (a recording of this run)\n", shown(file)))?;
+        screen.prose(&format!("To play it back: leaselab replay {}{real}\n", quoted(file)))?;
         if run.head().verdict != Claim::Holds {
-            screen.prose(&format!("To make it shorter: leaselab shrink {}{real}\n", quoted(file)))?;
+            screen.prose(&format!(
+                "To cut it down to what the failure needs: leaselab shrink {}{real}\n",
+                quoted(file)
+            ))?;
         }
     }
     // The page is only built if it is wanted. After an interrupt it would show only a part of the run, so that is an

@@ -207,8 +207,8 @@ pub(crate) fn engine_under_test(
 }
 
 /// Why no replay can judge a trace that is [`Replay::Impossible`].
-pub(crate) const NOT_JUDGED: &str = "An audit has found the violation of this trace, and its actions alone do not show it. \
-    The release that wrote the trace kept no route to repeat the run. Record it again with leaselab simulate --trace.";
+pub(crate) const NOT_JUDGED: &str = "The older leaselab that recorded this run did not keep enough to repeat its failure. \
+    Record it again with leaselab simulate --trace.";
 
 /// Returns the lines that say that a replay has run the seed, and whether that gave the recorded run. Empty if it has
 /// repeated the actions.
@@ -216,7 +216,7 @@ pub(crate) fn note_about_seed(head: &Trace, digest: u64) -> String {
     let differs = if digest == head.digest { "" } else { " That gave another run than the one in the file." };
     match head.way_of_replay() {
         Replay::BySeed => {
-            format!("The actions of this trace alone do not show its verdict, so its seed was run again.{differs}\n")
+            format!("The recorded steps alone do not show this result, so the run was simulated again.{differs}\n")
         }
         _ => String::new(),
     }

@@ -108,6 +108,14 @@ pub struct Account {
     pub end: Instant,
 }
 
+impl Observer<'_> {
+    /// Returns the table of the excuses that the run has used.
+    #[doc(hidden)]
+    pub fn table_of_excuses(&self) -> String {
+        crate::excuses::table(&self.excused)
+    }
+}
+
 impl Account {
     /// Returns the account of a run whose events `observer` has received. After a violation, runs the seed again and
     /// further while `go_on` returns true, to learn how long the violation lasts.

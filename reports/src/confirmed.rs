@@ -92,9 +92,8 @@ pub fn by_releases(scenario: &str, property: Property) -> Option<String> {
 
 /// Returns the releases that have confirmed a violation in a scenario of the catalogue, the oldest first.
 pub(crate) fn confirming(scenario: &str, property: Property) -> Vec<String> {
-    let releases =
-        Release::all().into_iter().filter(|it| it.conclusion(scenario, property.id()) == Some(Conclusion::Confirmed));
-    releases.map(|release| release.version().to_owned()).collect()
+    let has_confirmed = |release: &Release| release.conclusion(scenario, property.id()) == Some(Conclusion::Confirmed);
+    Release::all().into_iter().filter(has_confirmed).map(|release| release.version().to_owned()).collect()
 }
 
 /// Whether the real sanlock 3.8.5 has confirmed any violation in a scenario of the catalogue.
@@ -115,33 +114,79 @@ pub fn limits(scenario: &Scenario) -> Option<String> {
 /// Says what the finding in a run needs, which clients can meet it, and on what it rests. `None`: the run shows no
 /// finding of [`findings::ALL`].
 pub fn conditions(run: &Trace) -> Option<String> {
-    let finding = findings::of(&run.scenario).filter(|finding| run.verdict == Claim::Violated(finding.property))?;
-    Some(finding.conditions().replace('`', ""))
+    Some(finding_in(run)?.conditions().replace('`', ""))
 }
 
-/// Returns a sentence that says whether real daemons show the violation of this run, too, and the command that checks
+/// Returns the sentences that say which setups and programs the finding in a run can affect. Empty if it can affect
+/// all, or if the run shows no finding of [`findings::ALL`].
+#[doc(hidden)]
+pub fn who_is_affected(run: &Trace) -> Vec<String> {
+    finding_in(run).map(findings::Finding::who_is_affected).unwrap_or_default()
+}
+
+fn finding_in(run: &Trace) -> Option<&'static findings::Finding> {
+    findings::of(&run.scenario).filter(|finding| run.verdict == Claim::Violated(finding.property))
+}
+
+/// Returns the property that a run has violated, if the recorded results apply to that run: the engine has run as a
+/// release of sanlock, in an unchanged scenario of the catalogue.
+fn recorded_violation(run: &Trace) -> Option<Property> {
+    let Claim::Violated(property) = run.verdict else { return None };
+    let is_release = matches!(run.profile, ProfileName::Sanlock385 | ProfileName::Sanlock51)
+        && run.mutant.is_none()
+        && run.scenario.external.is_none();
+    let is_unchanged = Scenario::named(&run.scenario.name).is_some_and(|known| known.text == run.scenario.text);
+    (is_release && is_unchanged).then_some(property)
+}
+
+/// Returns a paragraph that says whether real daemons show the violation of this run, too, and the command that checks
 /// it. `None` unless the engine violated a property as a release of sanlock in an unchanged scenario of the catalogue,
 /// and a release was tried.
 pub fn of_run(run: &Trace) -> Option<(String, String)> {
-    let Trace {
-        scenario,
-        profile: ProfileName::Sanlock385 | ProfileName::Sanlock51,
-        mutant: None,
-        verdict: Claim::Violated(property),
-        ..
-    } = run
-    else {
+    let (scenario, property) = (&run.scenario, recorded_violation(run)?);
+    let mut sentences = what_releases_did(&scenario.name, property);
+    if sentences.is_empty() {
         return None;
-    };
-    // The recorded results apply only to the catalogue's own text of the scenario, run with the engine.
-    Scenario::named(&scenario.name).filter(|known| known.text == scenario.text && scenario.external.is_none())?;
-    let sentence =
-        format!("This violation in this scenario with the real sanlock: {}.", by_releases(&scenario.name, *property)?);
-    let sentence =
-        [Some(sentence), limits(scenario), conditions(run)].into_iter().flatten().collect::<Vec<_>>().join(" ");
+    }
+    if let Some(limits) = limits(scenario) {
+        sentences.push(limits);
+    }
+    if let Some(finding) = finding_in(run) {
+        sentences.extend(finding.beyond_the_sandbox());
+        sentences.extend(finding.who_is_affected());
+    }
     // Few computers have sanlock 5 installed.
     let build = if scenario.needs_sanlock_5() { " --sanlock PATH-OF-SANLOCK-5" } else { "" };
-    Some((sentence, format!("leaselab confirm {} --property {property}{build}", scenario.name)))
+    Some((sentences.join(" "), format!("leaselab confirm {} --property {property}{build}", scenario.name)))
+}
+
+/// Returns the details behind [`of_run`], for experts: the result of each release, and all conditions.
+#[doc(hidden)]
+pub fn details(run: &Trace) -> Option<String> {
+    let releases = by_releases(&run.scenario.name, recorded_violation(run)?)?;
+    let conditions = conditions(run).map_or(String::new(), |conditions| format!(" {conditions}"));
+    Some(format!("This violation in this scenario with the real sanlock: {releases}.{conditions}"))
+}
+
+/// Returns a sentence for each conclusion that a release has about a violation in a scenario of the catalogue.
+fn what_releases_did(scenario: &str, property: Property) -> Vec<String> {
+    let releases = Release::all();
+    let mut sentences = Vec::new();
+    for (conclusion, what) in [
+        (Conclusion::Confirmed, "failed in the same way, on a simulated disk"),
+        (Conclusion::Refuted, "did not fail in this way"),
+        (Conclusion::NotReproduced, "did not show this failure, but may still have it"),
+        (Conclusion::CannotRun, "cannot run this scenario"),
+    ] {
+        let alike = releases.iter().filter(|release| release.conclusion(scenario, property.id()) == Some(conclusion));
+        let versions = match &alike.map(Release::version).collect::<Vec<_>>()[..] {
+            [] => continue,
+            [only] => (*only).to_owned(),
+            [earlier @ .., last] => format!("{} and {last}", earlier.join(", ")),
+        };
+        sentences.push(format!("The real sanlock {versions} {what}."));
+    }
+    sentences
 }
 
 /// Returns three sections of `docs/findings/evidence.md`: tables of the findings with two owners and with two writers

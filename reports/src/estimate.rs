@@ -7,6 +7,7 @@
 //! number of positive counts estimated from survey data", 1998).
 
 use crate::confidence::{LEVEL, Share, interval_of_weighted, percent};
+use crate::outcome::rule_in_words;
 use lease_core::printable::shown;
 use model::history::Property;
 use scenarios::{Mix, ProfileName, Range, Scenario, Tree, Trigger};
@@ -59,7 +60,10 @@ impl Trees {
 
     /// Returns the estimate. `None`: there is no tree.
     pub fn probability(&self) -> Option<Probability> {
-        let seeds = (self.seeds > 0).then_some(self.seeds as f64)?;
+        if self.seeds == 0 {
+            return None;
+        }
+        let seeds = self.seeds as f64;
         if self.violating == 0 {
             // The trunks are plain seeds, so their bound holds. What the other runs add to it is not known.
             let Share { low, high, level, .. } = Share::of(0, self.seeds);
@@ -164,43 +168,57 @@ impl Estimate {
 
     /// Returns the first line of the answer, without its full stop.
     pub fn headline(&self) -> String {
-        let what = self.property.map_or("a violation".to_owned(), |property| format!("a violation of {property}"));
+        let rule = self.property.and_then(Property::from_id).map_or("a safety rule".to_owned(), rule_in_words);
         let (Probability { probability, high, .. }, scenario) = (self.probability, shown(&self.scenario));
         match self.violating_runs {
-            0 => format!("No run of {scenario} had {what}. Its probability per run is below {}", odds(high, high)),
-            _ => format!("In {scenario}, the probability of {what} is about {} per run", odds(probability, high)),
+            0 => format!("No run of {scenario} broke {rule}. The chance that a run does is below {}", odds(high, high)),
+            _ => format!("In {scenario}, the chance that a run breaks {rule} is about {}", odds(probability, high)),
         }
     }
 
     /// Returns the interval, the work behind it, and what it assumes.
     pub fn evidence(&self) -> String {
-        let Probability { probability, low, high, like_plain_seeds, .. } = self.probability;
-        let mut text = format!("{} were split into {}. ", counted(self.seeds, "seed"), counted(self.runs, "run"));
-        if self.violating_runs == 0 {
-            text += "The bound has a confidence of 95 %, and is that of as many plain seeds.\n";
-        } else {
-            let _ = writeln!(
-                text,
-                "{} of these had a violation. With 95 % confidence the probability is between {} and {}, as exact as from {}.",
-                grouped(self.violating_runs),
-                odds(low, high),
-                odds(high, high),
-                counted(like_plain_seeds, "plain seed")
-            );
-            if probability * (like_plain_seeds as f64) < FEW_VIOLATIONS {
-                text += "Few seeds carry this estimate, so it may be too low. Give it more --seeds or a --budget.\n";
-            }
+        let mut text = self.precision();
+        if let Some(again) = &self.again {
+            let _ = writeln!(text, "This command shows one of the runs that failed.\nAgain: {again}");
         }
-        text.extend(self.again.as_ref().map(|again| format!("Again: {again}\n")));
-        let _ = write!(text, "\nThe figure holds for runs of {}", span(self.duration_micros, length));
+        text + "\n" + &self.assumptions()
+    }
+
+    /// Says how the estimate was made, and how exact it is.
+    fn precision(&self) -> String {
+        let Probability { probability, low, high, like_plain_seeds, .. } = self.probability;
+        let (begun, all) = (counted(self.seeds, "run"), counted(self.runs, "run"));
+        let work = format!("leaselab began {begun} and copied any that came near a failure, which made {all}.");
+        if self.violating_runs == 0 {
+            return format!("{work} The bound has a confidence of 95 %, and does not count the copies.\n");
+        }
+        let mut text = format!(
+            "{work} Of these, {} failed; a copy counts only as a part of a run. With 95 % confidence the chance is \
+             between {} and {}. That is as exact as {} would be.\n",
+            grouped(self.violating_runs),
+            odds(low, high),
+            odds(high, high),
+            counted(like_plain_seeds, "ordinary run")
+        );
+        if probability * (like_plain_seeds as f64) < FEW_VIOLATIONS {
+            text += "The estimate rests on few runs, so it may be too low. For more runs, raise --seeds, or give a \
+                     time with --budget.\n";
+        }
+        text
+    }
+
+    /// Says for which runs and faults the estimate holds.
+    fn assumptions(&self) -> String {
+        let mut text = format!("The figure holds for runs of {}", span(self.duration_micros, length));
         if self.events > 0 {
-            let _ =
-                write!(text, ", in each of which the scenario's {} can happen", counted(self.events as u64, "event"));
+            let events = counted(self.events as u64, "event");
+            let _ = write!(text, ", in each of which the scenario's {events} can happen");
         }
         text += match (self.rates.is_empty(), self.is_mixed) {
             (true, _) => ".\n",
             (false, false) => ", with these faults:\n",
-            (false, true) => ", with these faults. Its `mix` lets seeds leave some out, and vary the rates:\n",
+            (false, true) => ", with these faults. A run may leave some out, and vary how often they come:\n",
         };
         for Rate { fault, every_micros, one_in, lasts_micros, occasions } in &self.rates {
             let every = every_micros.map(|every| format!("every {}", span(every, length)));

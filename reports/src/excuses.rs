@@ -1,25 +1,40 @@
 //! Says what the checks have not judged: in an answer, in a table, in JSON, and in the manual's list of excuses.
 
 use crate::markdown::{code, heading, row, text as plain};
+use crate::outcome::demand;
 use lease_core::profile::Original;
 use model::excuse::{Excuse, Excused, Scope};
 use model::history::Property;
 use serde::{Deserialize, Serialize};
-use text::number::grouped;
+use text::number::{counted, grouped};
 use text::table::columns;
 
-/// Names the properties that were not judged in full, with their excuses. If `only` one property was searched for, the
-/// others do not matter. `None`: no excuse was used.
+/// How many rules a sentence names.
+const NAMED: usize = 3;
+
+/// Says which properties were not judged in full, the most important first. If `only` one property was searched for,
+/// the others do not matter. `None`: no excuse was used.
 pub fn sentence(excused: &Excused, only: Option<Property>, runs: u64) -> Option<String> {
-    let properties = Property::ALL.iter().filter(|property| only.is_none_or(|only| only == **property));
-    let parts = properties.filter_map(|property| {
-        let used = excused.uses.keys().filter(|(_, id)| *id == property.id());
-        let names = used.map(|(excuse, _)| excuse.name()).collect::<Vec<_>>();
-        (!names.is_empty()).then(|| format!("{property} ({})", names.join(", ")))
-    });
-    let parts = parts.collect::<Vec<_>>();
+    let mut properties = Vec::new();
+    for &property in Property::ALL.iter() {
+        let is_excused = excused.uses.keys().any(|(_, id)| *id == property.id());
+        if is_excused && only.is_none_or(|only| only == property) {
+            properties.push(property);
+        }
+    }
+    if properties.is_empty() {
+        return None;
+    }
+    properties.sort_by_key(|property| property.rule().rank);
+    let demands = properties.iter().take(NAMED).map(|property| format!("that {}", demand(*property)));
+    let demands = demands.collect::<Vec<_>>().join(", nor ");
     let run = if runs == 1 { "run" } else { "runs" };
-    (!parts.is_empty()).then(|| format!("Not judged for a part of the {run}: {}.", parts.join(", ")))
+    let mut text = format!("For a part of the {run}, leaselab did not check {demands}.");
+    if properties.len() > NAMED {
+        let more = counted((properties.len() - NAMED) as u64, "more rule");
+        text += &format!(" The same goes for {more}, which --verbose lists.");
+    }
+    Some(text)
 }
 
 /// Returns a table of the excuses that were used, and a line about the answers. Empty if there were none of either.

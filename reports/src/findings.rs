@@ -5,6 +5,7 @@
 
 mod conditions;
 mod documents;
+mod plain;
 mod table;
 
 pub use conditions::Variation;

@@ -56,7 +56,7 @@ impl HarmIn {
 
     /// Returns the harm of a result. It has no runs if `all` lacks it.
     pub fn find(all: &[HarmIn], judged: &CheckResult) -> HarmIn {
-        let found = all.iter().find(|it| it.scenario == judged.scenario && it.profile == judged.profile);
+        let found = all.iter().find(|harm| harm.scenario == judged.scenario && harm.profile == judged.profile);
         found.cloned().unwrap_or_default()
     }
 
@@ -71,8 +71,8 @@ impl HarmIn {
         self.runs_with_shared_writers > 0
     }
 
-    fn kind_mut(&mut self, it: Protected) -> &mut HarmTo {
-        match it {
+    fn kind_mut(&mut self, thing: Protected) -> &mut HarmTo {
+        match thing {
             Protected::Machine(_) => &mut self.vms,
             Protected::Volume(_) => &mut self.volumes,
             _ => &mut self.leases,
@@ -94,8 +94,8 @@ impl HarmIn {
                 Killer::Agent => kind.killed_while_paused += 1,
             }
         }
-        for (it, (micros, is_over)) in run.total_downtimes() {
-            self.kind_mut(it).downtime.add(if is_over { Wait::Over(micros) } else { Wait::Longer(micros) });
+        for (thing, (micros, is_over)) in run.total_downtimes() {
+            self.kind_mut(thing).downtime.add(if is_over { Wait::Over(micros) } else { Wait::Longer(micros) });
         }
     }
 
@@ -131,7 +131,7 @@ impl HarmIn {
             ("sanlock took the lock from ", volumes.killed_by_sanlock, "active volume", ""),
             ("sanlock killed ", leases.killed_by_sanlock, "program", ""),
             ("vdsm killed ", vms.killed_while_paused, "paused VM", ""),
-            ("", self.hosts_never_joined, "host", " never joined"),
+            ("", self.hosts_never_joined, "host", " never joined the cluster"),
             ("A host lost its leases in ", if by_sanlock > 0 { 0 } else { self.runs_with_lost_leases }, "run", ""),
         ];
         let rows = rows.into_iter().filter(|(_, count, ..)| *count > 0);
@@ -145,6 +145,28 @@ impl HarmIn {
         self.losses().into_iter().chain(down).collect()
     }
 
+    /// Says why runs that break no rule can do such harm. `None`: they did no harm that needs a reason.
+    pub fn reason(&self) -> Option<&'static str> {
+        let kinds = [&self.vms, &self.volumes, &self.leases];
+        if self.resets > 0 {
+            Some(
+                "A watchdog resets its host on purpose if sanlock there can neither renew its leases nor confirm that \
+                 their users have ended. Otherwise another host could not take over safely.",
+            )
+        } else if kinds.iter().any(|kind| kind.killed_by_sanlock > 0) {
+            Some(
+                "sanlock stops the users of a lease on purpose when their host must give it up, as after a long loss \
+                 of storage. Otherwise another host could not take over safely.",
+            )
+        } else if self.vms.killed_while_paused > 0 {
+            Some("vdsm, oVirt's agent on each host, kills a VM that an I/O error has paused if it may not resume it.")
+        } else if kinds.iter().any(|kind| kind.downtime.count() > 0) {
+            Some("Downtime includes the time spent waiting for the storage, or for another host to take over.")
+        } else {
+            None
+        }
+    }
+
     /// Returns the headline of a result without its last full stop, and a line with the harm that it does not name.
     /// `only` is the property that was searched for, if all others were ignored.
     pub fn opening(&self, judged: &CheckResult, only: Option<Property>) -> (String, String) {
@@ -154,9 +176,10 @@ impl HarmIn {
         if (judged.verdict, judged.standing) == (CampaignVerdict::Holds, Expectation::Expected)
             && let Some(worst) = sentences.next()
         {
-            headline = match self.has_shared_writers() {
-                true => format!("{worst} of {}", grouped(judged.runs())),
-                false => format!("{} in {}. {worst}", no_worse(only), counted(judged.runs(), "run")),
+            headline = if self.has_shared_writers() {
+                format!("{worst} of {}", grouped(judged.runs()))
+            } else {
+                format!("{} in {}. {worst}", no_worse(only), counted(judged.runs(), "run"))
             };
         }
         let rest = sentences.collect::<Vec<_>>().join(". ");
@@ -172,17 +195,23 @@ impl HarmIn {
 pub fn lines<'a>(all: &[HarmIn], judged: impl IntoIterator<Item = &'a CheckResult>) -> Vec<String> {
     const NAMED: usize = 3;
     let held = judged.into_iter().filter(|judged| judged.property.is_none()).collect::<Vec<_>>();
+    let mut harmed = Vec::new();
     // Files in two folders can have one name, and each has its own harm.
-    let has_held = |it: &&HarmIn| held.iter().any(|held| held.scenario == it.scenario && held.profile == it.profile);
-    let unbroken = all.iter().filter(has_held).cloned();
-    let mut harmed = unbroken.filter(|harm| !harm.sentences().is_empty()).collect::<Vec<_>>();
+    for harm in all {
+        let has_held = held.iter().any(|held| held.scenario == harm.scenario && held.profile == harm.profile);
+        if has_held && !harm.sentences().is_empty() {
+            harmed.push(harm.clone());
+        }
+    }
     harmed.sort_by_key(|harm| (!harm.has_shared_writers(), harm.resets == 0, harm.losses().is_empty()));
-    let line = |it: &HarmIn| {
-        format!("{} ({}), {}: {}.", shown(&it.scenario), it.profile, counted(it.runs, "run"), it.sentences().join(". "))
-    };
-    let others = harmed.len().saturating_sub(NAMED) as u64;
-    let more = (others > 0).then(|| format!("--json has the harm of {}.", counted(others, "more verdict")));
-    let mut lines = harmed.iter().take(NAMED).map(line).chain(more).collect::<Vec<_>>();
+    let mut lines = Vec::new();
+    for harm in harmed.iter().take(NAMED) {
+        let (runs, sentences) = (counted(harm.runs, "run"), harm.sentences().join(". "));
+        lines.push(format!("{} ({}), {runs}: {sentences}.", shown(&harm.scenario), harm.profile));
+    }
+    if harmed.len() > NAMED {
+        lines.push(format!("--json has the harm of {}.", counted((harmed.len() - NAMED) as u64, "more verdict")));
+    }
     if harmed.iter().any(HarmIn::has_shared_writers) {
         lines.push(format!("Both hosts had the volume active. {OF_SHARED_WRITERS}"));
     }
@@ -196,13 +225,18 @@ pub(crate) fn no_worse(only: Option<Property>) -> String {
 
 fn downtime_sentences(noun: &str, times: &Waits) -> Vec<String> {
     let (Some(median), Some(longest)) = (times.quantile(0.5), times.quantile(1.0)) else { return Vec::new() };
-    let [median, longest] = [median, longest].map(|it| format!("{:.*} s", usize::from(it.seconds < 1.0), it.seconds));
-    let down = format!("{} {} down for", counted(times.count(), noun), if times.count() == 1 { "was" } else { "were" });
-    let mut sentences = match times.count() == 1 {
-        true => vec![format!("{down} {longest}")],
-        false => vec![format!("{down} up to {longest}"), format!("The median downtime was {median}")],
+    let [median, longest] =
+        [median, longest].map(|time| format!("{:.*} s", usize::from(time.seconds < 1.0), time.seconds));
+    let were = |count: u64| if count == 1 { "was" } else { "were" };
+    let down = format!("{} {} down for", counted(times.count(), noun), were(times.count()));
+    let mut sentences = if times.count() == 1 {
+        vec![format!("{down} {longest}")]
+    } else {
+        vec![format!("{down} up to {longest}"), format!("The median downtime was {median}")]
     };
     let unfinished = times.longer.values().sum::<u64>();
-    sentences.extend((unfinished > 0).then(|| format!("Still down at the scenario's end: {}", grouped(unfinished))));
+    if unfinished > 0 {
+        sentences.push(format!("{} {} still down when the run ended", counted(unfinished, noun), were(unfinished)));
+    }
     sentences
 }

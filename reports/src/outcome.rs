@@ -9,6 +9,7 @@ use lease_core::printable::shown;
 use model::external::External;
 use model::history::Property;
 use scenarios::ProfileName;
+use std::collections::BTreeSet;
 use text::number::{counted, grouped};
 
 /// The headline of a run or a conversation that a real program has ended by failing.
@@ -179,7 +180,7 @@ pub fn explanation(judged: &CheckResult) -> String {
     if judged.has_own_failure() {
         return judged.why.clone();
     }
-    let (described, others) = judged.violations.iter().partition::<Vec<_>, _>(|it| it.property == *property);
+    let (described, others) = judged.violations.iter().partition::<Vec<_>, _>(|found| found.property == *property);
     let first_property = described.first().map_or(property.as_str(), |violation| violation.first_property());
     let expected = match (judged.standing, &judged.expected_properties[..]) {
         (Expectation::Undecided, _) => return judged.why.clone(),
@@ -205,21 +206,122 @@ pub fn explanation(judged: &CheckResult) -> String {
 
 /// Returns a line that says what has managed the leases. `real` is the name of the real sanlock, if that has run.
 pub fn engine_line(profile: ProfileName, real: Option<&str>) -> String {
-    let engine = match (real.map(|name| External::named(name).versions()), profile) {
-        (Some(version), _) => &format!("the real sanlock {}", shown(&version)),
-        (None, ProfileName::Sanlock385) => "sanlock_3_8_5, leaselab's reimplementation of sanlock 3.8.5",
-        (None, ProfileName::Sanlock51) => "sanlock_5_1, leaselab's reimplementation of sanlock 5.1.1",
-        (None, ProfileName::Hardened) => "hardened, sanlock without its weak points (only in leaselab)",
-        (None, ProfileName::WithoutLeases) => "without_leases, in which VMs start without their leases",
+    let Some(name) = real else { return format!("This is a simulation of {}.\n", simulated(profile)) };
+    let versions = External::named(name).versions();
+    format!("This is a simulation in which the real sanlock {} managed the leases.\n", shown(&versions))
+}
+
+/// Says what a profile stands for, as a noun phrase that ends with its name.
+#[doc(hidden)]
+pub fn simulated(profile: ProfileName) -> String {
+    let words = match profile {
+        ProfileName::Sanlock385 => "sanlock 3.8.5, with leaselab's model of it",
+        ProfileName::Sanlock51 => "sanlock 5.1.1, with leaselab's model of it",
+        ProfileName::Hardened => "a repaired sanlock that only leaselab has",
+        ProfileName::WithoutLeases => "VMs that start without their leases",
     };
-    format!("Simulated: {engine}.\n")
+    format!("{words} ({profile})")
 }
 
 /// Says how rare a violation must be, after a campaign that has found none. `None` for all other checks, and if there
 /// were too few seeds to say.
 pub fn rarity(judged: &CheckResult) -> Option<String> {
     let one_in = judged.share.filter(|share| share.violating == 0)?.seeds / 3;
-    (one_in > 1).then(|| format!("With 95 % confidence, fewer than 1 in {} seeds would break a rule.", grouped(one_in)))
+    if one_in <= 1 {
+        return None;
+    }
+    Some(format!(
+        "More runs could still find a failure. With 95 % confidence, fewer than 1 in {} runs would have one.",
+        grouped(one_in)
+    ))
+}
+
+/// Says what a property demands, as a clause that can follow "the rule that".
+#[doc(hidden)]
+pub fn demand(property: Property) -> &'static str {
+    match property {
+        Property::Exclusion => "each lease has only one owner",
+        Property::HostId => "a host takes a host id only if no other host can still use it",
+        Property::Deadline => "a host stops using its leases before others may take them",
+        Property::Agreement => "hosts follow the vote that decides who gets a lease",
+        Property::Generations => "hosts can tell when another host has joined again",
+        Property::Durable => "the disk names the owner of each lease",
+        Property::Residue => "nothing that is free looks taken on the disk",
+        Property::Zombie => "a host that has lost or left its leases does not carry on",
+        Property::Sector => "a host writes one sector at a time, and never that of another host",
+        Property::Life => "sanlock waits for one I/O before it reuses its buffer or sector",
+        Property::Progress => "everything works again once the faults are over",
+        Property::Calm => "a healthy host is left unharmed",
+        Property::Killing => "a host that loses its leases ends their programs properly",
+        Property::Status => "sanlock reports the status of other hosts correctly",
+        Property::Format => "each record that sanlock writes is valid",
+        Property::Value => "the data stored in a lease reaches its next owner",
+        Property::Events => "a message reaches only the host that it is meant for",
+        Property::Index => "the list of leases on the disk stays correct",
+        Property::Answers => "sanlock's answers are true",
+        Property::Pace => "sanlock does its work on time",
+        Property::OneCopy => "only one copy of a VM writes to its disk",
+        Property::Image => "a VM never resumes from outdated memory",
+        Property::Up => "kills, resets and downtime stay within the scenario's limits",
+        Property::Belief => "oVirt never sees one VM on two hosts by mistake",
+        Property::PoolManager => "only one host manages the storage pool",
+        Property::Xlease => "the lease of each VM is where oVirt's list says",
+        Property::Volume => "an outdated storage job changes no volume",
+        Property::ActiveVolume => "only one host writes to a volume",
+        Property::GroupMetadata => "only one host at a time changes a volume group",
+        Property::Reactivation => "a volume is back in use when the scenario says",
+    }
+}
+
+/// Names a property in words and by its id: "the rule that each lease has only one owner (I-EX)".
+#[doc(hidden)]
+pub fn rule_in_words(property: Property) -> String {
+    format!("the rule that {} ({property})", demand(property))
+}
+
+/// Says what a violation of a property means, as a clause: "two hosts can own the same lease".
+#[doc(hidden)]
+pub fn what_can_happen(property: Property) -> String {
+    let (first, rest) = rule(property).can.split_at(1);
+    first.to_lowercase() + rest
+}
+
+/// Returns a line that makes the [`line()`] of a check readable: it explains the ids of its rules, "as expected", and its
+/// seed. Empty if that line has none of these.
+#[doc(hidden)]
+pub fn legend(judged: &CheckResult) -> String {
+    let broken = judged.property.as_deref().and_then(Property::from_id);
+    let mut sentences = Vec::new();
+    if let Some(broken) = broken {
+        sentences.push(format!("This breaks {}.", rule_in_words(broken)));
+    }
+    for other in named_properties(judged) {
+        if Some(other) != broken {
+            sentences.push(format!("{other} is the rule that {}.", demand(other)));
+        }
+    }
+    if broken.is_some() && judged.standing == Expectation::Expected {
+        sentences.push("The scenario is meant to show such a failure, so it counts as expected.".to_owned());
+    }
+    if judged.property.is_some() && judged.seed.is_some() && judged.guided.is_none() {
+        sentences.push("The seed is the number that repeats the run.".to_owned());
+    }
+    if sentences.is_empty() { String::new() } else { sentences.join(" ") + "\n" }
+}
+
+/// Returns the properties that the [`line()`] of a check can name.
+fn named_properties(judged: &CheckResult) -> BTreeSet<Property> {
+    let mut ids = Vec::new();
+    for violation in &judged.violations {
+        ids.push(violation.property.as_str());
+        if judged.property.as_ref() == Some(&violation.property) {
+            ids.push(violation.first_property());
+        }
+    }
+    if judged.standing != Expectation::Expected {
+        ids.extend(judged.expected_properties.iter().copied());
+    }
+    ids.into_iter().filter_map(Property::from_id).collect()
 }
 
 /// Returns a line that names a check and explains its result.

@@ -25,15 +25,15 @@ impl TestedIn {
     }
 
     pub fn find<'a>(all: &'a [TestedIn], judged: &CheckResult) -> Option<&'a TestedIn> {
-        all.iter().find(|it| it.scenario == judged.scenario && it.profile == judged.profile)
+        all.iter().find(|tested| tested.scenario == judged.scenario && tested.profile == judged.profile)
     }
 }
 
 /// Returns a line for each warning, with its scenario. One that holds under several profiles stands once.
 pub fn lines(all: &[TestedIn]) -> String {
     let mut lines = Vec::new();
-    for it in all {
-        for line in it.warnings.iter().map(|warning| format!("{}: {warning}\n", shown(&it.scenario))) {
+    for tested in all {
+        for line in tested.warnings.iter().map(|warning| format!("{}: {warning}\n", shown(&tested.scenario))) {
             if !lines.contains(&line) {
                 lines.push(line);
             }

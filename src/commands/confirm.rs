@@ -93,6 +93,24 @@ struct Finding {
 }
 
 impl Finding {
+    /// Repeats a run with the daemon that has not made it.
+    fn new(word: String, origin: Origin, mut original: Trace, sanlock: &Sanlock, arguments: &Arguments) -> Finding {
+        if let Err(why) = sanlock::can_run(&original, sanlock) {
+            return Finding { word, origin, original, result: Err(why) };
+        }
+        let repeat = |run: &Trace| confirm(run, &sanlock.external(), arguments.search, &interrupt::may_begin);
+        let mut confirmation = repeat(&original);
+        if origin == Origin::Scenario
+            && arguments.seed.is_none()
+            && let Some(run) = run_like_the_real_one(&original, &confirmation)
+        {
+            confirmation = repeat(&run);
+            original = run;
+        }
+        let sides = SideBySide::of(&confirmation.runs);
+        Finding { word, origin, original, result: Ok((confirmation, sides)) }
+    }
+
     /// Whether the user's trace was not reproduced, and another run of its scenario confirms the violation.
     fn rests_on_other_run(&self) -> bool {
         let has_searched = self.result.as_ref().is_ok_and(|(found, _)| found.repeated > 1 || found.seeds > 0);
@@ -140,22 +158,11 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         originals.into_iter(),
         arguments.jobs.number(),
         &interrupt::may_begin,
-        |(word, origin, mut original)| {
+        |(word, origin, original)| {
             progress.set_step(word.clone());
-            let result = sanlock::can_run(&original, &sanlock).map(|()| {
-                let mut confirmation = confirm(&original, &real, arguments.search, &interrupt::may_begin);
-                if origin == Origin::Scenario
-                    && arguments.seed.is_none()
-                    && let Some(run) = run_like_the_real_one(&original, &confirmation)
-                {
-                    original = run;
-                    confirmation = confirm(&original, &real, arguments.search, &interrupt::may_begin);
-                }
-                let sides = SideBySide::of(&confirmation.runs);
-                (confirmation, sides)
-            });
+            let finding = Finding::new(word, origin, original, &sanlock, arguments);
             progress.add(1);
-            Finding { word, origin, original, result }
+            finding
         },
     );
     drop(progress);
@@ -171,7 +178,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         refresh_story(&mut run);
         if let Some(file) = trace {
             file.write_text(&run.to_string())?;
-            screen.lines(&format!("Trace: {}\n", file.path().display()))?;
+            screen.lines(&format!("Trace: {} (a recording of the real sanlock's run)\n", file.path().display()))?;
         }
         if let Some(file) = report {
             file.write_text(&page_of(&run, &About::new(&selection::command_line()))?)?;
@@ -179,23 +186,25 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         }
         if let Some(folder) = export {
             write_reproducer(&run, &sanlock, folder, arguments.force)?;
-            screen.lines(&format!("Reproducer: {}\n", folder.join("README.md").display()))?;
+            let guide = folder.join("README.md");
+            screen.lines(&format!("Reproducer: {} (how to repeat the run without leaselab)\n", guide.display()))?;
         }
     }
-    let any = |conclusion| findings.iter().any(|finding| finding.conclusion() == conclusion);
-    let is_open = any(Conclusion::NotReproduced) || interrupt::interrupted();
     let sides = findings.iter().filter_map(|finding| Some(&finding.result.as_ref().ok()?.1));
-    let own_failure = sides.flat_map(|sides| &sides.verdicts).find(|verdict| verdict.is_own_failure());
-    own_failure.map_or(Ok(()), |verdict| screen.prose(&format!("This comparison says nothing: {verdict}\n")))?;
-    Ok(if any(Conclusion::Refuted) || own_failure.is_some() { 1 } else { 3 * u8::from(is_open) })
+    if let Some(verdict) = sides.flat_map(|sides| &sides.verdicts).find(|verdict| verdict.is_own_failure()) {
+        screen.prose(&format!("This comparison says nothing: {verdict}\n"))?;
+        return Ok(1);
+    }
+    let is_open = has(Conclusion::NotReproduced) || interrupt::interrupted();
+    Ok(if has(Conclusion::Refuted) { 1 } else { 3 * u8::from(is_open) })
 }
 
 /// Fails for a folder with files, and for anything else that exists and cannot be read as a folder.
 fn expect_unoccupied(folder: &Path) -> Result<(), Misuse> {
-    match folder.read_dir().map_or(folder.exists(), |mut entries| entries.next().is_some()) {
-        true => Err(Misuse::new(format_args!("{}: expected a new or empty folder, found files", folder.display()))),
-        false => Ok(()),
+    if folder.read_dir().map_or(folder.exists(), |mut entries| entries.next().is_some()) {
+        return Err(Misuse::new(format_args!("{}: expected a new or empty folder, found files", folder.display())));
     }
+    Ok(())
 }
 
 /// Returns the runs to confirm, each with the argument that selects it. Adds to `skipped` the scenarios of the

@@ -10,10 +10,13 @@ use crate::sanlock::RealPrograms;
 use crate::screen::Screen;
 use crate::traces;
 use clap::Args;
-use lease_core::printable::shown;
+use lease_core::printable::{quoted, shown};
 use model::Instant;
 use reports::account::{Account, Severity};
-use scenarios::{Case, ProfileName, Replay, Run, Trace, lines_between, replay_file_strictly, replay_run, world_of};
+use reports::outcome::rule_in_words;
+use scenarios::{
+    Case, Claim, ProfileName, Replay, Run, Trace, lines_between, replay_file_strictly, replay_run, world_of,
+};
 use std::io::Write as _;
 use std::path::PathBuf;
 
@@ -92,24 +95,51 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             }
         };
     }
-    // Without these options, print the account, and compare the verdict with the one that the trace states.
-    let mut listener = Listener::new(&case);
-    let replayed = replay_run(&trace, &case, &mut listener).map_err(Misuse::new)?;
+    print_replay(&trace, &case, arguments, screen)
+}
+
+/// Prints the account of a replay, and compares its verdict with the one that the trace states. Returns the exit status.
+fn print_replay(trace: &dyn Run, case: &Case<'_>, arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
+    let head = trace.head();
+    let mut listener = Listener::new(case);
+    let replayed = replay_run(trace, case, &mut listener).map_err(Misuse::new)?;
     let crash = crate::sanlock::crash_report(&replayed.verdict);
-    let account = Account::of_replayed_run(&trace, &case, listener.observer, &replayed, &|| true);
+    let excuses = listener.observer.table_of_excuses();
+    let account = Account::of_replayed_run(trace, case, listener.observer, &replayed, &|| true);
     listener.story.include_steps(&account);
-    described::print(
-        &account,
-        &described::engine_of(head),
-        &listener.story.lines(&replayed.verdict),
-        arguments.detail,
-        screen,
-    )?;
+    let summary = listener.story.lines(&replayed.verdict);
+    described::print(&account, &described::engine_of(head), &summary, arguments.detail, screen)?;
     screen.lines(&crash)?;
+    if arguments.detail.verbose {
+        screen.lines(&excuses)?;
+    }
     screen.prose(&traces::note_about_seed(head, replayed.digest))?;
+
+    let (found, agrees) = (Claim::of(&replayed.verdict), replayed.agrees_with(head));
+    let comparison = if agrees { "ended as the recorded run did" } else { "did not end as the recorded run did" };
+    screen.prose(&format!("The replay {comparison}.{}\n", legend(&head.verdict, &found)))?;
+    if found != Claim::Holds && arguments.trace.extension().is_some_and(|extension| extension == "trace") {
+        let (file, programs) = (quoted(&arguments.trace.to_string_lossy()), arguments.real.given());
+        screen.prose(&format!("For a page with the cause and what helps: leaselab report {file}{programs}\n"))?;
+    }
     screen.prose(&format!("{} ({}), seed {}\n", shown(&head.scenario.name), head.profile, head.seed))?;
     screen.lines(&format!("expected: {}\nfound: {replayed}\n", head.verdict))?;
-    Ok(u8::from(!replayed.agrees_with(head) || replayed.verdict.is_own_failure()))
+    Ok(u8::from(!agrees || replayed.verdict.is_own_failure()))
+}
+
+/// Explains the words of the lines `expected:` and `found:`, in sentences that each begin with a blank.
+fn legend(recorded: &Claim, found: &Claim) -> String {
+    let mut text = match *found {
+        Claim::Violated(property) => format!(" The run breaks {}.", rule_in_words(property)),
+        Claim::Holds => " Below, \"holds\" means that no failure was found.".to_owned(),
+        Claim::Asserted => String::new(),
+    };
+    if let Claim::Violated(property) = *recorded
+        && recorded != found
+    {
+        text += &format!(" The recorded run broke {}.", rule_in_words(property));
+    }
+    text
 }
 
 /// Says that a trace cannot be judged, and returns the exit status.

@@ -1,7 +1,7 @@
 //! `report`: writes a trace as a page for a browser, or for Perfetto's viewer.
 
 use crate::arguments::Force;
-use crate::destination::{Content, Destination};
+use crate::destination::{Content, Destination, is_standard_output};
 use crate::misuse::Misuse;
 use crate::pages::{About, page_with, read_wasm_engine, recording};
 use crate::sanlock::RealPrograms;
@@ -50,17 +50,20 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let traces = sources.iter().map(|source| traces::open(source, real.as_ref())).collect::<Result<Vec<_>, _>>()?;
     let renamed = traces.iter().filter(|_| arguments.anonymise).map(|trace| Renamed::new(trace));
     let renamed = renamed.collect::<Result<Vec<_>, _>>().map_err(Misuse::new)?;
-    let runs: Vec<&dyn Run> = match arguments.anonymise {
-        true => renamed.iter().map(|run| run as &dyn Run).collect(),
-        false => traces.iter().map(|run| run as &dyn Run).collect(),
+    let runs: Vec<&dyn Run> = if arguments.anonymise {
+        renamed.iter().map(|run| run as &dyn Run).collect()
+    } else {
+        traces.iter().map(|run| run as &dyn Run).collect()
     };
 
     // Check the output files before the work begins.
-    let default_path = match arguments.anonymise {
+    let default_path = if arguments.anonymise {
         // The file name of the trace may contain a real name.
-        true => PathBuf::from(format!("anonymous-{}.html", runs[0].head().seed)),
-        false if arguments.trace == Path::new("-") => PathBuf::from("trace.html"),
-        false => PathBuf::from(arguments.trace.with_extension("html").file_name().unwrap_or("trace.html".as_ref())),
+        PathBuf::from(format!("anonymous-{}.html", runs[0].head().seed))
+    } else if arguments.trace == Path::new("-") {
+        PathBuf::from("trace.html")
+    } else {
+        PathBuf::from(arguments.trace.with_extension("html").file_name().unwrap_or("trace.html".as_ref()))
     };
     let output =
         Destination::new(arguments.output.as_deref().unwrap_or(&default_path), Content::Page, arguments.force)?;
@@ -87,6 +90,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         .then(|| format!("Not decided: the trace states \"{}\", and that cannot be judged", head.verdict));
     output.write_text(&page_with(runs[0], explorer, &About { doubt, ..About::new(&again) })?)?;
     screen.say(&format!("Page: {}\n", output.path().display()))?;
+    if !is_standard_output(output.path()) {
+        screen.prose("Open it in a web browser to see what happened in the run. It needs no other file.\n")?;
+    }
     if let Some(perfetto_file) = perfetto_file {
         perfetto_file.write(|file| file.write_all(&perfetto::trace(&recordings[0])))?;
         screen.say(&format!("For https://ui.perfetto.dev: {}\n", perfetto_file.path().display()))?;

@@ -13,11 +13,13 @@ use crate::traces;
 use clap::Args;
 use lease_core::printable::{quoted, shown};
 use reports::account::Account;
-use scenarios::{Line, Replay, Shrunk, Trace, shrink};
+use reports::outcome::rule_in_words;
+use scenarios::{Claim, Line, Replay, Shrunk, Trace, shrink};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use text::number::counted;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
@@ -65,7 +67,11 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     destination.write_text(&small.to_string())?;
     let account = Account::of_run(&small, &interrupt::may_go_on).map_err(Misuse::new)?;
     described::print(&account, &described::engine_of(&small), &small.story, arguments.detail, screen)?;
-    screen.prose(&describe_shrinking(&trace, &small, &shrunk, destination.path(), &arguments.real.given()))?;
+    screen.prose(&describe_shrinking(&trace, &small, &shrunk))?;
+    if arguments.detail.verbose {
+        screen.prose(&figures(&trace, &small, &shrunk))?;
+    }
+    screen.prose(&next_commands(destination.path(), &arguments.real.given()))?;
     Ok(u8::from(account.verdict.is_own_failure()))
 }
 
@@ -75,23 +81,42 @@ fn default_output(trace: &Path) -> PathBuf {
     if trace == Path::new("-") { PathBuf::from("shrunk.trace") } else { trace.with_extension("shrunk.trace") }
 }
 
-/// Says how much smaller the trace has become, in steps, hosts and time, and how to replay it.
-fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk, path: &Path, programs: &str) -> String {
-    let mut text =
-        format!("{} ({}), seed {}: {}\n", shown(&small.scenario.name), small.profile, small.seed, small.verdict);
+/// Says how much smaller the trace has become, and which rule it breaks.
+fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk) -> String {
+    let mut text = format!(
+        "leaselab cut the recorded run from {} on {} to {} on {}.",
+        counted(shrunk.actions_before, "event"),
+        counted(hosts_used(old) as u64, "host"),
+        counted(small.actions, "event"),
+        counted(hosts_used(small) as u64, "host"),
+    );
     if old.scenario.text != small.scenario.text {
-        text += "The actions alone do not show this verdict, so the scenario was shrunk. The new trace contains it.\n";
+        text += " The events alone do not show the failure, so it cut the scenario, which the new file contains.";
     }
-    text += &format!("steps: {} -> {}\n", shrunk.actions_before, small.actions);
+    if !shrunk.finished {
+        text += " It stopped before it was done, so a longer --budget may cut more.";
+    }
+    if let Claim::Violated(property) = small.verdict {
+        text += &format!(" The run still breaks {}.", rule_in_words(property));
+    }
+    text + &format!("\n{} ({}), seed {}: {}\n", shown(&small.scenario.name), small.profile, small.seed, small.verdict)
+}
+
+/// Returns the figures of `--verbose`, one on each line.
+fn figures(old: &Trace, small: &Trace, shrunk: &Shrunk) -> String {
+    let mut text = format!("steps: {} -> {}\n", shrunk.actions_before, small.actions);
     text += &format!("hosts: {} -> {}\n", hosts_used(old), hosts_used(small));
     text += &format!("simulated time: {} s -> {} s\n", shrunk.ended_before, shrunk.ended);
-    text += &format!("candidates tried: {}", shrunk.tried);
-    text += if shrunk.finished { "\n" } else { "; stopped before the end, this is the smallest so far\n" };
+    text + &format!("candidates tried: {}\n", shrunk.tried)
+}
+
+/// Names the shrunk trace, and the commands that use it.
+fn next_commands(path: &Path, programs: &str) -> String {
     let path = path.display().to_string();
     let replay = format!("leaselab replay {}{programs}", quoted(&path));
-    text += &format!("trace: {}\n", shown(&path));
-    text += &format!("To make its page: leaselab report {}{programs}\n", quoted(&path));
-    text += &format!("As a regression test, red until the bug is fixed: {replay} --expect holds\nAgain: {replay}\n");
+    let mut text = format!("Trace: {} (the shorter recording)\n", shown(&path));
+    text += &format!("For a page with the cause and what helps: leaselab report {}{programs}\n", quoted(&path));
+    text += &format!("For a test that fails until the bug is fixed: {replay} --expect holds\nAgain: {replay}\n");
     text
 }
 

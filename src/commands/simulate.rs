@@ -185,10 +185,12 @@ impl Arguments {
 /// Runs `leaselab simulate`: runs a campaign for each selected scenario, prints the results, and writes the requested
 /// files. Returns the exit status.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let (scenarios, skipped) = select_scenarios(arguments)?;
-    if arguments.root_causes.root_causes || arguments.estimate {
-        // The report about root causes is a file, also on standard output.
-        scope::count_of_skipped(&skipped).iter().for_each(|count| screen.warn(count));
+    let Selection { scenarios, without_settings, skipped } = select_scenarios(arguments)?;
+    // The report about root causes is a file, also on standard output.
+    if (arguments.root_causes.root_causes || arguments.estimate)
+        && let Some(count) = scope::count_of_skipped(&skipped)
+    {
+        screen.warn(&count);
     }
     if arguments.root_causes.root_causes {
         let seeds = arguments.seeds.clone().unwrap_or(USUAL_SEEDS);
@@ -197,6 +199,12 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if arguments.estimate {
         return estimate::run(&scenarios, arguments, screen);
     }
+    run_campaigns(Selection { scenarios, without_settings, skipped }, arguments, screen)
+}
+
+/// Runs the campaigns, prints their answers, and writes the requested files. Returns the exit status.
+fn run_campaigns(selected: Selection, arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
+    let Selection { scenarios, without_settings, skipped } = selected;
 
     // Check the output files before the work begins.
     let (invocation, force) = (arguments.invocation(), arguments.files.force);
@@ -220,77 +228,119 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let canaries = canary::run(&profiles, options.jobs, options.blind, options.is_quiet);
     let budget = Budget::start(options.budget);
     let trials = engines::run(&scenarios, arguments, &options, budget);
-    let mut scope = Scope::without(skipped);
-    if arguments.shard.is_some() {
-        part::note(&mut scope, arguments, &options, trials.iter().map(|trial| &trial.deciding.judged));
-    }
-    let finished = trials.iter().map(|trial| &trial.deciding).chain(trials.iter().flat_map(|it| &it.in_production));
-    scope.harm = finished.clone().filter(|it| it.harm.has_runs()).map(|it| it.harm.clone()).collect();
-    scope.tested =
-        finished.clone().filter_map(|it| TestedIn::new(&it.judged, it.subject.scenario, &it.tested)).collect();
-    scope.excused = finished.map(|it| ExcusedIn::new(&it.judged.scenario, it.judged.profile, &it.excused)).collect();
-    let drawn = options.generated.then(|| generated::scenario_to_show(&trials[0].deciding)).flatten();
+    let scope = scope_of(&trials, skipped, arguments, &options);
+    let drawn = if options.generated { generated::scenario_to_show(&trials[0].deciding) } else { None };
     let mut trials = trials;
-    drawn.iter().for_each(|scenario| trials[0].deciding.subject.scenario = scenario);
+    if let Some(scenario) = &drawn {
+        trials[0].deciding.subject.scenario = scenario;
+    }
 
     // A canary is only part of the results if no violation was found in it. No other verdict counts then.
-    let failed_canaries = canaries.iter().filter(|check| check.standing != Expectation::Expected);
-    screen.prose(&failed_canaries.clone().map(outcome::line).collect::<String>())?;
-    let is_alone = trials.len() == 1;
+    for canary in failed(&canaries) {
+        screen.prose(&outcome::line(canary))?;
+    }
     let answers = Answers {
         options: &options,
         invocation: &invocation,
+        without_settings: &without_settings,
         run_files: &run_files,
         detail: arguments.detail,
-        is_alone,
+        is_alone: trials.len() == 1,
     };
     print_answers(&mut trials, &answers, screen)?;
     if options.generated {
-        generated::keep_small_scenario(
-            &trials[0].deciding,
-            &options,
-            &invocation,
-            budget,
-            scenario_file.as_ref(),
-            screen,
-        )?;
+        let (finished, file) = (&trials[0].deciding, scenario_file.as_ref());
+        generated::keep_small_scenario(finished, &options, &invocation, budget, file, screen)?;
     }
     if let (Some(image), [trial]) = (&image, &trials[..]) {
         keep_image(&trial.deciding, image, screen)?;
     }
 
     // Write the remaining files, and sum up.
-    let deciding = trials.iter().map(|trial| trial.deciding.judged.clone());
-    let in_production = trials.iter().flat_map(|trial| &trial.in_production).map(|it| it.judged.clone());
-    // A failure of leaselab itself decides under either engine.
-    let (failed, in_production) = in_production.partition::<Vec<_>, _>(CheckResult::has_own_failure);
-    let judged = deciding.chain(failed).chain(failed_canaries.clone().cloned()).collect::<Vec<_>>();
-    let shown = trials.iter_mut().map(|trial| trial.shown(&options).judged.clone());
-    let shown = shown.chain(failed_canaries.cloned()).collect::<Vec<_>>();
+    let mut shown = trials.iter_mut().map(|trial| trial.shown(&options).judged.clone()).collect::<Vec<_>>();
+    shown.extend(failed(&canaries).cloned());
     run_files.write_verdicts(&scope, &shown, &scenarios, arguments.property, screen)?;
     run_files.explain_missing(&shown, screen)?;
-    if arguments.detail.verbose {
-        screen.lines(&canary::describe(&canaries))?;
-        if !in_production.is_empty() {
-            answers::print_tables(&in_production, screen)?;
-        }
-    }
-    scope::print_finished(&scope.finished, options.guided, screen)?;
-    let is_real = arguments.real.are_given();
-    let names_each = arguments.detail.verbose || is_real && !arguments.scenarios.is_empty();
-    scope::print_skipped(&scope.skipped, names_each, screen)?;
-    answers::print_conclusion(&judged, &scope.excused, arguments.detail, screen)?;
-    screen.prose(&invocation.settings_line())?;
-    screen.prose(&engines::explain_choice(&scenarios, arguments))?;
-    let outputs =
-        outputs.describing(&judged, |index| Some(failure(&trials.get(index)?.deciding, &options, &invocation)));
-    if let Err(error) = outputs.write_with(&judged, &in_production, &scope) {
+    let results = Results::of(&trials, &canaries);
+    print_summary(&results, &canaries, &scope, arguments, screen)?;
+    screen.prose(&(invocation.settings_line() + &engines::explain_choice(&scenarios, arguments)))?;
+    let describe = |index: usize| Some(failure(&trials.get(index)?.deciding, &options, &invocation));
+    let outputs = outputs.describing(&results.deciding, describe);
+    if let Err(error) = outputs.write_with(&results.deciding, &results.in_production, &scope) {
         screen.report_write_error(&error);
     }
     // A scenario that the real sanlock cannot run leaves the result undecided.
-    let best_possible =
-        if is_real && !scope.skipped.is_empty() { Expectation::Undecided } else { Expectation::Expected };
-    Ok(screen.status(worst(&judged).max(best_possible).exit_status()))
+    let is_open = arguments.real.are_given() && !scope.skipped.is_empty();
+    let best_possible = if is_open { Expectation::Undecided } else { Expectation::Expected };
+    Ok(screen.status(worst(&results.deciding).max(best_possible).exit_status()))
+}
+
+/// The results of all campaigns.
+struct Results {
+    /// Those that decide the exit status.
+    deciding: Vec<CheckResult>,
+    in_production: Vec<CheckResult>,
+}
+
+impl Results {
+    fn of(trials: &[Trial<'_>], canaries: &[CheckResult]) -> Results {
+        let mut deciding = trials.iter().map(|trial| trial.deciding.judged.clone()).collect::<Vec<_>>();
+        let mut in_production = Vec::new();
+        for Finished { judged, .. } in trials.iter().flat_map(|trial| &trial.in_production) {
+            // A failure of leaselab itself decides under either engine.
+            if judged.has_own_failure() {
+                deciding.push(judged.clone());
+            } else {
+                in_production.push(judged.clone());
+            }
+        }
+        deciding.extend(failed(canaries).cloned());
+        Results { deciding, in_production }
+    }
+}
+
+fn failed(canaries: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
+    canaries.iter().filter(|canary| canary.standing != Expectation::Expected)
+}
+
+/// Collects what the campaigns have covered.
+fn scope_of(trials: &[Trial<'_>], skipped: Vec<Skipped>, arguments: &Arguments, options: &CampaignOptions) -> Scope {
+    let mut scope = Scope::without(skipped);
+    if arguments.shard.is_some() {
+        part::note(&mut scope, arguments, options, trials.iter().map(|trial| &trial.deciding.judged));
+    }
+    let deciding = trials.iter().map(|trial| &trial.deciding);
+    let in_production = trials.iter().flat_map(|trial| &trial.in_production);
+    for Finished { subject, judged, excused, harm, tested, .. } in deciding.chain(in_production) {
+        if harm.has_runs() {
+            scope.harm.push(harm.clone());
+        }
+        if let Some(tested) = TestedIn::new(judged, subject.scenario, tested) {
+            scope.tested.push(tested);
+        }
+        scope.excused.push(ExcusedIn::new(&judged.scenario, judged.profile, excused));
+    }
+    scope
+}
+
+/// Prints what follows the answers: the finished seeds, the skipped scenarios, and with `--verbose` the tables.
+fn print_summary(
+    results: &Results,
+    canaries: &[CheckResult],
+    scope: &Scope,
+    arguments: &Arguments,
+    screen: &mut Screen,
+) -> Result<(), Misuse> {
+    if arguments.detail.verbose {
+        screen.lines(&canary::describe(canaries))?;
+        if !results.in_production.is_empty() {
+            answers::print_tables(&results.in_production, screen)?;
+        }
+    }
+    scope::print_finished(&scope.finished, arguments.guided, screen)?;
+    let names_each = arguments.detail.verbose || arguments.real.are_given() && !arguments.scenarios.is_empty();
+    scope::print_skipped(&scope.skipped, names_each, screen)?;
+    answers::print_conclusion(&results.deciding, &scope.excused, arguments.detail, screen)
 }
 
 /// Prints the answer for each scenario, the worst first, and writes the files about their runs. Several scenarios get a
@@ -302,11 +352,19 @@ fn print_answers(trials: &mut [Trial<'_>], answers: &Answers<'_>, screen: &mut S
     screen.with_headline(crate::colour::severity(&shown).min(crate::colour::severity_if(false, has_harm)));
     if !answers.is_alone {
         screen.prose(&format!("{}.\n", outcome::headline_of_all(&shown, options.property)))?;
+        // Only the answer about a violation says what was simulated.
+        if let Some(first) = shown.first()
+            && shown.iter().all(|judged| judged.property.is_none() && judged.profile == first.profile)
+        {
+            screen.prose(&outcome::engine_line(trials[0].shown(options).subject.profile, first.sanlock.as_deref()))?;
+        }
     }
     let mut sorted = trials.iter_mut().zip(&shown).collect::<Vec<_>>();
     sorted.sort_by_key(|(_, shown)| outcome::worst_first(shown));
     for (trial, _) in sorted {
-        screen.say(if answers.is_alone { "" } else { "\n" })?;
+        if !answers.is_alone {
+            screen.say("\n")?;
+        }
         answers.print(trial.shown(options), screen)?;
         screen.prose(&trial.other_engine(options))?;
     }
@@ -326,8 +384,8 @@ fn failure(
         DescribedRun::run(&Case { wanted: options.property.or(case.wanted), route, ..case })
     });
     let run = run.as_ref().or(repeated.as_ref()).filter(|_| judged.property.is_some());
-    let again = run.map_or_else(selection::command_line, |it| again(&it.run.head().case(), invocation));
-    described::failure(judged, subject.profile, run.map(|it| &it.account), &again)
+    let again = run.map_or_else(selection::command_line, |described| again(&described.run.head().case(), invocation));
+    described::failure(judged, subject.profile, run.map(|described| &described.account), &again)
 }
 
 /// Writes the image of the single run, and prints its path, or why there is none.
@@ -342,20 +400,34 @@ fn keep_image(finished: &Finished<'_>, image: &Destination, screen: &mut Screen)
     Ok(())
 }
 
-/// Returns the scenarios to run, and those that the engine cannot run. With `--sanlock`, the scenarios get the real
-/// programs. Fails if a named scenario does not fit the profile, or if other options do not fit `--sanlock`.
-fn select_scenarios(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<Skipped>), Misuse> {
+/// The scenarios that the command line selects.
+struct Selection {
+    /// Those to run. With `--sanlock`, they have the real programs.
+    scenarios: Vec<Scenario>,
+    /// The same as their files have them. Empty without `--set`.
+    without_settings: Vec<Scenario>,
+    /// Those that the engine cannot run.
+    skipped: Vec<Skipped>,
+}
+
+/// Selects the scenarios. Fails if a named scenario does not fit the profile, or if other options do not fit
+/// `--sanlock`.
+fn select_scenarios(arguments: &Arguments) -> Result<Selection, Misuse> {
     if arguments.guided && arguments.scenarios.is_empty() && !arguments.generated.generated {
         return Err(Misuse::new("--guided: expected a scenario, such as swarm, or --generated, found neither"));
     }
-    let is_too_new = |it: &Scenario| arguments.profile_of(it) == ProfileName::Sanlock385 && it.needs_sanlock_5();
-    let skip = |it: &Scenario| {
-        is_too_new(it).then(|| Skipped::new(it, ProfileName::Sanlock385, "the scenario needs sanlock 5".to_owned()))
+    let is_too_new =
+        |scenario: &Scenario| arguments.profile_of(scenario) == ProfileName::Sanlock385 && scenario.needs_sanlock_5();
+    let skip = |scenario: &Scenario| {
+        let why = "the scenario needs sanlock 5";
+        is_too_new(scenario).then(|| Skipped::new(scenario, ProfileName::Sanlock385, why.to_owned()))
     };
-    let (scenarios, skipped) = match arguments.generated.generated {
-        true => (vec![arguments.generated.template(arguments.profile)], Vec::new()),
-        false => selection::runnable(&arguments.scenarios, Kind::Stories, skip)?,
+    let (scenarios, skipped) = if arguments.generated.generated {
+        (vec![arguments.generated.template(arguments.profile)], Vec::new())
+    } else {
+        selection::runnable(&arguments.scenarios, Kind::Stories, skip)?
     };
+    let without_settings = if arguments.settings.value().is_some() { scenarios.clone() } else { Vec::new() };
     let scenarios = arguments.settings.apply(scenarios)?;
     let with_behaviours = |scenario: Scenario| {
         let profile = arguments.profile_of(&scenario);
@@ -375,8 +447,8 @@ fn select_scenarios(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<Skipped
         Some(real) => {
             sanlock::check_profile(arguments.profile)?;
             let (possible, impossible) = sanlock::attach(scenarios, &real)?;
-            Ok((possible, [impossible, skipped].concat()))
+            Ok(Selection { scenarios: possible, without_settings, skipped: [impossible, skipped].concat() })
         }
-        None => Ok((scenarios, skipped)),
+        None => Ok(Selection { scenarios, without_settings, skipped }),
     }
 }

@@ -32,7 +32,7 @@ fn a_campaign_and_the_merge_of_its_parts_name_and_count_their_excuses() {
     let (judged, all) = (excused[0]["answers_judged"].as_u64().unwrap(), excused[0]["answers"].as_u64().unwrap());
     assert!(0 < judged && judged < all, "{excused}");
     for text in [whole, merged] {
-        assert!(text.contains("Not judged for a part of the runs: I-STATUS (damaged-area"), "{text}");
+        assert!(text.contains("For a part of the runs, leaselab did not check that"), "{text}");
         assert!(text.contains(&format!("damaged-area I-STATUS {times} ")), "{text}");
         assert!(text.contains(&format!("answers judged without an excuse: {judged} of {all} (")), "{text}");
     }
@@ -43,8 +43,11 @@ fn a_run_its_page_and_its_replay_name_their_excuses() {
     let folder = &with_scenario("excuses-run");
     let run = answer(folder, &format!("{SIMULATE} --seed 0 --trace run.trace --report run.html"));
     for text in [run, answer(folder, "replay run.trace"), read(&folder.join("run.html"))] {
-        assert!(text.contains("Not judged for a part of the run: I-STATUS (damaged-area"), "{text}");
+        assert!(text.contains("For a part of the run, leaselab did not check that"), "{text}");
+        assert!(text.contains("that sanlock reports the status of other hosts correctly"), "{text}");
     }
+    let details = answer(folder, "replay run.trace -v");
+    assert!(details.contains("damaged-area I-STATUS"), "{details}");
 }
 
 #[test]
@@ -58,5 +61,5 @@ fn the_file_of_a_gate_counts_the_excuses() {
 #[test]
 fn an_answer_without_an_excuse_names_none() {
     let text = answer(root(), "simulate power-loss --seeds 0..3 -v");
-    assert!(!text.contains("Not judged") && text.contains("(100.00 %)"), "{text}");
+    assert!(!text.contains("did not check") && text.contains("(100.00 %)"), "{text}");
 }

@@ -99,7 +99,12 @@ fn an_answer_begins_with_the_harm() {
         ("ovirt-75", "simulate it.toml --seed 1", 0, "web was down for 109 seconds"),
         ("lease-75", "gate it.toml --quick", 0, "runs: sanlock killed"),
         ("incus-75", "simulate it.toml --seeds 5", 0, "5 volumes were down for up to 75 s"),
-        ("slow-storage", "simulate it.toml --seeds 5", 0, "No split brain in 5 runs. 10 hosts never joined."),
+        (
+            "slow-storage",
+            "simulate it.toml --seeds 5",
+            0,
+            "No split brain in 5 runs. 10 hosts never joined the cluster.",
+        ),
         ("slow-storage", "simulate it.toml --seed 0", 0, "The only fault of this scenario is its latency"),
     ] {
         let text = answer(&folder_with("harm-first", &text_of(name)), line, status);

@@ -78,7 +78,7 @@ fn confirm_runs_a_shrunk_trace_itself_or_says_that_it_could_not() {
             answer.starts_with(if is_other { "Confirmed only in another run: " } else { "Confirmed: " }),
             "{answer}"
         );
-        assert_eq!(answer.contains("With the same choices"), !is_other, "{answer}");
+        assert_eq!(crate::support::unwrapped(&answer).contains("but in another run"), is_other, "{answer}");
         assert_eq!(json(&folder.join("confirmed.json"))["findings"][0]["only_in_another_run"], is_other);
     }
 }

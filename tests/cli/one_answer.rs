@@ -65,6 +65,9 @@ heal = false
 /// A very short scenario in which nothing goes wrong.
 pub(crate) const CALM: &str = "[cluster]\nhosts = 1\n[run]\nduration = \"30s\"\nheal = false\n";
 
+/// The beginning of the line that says what was simulated.
+const SIMULATION: &str = "This is a simulation of ";
+
 pub(crate) fn write(folder: &Path, name: &str, text: &str) {
     std::fs::write(folder.join(name), text).expect("it can be written");
 }
@@ -136,7 +139,7 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
             assert_ne!(run.status.code(), Some(2), "{context}");
 
             // The JSON says what was found. The answer must be about its worst result.
-            let engine = text.lines().take(3).find_map(|line| line.strip_prefix("Simulated: ")?.split(',').next());
+            let engine = text.lines().take(3).find_map(|line| line.strip_prefix(SIMULATION)?.rsplit(['(', ')']).nth(1));
             let engine = engine.unwrap_or_else(|| panic!("the first lines name no engine: {context}"));
             let document = json(&folder.join("run.json"));
             let results = ["results", "in_production"].map(|key| &document[key][0]);
@@ -161,7 +164,7 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
             assert_eq!(folder.join("run.html").exists(), page, "{context}");
             if page {
                 let html = page_text(&folder.join("run.html"));
-                let headline = text.lines().take_while(|line| !line.starts_with("Simulated: ")).last().expect("a line");
+                let headline = text.lines().take_while(|line| !line.starts_with(SIMULATION)).last().expect("a line");
                 assert!(html.contains(headline.trim_end_matches('.')), "{context}");
                 assert!(html.contains(if has_run { &identity } else { engine }), "{context}");
                 assert!(violated.is_none_or(|it| html.contains(&format!("The rule is {it}"))), "{context}");
@@ -236,8 +239,11 @@ fn exit_status_and_results_follow_the_engine_that_the_file_names() {
 
     let catalogue = stdout(&leaselab_in(&folder, "simulate daemon-crash --seeds 0..6"));
     let lines = catalogue.lines().collect::<Vec<_>>();
-    assert!(lines[1].starts_with("Simulated: hardened") && lines[2].contains("(two owners)"), "{catalogue}");
-    assert!(stdout(&shell(&folder, lines[3])).starts_with("Two hosts owned the same lease"), "{catalogue}");
+    assert!(lines[1].ends_with("(hardened).") && lines[2].contains("worse here: two hosts can own"), "{catalogue}");
+    assert!(
+        stdout(&shell(&folder, &suggested(&catalogue)[0])).starts_with("Two hosts owned the same lease"),
+        "{catalogue}"
+    );
 }
 
 #[test]
@@ -252,7 +258,7 @@ fn a_pass_is_stated_once_and_says_whether_a_holder_was_hit() {
     let early =
         answer("[[event]]\nat = \"21s\"\nhost = \"A\"\ndo = \"cut\"\nlasts = \"1s\"\n[cluster]\nstarts = \"10s\"\n");
     assert!(early.contains("No fault hit a host that held a lease in any of 12 runs"), "{early}");
-    assert!(early.contains("fewer than 1 in 4 seeds would break a rule"), "{early}");
+    assert!(early.contains("fewer than 1 in 4 runs would have one"), "{early}");
     assert!(early.starts_with("No rule was broken") && !early.contains("no violation") && !early.contains("verdicts"));
     let aimed = answer(
         "[[event]]\nafter = \"grant\"\nat = \"1s\"\ndo = \"cut\"\nlasts = \"1s\"\n[workload]\nhold = \"9s\"\nzero_hold_one_in = 0\n",

@@ -101,7 +101,7 @@ fn each_property_of_a_mutant_that_an_audit_finds_has_one_verdict() {
             let trace = scenarios::Trace::parse("run.trace", &read(&folder.join("run.trace"))).expect("it is a trace");
             let verdict = scenarios::replay(&trace, &trace.case(), &mut ()).verdict;
             assert!(matches!(&verdict, scenarios::Verdict::Violated(it) if it.symptom == symptom), "{verdict}");
-            assert!(unwrapped(&run(&folder, "replay run.trace", 0)).contains("its seed was run again"));
+            assert!(unwrapped(&run(&folder, "replay run.trace", 0)).contains("the run was simulated again"));
         }
 
         let shrunk = run(&folder, "shrink run.trace -o small.trace", 0);

@@ -171,7 +171,7 @@ fn an_outage_that_loses_the_lockspace_has_other_rows_than_one_that_keeps_it() {
         let Comparison { rows, harms, .. } = compared(&trial_of(&record), &record, 1);
         let row = rows.iter().find(|row| row.question == "loses the lockspace lvm_vg0").expect("it is compared");
         assert_eq!(row.cluster, if is_lost { "A" } else { "no host" }, "{}", file.display());
-        assert_eq!(harms.contains(&"A lost a lockspace".to_owned()), is_lost, "{}", file.display());
+        assert_eq!(harms.contains(&"A lost leases".to_owned()), is_lost, "{}", file.display());
         counts[usize::from(is_lost)] += 1;
     }
     assert_eq!(counts, [3, 3]);
@@ -223,7 +223,7 @@ fn in_an_outage_of_100_s_the_defaults_lose_the_leases_and_the_advice_of_tune_kee
             assert_eq!(settings(&tried) == settings(&advised), is_tuned, "{}", file.display());
             let Comparison { harms, forbidden, .. } = compared(&trial_of(&record), &record, 1);
             assert_eq!((harms.is_empty(), forbidden.is_empty()), (is_tuned, is_tuned), "{}: {harms:?}", file.display());
-            assert!(is_tuned || harms.contains(&"A and B and C lost a lockspace".to_owned()), "{harms:?}");
+            assert!(is_tuned || harms.contains(&"A, B and C lost leases".to_owned()), "{harms:?}");
             counts[usize::from(is_tuned)] += 1;
         }
         assert_eq!(counts, [2, 2]);

@@ -95,3 +95,17 @@ fn a_setting_that_cannot_apply_is_refused() {
     is_misuse("gate check-ballots-2 --set io_timeout=5", &["only worlds"]);
     is_misuse("gate --set io_timeout=5", &["SCENARIO"]);
 }
+
+#[test]
+fn an_outage_that_only_set_causes_is_blamed_on_it() {
+    let folder = folder("set-is-to-blame");
+    let recipe = stdout(&leaselab_in(&folder, "scenario new controller-failover"));
+    let remedied = recipe.lines().filter(|line| !line.ends_with("# before"));
+    let remedied = remedied.map(|line| line.trim_start_matches("# remedy: ").to_owned() + "\n").collect::<String>();
+    for (text, is_to_blame) in [(remedied, true), (recipe, false)] {
+        std::fs::write(folder.join("mine.toml"), text).expect("it can be written");
+        let answer = stdout(&leaselab_in(&folder, "simulate mine.toml --set io_timeout=5 --seed 0"));
+        assert_eq!(answer.contains("Use the settings in the scenario's file."), is_to_blame, "{answer}");
+        assert_eq!(answer.contains("leaselab tune"), !is_to_blame, "{answer}");
+    }
+}

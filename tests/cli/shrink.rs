@@ -14,19 +14,15 @@ fn a_trace_becomes_a_smaller_one_that_replays_strictly() {
     let shrunk = leaselab(&["shrink", &kept("wdmd-stall.trace"), "-o", &name]);
     let told = String::from_utf8(shrunk.stdout).expect("text");
     assert_eq!(shrunk.status.code(), Some(0), "{told}{}", String::from_utf8_lossy(&shrunk.stderr));
-    for part in [
-        "violated I-WD\n",
-        "Host A used its lease ",
-        " too long.\n",
-        "steps: ",
-        "hosts: ",
-        "simulated time: ",
-        "candidates tried: ",
-    ] {
+    for part in ["violated I-WD\n", "Host A used its lease ", " too long.\n", "leaselab cut the recorded run from "] {
         assert!(told.contains(part), "{part}: {told}");
     }
     assert!(told.ends_with(&format!("Again: leaselab replay {name}\n")), "{told}");
     assert!(told.lines().count() <= 36, "{told}");
+    let details = crate::support::stdout(&leaselab(&["shrink", &name, "-v", "--budget", "10ms"]));
+    for part in ["steps: ", "hosts: ", "simulated time: ", "candidates tried: "] {
+        assert!(details.contains(part), "{part}: {details}");
+    }
     let replayed = leaselab(&["replay", "--strict", &name]);
     assert_eq!(replayed.status.code(), Some(0), "{}", String::from_utf8_lossy(&replayed.stdout));
     let small = std::fs::read_to_string(&file).expect("it was written");

@@ -57,7 +57,7 @@ fn the_rule_for_the_engine_of_lvm_is_printed_when_it_applies() {
         [("", "sanlock_3_8_5", true), ("power-loss", "hardened", true), ("--profile hardened", "hardened", false)]
     {
         let output =
-            leaselab_in(&folder, &format!("simulate lvm-daemon-restart-adopted {more} --seed 0 --json out.json"));
+            leaselab_in(&folder, &format!("simulate lvm-daemon-restart-adopted {more} --seed 0 -v --json out.json"));
         assert_eq!(json(&folder.join("out.json"))["results"][0]["profile"], profile);
         assert_eq!(unwrapped(&stdout(&output)).contains("if you name it alone"), applies, "{more}");
     }

@@ -179,7 +179,7 @@ fn a_fault_that_tests_nothing_gets_a_warning_although_another_hits() {
     }
     let text = format!("{DB}[[event]]\nat = \"100s\"\ndo = \"cut\"\nlasts = \"5s\"\n[expect]\nnever = [\"kill\"]\n");
     let answer = run(&desk("whole", &text), "gate my.toml --quick", 0);
-    assert!(!answer.contains("tested") && answer.contains("fewer than 1 in 13 seeds"), "{answer}");
+    assert!(!answer.contains("tested") && answer.contains("fewer than 1 in 13 runs"), "{answer}");
 }
 
 #[test]

@@ -86,7 +86,7 @@ fn a_shrunk_trace_is_red_with_the_real_sanlock() {
         let folder = folder("regression-test-real");
         simulate_and_shrink(&folder, CRASH, 0);
         let real = run(&folder, &format!("replay small.trace --expect holds --sanlock {SANLOCK}"), 1);
-        assert!(real.contains("Simulated: the real sanlock"), "{real}");
+        assert!(real.contains("a simulation in which the real sanlock"), "{real}");
     }
 }
 

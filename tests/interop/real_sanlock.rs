@@ -77,7 +77,7 @@ fn a_violation_is_recorded_replayed_shrunk_and_shown() {
     real("status a.trace --host A --at 20 -D", "version_str=");
     real("report a.trace --anonymise -o a.html", "Page: a.html");
     assert!(read(&here.join("a.html")).contains("the real sanlock"));
-    real("confirm a.trace", "and with the profile");
+    real("confirm a.trace", "Confirmed: two hosts can own the same lease with leaselab's model");
     says(here, "replay a.trace", 2, "expected --sanlock PATH");
 
     says(here, "simulate daemon-crash --profile sanlock_3_8_5 --seed 34 --trace b.trace", 0, "3.8.5");
@@ -121,7 +121,7 @@ fn the_findings_with_classic_leases_are_confirmed_as_recorded() {
         let names = depth(vec!["num-hosts-lowered", "daemon-crash"], classic_findings());
         let confirm = format!("confirm --property I-EX {}", names.join(" "));
         says(root(), &confirm, 0, &format!("{} confirmed", names.len()));
-        says(root(), "confirm daemon-crash --property I-EX", 0, "This finding needs a kill and restart of sanlock");
+        says(root(), "confirm daemon-crash --property I-EX -v", 0, "This finding needs a kill and restart of sanlock");
     }
 }
 
@@ -150,7 +150,7 @@ fn a_reproducer_runs_without_leaselab() {
         return;
     }
     let here = &folder("real-export");
-    says(here, "confirm daemon-crash --export out", 0, "Confirmed: two owners");
+    says(here, "confirm daemon-crash --export out", 0, "Confirmed: two hosts can own the same lease");
     let text = run("sh", here, "out/run.sh", 1);
     assert!(text.contains("both use R1") && text.ends_with(" REPRODUCED"), "{text}");
     assert!(read(&here.join("out/daemons.log")).contains("commit self"));

@@ -1,11 +1,11 @@
 //! Words the harm of a run on the cluster, and judges it by the limits of its scenario.
 
 use crate::SECOND;
-use crate::comparison::hosts;
 use crate::observation::{Mishap, Observation};
 use crate::record::Record;
 use model::setup::Host;
 use scenarios::Scenario;
+use std::collections::BTreeSet;
 
 /// Returns a clause for each kind of harm, the worst first.
 pub(crate) fn all(record: &Record, is_plain: bool) -> Vec<String> {
@@ -20,7 +20,7 @@ pub(crate) fn all(record: &Record, is_plain: bool) -> Vec<String> {
     }
     harms.extend(resets(observation));
     if !observation.lost.is_empty() {
-        harms.push(format!("{} lost a lockspace", hosts(observation.lost.iter().map(|lost| &lost.host))));
+        harms.push(format!("{} lost leases", hosts(observation.lost.iter().map(|lost| &lost.host))));
     } else {
         harms.extend(kills(observation));
     }
@@ -62,6 +62,15 @@ pub(crate) fn forbidden(scenario: &Scenario, observation: &Observation) -> Vec<S
         }
     }
     broken
+}
+
+/// Names each of these hosts once, as a sentence does: "A, B and C".
+fn hosts<'a>(labels: impl Iterator<Item = &'a String>) -> String {
+    let labels: Vec<_> = labels.map(String::as_str).collect::<BTreeSet<_>>().into_iter().collect();
+    match &labels[..] {
+        [earlier @ .., last] if !earlier.is_empty() => format!("{} and {last}", earlier.join(", ")),
+        _ => labels.concat(),
+    }
 }
 
 fn resets(observation: &Observation) -> Option<String> {

@@ -241,15 +241,17 @@ impl RunPage<'_> {
     fn reproduction_section(&self) -> Html {
         let scenario = &self.head.scenario;
         let source = scenario.text.lines().map(|line| html!("{}\n", shown(&line.replace('\t', " ")))).collect::<Html>();
-        let confirmation =
-            reports::confirmed::of_run(self.head).map(|(text, check)| html!("<p>{}</p>{}", text, command(&check)));
+        let confirmation = reports::confirmed::of_run(self.head).map(|(text, check)| {
+            html!("<p>{} To try it with a real sanlock on your computer:</p>{}", text, command(&check))
+        });
+        let evidence = reports::confirmed::details(self.head).map(|text| html!("<p>{}</p>", text));
         let content = html!(
             "{}{}<details class=noprint><summary>The scenario, to change and run again</summary><pre>{}</pre></details>\n\
              <details><summary>For engineers: the rule, the deadlines, and what the daemons did</summary>{}</details>\n{}",
             html!("{}{}", command(self.again), crate::kept::hint(self.head)),
             confirmation.unwrap_or_default(),
             source,
-            self.for_engineers(),
+            html!("{}{}", self.for_engineers(), evidence.unwrap_or_default()),
             self.explorer.markup(Surroundings::of(self.account, self.real().as_deref()))
         );
         section("See it yourself", content)

@@ -18,14 +18,14 @@ pub(super) const fn not_shown(run: ClusterRun) -> ClusterRun {
     ClusterRun { is_shown: false, ..run }
 }
 
-const NO_WATCHDOG: Need = Circumstance("nowatchdog", "no watchdog");
+pub(super) const NO_WATCHDOG: Need = Circumstance("nowatchdog", "no watchdog");
 const FENCING_ALONE: Need = Circumstance("nowatchdog", "`persist,notimeout,nowatchdog`");
 const OUTAGE: Need = Circumstance("cut", "a loss of storage");
 const LOST_ANSWER: Need = Circumstance("io", "a write that lands, but fails or gets no answer");
 const LATE_WRITE: Need = Circumstance("io", "a write that lands after its time-out");
 const RESTART: Need = Circumstance("kill-daemon", "a kill and restart of sanlock");
 const UNSCANNED: Need = Circumstance("unscanned", "an acquire before the host's `host_status` lists the owner");
-const SAME_NAME: Need = Circumstance(
+pub(super) const SAME_NAME: Need = Circumstance(
     "fixed-host-name",
     "compare-and-write leases or a fixed host name, which 3.9.5 and 5.1.1 have by default, and 3.8.5 with `our_host_name`",
 );

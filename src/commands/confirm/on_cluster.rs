@@ -15,8 +15,8 @@ use scenarios::Scenario;
 use std::path::{Path, PathBuf};
 
 /// What no comparison covers.
-const NOT_COMPARED: &str = "This is one run with one timing. Only these rows were compared, not the rules that \
-    `simulate` checks.";
+const NOT_COMPARED: &str = "This is one run with one timing. Only these rows were compared, not all that \
+    `leaselab simulate` checks.";
 const TRY_AGAIN: &str = "This says nothing about the scenario. If this computer was busy, run the command again while \
     it does nothing else.";
 /// If fewer simulated runs than this many in 100 agree, the answer warns that the agreement says little.
@@ -69,7 +69,7 @@ pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Mis
             drop(progress);
             screen
                 .with_headline(severity_if(false, true))
-                .prose(&format!("Undecided: no guests were made: {reason}.\n{TRY_AGAIN}\n"))?;
+                .prose(&format!("Undecided: the emulated hosts could not be set up: {reason}.\n{TRY_AGAIN}\n"))?;
             return Ok(3);
         }
     };
@@ -96,7 +96,7 @@ pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Mis
     document["forbidden"] = serde_json::json!(comparison.forbidden);
     screen.with_headline(severity_if(status == 1, status == 3));
     print(&trial, &record, &comparison, screen)?;
-    screen.lines(&format!("\nTranscript and outputs: {}\n", folder.display()))?;
+    screen.lines(&format!("\nThe commands and outputs of all hosts are in {}\n", folder.display()))?;
     json.map_or(Ok(()), |file| file.write_text(&format!("{document:#}\n")))?;
     Ok(status)
 }
@@ -128,9 +128,10 @@ fn free_folder(name: &str) -> PathBuf {
 /// Says what has happened on the hosts, whether the scenario allows it, and how well the simulator has predicted it.
 fn headline(comparison: &Comparison) -> String {
     let Comparison { agreeing, predictions, .. } = *comparison;
-    let harms = match comparison.harms.is_empty() {
-        true => "no lock was lost, no write failed, and there was no second writer and no reset".to_owned(),
-        false => comparison.harms.join(", and "),
+    let harms = if comparison.harms.is_empty() {
+        "no lock was lost, no write failed, and there was no second writer and no reset".to_owned()
+    } else {
+        comparison.harms.join("; ")
     };
     let simulator = match &comparison.conclusion {
         Conclusion::Undecided(reason) if comparison.harms.is_empty() => {
@@ -138,15 +139,17 @@ fn headline(comparison: &Comparison) -> String {
         }
         Conclusion::Undecided(reason) => return format!("Undecided: {reason}. Before that, {harms}.\n{TRY_AGAIN}"),
         Conclusion::Agree if agreeing * 100 < predictions * WEAK_AGREEMENT => {
-            format!("The simulator agrees in only {agreeing} of its {predictions} runs, which is weak evidence.")
+            format!(
+                "The simulator predicted this in only {agreeing} of its {predictions} runs, which is weak evidence."
+            )
         }
-        Conclusion::Agree => format!("The simulator agrees in {agreeing} of its {predictions} runs."),
-        _ => "The simulator differs in the rows with a !.".to_owned(),
+        Conclusion::Agree => format!("The simulator predicted this in {agreeing} of its {predictions} runs."),
+        _ => "The simulator predicted something else, in the rows that are marked with a !.".to_owned(),
     };
     let mut headline = format!("On the emulated hosts, {harms}. {simulator}");
     if !comparison.forbidden.is_empty() {
         headline +=
-            &format!("\nThe run fails, because the scenario forbids this: {}.", comparison.forbidden.join(", and "));
+            &format!("\nThe run fails, because the scenario forbids this: {}.", comparison.forbidden.join("; "));
     }
     headline
 }
@@ -156,8 +159,11 @@ fn print(trial: &Trial, record: &Record, comparison: &Comparison, screen: &mut S
     let Record { scenario, seed, suite, overlay, releases, .. } = record;
     let (lvm, sanlock, multipath) = (&releases.lvm, &releases.sanlock, &releases.multipath);
     let (suite, overlay) = (suite.name(), if *overlay { " with your overlay" } else { "" });
-    let hosts = format!("{suite}{overlay}: LVM {lvm}, sanlock {sanlock}, multipath-tools {multipath}");
-    screen.prose(&format!("{headline}\n{scenario} with seed {seed}, on {hosts}.\n"))?;
+    let programs = format!("LVM {lvm}, sanlock {sanlock} and multipath-tools {multipath}");
+    screen.prose(&format!(
+        "{headline}\nThe hosts ran the scenario {scenario} (--seed {seed}) with the real {programs}, from the Debian \
+         suite {suite}{overlay}.\n"
+    ))?;
     let lines: String = record.observation.lines().iter().map(|line| format!("{line}\n")).collect();
     if !lines.is_empty() {
         screen.lines(&format!("\n{lines}"))?;

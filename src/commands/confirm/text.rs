@@ -4,41 +4,53 @@
 
 use super::{Finding, Origin};
 use crate::arguments::Detail;
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
+use crate::run_files::command_for;
 use crate::sanlock;
 use crate::screen::Screen;
 use lease_core::printable::shown;
 use model::external::External;
 use reports::account::rule;
 use reports::confirmed;
+use reports::outcome::what_can_happen;
 use reports::scope::Skipped;
 use reports::table::columns;
 use scenarios::{Claim, Conclusion, Confirmation, Row, SideBySide};
 use serde_json::json;
 use text::number::counted;
 
-/// How many rows a table has without `--verbose`.
-const ROWS: usize = 10;
+/// What the answers call the engine.
+const MODEL: &str = "leaselab's model of sanlock";
+/// The end of a request that names no io_timeout. It says nothing to a reader.
+const DEFAULT_TIMEOUT: &str = " io_timeout=0";
 
-/// Prints the conclusions: for a single run with both sides in tables, for several runs with one line each.
+/// Prints the conclusions: for a single run with the differences of both sides, for several runs with one line each.
 pub(super) fn print(findings: &[Finding], real: &External, detail: Detail, screen: &mut Screen) -> Result<(), Misuse> {
     let name = sanlock::title(real);
-    if let [finding @ Finding { result: Ok((confirmation, sides)), .. }] = findings {
-        screen.prose(&format!("{}.\n{}.\n", headline(finding, &name), capitalised(&evidence(finding))))?;
-        if finding.rests_on_other_run() {
-            screen.prose(&format!(
-                "The real sanlock did not show it with the choices of {}. The hosts and times below are those of the \
-                 other run. --search 0 shows where your trace differs.\n",
-                finding.word
-            ))?;
+    match findings {
+        [finding @ Finding { result: Ok((confirmation, sides)), .. }] => {
+            screen.prose(&format!("{}.\n{}\n", headline(finding, &name), what_was_tried(finding, confirmation)))?;
+            print_limits(findings, detail, screen)?;
+            screen.prose(&format!("\n{}", differences(confirmation, sides)))?;
+            if detail.verbose {
+                print_sides(sides, screen)?;
+            }
+            screen.prose(&next_command(finding))
         }
-        print_limits(findings, screen)?;
-        return print_sides(confirmation, sides, detail, screen);
+        [Finding { word, result: Err(why), .. }] => {
+            let help = "Nothing was tried. --sanlock PATH chooses another build.";
+            screen.prose(&format!("{} cannot run {word}: {why}.\n{help}\n", capitalised(&name)))
+        }
+        _ => {
+            print_several(findings, &name, screen)?;
+            print_limits(findings, detail, screen)
+        }
     }
-    if let [Finding { word, result: Err(why), .. }] = findings {
-        let help = "Nothing was tried. --sanlock PATH chooses another build.";
-        return screen.prose(&format!("{} cannot run {word}: {why}.\n{help}\n", capitalised(&name)));
-    }
+}
+
+/// Prints how many runs have each conclusion, and a line for each. `real` is the name of the real sanlock.
+fn print_several(findings: &[Finding], real: &str, screen: &mut Screen) -> Result<(), Misuse> {
     let tried = findings.iter().filter(|finding| finding.result.is_ok());
     let count = |conclusion: Conclusion| {
         format!("{} {}", tried.clone().filter(|one| one.conclusion() == conclusion).count(), conclusion.words())
@@ -48,33 +60,41 @@ pub(super) fn print(findings: &[Finding], real: &External, detail: Detail, scree
         0 => String::new(),
         left => format!(", {left} that it cannot run"),
     };
-    screen.prose(&format!("With {name}: {counts}{impossible}.\n\n"))?;
-    findings.iter().try_for_each(|finding| {
-        screen.prose(&format!(
-            "{} ({}): {}, {}\n",
-            finding.word,
-            claim_words(finding),
-            if finding.result.is_ok() { conclusion_words(finding) } else { "cannot run it" },
-            evidence(finding)
-        ))
-    })?;
-    print_limits(findings, screen)
+    screen.prose(&format!(
+        "With {real}: {counts}{impossible}.\nIt got the same requests and faults as {MODEL}, on simulated hosts and \
+         disks. Confirmed means that both had the same result, and refuted that they did not. Not reproduced means \
+         that the question is still open.\n\n"
+    ))?;
+    for finding in findings {
+        let result = match &finding.result {
+            Ok(_) if finding.conclusion() == Conclusion::Confirmed => conclusion_words(finding).to_owned(),
+            Ok(_) => format!("{}, {}", conclusion_words(finding), evidence(finding)),
+            Err(why) => format!("cannot run it, {why}"),
+        };
+        screen.prose(&format!("{} ({}): {result}\n", finding.word, claim_words(finding)))?;
+    }
+    Ok(())
 }
 
-/// Prints the conditions of the known findings, and what the runs leave open about shared LVM.
-fn print_limits(findings: &[Finding], screen: &mut Screen) -> Result<(), Misuse> {
+/// Prints who the known findings affect, with `--verbose` all their conditions, and what the runs leave open about
+/// shared LVM.
+fn print_limits(findings: &[Finding], detail: Detail, screen: &mut Screen) -> Result<(), Misuse> {
     for Finding { word, original, .. } in findings {
-        let Some(conditions) = confirmed::conditions(original) else { continue };
-        screen.prose(&if findings.len() == 1 {
-            format!("{conditions}\n")
+        let conditions = if detail.verbose {
+            confirmed::conditions(original).unwrap_or_default()
         } else {
-            format!("\n{word}: {conditions}\n")
-        })?;
+            confirmed::who_is_affected(original).join(" ")
+        };
+        if !conditions.is_empty() {
+            let label = if findings.len() == 1 { String::new() } else { format!("\n{word}: ") };
+            screen.prose(&format!("{label}{conditions}\n"))?;
+        }
     }
-    let tried = findings.iter().filter(|finding| finding.result.is_ok());
-    // The longest text includes the others.
-    let limits = tried.filter_map(|finding| confirmed::limits(&finding.original.scenario)).max_by_key(String::len);
-    limits.map_or(Ok(()), |limits| screen.prose(&format!("{limits}\n")))
+    let mut tried = findings.iter().filter(|finding| finding.result.is_ok());
+    if let Some(limits) = tried.find_map(|finding| confirmed::limits(&finding.original.scenario)) {
+        screen.prose(&format!("{limits}\n"))?;
+    }
+    Ok(())
 }
 
 /// Returns a text with its first letter in upper case. The text must begin with an ASCII character.
@@ -99,9 +119,101 @@ fn claim_words(finding: &Finding) -> &'static str {
 /// is the name of the real sanlock.
 fn headline(finding: &Finding, real: &str) -> String {
     let began_with_real = finding.original.scenario.external.is_some();
-    let (first, other) = if began_with_real { (real, "the profile") } else { ("the profile", real) };
-    let link = if finding.conclusion() == Conclusion::Confirmed { "and" } else { "but not the same" };
-    format!("{}: {} with {first}, {link} with {other}", capitalised(conclusion_words(finding)), claim_words(finding))
+    let (first, other) = if began_with_real { (real, MODEL) } else { (MODEL, real) };
+    let claim = match finding.original.verdict {
+        Claim::Holds => "the run has no failure".to_owned(),
+        Claim::Violated(property) => what_can_happen(property),
+        Claim::Asserted => "the run ends in a crash".to_owned(),
+    };
+    let conclusion = capitalised(conclusion_words(finding));
+    if finding.conclusion() == Conclusion::Confirmed {
+        format!("{conclusion}: {claim} with {other}, just as with {first}")
+    } else {
+        format!("{conclusion}: {claim} with {first}, but {other} did not do the same")
+    }
+}
+
+/// Says which runs were made, and what follows from them.
+fn what_was_tried(finding: &Finding, Confirmation { conclusion, repeated, seeds, .. }: &Confirmation) -> String {
+    let mut text = "Both got the same requests and faults, on simulated hosts and disks.".to_owned();
+    if finding.rests_on_other_run() {
+        text += &format!(
+            " The real sanlock did not fail in the run that {} records, but in another run of its scenario. The rest \
+             of this answer is about that run. To see where your own run differs, add --search 0.",
+            finding.word
+        );
+    }
+    if *conclusion != Conclusion::Confirmed {
+        text += &format!(" leaselab compared {}", counted(*repeated as u64, "run"));
+        if *seeds > 0 {
+            text += &format!(", and made {seeds} more with sanlock alone");
+        }
+        text += match conclusion {
+            Conclusion::Refuted => ". So the model's result does not hold for this build of sanlock.",
+            _ => ". That is too little to tell whether the model is right about this build of sanlock.",
+        };
+    }
+    text
+}
+
+/// Says how the two runs have ended if they did not end alike, and in which answers and sectors they differ.
+fn differences(confirmation: &Confirmation, sides: &SideBySide) -> String {
+    let mut text = String::new();
+    let [of_model, of_real] = &confirmation.runs;
+    if of_model.verdict != of_real.verdict {
+        for (who, run, verdict) in
+            [(MODEL, of_model, &sides.verdicts[0]), ("the real sanlock", of_real, &sides.verdicts[1])]
+        {
+            text += &match run.verdict {
+                Claim::Holds => format!("With {who}, this run had no failure.\n"),
+                Claim::Violated(property) => {
+                    format!("With {who}, this run shows that {}.\n", what_can_happen(property))
+                }
+                Claim::Asserted => format!("With {who}, this run ended in a crash: {}\n", shown(&verdict.to_string())),
+            };
+        }
+    }
+    let requests = counted(sides.answers.len() as u64, "request");
+    let Some(Row { at, subject, found: [model, real] }) = sides.first_difference() else {
+        return text
+            + &format!("Both gave the same answers to {requests}, and left the same on the disk, apart from times.\n");
+    };
+    let differing = |rows: &[Row]| rows.iter().filter(|row| row.differs()).count();
+    text += &format!(
+        "Their answers differ for {} of {requests}, and the disks at the end in {} of {}.\nThis is the first difference: ",
+        differing(&sides.answers),
+        differing(&sides.sectors),
+        counted(sides.sectors.len() as u64, "written sector"),
+    );
+    let (subject, model, real) = (shown(subject.trim_end_matches(DEFAULT_TIMEOUT)), shown(model), shown(real));
+    text += &match at {
+        Some(at) => {
+            let seconds = at.0 / 1_000_000;
+            format!(
+                "after {seconds} s, the request \"{subject}\" got \"{model}\" from the model, and \"{real}\" from sanlock."
+            )
+        }
+        None => format!("in the sector \"{subject}\", the model left \"{model}\", and sanlock \"{real}\"."),
+    };
+    if confirmation.conclusion == Conclusion::Confirmed {
+        text += " The two do not keep exactly the same timing, and the result is the same in spite of that.";
+    }
+    text + " --verbose shows both side by side.\n"
+}
+
+/// Returns a line with the command that explains a confirmed violation. Empty for any other finding.
+fn next_command(finding @ Finding { word, origin, original, .. }: &Finding) -> String {
+    let is_of_engine = original.scenario.external.is_none();
+    if finding.conclusion() != Conclusion::Confirmed || original.verdict == Claim::Holds || !is_of_engine {
+        return String::new();
+    }
+    match origin {
+        Origin::Trace => format!("For a page with the cause and what helps: leaselab report {word}\n"),
+        Origin::Scenario => {
+            let command = command_for(&original.case(), word, &Invocation::default());
+            format!("To see how it happens and what helps: {command}\n")
+        }
+    }
 }
 
 /// Says on what a conclusion rests: the seed that confirms the run, or how much was tried in vain, or why the real
@@ -133,46 +245,28 @@ fn difference_words(Row { at, subject, found: [engine, real] }: &Row) -> String 
 
 /// Prints the runs of the engine and of the real sanlock side by side: their verdicts, their answers, and their sectors
 /// at the end.
-fn print_sides(
-    confirmation: &Confirmation,
-    sides: &SideBySide,
-    detail: Detail,
-    screen: &mut Screen,
-) -> Result<(), Misuse> {
+fn print_sides(sides: &SideBySide, screen: &mut Screen) -> Result<(), Misuse> {
+    screen.say("\n")?;
     for (side, verdict) in ["Profile", "sanlock"].into_iter().zip(&sides.verdicts) {
         screen.prose(&format!("{side}: {}\n", shown(&verdict.to_string())))?;
     }
-    let rows_max = if detail.verbose { usize::MAX } else { ROWS };
-    // Show the last answers before the violation, or before the first difference if the run was not confirmed. Leave
-    // out repetitions. `--verbose` shows all.
-    let first_difference =
-        sides.answers.iter().position(Row::differs).filter(|_| confirmation.conclusion != Conclusion::Confirmed);
-    let end = first_difference.filter(|_| !detail.verbose).map_or(sides.answers.len(), |index| index + 1);
-    let mut answers: Vec<&Row> = sides.answers[..end].iter().collect();
-    answers.dedup_by(|later, earlier| {
-        !detail.verbose && (&later.subject, &later.found) == (&earlier.subject, &earlier.found)
-    });
     let equal_of_all = |rows: &[Row]| format!("{} of {}", rows.iter().filter(|row| !row.differs()).count(), rows.len());
     screen.prose(&format!("\n{} answers are equal.\n", equal_of_all(&sides.answers)))?;
-    screen.lines(&side_by_side_table("request", &answers[answers.len().saturating_sub(rows_max)..]))?;
-    screen.prose(&format!(
-        "\nAt the end, {} written sectors are equal, apart from times.\n",
-        equal_of_all(&sides.sectors)
-    ))?;
-    let sectors = sides.sectors.iter().filter(|row| detail.verbose || row.differs());
-    screen.lines(&side_by_side_table("sector", &sectors.take(rows_max).collect::<Vec<_>>()))
+    screen.lines(&side_by_side_table("request", &sides.answers))?;
+    let sectors = equal_of_all(&sides.sectors);
+    screen.prose(&format!("\nAt the end, {sectors} written sectors are equal, apart from times.\n"))?;
+    screen.lines(&side_by_side_table("sector", &sides.sectors))
 }
 
 /// Formats rows as a table with a column for each daemon, and marks the rows in which the daemons differ with `!`.
 /// Empty without rows.
-fn side_by_side_table(title: &str, rows: &[&Row]) -> String {
-    let cells = |row: &&Row| {
+fn side_by_side_table(title: &str, rows: &[Row]) -> String {
+    let cells = |row: &Row| {
         let time = row.at.map(|at| format!("{:>4} s", at.0 / 1_000_000)).unwrap_or_default();
         let mark_and_time = format!("{}{time}", if row.differs() { '!' } else { ' ' });
-        // Zero stands for the default, and only makes the table wider.
         vec![
             mark_and_time,
-            row.subject.trim_end_matches(" io_timeout=0").to_owned(),
+            row.subject.trim_end_matches(DEFAULT_TIMEOUT).to_owned(),
             row.found[0].clone(),
             row.found[1].clone(),
         ]

@@ -38,37 +38,38 @@ pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Sc
 
     let mut is_own_failure = false;
     let engine = described::engine_of(&run);
-    match trace.verdict {
-        Claim::Violated(property) if holds && trace.way_of_replay() == Replay::BySeed => {
-            screen.with_headline(Severity::Good).prose(&format!(
-                "The violation of this trace does not happen: {property} holds.\n{engine}\
-                 Neither its seed nor a guided search in its scenario leads to it here.\n\n"
-            ))?;
-        }
-        // The run has ignored other properties, so its account must not say that no rule was broken.
-        Claim::Violated(property) if holds => screen.with_headline(Severity::Good).prose(&format!(
-            "The violation of this trace does not happen: {property} holds.\n{engine}\
-             Neither its requests and faults nor its seed lead to it here.\n\n"
-        ))?,
-        _ => {
-            refresh_story(&mut run);
-            let account = Account::of_run(&run, &interrupt::may_go_on).map_err(Misuse::new)?;
-            described::print(&account, &engine, &run.story, arguments.detail, screen)?;
-            screen.prose(&traces::note_about_seed(&trace, run.digest))?;
-            is_own_failure = account.verdict.is_own_failure();
-        }
+    // The run has ignored other properties, so its account must not say that no rule was broken.
+    if holds && matches!(trace.verdict, Claim::Violated(_)) {
+        let tried = match trace.way_of_replay() {
+            Replay::BySeed => "simulated the recorded run again, and searched its scenario for the same failure",
+            _ => "repeated the recorded requests and faults, and simulated the original run again",
+        };
+        screen.with_headline(Severity::Good).prose(&format!(
+            "The recorded failure no longer occurs.\n{engine}leaselab {tried}. It looked for no other failure.\n\n"
+        ))?;
+    } else {
+        refresh_story(&mut run);
+        let account = Account::of_run(&run, &interrupt::may_go_on).map_err(Misuse::new)?;
+        described::print(&account, &engine, &run.story, arguments.detail, screen)?;
+        screen.prose(&traces::note_about_seed(&trace, run.digest))?;
+        is_own_failure = account.verdict.is_own_failure();
     }
     let (expected, is_expected) = match arguments.expect {
         Some(Expect::Holds) => (Claim::Holds.to_string(), holds),
         Some(Expect::Violated) if trace.verdict == Claim::Holds => ("violated".to_owned(), !holds),
         Some(Expect::Violated) | None => (trace.verdict.to_string(), run.verdict == trace.verdict),
     };
+    let result = if is_expected && !is_own_failure { "passes" } else { "fails" };
+    screen.prose(&format!("The test {result}.{}\n", super::legend(&trace.verdict, &run.verdict)))?;
     if !holds
         && !is_own_failure
         && matches!(engine_to_test, EngineUnderTest::Recorded)
         && run.profile != ProfileName::Hardened
     {
-        screen.prose("To test a fix, add --sanlock PATH for a build of sanlock, or --profile hardened.\n")?;
+        screen.prose(
+            "To test a fix, add --sanlock PATH for your build of sanlock, or --profile hardened for the repaired \
+             sanlock that only leaselab has.\n",
+        )?;
     }
     screen.lines(&format!("expected: {expected}\nfound: {}\n", run.verdict))?;
     Ok(u8::from(!is_expected || is_own_failure))

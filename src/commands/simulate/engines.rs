@@ -10,6 +10,7 @@ use crate::campaigns::{self, CampaignOptions, Judged, Seeds, Subject};
 use crate::progress::Progress;
 use crate::selection::is_own;
 use crate::worse;
+use model::history::Property;
 use reports::outcome;
 use reports::results::{Expectation, ViolatedProperty};
 use scenarios::{ProfileName, Scenario};
@@ -32,7 +33,7 @@ impl<'a> Trial<'a> {
     fn shows_production(&self, options: &CampaignOptions) -> bool {
         let Some(production) = &self.in_production else { return false };
         let is_lvm = !production.subject.scenario.lvm.is_empty();
-        let harm = |it: &Finished<'_>| it.judged.violations.iter().map(ViolatedProperty::rank).min();
+        let harm = |finished: &Finished<'_>| finished.judged.violations.iter().map(ViolatedProperty::rank).min();
         match (harm(production), harm(&self.deciding)) {
             _ if self.deciding.judged.has_own_failure() => false,
             _ if production.judged.has_own_failure() => true,
@@ -57,14 +58,18 @@ impl<'a> Trial<'a> {
     /// Returns a line with the result of the engine that the answer is not about. Empty if only one engine has run.
     pub(super) fn other_engine(&self, options: &CampaignOptions) -> String {
         let Some(production) = &self.in_production else { return String::new() };
-        let judged = if self.shows_production(options) { &self.deciding.judged } else { &production.judged };
-        let found = match (&judged.property, judged.seed) {
-            (Some(property), _) if judged.guided.is_some() => format!("{} ({property})", outcome::short(judged)),
-            (Some(property), Some(seed)) => format!("{} ({property}) with seed {seed}", outcome::short(judged)),
-            _ if judged.standing == Expectation::Expected => "holds".to_owned(),
-            _ => judged.why.clone(),
+        let Finished { subject, judged, .. } = if self.shows_production(options) { &self.deciding } else { production };
+        let found = match judged.property.as_deref().and_then(Property::from_id) {
+            Some(property) => {
+                let seed = judged.seed.filter(|_| judged.guided.is_none());
+                let seed = seed.map_or(String::new(), |seed| format!(", with seed {seed}"));
+                format!("There, {} ({property}{seed})", outcome::what_can_happen(property))
+            }
+            None if judged.property.is_some() => outcome::headline_of_assertion(judged).to_owned(),
+            None if judged.standing == Expectation::Expected => "It found no failure there".to_owned(),
+            None => format!("Its result there is: {}", judged.why),
         };
-        format!("Also simulated, {}: {found}.\n", judged.profile)
+        format!("leaselab also simulated {}. {found}.\n", outcome::simulated(subject.profile))
     }
 }
 
@@ -109,15 +114,17 @@ fn has_two_engines(scenario: &Scenario, arguments: &Arguments) -> bool {
 
 /// Returns the last lines of a command, with the rules of [`choose`] that have applied and that a user would not expect.
 pub(super) fn explain_choice(scenarios: &[Scenario], arguments: &Arguments) -> String {
-    let mut named_lvm = scenarios.iter().filter(|it| !it.lvm.is_empty() && arguments.scenarios.contains(&it.name));
-    let of_lvm = match named_lvm.any(|it| !is_own(it) && choose(it, arguments).1 != Rule::Named) {
-        true => {
-            "Without --profile, a built-in scenario of LVM runs under its sanlock if you name it alone, and under \
-            hardened beside others.\n"
-        }
-        false => "",
+    let is_lvm_by_default = |scenario: &Scenario| {
+        let is_named = arguments.scenarios.contains(&scenario.name);
+        is_named && !scenario.lvm.is_empty() && !is_own(scenario) && choose(scenario, arguments).1 != Rule::Named
     };
-    of_lvm.to_owned() + &whose_status(scenarios, arguments)
+    let mut text = String::new();
+    // A scenario that is named alone runs under the sanlock that its user expects.
+    if (scenarios.len() > 1 || arguments.detail.verbose) && scenarios.iter().any(is_lvm_by_default) {
+        text += "leaselab simulates a built-in scenario of LVM with its release of sanlock if you name it alone, and \
+                 with the repaired sanlock (hardened) beside others. To choose, use --profile.\n";
+    }
+    text + &whose_status(scenarios, arguments)
 }
 
 /// Says which of two engines decides. Empty if each scenario has run under one.
@@ -126,10 +133,10 @@ fn whose_status(scenarios: &[Scenario], arguments: &Arguments) -> String {
     let releases = with_two.map(Scenario::sanlock_profile).collect::<std::collections::BTreeSet<_>>();
     let ways = releases.into_iter().map(|profile| {
         let release = profile.release().unwrap_or_default();
-        format!(" To make it follow sanlock {release}, write profile = \"{profile}\" under [run].")
+        format!(" To make it follow sanlock {release}, write profile = \"{profile}\" under [run] in your file.")
     });
     let ways = ways.collect::<String>();
-    if ways.is_empty() { ways } else { format!("The exit status is about hardened.{ways}\n") }
+    if ways.is_empty() { ways } else { format!("The exit status follows the repaired sanlock (hardened).{ways}\n") }
 }
 
 /// Returns a scenario under each engine that it runs with, the deciding one first.

@@ -40,19 +40,19 @@ pub(super) fn run(scenarios: &[Scenario], arguments: &Arguments, screen: &mut Sc
         if has_own_failure || subject.profile == arguments.profile_of(subject.scenario) {
             worst = worst.max(standing);
         }
-        screen.say(if estimates.is_empty() { "" } else { "\n" })?;
+        if !estimates.is_empty() {
+            screen.say("\n")?;
+        }
         let Some(estimate) = estimate else {
-            screen.prose(&format!("Not decided: no seed of {subject} was finished.\n"))?;
+            screen.prose(&format!("Not decided: no run of {subject} was finished.\n"))?;
             continue;
         };
         let (headline, engine) = (estimate.headline(), outcome::engine_line(subject.profile, None));
         let severity = severity_if(standing == Expectation::Unexpected, standing == Expectation::Undecided);
         screen.with_headline(severity).prose(&format!("{headline}.\n{engine}{}", estimate.evidence()))?;
-        screen.prose(&if has_own_failure {
-            format!("{} in one of these runs.\n", outcome::OWN_FAILURE)
-        } else {
-            String::new()
-        })?;
+        if has_own_failure {
+            screen.prose(&format!("{} in one of these runs.\n", outcome::OWN_FAILURE))?;
+        }
         estimates.push(estimate);
     }
     screen.prose(&(invocation.settings_line() + &engines::explain_choice(scenarios, arguments)))?;

@@ -84,26 +84,31 @@ pub(super) fn keep_small_scenario(
             Some(_) => "the budget was spent",
             None => "no run broke a rule",
         };
-        return file
-            .map_or(Ok(()), |_| screen.explain_missing_file(&format!("No scenario is written, because {why}.\n")));
+        if file.is_some() {
+            screen.explain_missing_file(&format!("No scenario is written, because {why}.\n"))?;
+        }
+        return Ok(());
     };
 
     let case = small.case_like(found);
     let lines =
         |scenario: &Scenario| scenario.text.lines().filter(|line| line.starts_with(char::is_alphabetic)).count();
-    let size = format!("{} of the {} of {}", lines(&small.scenario), counted(lines(large) as u64, "key"), large.name);
+    let all = counted(lines(large) as u64, "setting");
+    let size = format!("{} of the {all} of {}", lines(&small.scenario), large.name);
     match file.map(|file| file.write_text(&small.scenario.text).map(|()| file.path())) {
         Some(Ok(path)) if !is_standard_output(path) => {
             let path = path.display().to_string();
-            screen.prose(&format!("Scenario: {}, with {size}\n", shown(&path)))?;
+            screen.prose(&format!("The scenario in {} shows the same failure with {size}.\n", shown(&path)))?;
             screen.prose(&format!("To run it: {}\n", again_of_file(&case, &path, invocation)))
         }
         Some(Ok(_)) => {
             screen.prose(&format!("To run the scenario: {}\n", again_of_file(&case, &small.scenario.file, invocation)))
         }
         unwritten => {
-            unwritten.and_then(Result::err).iter().for_each(|error| screen.report_write_error(error));
-            screen.prose(&format!("\nThis scenario shows the same with {size}:\n\n"))?;
+            if let Some(Err(error)) = unwritten {
+                screen.report_write_error(&error);
+            }
+            screen.prose(&format!("\nThis scenario shows the same failure with {size}:\n\n"))?;
             screen.say(&small.scenario.text)?;
             let (file, again) = (&small.scenario.file, again_of_file(&case, &small.scenario.file, invocation));
             screen.prose(&format!("\nSave it as {file}, or let --keep-scenario FILE write it.\nTo run it: {again}\n"))

@@ -121,7 +121,12 @@ fn each_weak_point_is_confirmed_and_classic_leases_refuse_two_of_them() {
 fn a_reproducer_has_compare_and_write_and_says_that_its_disk_is_a_model() {
     let Some(program) = sanlock_5() else { return };
     let here = &folder("five-export");
-    says(here, &format!("confirm caw-split-read --export out --sanlock {program}"), 0, "Confirmed: two owners");
+    says(
+        here,
+        &format!("confirm caw-split-read --export out --sanlock {program}"),
+        0,
+        "Confirmed: two hosts can own the same lease",
+    );
     assert!(read(&here.join("out/README.md")).contains("cannot send that command to a real device"));
     assert!(read(&here.join("out/script.txt")).contains(" compare-and-write "));
     let text = run("sh", here, &format!("out/run.sh {program}"), 1);
