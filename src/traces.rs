@@ -207,8 +207,8 @@ pub(crate) fn engine_under_test(
 }
 
 /// Why no replay can judge a trace that is [`Replay::Impossible`].
-pub(crate) const NOT_JUDGED: &str = "The older leaselab that recorded this run did not keep enough to repeat its failure. \
-    Record it again with leaselab simulate --trace.";
+pub(crate) const NOT_JUDGED: &str = "The older leaselab that recorded this run did not keep enough to repeat its \
+    failure. Record it again with leaselab simulate --trace.";
 
 /// Returns the lines that say that a replay has run the seed, and whether that gave the recorded run. Empty if it has
 /// repeated the actions.

@@ -189,7 +189,8 @@ impl Estimate {
     fn precision(&self) -> String {
         let Probability { probability, low, high, like_plain_seeds, .. } = self.probability;
         let (begun, all) = (counted(self.seeds, "run"), counted(self.runs, "run"));
-        let work = format!("leaselab began {begun} and copied any that came near a failure, which made {all}.");
+        let work =
+            format!("For this, leaselab began {begun} and copied any that came near a failure, which made {all}.");
         if self.violating_runs == 0 {
             return format!("{work} The bound has a confidence of 95 %, and does not count the copies.\n");
         }

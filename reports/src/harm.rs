@@ -150,8 +150,8 @@ impl HarmIn {
         let kinds = [&self.vms, &self.volumes, &self.leases];
         if self.resets > 0 {
             Some(
-                "A watchdog resets its host on purpose if sanlock there can neither renew its leases nor confirm that \
-                 their users have ended. Otherwise another host could not take over safely.",
+                "A watchdog resets its host on purpose if sanlock there can neither renew its leases nor stop their \
+                 users, as after a crash of sanlock. Otherwise another host could not take over safely.",
             )
         } else if kinds.iter().any(|kind| kind.killed_by_sanlock > 0) {
             Some(

@@ -215,8 +215,8 @@ pub fn engine_line(profile: ProfileName, real: Option<&str>) -> String {
 #[doc(hidden)]
 pub fn simulated(profile: ProfileName) -> String {
     let words = match profile {
-        ProfileName::Sanlock385 => "sanlock 3.8.5, with leaselab's model of it",
-        ProfileName::Sanlock51 => "sanlock 5.1.1, with leaselab's model of it",
+        ProfileName::Sanlock385 => "sanlock 3.8.5",
+        ProfileName::Sanlock51 => "sanlock 5.1.1",
         ProfileName::Hardened => "a repaired sanlock that only leaselab has",
         ProfileName::WithoutLeases => "VMs that start without their leases",
     };
@@ -286,14 +286,21 @@ pub fn what_can_happen(property: Property) -> String {
     first.to_lowercase() + rest
 }
 
-/// Returns a line that makes the [`line()`] of a check readable: it explains the ids of its rules, "as expected", and its
-/// seed. Empty if that line has none of these.
+/// Returns a line that makes the [`line()`] of a check readable: it explains the ids of its rules, "as expected", and
+/// its seed. Empty if that line has none of these.
 #[doc(hidden)]
 pub fn legend(judged: &CheckResult) -> String {
     let broken = judged.property.as_deref().and_then(Property::from_id);
     let mut sentences = Vec::new();
     if let Some(broken) = broken {
         sentences.push(format!("This breaks {}.", rule_in_words(broken)));
+    }
+    if let Some(share) = judged.share.filter(|_| broken.is_some() && !judged.has_stopped_at_violation()) {
+        sentences.push(format!(
+            "There was a failure in {} of {}.",
+            grouped(share.violating),
+            counted(share.seeds, "run")
+        ));
     }
     for other in named_properties(judged) {
         if Some(other) != broken {

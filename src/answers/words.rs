@@ -66,9 +66,8 @@ impl Answers<'_> {
         if let Some(property) = self.failure_of_sanlock(*subject, judged) {
             let (scenario, profile) = (word(subject.scenario), subject.scenario.sanlock_profile());
             let release = profile.release().unwrap_or_default();
-            text += &format!(
-                "To see how sanlock {release} fails: leaselab simulate {scenario} --profile {profile} --property {property}\n"
-            );
+            let command = format!("leaselab simulate {scenario} --profile {profile} --property {property}");
+            text += &format!("To see how sanlock {release} fails: {command}\n");
         }
         text
     }
@@ -107,10 +106,10 @@ impl Answers<'_> {
         let mut text = String::new();
         if self.is_alone && judged.property.is_none() {
             if let Some(only) = self.options.property {
-                text += &format!("leaselab checked only {}.\n", outcome::rule_in_words(only));
+                text += &format!("The only check was {}.\n", outcome::rule_in_words(only));
             } else if holds_as_expected(judged) && harm.sentences().is_empty() {
                 let example = outcome::demand(Property::Exclusion);
-                text += &format!("leaselab checked its safety rules, such as that {example}.\n");
+                text += &format!("The rules say what must be true in every run, such as that {example}.\n");
             }
         }
         // The headline says all of a result that simply holds.
@@ -159,7 +158,7 @@ fn of_further_search(Finished { judged, harm, searched_on, .. }: &Finished<'_>) 
         }
         Some(runs @ 2..) => {
             let runs = counted(runs, if judged.guided.is_some() { "guided run" } else { "run" });
-            format!("leaselab went on past that failure, and found no split brain in {runs}.\n")
+            format!("The search went on past that failure, and found no split brain in {runs}.\n")
         }
         _ => String::new(),
     }

@@ -98,7 +98,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     print_replay(&trace, &case, arguments, screen)
 }
 
-/// Prints the account of a replay, and compares its verdict with the one that the trace states. Returns the exit status.
+/// Prints the account of a replay, and compares its verdict with the one that the trace states. Returns the exit
+/// status.
 fn print_replay(trace: &dyn Run, case: &Case<'_>, arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let head = trace.head();
     let mut listener = Listener::new(case);

@@ -84,17 +84,17 @@ fn default_output(trace: &Path) -> PathBuf {
 /// Says how much smaller the trace has become, and which rule it breaks.
 fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk) -> String {
     let mut text = format!(
-        "leaselab cut the recorded run from {} on {} to {} on {}.",
+        "The recorded run was cut from {} on {} to {} on {}.",
         counted(shrunk.actions_before, "event"),
         counted(hosts_used(old) as u64, "host"),
         counted(small.actions, "event"),
         counted(hosts_used(small) as u64, "host"),
     );
     if old.scenario.text != small.scenario.text {
-        text += " The events alone do not show the failure, so it cut the scenario, which the new file contains.";
+        text += " The events alone do not show the failure, so the scenario was cut. The new file contains it.";
     }
     if !shrunk.finished {
-        text += " It stopped before it was done, so a longer --budget may cut more.";
+        text += " The search stopped early, so a longer --budget may cut more.";
     }
     if let Claim::Violated(property) = small.verdict {
         text += &format!(" The run still breaks {}.", rule_in_words(property));

@@ -14,7 +14,7 @@ fn a_trace_becomes_a_smaller_one_that_replays_strictly() {
     let shrunk = leaselab(&["shrink", &kept("wdmd-stall.trace"), "-o", &name]);
     let told = String::from_utf8(shrunk.stdout).expect("text");
     assert_eq!(shrunk.status.code(), Some(0), "{told}{}", String::from_utf8_lossy(&shrunk.stderr));
-    for part in ["violated I-WD\n", "Host A used its lease ", " too long.\n", "leaselab cut the recorded run from "] {
+    for part in ["violated I-WD\n", "Host A used its lease ", " too long.\n", "The recorded run was cut from "] {
         assert!(told.contains(part), "{part}: {told}");
     }
     assert!(told.ends_with(&format!("Again: leaselab replay {name}\n")), "{told}");

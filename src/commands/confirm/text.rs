@@ -180,7 +180,8 @@ fn differences(confirmation: &Confirmation, sides: &SideBySide) -> String {
     };
     let differing = |rows: &[Row]| rows.iter().filter(|row| row.differs()).count();
     text += &format!(
-        "Their answers differ for {} of {requests}, and the disks at the end in {} of {}.\nThis is the first difference: ",
+        "Their answers differ for {} of {requests}, and the disks at the end in {} of {}.\n\
+         This is the first difference: ",
         differing(&sides.answers),
         differing(&sides.sectors),
         counted(sides.sectors.len() as u64, "written sector"),

@@ -69,7 +69,7 @@ impl<'a> Trial<'a> {
             None if judged.standing == Expectation::Expected => "It found no failure there".to_owned(),
             None => format!("Its result there is: {}", judged.why),
         };
-        format!("leaselab also simulated {}. {found}.\n", outcome::simulated(subject.profile))
+        format!("For comparison, leaselab also simulated {}. {found}.\n", outcome::simulated(subject.profile))
     }
 }
 
@@ -121,7 +121,7 @@ pub(super) fn explain_choice(scenarios: &[Scenario], arguments: &Arguments) -> S
     let mut text = String::new();
     // A scenario that is named alone runs under the sanlock that its user expects.
     if (scenarios.len() > 1 || arguments.detail.verbose) && scenarios.iter().any(is_lvm_by_default) {
-        text += "leaselab simulates a built-in scenario of LVM with its release of sanlock if you name it alone, and \
+        text += "A built-in scenario of LVM runs with its release of sanlock if you name it alone, and \
                  with the repaired sanlock (hardened) beside others. To choose, use --profile.\n";
     }
     text + &whose_status(scenarios, arguments)
