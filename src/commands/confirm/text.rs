@@ -190,9 +190,8 @@ fn differences(confirmation: &Confirmation, sides: &SideBySide) -> String {
     text += &match at {
         Some(at) => {
             let seconds = at.0 / 1_000_000;
-            format!(
-                "after {seconds} s, the request \"{subject}\" got \"{model}\" from the model, and \"{real}\" from sanlock."
-            )
+            let answers = format!("\"{model}\" from the model, and \"{real}\" from sanlock");
+            format!("after {seconds} s, the request \"{subject}\", which begins with its host, got {answers}.")
         }
         None => format!("in the sector \"{subject}\", the model left \"{model}\", and sanlock \"{real}\"."),
     };
