@@ -154,7 +154,7 @@ fn outcome(run: &Observation, trial: &Trial) -> Answers {
 }
 
 /// Names each of these hosts once, or says "no host".
-pub(crate) fn hosts<'a>(labels: impl Iterator<Item = &'a String>) -> String {
+fn hosts<'a>(labels: impl Iterator<Item = &'a String>) -> String {
     let labels: Vec<_> = labels.map(String::as_str).collect::<BTreeSet<_>>().into_iter().collect();
     if labels.is_empty() { "no host".to_owned() } else { labels.join(" and ") }
 }

@@ -18,13 +18,13 @@ pub(crate) fn all(record: &Record, is_plain: bool) -> Vec<String> {
             harms.push(format!("two hosts owned {}", subject.name));
         }
     }
-    harms.extend(resets(observation));
+    harms.extend(resets(observation, in_a_sentence));
     if !observation.lost.is_empty() {
-        harms.push(format!("{} lost leases", hosts(observation.lost.iter().map(|lost| &lost.host))));
+        harms.push(format!("{} lost leases", hosts(observation.lost.iter().map(|lost| &lost.host), in_a_sentence)));
     } else {
-        harms.extend(kills(observation));
+        harms.extend(kills(observation, in_a_sentence));
     }
-    harms.extend(on_hosts("writes failed", &observation.failed_writes));
+    harms.extend(on_hosts("writes failed", &observation.failed_writes, in_a_sentence));
     for run in &record.procedures {
         if let Some(step) = &run.stopped_at {
             harms.push(format!("{} stopped on {} at `{step}`", run.name, run.host));
@@ -44,7 +44,7 @@ pub(crate) fn forbidden(scenario: &Scenario, observation: &Observation) -> Vec<S
         };
         let mut forbidden = observation.clone();
         forbidden.kills.retain(|kill| !is_allowed(&kill.host));
-        broken.extend(kills(&forbidden));
+        broken.extend(kills(&forbidden, as_in_json));
     }
     // As in the simulator, a reset kills the users of its host.
     let has_reset_a_user = observation.resets.iter().any(|reset| {
@@ -52,7 +52,7 @@ pub(crate) fn forbidden(scenario: &Scenario, observation: &Observation) -> Vec<S
         uses.any(|used| used.host == reset.host && used.until == Some(reset.at))
     });
     if limits.reset || limits.kill && has_reset_a_user {
-        broken.extend(resets(observation));
+        broken.extend(resets(observation, as_in_json));
     }
     for subject in &observation.subjects {
         if let (Some(downtime), Some(most)) = (subject.downtime, limits.downtime_micros_max)
@@ -64,24 +64,36 @@ pub(crate) fn forbidden(scenario: &Scenario, observation: &Observation) -> Vec<S
     broken
 }
 
-/// Names each of these hosts once, as a sentence does: "A, B and C".
-fn hosts<'a>(labels: impl Iterator<Item = &'a String>) -> String {
-    let labels: Vec<_> = labels.map(String::as_str).collect::<BTreeSet<_>>().into_iter().collect();
-    match &labels[..] {
+/// A way to join the labels of hosts.
+type Join = fn(&[&str]) -> String;
+
+/// Returns "A, B and C".
+fn in_a_sentence(labels: &[&str]) -> String {
+    match labels {
         [earlier @ .., last] if !earlier.is_empty() => format!("{} and {last}", earlier.join(", ")),
         _ => labels.concat(),
     }
 }
 
-fn resets(observation: &Observation) -> Option<String> {
-    let resets = &observation.resets;
-    (!resets.is_empty()).then(|| format!("the watchdog reset {}", hosts(resets.iter().map(|reset| &reset.host))))
+/// Returns "A and B and C", which scripts may read.
+fn as_in_json(labels: &[&str]) -> String {
+    labels.join(" and ")
 }
 
-fn kills(observation: &Observation) -> Option<String> {
-    on_hosts("sanlock tried to stop the users of its leases", &observation.kills)
+/// Names each of these hosts once.
+fn hosts<'a>(labels: impl Iterator<Item = &'a String>, join: Join) -> String {
+    join(&labels.map(String::as_str).collect::<BTreeSet<_>>().into_iter().collect::<Vec<_>>())
 }
 
-fn on_hosts(what: &str, mishaps: &[Mishap]) -> Option<String> {
-    (!mishaps.is_empty()).then(|| format!("{what} on {}", hosts(mishaps.iter().map(|mishap| &mishap.host))))
+fn resets(observation: &Observation, join: Join) -> Option<String> {
+    let reset = observation.resets.iter().map(|reset| &reset.host);
+    (!observation.resets.is_empty()).then(|| format!("the watchdog reset {}", hosts(reset, join)))
+}
+
+fn kills(observation: &Observation, join: Join) -> Option<String> {
+    on_hosts("sanlock tried to stop the users of its leases", &observation.kills, join)
+}
+
+fn on_hosts(what: &str, mishaps: &[Mishap], join: Join) -> Option<String> {
+    (!mishaps.is_empty()).then(|| format!("{what} on {}", hosts(mishaps.iter().map(|mishap| &mishap.host), join)))
 }

@@ -91,8 +91,8 @@ pub(super) fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
     match reports::harm::lines(&own_harm(checked), checked.iter().map(|check| &check.judged)).join("\n") {
         harm if harm.is_empty() => harm,
         harm => {
-            harm + "\nThese are sums over all runs, and waiting for storage counts as down. [expect] allows this \
-                 harm; its keys never and max_downtime set the limits.\n"
+            harm + "\nThese are sums over all runs, and waiting for storage counts as down. The scenarios allow \
+                 this harm. To fail on it, set never or max_downtime under [expect].\n"
                 + kills_only_where_allowed(checked)
         }
     }

@@ -112,7 +112,8 @@ fn has_two_engines(scenario: &Scenario, arguments: &Arguments) -> bool {
     choose(scenario, arguments).1 == Rule::Both
 }
 
-/// Returns the last lines of a command, with the rules of [`choose`] that have applied and that a user would not expect.
+/// Returns the last lines of a command, with the rules of [`choose`] that have applied and that a user would not
+/// expect.
 pub(super) fn explain_choice(scenarios: &[Scenario], arguments: &Arguments) -> String {
     let is_lvm_by_default = |scenario: &Scenario| {
         let is_named = arguments.scenarios.contains(&scenario.name);
