@@ -44,14 +44,14 @@ fn explanation(advice: &Advice, watchdog: f64) -> String {
     if !advice.raises() {
         return advice.reason();
     }
-    let wait = |io_timeout: u32| Setting { io_timeout: f64::from(io_timeout), watchdog }.next_owner(0.5);
+    let [old, new] =
+        [advice.current, advice.io_timeout].map(|seconds| Setting { io_timeout: seconds.into(), watchdog });
     format!(
-        "{} With multipath, no_path_retry {} goes with it (section overrides, with polling_interval {POLLING_INTERVAL}). \
-         The price: a lease of a dead host is free after about {:.0} s instead of {:.0} s.",
+        "{} {}. With multipath, also set no_path_retry {} under overrides, and polling_interval {POLLING_INTERVAL} \
+         under defaults.",
         advice.reason(),
-        advice.settings(watchdog).no_path_retry,
-        wait(advice.io_timeout),
-        wait(advice.current)
+        tune::words::price(&old, &new),
+        advice.settings(watchdog).no_path_retry
     )
 }
 
@@ -66,7 +66,7 @@ pub(crate) fn remedies(scenario: &Scenario, profile: ProfileName) -> Vec<Remedy>
     let (replays, Advice { current, io_timeout, .. }) = (Replays { scenario, profile }, &advice);
     let (without, with) = (replays.like_it(*current), replays.like_it(*io_timeout));
     let text = format!(
-        "{text} These logs alone do not show how often that pays. Change it only while no host uses the lockspace."
+        "{text} These logs alone do not show how often that pays. Change it only while no host uses the leases."
     );
     let recommended = Remedy {
         title: format!("An io_timeout of {io_timeout} s instead of {current} s"),
@@ -75,7 +75,11 @@ pub(crate) fn remedies(scenario: &Scenario, profile: ProfileName) -> Vec<Remedy>
         proof: (without.found > 0 && with.is_never()).then_some(Proof { counted: COUNTED, without, with }),
         procedures: Vec::new(),
     };
-    [recommended].into_iter().chain(replays.lucky(&advice, without)).collect()
+    let mut remedies = vec![recommended];
+    if let Some(lucky) = replays.lucky(&advice, without) {
+        remedies.push(lucky);
+    }
+    remedies
 }
 
 /// Counts the replays of an incident that lose leases.
@@ -87,7 +91,9 @@ struct Replays<'a> {
 impl Replays<'_> {
     fn with(&self, io_timeout: u32) -> Scenario {
         let mut variant = self.scenario.clone();
-        variant.hosts.iter_mut().for_each(|host| host.io_timeout = Range::exactly(u64::from(io_timeout)));
+        for host in &mut variant.hosts {
+            host.io_timeout = Range::exactly(u64::from(io_timeout));
+        }
         scripted::make_comparable(std::slice::from_mut(&mut variant));
         variant
     }
@@ -105,11 +111,14 @@ impl Replays<'_> {
     }
 
     /// Says that the io_timeout below the recommended one would have been enough only at this moment. `without` counts
-    /// the losses with the current one. `None`: it would not have been enough, or nothing is lost in this replay anyway.
+    /// the losses with the current one. `None`: it would not have been enough, or nothing is lost in this replay
+    /// anyway.
     fn lucky(&self, advice: &Advice, without: Count) -> Option<Remedy> {
         let between = advice.current + 1..advice.io_timeout;
-        let shorter = candidates(advice.current).into_iter().rfind(|it| between.contains(it))?;
-        (without.found > 0 && self.at_this_moment(shorter).is_never()).then_some(())?;
+        let shorter = candidates(advice.current).into_iter().rfind(|seconds| between.contains(seconds))?;
+        if without.found == 0 || !self.at_this_moment(shorter).is_never() {
+            return None;
+        }
         let with = self.like_it(shorter);
         let but = match with.found {
             0 => "But the logs allow a longer outage than this replay has.",

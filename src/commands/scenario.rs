@@ -13,7 +13,10 @@ use crate::screen::Screen;
 use clap::{Args, Subcommand};
 use doctor::examine;
 use doctor::reader::Reader;
-use import::{Image, StatedOutage};
+use import::{Image, Imported, StatedOutage};
+use inputs::Source;
+use lease_core::printable::{quoted, shown};
+use scenarios::Scenario;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -24,7 +27,7 @@ pub(crate) enum Arguments {
     New(new::New),
     /// Create a scenario that repeats an incident, from the files that operators have afterwards
     Import(Import),
-    /// Print the file of a scenario of the catalogue, to start your own from
+    /// Print the file of a built-in scenario, to start your own from
     #[command(after_help = crate::help::DONE_OR_MISUSE)]
     Show(show::Show),
     /// List the scenarios of the catalogue, as `leaselab list scenarios` does
@@ -47,8 +50,8 @@ pub(crate) struct Import {
     /// The host of all files that are given without HOST=
     #[arg(long, value_name = "HOST")]
     host: Option<String>,
-    /// A raw copy of a lease disk, as dd makes it, its `sanlock direct dump`, or the folder of a storage domain. It adds host ids, versions and
-    /// owners that no other file contains; may be repeated
+    /// A raw copy of a lease disk, as dd makes it, its `sanlock direct dump`, or the folder of a storage domain. It
+    /// adds host ids, versions and owners that no other file contains; may be repeated
     #[arg(long, value_name = "DISK")]
     from_image: Vec<PathBuf>,
     /// An outage of a host's storage, if the files do not show it exactly: node1=15:23:47..15:26:05
@@ -60,8 +63,7 @@ pub(crate) struct Import {
     /// Where to write the scenario; by default to standard output, unless --report is given
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Also replay the incident under the profile of sanlock, and write a page about it: which VMs were down, why, and what
-    /// would have helped
+    /// Also simulate the incident, and write a page about it: which VMs were down, why, and what would have helped
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     #[command(flatten)]
@@ -83,20 +85,8 @@ fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
     let output = Destination::of(arguments.output.as_deref(), Content::Other, arguments.force)?;
 
     // Find the files, each with its host. The folder of a storage domain counts as an image.
-    let mut files = Vec::new();
     let (domains, others): (Vec<_>, Vec<_>) = arguments.files.iter().partition(|given| is_domain(Path::new(given)));
-    for given in others {
-        let (host, path) = match given.split_once('=') {
-            // A file may have an equals sign in its name.
-            Some((host, path)) if !Path::new(given).exists() => (Some(host), Path::new(path)),
-            _ => (arguments.host.as_deref(), Path::new(given)),
-        };
-        if let Some(host) = host.filter(|host| !is_label(host)) {
-            let expected = "expected a host of letters, digits, - and _";
-            return Err(Misuse::new(format_args!("{given}: {expected}, found {host:?}")));
-        }
-        files.extend(inputs::sources(path, host).map_err(Misuse::new)?);
-    }
+    let files = sources(&others, arguments.host.as_deref())?;
     let page = Destination::of(arguments.report.as_deref(), Content::Page, arguments.force)?;
 
     // Read them, and make the scenario.
@@ -108,7 +98,9 @@ fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
         screen.warn(&unknown.to_string());
         return Ok(3);
     }
-    images.iter().flat_map(|image| import::not_simulated(&image.disk)).for_each(|sentence| screen.warn(sentence));
+    for sentence in images.iter().flat_map(|image| import::not_simulated(&image.disk)) {
+        screen.warn(sentence);
+    }
     let progress = Progress::new("MB", None, screen.is_quiet);
     let read = inputs::collect(&files, &mut |name, bytes| progress.set_done(bytes >> 20, name.to_owned()));
     let read = read.map_err(Misuse::new)?;
@@ -116,7 +108,45 @@ fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
     let (imported, hosts) =
         import::import_with_hosts(&read, &images, &arguments.outage, arguments.anonymise).map_err(Misuse::new)?;
 
-    // Say which files were not used, or only in part.
+    remark_on_files(&imported, &dumps);
+
+    // Write the scenario and the page. With only a page, the scenario is not printed.
+    match output {
+        Some(output) => {
+            output.write_text(&imported.text)?;
+            if page.is_none() {
+                screen.prose(&what_was_imported(&imported, output.path())?)?;
+            }
+        }
+        None if page.is_some() => {}
+        None => screen.say(&imported.text)?,
+    }
+    if let Some(page) = page {
+        incident::report(&imported, &hosts, &files, arguments, &page, screen)?;
+    }
+    Ok(0)
+}
+
+/// Returns the files that `words` of the form `[HOST=]FILE` name. `usual_host` is the host of those that name none.
+fn sources(words: &[&String], usual_host: Option<&str>) -> Result<Vec<Source>, Misuse> {
+    let mut files = Vec::new();
+    for &given in words {
+        let (host, path) = match given.split_once('=') {
+            // A file may have an equals sign in its name.
+            Some((host, path)) if !Path::new(given).exists() => (Some(host), Path::new(path)),
+            _ => (usual_host, Path::new(given)),
+        };
+        if let Some(host) = host.filter(|host| !is_label(host)) {
+            let expected = "expected a host of letters, digits, - and _";
+            return Err(Misuse::new(format_args!("{given}: {expected}, found {host:?}")));
+        }
+        files.extend(inputs::sources(path, host).map_err(Misuse::new)?);
+    }
+    Ok(files)
+}
+
+/// Says on standard error which files were not used, or only in part. The `dumps` were read as images.
+fn remark_on_files(imported: &Imported, dumps: &[&Source]) {
     for file in imported.files.iter().filter(|file| dumps.iter().all(|dump| dump.name != file.name)) {
         // `telling` counts the lines that say something about leases.
         let (is_relevant, has_unknown_lines) = (file.telling > 0, file.read < file.lines);
@@ -130,17 +160,26 @@ fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
         // Standard error may be closed.
         let _ = writeln!(std::io::stderr(), "leaselab: {}", Misuse::new(remark));
     }
+}
 
-    // Write the scenario and the page. With only a page, the scenario is not printed.
-    match output {
-        Some(output) => output.write_text(&imported.text)?,
-        None if page.is_some() => {}
-        None => screen.say(&imported.text)?,
-    }
-    if let Some(page) = page {
-        incident::report(&imported, &hosts, &files, arguments, &page, screen)?;
-    }
-    Ok(0)
+/// Says what the file at `path` now contains, and how to go on.
+fn what_was_imported(imported: &Imported, path: &Path) -> Result<String, Misuse> {
+    let name = path.display().to_string();
+    let content = if Scenario::parse("incident", &name, &imported.text)?.incident.is_some() {
+        "It describes the hosts and the failure that your files show. Its first lines list the events, and comments \
+         mark what no file states."
+    } else {
+        "It describes the hosts and leases that your files show. To try a failure on them, add an [[event]] to it."
+    };
+    Ok(format!("Wrote {}. {content}\n{}", shown(&name), how_to_simulate(path)))
+}
+
+/// Returns the command that runs a scenario file, after a line that says what it is for.
+fn how_to_simulate(path: &Path) -> String {
+    let path = path.display().to_string();
+    // A word without a slash could be a name of the catalogue.
+    let word = if Scenario::named(&path).is_some() { format!("./{path}") } else { path };
+    format!("To simulate it, and to see what harm it does, run:\nleaselab simulate {}\n", quoted(&word))
 }
 
 /// Whether a folder is a storage domain of oVirt: it has the volumes `ids`, `leases` and `metadata`, directly or in
@@ -151,13 +190,17 @@ fn is_domain(folder: &Path) -> bool {
 }
 
 /// Whether a file begins with the output of `sanlock direct dump` for the lock volume of a shared volume group.
-fn is_dump_of_lvm(file: &inputs::Source) -> bool {
+fn is_dump_of_lvm(file: &Source) -> bool {
     // A pipe can be read only once.
     if !file.path().is_some_and(Path::is_file) {
         return false;
     }
     let disk = doctor::disks::parse_text(file.beginning().as_bytes()).unwrap_or_default();
-    let names = disk.lockspaces.iter().map(|it| &it.name).chain(disk.resources.iter().map(|it| &it.leader.space_name));
+    let names = disk
+        .lockspaces
+        .iter()
+        .map(|space| &space.name)
+        .chain(disk.resources.iter().map(|lease| &lease.leader.space_name));
     names.map(|name| name.text()).any(|name| name.starts_with(inputs::lvm::PREFIX.as_bytes()))
 }
 
@@ -176,7 +219,8 @@ fn read_image(path: &Path) -> Result<Image, Misuse> {
     let dump = (disk.geometry.is_none() && path.is_file()).then(|| doctor::disks::read(&[path], &mut |_| {}).ok());
     let mut disk = dump.flatten().unwrap_or(disk);
     // A dump does not state its geometry. That of its first area is what the offsets suggest.
-    let mut areas = disk.lockspaces.iter().map(|it| it.geometry).chain(disk.resources.iter().map(|it| it.geometry));
+    let mut areas =
+        disk.lockspaces.iter().map(|space| space.geometry).chain(disk.resources.iter().map(|lease| lease.geometry));
     disk.geometry = disk.geometry.or(areas.next());
     Ok(Image { name, disk })
 }

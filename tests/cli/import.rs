@@ -55,7 +55,7 @@ fn no_file_is_replaced_unless_asked() {
     std::fs::write(&file, "mine\n").expect("it can be written");
     is_misuse(&["node1.status", "-o", name], &["incident.toml", "--force"]);
     assert_eq!(read(), "mine\n");
-    assert_eq!(written(&["node1.status", "-o", name, "--force"]), "");
+    assert!(written(&["node1.status", "-o", name, "--force"]).contains("\nleaselab simulate "));
     assert_eq!(read(), written(&["node1.status"]));
 }
 

@@ -85,7 +85,12 @@ fn four_printed_commands_lead_to_a_red_and_a_green_gate() {
             let text = run(&folder, command, 0);
             assert!(text.lines().count() <= 24 && text.lines().all(|line| line.len() <= 80), "{text}");
             assert!(text.starts_with("With io_timeout 10, an outage of 90 s "), "{text}");
-            for part in ["no_path_retry 25 section overrides", "polling_interval 5 section defaults"] {
+            let parts = if command.contains("--scenario") {
+                ["too long to survive", "a test that passes still reports"]
+            } else {
+                ["`no_path_retry 25` under overrides", "`polling_interval 5` under defaults"]
+            };
+            for part in parts {
                 assert!(unwrapped(&text).contains(part), "{text}");
             }
             text.lines().filter_map(|line| line.strip_prefix("leaselab ")).map(str::to_owned).collect::<Vec<_>>()
@@ -190,7 +195,7 @@ fn too_low_a_no_path_retry_is_named() {
 fn pages_plot_the_availability() {
     let folder = folder("availability");
     let mut cases = vec![
-        ("tune --length 75s", ["VMs that can work", "stop the lockspace on all hosts first"]),
+        ("tune --length 75s", ["VMs that can work", "leases) on all hosts first"]),
         ("what-if vm-storage-loss --outage 75s --set io_timeout=13 --seeds 9", ["VMs that can work", "<h1>With the"]),
     ];
     // This page compares all kinds of lease, which takes seconds.

@@ -54,8 +54,12 @@ const ASKS: (u32, &str) = (30, "s1:r1 resource LS:vm1:/dev/vg/leases:1048576 for
 
 #[test]
 fn the_start_of_the_daemon_states_both_timeouts() {
-    let has = ["Keep io_timeout at 20 seconds", "io_timeout today: 20. Watchdog today: 30 s.", "after about 191 s"];
-    check(&run("tune a6-start-line.sanlock.log"), 0, &has, &["Assumed"]);
+    let has = [
+        "Keep io_timeout at 20 seconds",
+        "have io_timeout 20 today. The watchdog timeout is 30 s.",
+        "after about 191 s",
+    ];
+    check(&run("tune a6-start-line.sanlock.log"), 0, &has, &["assumes io_timeout", "a watchdog timeout of"]);
     check(&run("tune a6-start-line.sanlock.log --watchdog 60"), 0, &["after about 221 s"], &[]);
     let has = ["io_timeout = 20 watchdog = 30 test_interval = 5 kill_grace = 15"];
     check(&run("scenario import a6-start-line.sanlock.log"), 0, &has, &[]);
@@ -72,11 +76,11 @@ fn later_lines_state_the_io_timeout_of_a_lockspace() {
         ("sanlock daemon started 4.0.0 host a (a) io_timeout 30 watchdog_fire_timeout 60", 30),
     ] {
         let text = printed(&tune(&log(&[start, JOINS, (900, line)])));
-        assert!(unwrapped(&text).contains(&format!("io_timeout today: {seconds}.")), "{line}: {text}");
+        assert!(unwrapped(&text).contains(&format!("have io_timeout {seconds} today.")), "{line}: {text}");
     }
     let wdmd = "Mar  1 09:00:00 n1 wdmd[9]: /dev/watchdog0 open with timeout 30\n\
                 Mar  1 10:00:00 n1 wdmd[9]: test failed rem 25 now 2445 ping 2440 close 0 renewal 2405 expire 2445 client 8 sanlock_LS:1\n";
-    check(&tune(wdmd), 0, &["40 s or more", "io_timeout today: 5. Watchdog today: 30 s."], &[]);
+    check(&tune(wdmd), 0, &["40 s or more", "have io_timeout 5 today. The watchdog timeout is 30 s."], &[]);
 }
 
 #[test]
@@ -126,7 +130,12 @@ fn outages_beside_another_cause_get_their_own_advice() {
 fn a_lockspace_without_a_timeout_loses_no_lease() {
     let late = |gap| format!("s1 check_our_lease failed {gap} (no_timeout)");
     let text = log(&[JOINS, ASKS, (600, &late(80)), (601, &late(81)), (680, &late(160))]);
-    check(&tune(&text), 1, &["LS of the host has NO_TIMEOUT", "away for 160 s or more"], &["lease lost", "is free"]);
+    check(
+        &tune(&text),
+        1,
+        &["LS of the host has NO_TIMEOUT", "away for 160 s or more"],
+        &["lost its leases", "is free"],
+    );
     assert_misuse(&import(&text), &["NO_TIMEOUT", "\"LS\""]);
 }
 
@@ -161,7 +170,12 @@ fn shared_requests_stay_shared() {
 #[test]
 fn a_storage_without_leases_has_no_outage() {
     check(&run("scenario import d4-other-nfs-server.messages"), 0, &[], &["does not answer", "cut"]);
-    check(&run("tune d4-other-nfs-server.messages"), 1, &["No outage", "Not counted: NFS server backup"], &[]);
+    check(
+        &run("tune d4-other-nfs-server.messages"),
+        1,
+        &["No outage", "Not counted as an outage: NFS server backup"],
+        &[],
+    );
     let nfs = "Mar  1 11:00:00 n1 kernel: nfs: server a not responding\nMar  1 11:01:00 n1 kernel: nfs: server a OK\n";
     let paths = "Mar  1 11:00:00 n1 multipathd: mpatha: remaining active paths: 0\n\
                  Mar  1 11:01:00 n1 multipathd: mpatha: remaining active paths: 1\n";
@@ -188,10 +202,10 @@ fn a_surviving_host_tells_of_the_dead_one() {
 fn other_trouble_is_named_beside_no_outage() {
     for (line, note) in [
         ("s1 add_lockspace fail result -19", "a join of LS failed with -19"),
-        ("s1 kill 4101 sig 9 count 1", "processes were killed at 1 Mar 2026 10:10:00 to leave LS"),
+        ("s1 kill 4101 sig 9 count 1", "programs were killed at 1 Mar 2026 10:10:00, to give up the leases in LS"),
         ("s1 check_other_lease invalid for host 0 0 ts 0 name in LS", "other host id leases in LS were invalid"),
     ] {
-        check(&tune(&log(&[JOINS, (600, line)])), 1, &["No outage in", note], &[]);
+        check(&tune(&log(&[JOINS, (600, line)])), 1, &["No outage appears in", note], &[]);
     }
 }
 
@@ -209,18 +223,18 @@ fn a_timeout_of_any_io_is_an_outage() {
 #[test]
 fn logs_of_newer_daemons_are_read_whole() {
     for version in ["3.9.5", "5.1.1"] {
-        let has = ["io_timeout today: 7.", "lease lost at"];
+        let has = ["have io_timeout 7 today.", "lost its leases at"];
         check(&run(&format!("tune cut-{version}.sanlock.log.xz")), 0, &has, &["not understood"]);
         let has = ["destroyed host id lease (-223)"];
         check(&run(&format!("tune overwritten-{version}.sanlock.log.xz")), 1, &has, &["not understood", "1 outage"]);
         check(&run(&format!("scenario import overwritten-{version}.sanlock.log.xz")), 0, &has, &["not understood"]);
     }
-    check(&run("tune bystander-5.1.1.sanlock.log.xz"), 1, &["No outage in"], &["not understood"]);
+    check(&run("tune bystander-5.1.1.sanlock.log.xz"), 1, &["No outage appears in"], &["not understood"]);
 }
 
 #[test]
 fn no_path_retry_goes_where_vdsm_leaves_it_alone() {
-    check(&run("tune --outages 12 --length 100s"), 0, &["section overrides", "a file in /etc/multipath/conf.d"], &[]);
+    check(&run("tune --outages 12 --length 100s"), 0, &["under overrides", "a file in /etc/multipath/conf.d"], &[]);
 }
 
 /// What `tune` and `scenario import` make of a log.

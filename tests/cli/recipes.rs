@@ -62,8 +62,8 @@ fn the_timeouts_of_the_remedies_are_those_of_tune() {
         let text = stdout(&leaselab(&["scenario", "new", name]));
         let value = |key| text.lines().find_map(|line| line.strip_prefix(&format!("# remedy: {key} = "))).expect(name);
         let advice = stdout(&leaselab(&format!("tune --length 90s {option}")));
-        assert!(advice.contains(&format!("--sanlock-timeout {} ", value("io_timeout"))), "{advice}");
-        assert!(advice.contains(&format!("no_path_retry {} ", value("no_path_retry"))), "{advice}");
+        assert!(advice.contains(&format!("`--sanlock-timeout {}`", value("io_timeout"))), "{advice}");
+        assert!(advice.contains(&format!("`no_path_retry {}`", value("no_path_retry"))), "{advice}");
     }
 }
 

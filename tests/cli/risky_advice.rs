@@ -543,7 +543,7 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         input: |_, evidence| tune_for("ovirt", if evidence { 75 } else { 400 }),
     },
     Advice {
-        words: "Shut down all other VMs. Put the other domains into maintenance",
+        words: "Shut down all VMs but the hosted engine. Put all storage domains but its own into maintenance",
         evidence: "a tested setting differs from today's",
         source: "the scenario mixed-io-timeouts",
         input: |_, evidence| tune_for("ovirt-hosted", if evidence { 75 } else { 400 }),
@@ -555,7 +555,7 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         input: |_, evidence| tune_for("libvirt", if evidence { 75 } else { 400 }),
     },
     Advice {
-        words: "So stop the lockspace on all hosts first",
+        words: "So stop the lockspace (the shared area of leases) on all hosts first",
         evidence: "the recommended io_timeout is not the present one",
         source: "the scenario mixed-io-timeouts",
         input: |_, evidence| format!("tune --length 75s --io-timeout {}", if evidence { 10 } else { 13 }),
@@ -607,7 +607,7 @@ fn literals(path: &Path, found: &mut Vec<String>) {
 #[test]
 fn doctor_and_tune_give_risky_advice_only_with_its_evidence() {
     let mut texts = Vec::new();
-    ["tools/doctor/src", "tools/tune/src", "src/commands/doctor.rs", "src/commands/tune.rs"]
+    ["tools/doctor/src", "tools/tune/src", "src/commands/doctor.rs", "src/commands/tune.rs", "src/commands/tune"]
         .iter()
         .for_each(|path| literals(&root().join(path), &mut texts));
     texts.retain(|text| is_risky(text) && !OF_DOCTOR_AND_TUNE.iter().any(|advice| text.contains(advice.words)));

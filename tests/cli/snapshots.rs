@@ -264,28 +264,29 @@ fn tune_recommends_from_an_assumption() {
             status 0
             With io_timeout 10, a host loses its leases once in 5 years.
             Set io_timeout to 13 seconds.
-            io_timeout 13 is the shortest with which a host loses its lease at most 0.1
-            times per year, if outages are as assumed. With it, a lease of a dead host is
-            free after about 165 s instead of 141 s.
-            Set on every host:
-              oVirt       io_timeout = 13          [sanlock] in vdsm.conf
-              oVirt       watchdog_interval = 26   [spm] in vdsm.conf; only recommended
-              LVM, Incus  --sanlock-timeout 13     option of lvmlockd; explain new-timeout
-              libvirt     io_timeout = 13          qemu-sanlock.conf, with auto_disk_leases
-              sanlock     add_lockspace -o 13      sanlock client, for <lease> elements
-              NFS         timeo=130,retrans=7      soft; in oVirt, fields of the domain
-              multipath   no_path_retry 20         section overrides; never above 23
-              multipath   polling_interval 5       section defaults
-            Put the last two into a file in /etc/multipath/conf.d; only a boot disk keeps
-            `queue`. If I/O waits longer, the watchdog can reset hosts. While hosts have
-            different io_timeouts, two can own one lease. So stop the lockspace on all hosts
-            first. oVirt is tested only with io_timeout 10.
-            Assumed: 12 outages per host and year (lognormal, median 8 s, spread 1).
-            Assumed: io_timeout 10 today (--io-timeout states yours); watchdog 60 s.
-            Also assumed: sanlock 3.8.5, no hosted engine. For tested settings and steps,
-            state your cluster, as in `--product ovirt --storage nfs`.
+            io_timeout 13 is the shortest with which a host loses its leases at most 0.1
+            times per year, if outages are as assumed. The price is a slower failover: a
+            lease of a dead host is free after about 165 s instead of 141 s. io_timeout is
+            how long sanlock waits for one I/O.
 
-            Write a scenario for your gate (for Incus add --lvm; --verbose says more):
+            You expect 12 outages per host and year (lognormal, median 8 s, spread 1).
+
+            What to do. While hosts have different io_timeouts, two can own one lease. So
+            stop the lockspace (the shared area of leases) on all hosts first. Then:
+            * For oVirt, set `io_timeout = 13` under [sanlock] in vdsm.conf.
+            * For LVM and Incus, start lvmlockd with `--sanlock-timeout 13`.
+            * For libvirt with auto_disk_leases, set `io_timeout = 13` in qemu-sanlock.conf.
+            * For libvirt with <lease> elements, use `sanlock client add_lockspace -o 13`.
+            * For NFS, mount with `soft,timeo=130,retrans=7`; in oVirt, edit the domain.
+            * For multipath, set `no_path_retry 20` under overrides and `polling_interval 5`
+              under defaults, in a file in /etc/multipath/conf.d. With more than 23 retries,
+              the watchdog can reset hosts; only a boot disk keeps `queue`.
+
+            Not tested. The advice is calculated, and adds no safety margin. It assumes
+            io_timeout 10 today, a watchdog timeout of 60 s, sanlock 3.8.5, and no
+            hosted-engine VM. oVirt is tested only with io_timeout 10. For tested advice,
+            state your cluster, as in `--product ovirt --storage nfs`.
+            To write a file that tests this advice, run (for Incus, add --lvm):
             leaselab tune --outages 12 --length lognormal:8s:1 --scenario outage.toml
         "#]],
     );
@@ -299,39 +300,39 @@ fn tune_recommends_from_logs() {
             status 0
             A host lost its leases in 1 of 2 outages.
             Consider io_timeout 25, judging by 2 outages in 8.4 minutes.
-            io_timeout 25 would have survived all that was seen (longest outage 123 to
-            143 s, on 17 Dec 2026). With it, a lease of a dead host is free after about
-            261 s instead of 141 s.
-            Set on every host:
-              oVirt       io_timeout = 25          [sanlock] in vdsm.conf
-              oVirt       watchdog_interval = 50   [spm] in vdsm.conf; only recommended
-              LVM, Incus  --sanlock-timeout 25     option of lvmlockd; explain new-timeout
-              libvirt     io_timeout = 25          qemu-sanlock.conf, with auto_disk_leases
-              sanlock     add_lockspace -o 25      sanlock client, for <lease> elements
-              NFS         timeo=250,retrans=6      soft; in oVirt, fields of the domain
-              multipath   no_path_retry 37         section overrides; never above 37
-              multipath   polling_interval 5       section defaults
-            Put the last two into a file in /etc/multipath/conf.d; only a boot disk keeps
-            `queue`. If I/O waits longer, the watchdog can reset hosts. While hosts have
-            different io_timeouts, two can own one lease. So stop the lockspace on all hosts
-            first. oVirt is tested only with io_timeout 10.
+            io_timeout 25 would have survived all that was seen (the longest outage lasted
+            123 to 143 s, on 17 Dec 2026). The price is a slower failover: a lease of a dead
+            host is free after about 261 s instead of 141 s. io_timeout is how long sanlock
+            waits for one I/O.
 
-            2 outages in 8.4 minutes of 2 hosts:
-              17 Dec 2026 15:23:03  node1, 18 to 39 s (sanlock.log)
-              17 Dec 2026 15:24:02  node1, 123 to 143 s (sanlock.log): lease lost at
-                  15:25:02
-            Not counted: on node2, processes were killed at 17 Dec 2026 15:26:11 to leave
-            6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01.
-            io_timeout today: 10. Assumed: watchdog 60 s.
-            Also assumed: sanlock 3.8.5, no hosted engine. For tested settings and steps,
-            state your cluster, as in `--product ovirt --storage nfs`.
-            Read all 202 lines of 2 files
+            tune found 2 outages in 8.4 minutes of logs from 2 hosts:
+              17 Dec 2026 15:23:03  The storage of node1 was away for 18 to 39 s
+                  (sanlock.log).
+              17 Dec 2026 15:24:02  The storage of node1 was away for 123 to 143 s
+                  (sanlock.log). The host lost its leases at 15:25:02.
+            Not counted as an outage: on node2, programs were killed at 17 Dec 2026
+            15:26:11, to give up the leases in 6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01.
+            The hosts have io_timeout 10 today.
 
+            What to do. While hosts have different io_timeouts, two can own one lease. So
+            stop the lockspace (the shared area of leases) on all hosts first. Then:
+            * For oVirt, set `io_timeout = 25` under [sanlock] in vdsm.conf.
+            * For LVM and Incus, start lvmlockd with `--sanlock-timeout 25`.
+            * For libvirt with auto_disk_leases, set `io_timeout = 25` in qemu-sanlock.conf.
+            * For libvirt with <lease> elements, use `sanlock client add_lockspace -o 25`.
+            * For NFS, mount with `soft,timeo=250,retrans=6`; in oVirt, edit the domain.
+            * For multipath, set `no_path_retry 37` under overrides and `polling_interval 5`
+              under defaults, in a file in /etc/multipath/conf.d. With more than 37 retries,
+              the watchdog can reset hosts; only a boot disk keeps `queue`.
+
+            Not tested. The advice is calculated, and adds no safety margin. It assumes a
+            watchdog timeout of 60 s, sanlock 3.8.5, and no hosted-engine VM. oVirt is
+            tested only with io_timeout 10. For tested advice, state your cluster, as in
+            `--product ovirt --storage nfs`.
             8.4 minutes of logs show what happened, and not how often it happens. sanlock
-            writes nothing while all is well, so say how long a log was kept (--observed
-            8760h), and give the logs of many hosts.
-
-            Write a scenario for your gate (for Incus add --lvm; --verbose says more):
+            logs nothing while all is well, so say how long the logs were kept, as in
+            `--observed 365d`, and give those of many hosts.
+            To write a file that tests this advice, run (for Incus, add --lvm):
             leaselab tune tests/data/samples/incident/node1.sanlock.log tests/data/samples/incident/node2.sanlock.log --scenario outage.toml
         "#]],
     );
@@ -345,27 +346,32 @@ fn what_if_compares_two_timeouts() {
             status 0
             With each setting, 20 VMs were killed in 20 runs.
             io_timeout=10 has the shortest downtime.
-            Consider io_timeout 51. It is the shortest that survives an outage of 300 s,
-            whenever that begins. With multipath, no_path_retry 68 goes with it (section
-            overrides, with polling_interval 5). The price: a lease of a dead host is free
-            after about 469 s instead of 141 s.
             Warning: with sanlock 5.1.1, do not use an io_timeout above 29. A host that has
             just joined can then take the lease of a healthy host, without any fault, and
-            both keep it. This concerns clients that wait for a lease, not lvmlockd.
+            both keep it. This concerns programs that wait for a lease, which LVM does not.
 
-                                   io_timeout=10            io_timeout=20
+            Each setting got 20 runs of the scenario vm-storage-loss, simulated with sanlock
+            3.8.5. Each run moves the outage to a new moment between two renewals of the
+            leases. io_timeout is how long sanlock waits for one I/O. Downtime includes the
+            wait for the storage.
+
+                                   io_timeout=10  io_timeout=20
                                    ^ best
-            Runs with lost leases  100.0 % (83.2 to 100.0)  100.0 % (83.2 to 100.0)
-            VMs killed per run     1.00 (0.85 to 1.15)      1.00 (0.85 to 1.15)
-            Downtime, median       143 s (138 to 148)       305 s (300 to 308)
-            Downtime, worst 1 %    154 s (153 or more)      310 s (309 or more)
+            Runs with lost leases  100.0 %        100.0 %
+            VMs killed per run     1.00           1.00
+            Median downtime        143 s          305 s
 
-            Seed by seed, with io_timeout=10 in place of io_timeout=20: db is down for 158 s
-            less per run (147 to 169).
-            No run had a reset or two owners of a lease.
-            Scenario vm-storage-loss (sanlock_3_8_5), the same 20 seeds with each setting.
-            Each run moves the outage to a new moment between two renewals. Downtime
-            includes the wait for the storage. In brackets: 95 % confidence.
+            No run had a reset of a host or two owners of a lease.
+
+            What to do. Consider io_timeout 51. It is the shortest that survives an outage
+            of 300 s, whenever that begins. The price is a slower failover: a lease of a
+            dead host is free after about 469 s instead of 141 s. With multipath, also set
+            no_path_retry 68 under overrides, and polling_interval 5 under defaults. Never
+            change the io_timeout host by host, or two hosts can own one lease. `leaselab
+            tune` says where to set it, and how.
+
+            Not tested. The runs cover only this scenario, and not your real hosts.
+            --verbose shows how certain each figure is.
         "#]],
     );
 }

@@ -44,18 +44,24 @@ fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
     assert_fits_a_screen(&text);
     let has = [
         "an outage of 100 s kills each VM",
-        "necessary io_timeout = 19 [sanlock] in vdsm.conf",
-        "recommended watchdog_interval = 38",
+        "Set `io_timeout = 19` under [sanlock] in vdsm.conf (required)",
+        "`watchdog_interval = 38` under [spm] in vdsm.conf (recommended)",
         // The engine refuses both as mount options.
-        "necessary Timeout 190 the domain's Custom Connection Parameters",
-        "necessary Retransmissions 7",
-        "mnt_options=timeo=190,retrans=7 hosted-engine.conf",
-        "--mode=global",
-        "the agents' own lockspace keeps io_timeout 10",
-        "oVirt is tested only with io_timeout 10. Its `vdsTimeout`",
-        "24 outages, 8 lost hosts and 24 joins passed",
+        "Set Timeout 190 in each domain's Custom Connection Parameters (required)",
+        "Set Retransmissions 7 in the same place (required)",
+        "`mnt_options=timeo=190,retrans=7` in hosted-engine.conf",
+        "oVirt is tested only with io_timeout 10.",
+        "a test that passes still reports killed VMs",
     ];
-    check(&text, &has, &["multipath", "libvirt", "lvmlockd", "mount option"]);
+    let lacks = ["multipath", "libvirt", "lvmlockd", "mount option"];
+    check(&text, &has, &lacks);
+    let has = [
+        "--mode=global",
+        "ovirt-ha-agent keeps io_timeout 10",
+        "`vdsTimeout`",
+        "24 outages, 8 lost hosts and 24 joins",
+    ];
+    check(&run(&folder, &format!("tune --length 100s {cluster} --verbose"), 0), &has, &lacks[..3]);
     assert_eq!(json(&folder.join("t.json"))["cluster"]["tests"]["joins"], 24);
 
     for old in ["io_timeout=10", "timeo=100", "retrans=3", "hard=true"] {
@@ -74,15 +80,16 @@ fn libvirt_gets_both_places_of_the_io_timeout_and_a_boot_disk_keeps_its_queue() 
     let text = run(&folder, "tune --length 100s --product libvirt --storage iscsi --hosts 2 --scenario o.toml", 0);
     assert_fits_a_screen(&text);
     let has = [
-        "Hosts get 15 s more to reconnect, as in one set-up",
-        "io_timeout = 20 qemu-sanlock.conf, with auto_disk_leases",
+        "15 s more for hosts to reconnect (as in one set-up",
+        "With auto_disk_leases, set `io_timeout = 20` in qemu-sanlock.conf",
         "add_lockspace -o 20",
-        "necessary no_path_retry 31",
-        "no_path_retry queue section multipaths, for a boot disk",
-        "stop libvirt's daemon with its sockets",
-        "sanlock client rem_lockspace",
+        "`no_path_retry 31` under overrides (required)",
+        "boot disk `no_path_retry queue` under multipaths",
     ];
-    check(&text, &has, &["vdsm", "oVirt", "timeo="]);
+    let lacks = ["vdsm", "oVirt", "timeo="];
+    check(&text, &has, &lacks);
+    let steps = run(&folder, "tune --length 100s --product libvirt --storage iscsi --hosts 2", 0);
+    check(&steps, &["stop libvirt's daemon with its sockets", "sanlock client rem_lockspace"], &lacks);
     for settings in ["no_path_retry=16", "no_path_retry=queue"] {
         assert!(is_red(&folder.join("o.toml"), settings, 2), "{settings}");
     }
@@ -105,7 +112,11 @@ fn no_setting_is_safe_if_sanlock_5_needs_an_io_timeout_of_30() {
     if is_deep() {
         check(&tune("--length 157s", 0), &["Set io_timeout to 29", "host_status"], &[]);
         check(&tune("--length 240s --watchdog 90", 0), &["Set io_timeout to 43"], &[]);
-        check(&tune("--length 60s --io-timeout 40", 0), &["Set io_timeout to 29", "Today's is not safe"], &[]);
+        check(
+            &tune("--length 60s --io-timeout 40", 0),
+            &["Set io_timeout to 29", "Today's io_timeout is not safe"],
+            &[],
+        );
     }
 }
 
@@ -121,13 +132,13 @@ fn a_mount_outlasts_the_outages_that_the_leases_survive_and_ends_before_a_reset(
 #[test]
 fn the_quick_answer_says_what_it_has_assumed() {
     let folder = folder("stated-nothing");
-    let text = run(&folder, "tune --length 90s --hosts 2 --scenario o.toml", 0);
+    let text = run(&folder, "tune --length 90s --hosts 2 --scenario o.toml --verbose", 0);
     let has = [
         "timeo=160,retrans=7",
         "with auto_disk_leases",
         "boot disk",
         "oVirt is tested only with io_timeout 10",
-        "Also assumed: sanlock 3.8.5, no hosted engine",
+        "sanlock 3.8.5, no hosted-engine VM",
         "in one set-up",
         "`--product ovirt --storage nfs`",
     ];

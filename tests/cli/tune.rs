@@ -34,15 +34,20 @@ fn the_answer_comes_first_and_fits_a_terminal() {
         &["--hosts", "200", "--domains", "12", "--machines", "1000"],
     ] {
         let arguments = [&["node1.sanlock.log", "node2.sanlock.log", "--no-path-retry", "16"], more].concat();
-        check(&incident, &arguments, 0, "io_timeout 25 would have survived all that was seen (longest outage 123 to\n");
+        check(
+            &incident,
+            &arguments,
+            0,
+            "io_timeout 25 would have survived all that was seen (the longest outage lasted\n123 to",
+        );
     }
     let text =
         check(&incident, &["--outages", "12", "--length", "8s", "--machines", "30"], 0, "With io_timeout 10, a host");
-    assert!(text.contains("Check on every host:"), "{text}");
+    assert!(text.contains("The io_timeout can stay. Check that each host has"), "{text}");
     check(&incident, &["node1.renewal", "--observed", "8760h", "--accept", "100"], 0, "With io_timeout 10, a host");
     check(&incident, &["node2.renewal", "--observed", "8760h", "--accept", "100"], 0, "With io_timeout 5, a host");
-    check(&incident, &["node2.renewal"], 1, "No outage was seen, so nothing speaks for another io_timeout");
-    check(&incident, &[], 1, "No io_timeout is recommended");
+    check(&incident, &["node2.renewal"], 1, "So they give no reason to change the io_timeout");
+    check(&incident, &[], 1, "The right io_timeout depends on");
 }
 
 #[test]
@@ -79,7 +84,10 @@ fn standard_input_and_folders_are_read() {
     let mut command = Command::new(LEASELAB);
     let output = command.args(["tune", "-"]).stdin(input).output().expect("it runs");
     let piped = String::from_utf8_lossy(&output.stdout);
-    assert!(piped.contains("23 Dec 2019 09:25:21  node1, 80 s or more"), "{piped}");
+    assert!(
+        unwrapped(&piped).contains("23 Dec 2019 09:25:21 The storage of node1 was away for 80 s or more"),
+        "{piped}"
+    );
 }
 
 /// `/var/log` contains the logs of all kinds of programs, but of a single host.
@@ -106,7 +114,7 @@ fn a_folder_of_logs_is_one_host() {
         std::fs::write(folder.join(name), text).expect("it can be written");
     }
     let text = check(&folder, &["."], 0, "io_timeout 25 would have survived all that was seen");
-    assert!(text.contains("\n2 outages in 4.3 minutes of 1 host:\n"), "{text}");
+    assert!(text.contains("\ntune found 2 outages in 4.3 minutes of logs from 1 host:\n"), "{text}");
     assert!(text.contains("other files say nothing about storage"), "{text}");
 }
 
@@ -169,17 +177,35 @@ fn a_dangerous_multipath_setting_is_the_headline() {
 #[test]
 fn the_current_io_timeout_can_be_stated() {
     let (_, text) = without_page("--outages 12 --length lognormal:8s:1 --io-timeout 15");
-    assert!(text.starts_with("Keep io_timeout at 15 seconds.") && text.contains("io_timeout today: 15."), "{text}");
+    assert!(text.starts_with("Keep io_timeout at 15 seconds.") && text.contains("have io_timeout 15 today."), "{text}");
     is_misuse("tune --io-timeout 0", &["--io-timeout"]);
 }
 
 #[test]
 fn each_product_gets_its_setting_and_a_limit_is_called_one() {
     let (_, text, page) = with_page("tune-products", "--length 88s --verbose");
-    for part in ["LVM, Incus", "--sanlock-timeout 15", "explain new-timeout", "no_path_retry 24", "never above 25"] {
+    for part in
+        ["LVM and Incus", "--sanlock-timeout 15", "explain new-timeout", "no_path_retry 24", "more than 25 retries"]
+    {
         assert!(text.contains(part) && page.contains(part), "{part}: {text}");
     }
-    assert!(text.contains("no_path_retry is a limit") && page.contains("Limit of no_path_retry"), "{text}");
+    assert!(text.contains("no_path_retry is a limit") && page.contains("Highest safe no_path_retry"), "{text}");
+}
+
+#[test]
+fn logs_of_lvm_without_an_outage_get_no_word_about_fencing() {
+    let folder = folder("tune-quiet-lvm");
+    let log = "2026-03-01 10:00:00 500 [900]: s1 lockspace lvm_vg1:1:/dev/mapper/vg1-lvmlock:0\n\
+               2026-03-01 11:00:00 4100 [900]: s1 host 2 1 4000 node2\n";
+    std::fs::write(folder.join("sanlock.log"), log).expect("it can be written");
+    let text = check(&folder, &["sanlock.log"], 1, "So they give no reason");
+    assert!(!text.to_lowercase().contains("fenc") && text.lines().count() <= 24, "{text}");
+}
+
+#[test]
+fn an_answer_for_nfs_has_nothing_of_multipath() {
+    let (_, text) = without_page("--length 400s --product ovirt --storage nfs --verbose");
+    assert!(text.contains("io_timeout survives takeover") && !text.contains("no_path_retry"), "{text}");
 }
 
 const ABOVE_29: &str = "do not use an io_timeout above 29";
@@ -229,7 +255,7 @@ fn warnings_of_a_long_io_timeout_reach_short_answers_and_comparisons() {
 #[test]
 fn the_page_has_the_settings_first_and_marks_the_outages() {
     let (_, _, page) = &*OF_LOGS;
-    let parts = ["Set on every host", "<figure>", "is the longest outage that a host always survives", "<table"];
+    let parts = ["What to do", "<figure>", "is the longest outage that a host always survives", "<table"];
     assert!(parts.map(|part| page.find(part).unwrap_or_else(|| panic!("{part}"))).is_sorted(), "{page}");
     for part in ["<span>123 to 143 s</span>", "<span>18 to 39 s</span>", "class=reach", "<table class='compact'>"] {
         assert!(page.contains(part), "{part}: {page}");

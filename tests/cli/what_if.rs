@@ -49,10 +49,10 @@ fn an_incident_says_which_setting_would_have_saved_its_machines() {
     );
 
     let lucky = stdout(&leaselab_in(&folder, "what-if i.toml --seeds 0..5 --set io_timeout=20 --set io_timeout=25"));
-    assert!(unwrapped(&lucky).contains("Leases lost, logged moment none none"), "{lucky}");
+    assert!(unwrapped(&lucky).contains("Lost at the logged moment none none"), "{lucky}");
 
     // One machine is never started again. The other one waits as long as the page of the incident says.
-    let text = stdout(&leaselab_in(&folder, "what-if i.toml --seeds 0..20 --set io_timeout=25"));
+    let text = stdout(&leaselab_in(&folder, "what-if i.toml --seeds 0..20 --set io_timeout=25 --verbose"));
     let row = |title: &str| unwrapped(text.lines().find_map(|line| line.strip_prefix(title)).expect("it has the row"));
     assert!(row("Downtime, worst 1 %").starts_with("over ") && !text.contains('?'), "{text}");
     let seconds = row("Stop to restart, median").split(' ').next().and_then(|number| number.parse::<u32>().ok());
@@ -72,7 +72,7 @@ fn the_page_has_a_chart_with_the_winner_and_no_rows_of_zeros() {
         "<div class=meter><i style='width:100.0%'>",
         "<p class='best'><span>io_timeout=25 <i class='badge '>best</i>",
         "<tr class='rec'><th scope=row>io_timeout=25",
-        "No run had a reset or two owners of a lease.",
+        "No run had a reset of a host or two owners of a lease.",
     ] {
         assert!(page.contains(part), "{part}: {page}");
     }

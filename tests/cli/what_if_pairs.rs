@@ -11,7 +11,7 @@ const DATA: &str = "ROOT/tests/data/untested";
 
 /// Returns the JSON, after it has checked that the terminal and the page have its sentences.
 fn what_if(folder: &Path, arguments: &str) -> Value {
-    let output = leaselab_in(folder, &format!("what-if {arguments} --json out.json --report out.html"));
+    let output = leaselab_in(folder, &format!("what-if {arguments} --verbose --json out.json --report out.html"));
     assert_eq!(output.status.code(), Some(0), "{}", printed(&output));
     let found = json(&folder.join("out.json"));
     // The page breaks lines after commas, and marks up commands.

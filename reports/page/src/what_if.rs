@@ -16,19 +16,21 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
     let never = comparison.never().map(|text| html!("<p>{}</p>", text)).unwrap_or_default();
     let pairs = comparison.pairs().into_iter().map(|text| html!("<p>{}</p>", text)).collect::<Html>();
     let caption = html!("<p class=small>{}</p>", comparison.caption());
-    let warning = match comparison.has_volumes {
-        true => NEW_TIMEOUT.instructions(&Names::default()).html(),
-        false => html!(
-            "<p class=caution>While hosts have different timeouts, two can own one lease. So stop the lockspace on all \
-             hosts first: in oVirt, put the storage domain into maintenance; with LVM, follow \
+    let warning = if comparison.has_volumes {
+        NEW_TIMEOUT.instructions(&Names::default()).html()
+    } else {
+        html!(
+            "<p class=caution>While hosts have different timeouts, two can own one lease. So stop the lockspace (the \
+             shared area of leases) on all hosts first: \
+             in oVirt, put the storage domain into maintenance; with LVM, follow \
              <code>leaselab explain {}</code>.</p>",
             NEW_TIMEOUT.name
-        ),
+        )
     };
     let kinds = comparison.kinds_of_lease.iter().map(|text| html!("<p>{}</p>", with_code(text))).collect::<Vec<_>>();
     // What never began is never down, so its curve would show no harm.
     let complete = comparison.columns.iter().filter(|column| !comparison.keeps_hosts_out(column));
-    let curves = complete.map(|it| (it.settings.as_str(), it.availability.clone())).collect::<Vec<_>>();
+    let curves = complete.map(|column| (column.settings.as_str(), column.availability.clone())).collect::<Vec<_>>();
     let things = if comparison.has_volumes || comparison.has_machines { comparison.things() } else { "leases" };
     let cautions = comparison.cautions().into_iter().map(|text| html!("<p class=caution>{}</p>", with_code(&text)));
     let body = [
@@ -44,11 +46,13 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
         crate::engines::section(None, &[scenarios::ProfileName::Hardened]),
     ];
     let settings = comparison.columns.iter().map(|column| &column.settings);
-    let breakable = |text: String| settings.clone().fold(text, |text, it| text.replace(it, &spaced(it)));
-    let mut lead = comparison.opening().into_iter().map(breakable);
+    let breakable = |text: String| settings.clone().fold(text, |text, choice| text.replace(choice, &spaced(choice)));
+    let sentences = comparison.worst().into_iter().chain([comparison.headline()]).map(|sentence| sentence + ".");
+    let what_to_do = format!("What to do. {}", comparison.what_to_do());
+    let mut lead = sentences.chain(comparison.alerts()).chain([what_to_do]).map(breakable);
     let headline = lead.next().unwrap_or_default();
     Document {
-        tone: if comparison.needs_care() || comparison.columns.iter().any(|it| it.needs_fencing) {
+        tone: if comparison.needs_care() || comparison.columns.iter().any(|column| column.needs_fencing) {
             Tone::Warning
         } else {
             Tone::Advice

@@ -1,12 +1,12 @@
 //! Compares columns in pairs: seed by seed, and for each VM, volume or lease.
 //!
-//! All columns run the same seeds, so most of the chance cancels out in the difference of two runs. And two VMs may have
-//! quite different downtimes, so that the median of both says little about either.
+//! All columns run the same seeds, so most of the chance cancels out in the difference of two runs. And two VMs may
+//! have quite different downtimes, so that the median of both says little about either.
 //!
 //! If two settings do the same harm, each seed's difference is as likely to be positive as negative. The sum of the
-//! differences then has the sum of their squares as its variance, whatever their distribution. A difference is *clear* if
-//! the sum is too far from zero for that, or if enough seeds differ and all in one direction. Either takes at least eight
-//! seeds that differ.
+//! differences then has the sum of their squares as its variance, whatever their distribution. A difference is *clear*
+//! if the sum is too far from zero for that, or if enough seeds differ and all in one direction. Either takes at least
+//! eight seeds that differ.
 
 use super::{Column, Comparison, Estimate};
 use crate::account::Harm;
@@ -16,8 +16,8 @@ use scenarios::Wait;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A clear sum is at least the root of this many variances away from zero. Chance gets there in about 0.6 % of all cases,
-/// so in about 5 % at most for any of the eight kinds of harm.
+/// A clear sum is at least the root of this many variances away from zero. Chance gets there in about 0.6 % of all
+/// cases, so in about 5 % at most for any of the eight kinds of harm.
 const VARIANCES: f64 = 7.5;
 /// A smaller difference of downtimes does not count, however regular it is. In seconds.
 const DOWNTIME_MIN: f64 = 1.0;
@@ -67,8 +67,9 @@ impl Kind {
 
     /// Returns the words for a column with none of this harm, with the least of all, and with less than another one.
     pub(super) fn words(self, things: &str) -> [String; 3] {
-        let fewer = |verb: &str, what: &str| ["no", "the fewest", "fewer"].map(|it| format!("{verb} {it} {what}"));
-        let shorter = |time: &str| ["no", "the shortest", "a shorter"].map(|it| format!("has {it} {time}"));
+        let fewer =
+            |verb: &str, what: &str| ["no", "the fewest", "fewer"].map(|amount| format!("{verb} {amount} {what}"));
+        let shorter = |time: &str| ["no", "the shortest", "a shorter"].map(|amount| format!("has {amount} {time}"));
         match self {
             Kind::TwoOwnersSeconds => shorter("time with two owners"),
             Kind::BreaksLimits => fewer("breaks the scenario's limits in", "runs"),
@@ -96,14 +97,14 @@ impl Kind {
                 for kill in run.details.kills.iter().filter(|kill| !matches!(kill.it, Protected::Volume(_))) {
                     *counts.entry(kill.it).or_insert(0) += 1;
                 }
-                counts.into_iter().map(|(it, count)| (Some(it), Wait::Over(count))).collect()
+                counts.into_iter().map(|(thing, count)| (Some(thing), Wait::Over(count))).collect()
             }
             Kind::StillDown => {
-                downtimes().map(|(it, (_, is_over))| (Some(it), Wait::Over(u64::from(!is_over)))).collect()
+                downtimes().map(|(thing, (_, is_over))| (Some(thing), Wait::Over(u64::from(!is_over)))).collect()
             }
             Kind::DowntimeSeconds => {
                 let wait = |(micros, is_over)| if is_over { Wait::Over(micros) } else { Wait::Longer(micros) };
-                downtimes().map(|(it, total)| (Some(it), wait(total))).collect()
+                downtimes().map(|(thing, total)| (Some(thing), wait(total))).collect()
             }
         }
     }
@@ -135,8 +136,8 @@ impl Sums {
         self.is_cut_short |= is_cut_short;
     }
 
-    /// Whether the sum is at least the root of so many `variances` away from zero. Differences of one sign are as rare by
-    /// chance whatever their sizes, so they count as if these were equal.
+    /// Whether the sum is at least the root of so many `variances` away from zero. Differences of one sign are as rare
+    /// by chance whatever their sizes, so they count as if these were equal.
     fn is_beyond(&self, variances: f64) -> bool {
         let is_unanimous = self.positive == 0 || self.positive == self.seeds;
         if is_unanimous { self.seeds as f64 > variances } else { self.sum * self.sum > variances * self.squares }
@@ -160,14 +161,14 @@ fn sums(kind: Kind, runs: &[Harm], others: &[Harm]) -> (Sums, BTreeMap<Protected
     for (run, other) in runs.iter().zip(others) {
         let (run, other) = (kind.amounts(run), kind.amounts(other));
         let (mut total, mut is_any_cut_short) = (0.0, false);
-        for it in run.keys().chain(other.keys()).collect::<BTreeSet<_>>() {
-            let pair = [&run, &other].map(|amounts| amounts.get(it).copied().unwrap_or(Wait::Over(0)));
+        for thing in run.keys().chain(other.keys()).collect::<BTreeSet<_>>() {
+            let pair = [&run, &other].map(|amounts| amounts.get(thing).copied().unwrap_or(Wait::Over(0)));
             let difference = excess(pair[0], pair[1]) / kind.unit();
             let is_cut_short = pair.iter().any(|wait| matches!(wait, Wait::Longer(_)));
             total += difference;
             is_any_cut_short |= is_cut_short;
-            if let Some(it) = it {
-                of_things.entry(*it).or_default().add(difference, is_cut_short);
+            if let Some(thing) = thing {
+                of_things.entry(*thing).or_default().add(difference, is_cut_short);
             }
         }
         in_all.add(total, is_any_cut_short);
@@ -200,7 +201,8 @@ struct Difference {
 pub struct Differences(Vec<Difference>);
 
 impl Differences {
-    /// Compares each two `columns`. `runs` has the runs of each, of the same seeds. `setup` gives the names of the things.
+    /// Compares each two `columns`. `runs` has the runs of each, of the same seeds. `setup` gives the names of the
+    /// things.
     pub fn of(columns: &[Column], runs: &[Vec<Harm>], setup: &Setup) -> Differences {
         let pairs = (0..columns.len()).flat_map(|one| (0..one).map(move |other| (one, other))).collect::<Vec<_>>();
         let mut all = Vec::new();
@@ -229,8 +231,8 @@ impl Differences {
                 if in_all.seeds > 0 || !of_things.is_empty() {
                     all.push(difference(None, in_all, pairs.len()));
                 }
-                for (it, sums) in &of_things {
-                    all.push(difference(Some(it.name(setup)), *sums, pairs.len() * of_things.len()));
+                for (thing, sums) in &of_things {
+                    all.push(difference(Some(thing.name(setup)), *sums, pairs.len() * of_things.len()));
                 }
             }
         }
@@ -239,21 +241,23 @@ impl Differences {
 
     /// Returns the differences of a harm between two columns, each with how much more of it `one` has.
     fn between(&self, kind: Kind, one: usize, other: usize) -> impl Iterator<Item = (&Difference, f64)> {
-        self.0.iter().filter(move |it| it.harm == kind).filter_map(move |it| match it.columns {
-            columns if columns == (one, other) => Some((it, it.mean)),
-            columns if columns == (other, one) => Some((it, -it.mean)),
-            _ => None,
+        self.0.iter().filter(move |difference| difference.harm == kind).filter_map(move |difference| {
+            match difference.columns {
+                columns if columns == (one, other) => Some((difference, difference.mean)),
+                columns if columns == (other, one) => Some((difference, -difference.mean)),
+                _ => None,
+            }
         })
     }
 
     /// Whether `one` has clearly less of a harm than `other`, in all or for some thing.
     fn gains(&self, kind: Kind, one: usize, other: usize) -> bool {
-        self.between(kind, one, other).any(|(it, more)| it.is_clear && more < 0.0)
+        self.between(kind, one, other).any(|(difference, more)| difference.is_clear && more < 0.0)
     }
 
     /// Whether `one` gains against `other`, loses nowhere clearly, and has no more of the harm in all.
     pub(super) fn beats(&self, kind: Kind, one: usize, other: usize) -> bool {
-        let has_more = self.between(kind, one, other).any(|(it, more)| it.of.is_none() && more > 0.0);
+        let has_more = self.between(kind, one, other).any(|(difference, more)| difference.of.is_none() && more > 0.0);
         self.gains(kind, one, other) && !self.gains(kind, other, one) && !has_more
     }
 
@@ -264,14 +268,21 @@ impl Differences {
 
     /// Whether no harm differs clearly between two columns.
     fn are_alike(&self, one: usize, other: usize) -> bool {
-        Kind::ALL.into_iter().all(|kind| self.between(kind, one, other).all(|(it, _)| !it.is_clear))
+        Kind::ALL.into_iter().all(|kind| self.between(kind, one, other).all(|(difference, _)| !difference.is_clear))
     }
 }
 
 impl Comparison {
-    /// Returns a sentence about each clear difference of single things: those in downtime against the best column, or else
-    /// the first, and all in which one thing gains and another loses. Also names what cannot be told from the best column.
+    /// Returns a sentence about each clear difference of single things: those in downtime against the best column, or
+    /// else the first, and all in which one thing gains and another loses. Also names what cannot be told from the best
+    /// column.
     pub fn pairs(&self) -> Vec<String> {
+        self.pairs_with(true)
+    }
+
+    /// Returns the sentences of [`Comparison::pairs`]. Without `has_details`, only those that qualify the headline.
+    #[doc(hidden)]
+    pub fn pairs_with(&self, has_details: bool) -> Vec<String> {
         let (winner, all) = (self.winner(), &self.differences);
         let first = winner.unwrap_or(0);
         let others = (0..self.columns.len()).filter(|index| *index != first);
@@ -284,8 +295,11 @@ impl Comparison {
                     continue;
                 }
                 for kind in [Kind::Killed, Kind::StillDown, Kind::DowntimeSeconds] {
-                    if all.is_trade(kind, one, other) || one == first && kind == Kind::DowntimeSeconds {
-                        sentences.extend(self.sentence(kind, one, other));
+                    let is_detail = one == first && kind == Kind::DowntimeSeconds;
+                    if (all.is_trade(kind, one, other) || has_details && is_detail)
+                        && let Some(sentence) = self.sentence(kind, one, other)
+                    {
+                        sentences.push(sentence);
                     }
                 }
                 if winner == Some(one) && all.are_alike(one, other) {
@@ -303,10 +317,11 @@ impl Comparison {
         for is_gain in [true, false] {
             let clear = self.differences.between(kind, one, other);
             let mut clear = clear
-                .filter(|(it, more)| it.is_clear && it.of.is_some() && (*more < 0.0) == is_gain)
+                .filter(|(difference, more)| difference.is_clear && difference.of.is_some() && (*more < 0.0) == is_gain)
                 .collect::<Vec<_>>();
             clear.sort_by(|one, two| two.1.abs().total_cmp(&one.1.abs()));
-            let mut parts = clear.iter().take(NAMES_MAX).map(|(it, _)| it.words(is_gain)).collect::<Vec<_>>();
+            let mut parts =
+                clear.iter().take(NAMES_MAX).map(|(difference, _)| difference.words(is_gain)).collect::<Vec<_>>();
             if clear.len() > NAMES_MAX {
                 parts.push(format!("and likewise {} more", clear.len() - NAMES_MAX));
             }
@@ -315,7 +330,7 @@ impl Comparison {
             }
         }
         let [one, other] = [one, other].map(|index| self.columns[index].name_within());
-        (!sides.is_empty()).then(|| format!("Seed by seed, with {one} in place of {other}: {}.", sides.join("; but ")))
+        (!sides.is_empty()).then(|| format!("With {one} in place of {other}, {}.", sides.join("; but ")))
     }
 }
 

@@ -20,6 +20,12 @@ impl Comparison {
         findings.chain(advice).chain(self.warnings.iter().cloned()).collect()
     }
 
+    /// Returns the paragraphs of [`Comparison::opening`] without the harm, the verdict and the advice.
+    #[doc(hidden)]
+    pub fn alerts(&self) -> Vec<String> {
+        self.untested().into_iter().chain(self.danger()).chain(self.warnings.iter().cloned()).collect()
+    }
+
     /// Returns a paragraph for each column that the runs have not tested, or one for all if their reasons are equal.
     fn untested(&self) -> Vec<String> {
         let paragraph = |settings: &str, column: &Column| {
@@ -35,7 +41,11 @@ impl Comparison {
         if !first.is_tested() && self.columns.iter().all(|column| column.not_tested == first.not_tested) {
             return vec![paragraph("any setting", first)];
         }
-        self.columns.iter().filter(|it| !it.is_tested()).map(|it| paragraph(it.name_within(), it)).collect()
+        self.columns
+            .iter()
+            .filter(|column| !column.is_tested())
+            .map(|column| paragraph(column.name_within(), column))
+            .collect()
     }
 
     /// Whether a setting is dangerous, was not tested, or did more harm than downtime.
@@ -46,8 +56,8 @@ impl Comparison {
 
     /// Names the worst harm, and the settings that had most of it, without a full stop. `None`: there was none.
     pub fn worst(&self) -> Option<String> {
-        let downtime = |it: Estimate| {
-            format!("the median downtime was {}{:.0} s", if it.is_lower_bound { "over " } else { "" }, it.value)
+        let downtime = |harm: Estimate| {
+            format!("the median downtime was {}{:.0} s", if harm.is_lower_bound { "over " } else { "" }, harm.value)
         };
         self.worst_damage().or_else(|| self.most(|column| column.downtime_median_seconds, &downtime))
     }
@@ -56,20 +66,22 @@ impl Comparison {
         let runs = counted(self.runs, "run");
         let total = |mean: Estimate, noun: &str| counted((mean.value * self.runs as f64).round() as u64, noun);
         let thing = self.things().trim_end_matches('s');
-        let killed = |it: Estimate| {
-            let were = if it.value * (self.runs as f64) < 1.5 { "was" } else { "were" };
-            format!("{} {were} killed in {runs}", total(it, thing))
+        let killed = |harm: Estimate| {
+            let were = if harm.value * (self.runs as f64) < 1.5 { "was" } else { "were" };
+            format!("{} {were} killed in {runs}", total(harm, thing))
         };
         let harms: [(Measure, Words<'_>); 6] = [
-            (|it| it.volumes_written_twice, &|it| format!("two hosts wrote to {} in {runs}", total(it, "volume"))),
-            (|it| Some(it.two_owners_seconds), &|it| {
-                format!("{runs} had {:.0} s of split brain", (it.value * self.runs as f64).max(1.0))
+            (|column| column.volumes_written_twice, &|harm| {
+                format!("two hosts wrote to {} in {runs}", total(harm, "volume"))
             }),
-            (|it| Some(it.resets), &|it| format!("the watchdog reset {} in {runs}", total(it, "host"))),
-            (|it| Some(it.killed), &killed),
-            (|it| Some(it.never_joined), &|it| format!("{} never joined in {runs}", total(it, "host"))),
-            (|it| Some(it.lost_leases), &|it| {
-                format!("a host lost its leases in {} of {}", total(it, "run"), self.runs)
+            (|column| Some(column.two_owners_seconds), &|harm| {
+                format!("{runs} had {:.0} s of split brain", (harm.value * self.runs as f64).max(1.0))
+            }),
+            (|column| Some(column.resets), &|harm| format!("the watchdog reset {} in {runs}", total(harm, "host"))),
+            (|column| Some(column.killed), &killed),
+            (|column| Some(column.never_joined), &|harm| format!("{} never joined in {runs}", total(harm, "host"))),
+            (|column| Some(column.lost_leases), &|harm| {
+                format!("a host lost its leases in {} of {}", total(harm, "run"), self.runs)
             }),
         ];
         harms.into_iter().find_map(|(measure, words)| self.most(measure, words))
@@ -77,49 +89,51 @@ impl Comparison {
 
     /// Says which settings had most of a harm, and whether the others had it, too.
     fn most(&self, measure: Measure, words: Words<'_>) -> Option<String> {
-        let harmed = self.columns.iter().filter_map(|it| Some((it, measure(it).filter(|harm| harm.value > 0.0)?)));
+        let harmed =
+            self.columns.iter().filter_map(|column| Some((column, measure(column).filter(|harm| harm.value > 0.0)?)));
         let harmed = harmed.collect::<Vec<_>>();
         let (column, most) = harmed.iter().rev().max_by(|one, two| one.1.value.total_cmp(&two.1.value))?;
         let (text, is_everywhere) = (words(*most), harmed.len() == self.columns.len());
-        Some(match is_everywhere && harmed.iter().all(|(_, harm)| words(*harm) == text) {
-            true => format!("With each setting, {text}"),
-            false => format!("With {}, {text}", column.name_within()),
-        })
+        let is_equal = is_everywhere && harmed.iter().all(|(_, harm)| words(*harm) == text);
+        Some(format!("With {}, {text}", if is_equal { "each setting" } else { column.name_within() }))
     }
 
     /// Returns what the figures do not show, as paragraphs.
     pub fn cautions(&self) -> Vec<String> {
-        let lowered = self.columns.iter().any(|column| column.io_timeout < self.io_timeout).then(|| {
-            format!(
+        let mut cautions = Vec::new();
+        if self.columns.iter().any(|column| column.io_timeout < self.io_timeout) {
+            cautions.push(format!(
                 "Do not lower the io_timeout below {} by these runs alone. Each I/O must end within it, or no host can \
-                 join, and the runs do not know the latency of your storage. `leaselab tune` reads it from output of fio.",
+                 join, and the runs do not know the latency of your storage. `leaselab tune` reads that from the \
+                 output of the benchmark fio.",
                 self.io_timeout
-            )
-        });
-        let shortened = self.columns.iter().any(|column| column.watchdog < self.watchdog).then(|| {
-            format!(
+            ));
+        }
+        if self.columns.iter().any(|column| column.watchdog < self.watchdog) {
+            cautions.push(format!(
                 "Do not lower the watchdog's timeout below {} s by these runs alone. The device must support it, and a \
-                 shorter delay of wdmd then resets a healthy host.",
+                 shorter delay of sanlock's watchdog daemon (wdmd) then resets a healthy host.",
                 self.watchdog
-            )
-        });
+            ));
+        }
         let is_changed = |column: &Column| ![self.watchdog, FIXED_WATCHDOG].contains(&column.watchdog);
-        let fixed = (self.profile == ProfileName::Sanlock385.id() && self.columns.iter().any(is_changed)).then(|| {
-            format!(
+        if self.profile == ProfileName::Sanlock385.id() && self.columns.iter().any(is_changed) {
+            cautions.push(format!(
                 "The real sanlock 3.8.5 works only with a watchdog timeout of {FIXED_WATCHDOG} s. Another one needs a \
                  release with watchdog_fire_timeout, and must be the same on all hosts."
-            )
-        });
+            ));
+        }
         let outlives_locks = |column: &Column| column.lost_leases.value > column.resets.value;
-        let unlocked = (self.has_volumes && self.columns.iter().any(outlives_locks)).then(|| {
-            format!(
-                "Some hosts lost their locks and were not reset, as happens with a kill command, or if the storage \
-                 returns before the watchdog fires. sanlock has given up their lockspace all the same, and without a kill \
-                 command their volumes stay active. On such a host, follow `leaselab explain {}`, and then `leaselab explain {}`.",
+        if self.has_volumes && self.columns.iter().any(outlives_locks) {
+            cautions.push(format!(
+                "Some hosts lost their locks and were not reset, as happens with a kill command in lvm.conf, or if the \
+                 storage returns before the watchdog fires. Their locks do not come back, and without a kill command \
+                 their volumes stay active. On such a host, follow `leaselab explain {}`, and then \
+                 `leaselab explain {}`.",
                 REMOVE_AND_DROP.name, START_LOCKS.name
-            )
-        });
-        [lowered, shortened, fixed, unlocked].into_iter().flatten().collect()
+            ));
+        }
+        cautions
     }
 }
 

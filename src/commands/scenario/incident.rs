@@ -20,13 +20,15 @@ use page::remedies;
 use reports::account::{Account, LogLine, SECOND, Subject};
 use scenarios::{Case, Run as _, Scenario};
 use std::path::Path;
+use tune::advice::Advice;
 use tune::scripted;
+use tune::words::listed;
 
 /// The largest number of lines of logs on a page. The earliest are kept.
 const EVIDENCE_MAX: usize = 120;
 
-/// Replays an imported incident under the oldest release that has its leases, writes its page, and prints its account: the headline, the
-/// steps and the advice. Fails if the files show no failure.
+/// Replays an imported incident under the oldest release that has its leases, writes its page, and prints its account:
+/// the headline, the steps and the advice. Fails if the files show no failure.
 pub(super) fn report(
     imported: &Imported,
     hosts: &[LoggedHost],
@@ -53,24 +55,39 @@ pub(super) fn report(
     let again = again(&run.head().case(), &Invocation::default());
     page.write_text(&page_of(&run, &About { evidence: &lines, ..About::new(&again) })?)?;
     account.cite(&case, &lines);
-    let advice = advice::for_incident(&scenario);
-    let advice = advice.map(|advice| {
-        let text = advice::paragraph(&advice, scripted::setting(&scenario).watchdog);
-        advice::with_warning(text, &advice, &scenario) + "\n\n"
-    });
-    let (text, sources) = (account.text(), sources_of_steps(&account));
     screen.with_headline(account.finding.severity);
-    screen.prose(&format!("{text}{sources}\n{}Page: {}\n", advice.unwrap_or_default(), page.path().display()))
+    screen.prose(&format!("{}{}\n", account.text(), sources_of_steps(&account)))?;
+    if let Some(advice) = advice::for_incident(&scenario) {
+        screen.titled("What to do", &what_to_do(&advice, &scenario))?;
+        screen.say("\n")?;
+    }
+    screen.prose(&format!("Page: {}\n", page.path().display()))
 }
 
-/// Says in one line which steps have their times from the logs. Empty if there are no steps.
+fn what_to_do(advice: &Advice, scenario: &Scenario) -> String {
+    let mut text = advice::paragraph(advice, scripted::setting(scenario).watchdog);
+    text += &format!(" {}", tune::words::IO_TIMEOUT_MEANS);
+    if advice.raises() {
+        text += " Never change it host by host, or two hosts can own one lease. To learn where to set it, and how, \
+                 give the same logs to `leaselab tune`.";
+    }
+    advice::with_warning(text, advice, scenario)
+}
+
+/// Says which steps have their times from the logs. Empty if there are no steps.
 fn sources_of_steps(account: &Account) -> String {
     let steps = &account.finding.steps;
     let logged = (1..).zip(steps).filter(|(_, step)| step.logged.is_some()).map(|(number, _)| format!("{number}"));
-    match logged.collect::<Vec<_>>() {
-        _ if steps.is_empty() => String::new(),
-        logged if logged.is_empty() => "These times are replayed, and can differ from the logs.\n".to_owned(),
-        logged => format!("Steps with a time from the logs: {}. Other times are replayed.\n", logged.join(", ")),
+    let logged = logged.collect::<Vec<_>>();
+    let noun = if logged.len() == 1 { "step" } else { "steps" };
+    if steps.is_empty() {
+        String::new()
+    } else if logged.is_empty() {
+        "These times come from a simulation, and can differ from the logs.\n".to_owned()
+    } else if logged.len() == steps.len() {
+        "These times are from the logs.\n".to_owned()
+    } else {
+        format!("The logs give the time of {noun} {}. Other times come from a simulation.\n", listed(&logged))
     }
 }
 
@@ -90,13 +107,14 @@ fn log_lines(files: &[Source], hosts: &[LoggedHost], from: u64, until: u64, is_a
         let mut writers = hosts.iter().enumerate().filter(|(_, host)| host.logs.contains(&file.name));
         let writer = writers.next().filter(|_| writers.next().is_none());
         all.extend(signs(file, from as f64, until as f64).into_iter().map(|(line, sign)| {
-            let process = writer.and_then(|(_, host)| host.processes.iter().find(|it| Some(it.pid) == sign.pid()));
+            let process =
+                writer.and_then(|(_, host)| host.processes.iter().find(|process| Some(process.pid) == sign.pid()));
             LogLine {
                 time: line.at as u64,
                 host: writer.map(|(index, _)| Host(index as u8)),
                 sign,
-                machine: process.and_then(|it| it.machine).map(|vm| Subject::Machine(Process(vm as u16))),
-                text: sign.sentence(process.map(|it| shown(&it.name).to_string()).as_deref()),
+                machine: process.and_then(|process| process.machine).map(|vm| Subject::Machine(Process(vm as u16))),
+                text: sign.sentence(process.map(|process| shown(&process.name).to_string()).as_deref()),
                 place: format!("{name}:{}", line.line),
             }
         }));

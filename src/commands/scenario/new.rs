@@ -11,7 +11,7 @@ use crate::statement::StatedCluster;
 use clap::ValueEnum;
 use clap::builder::PossibleValue;
 use import::toml_string;
-use lease_core::printable::{quoted, shown};
+use lease_core::printable::shown;
 use scenarios::{Product, ProfileName, Scenario};
 use std::path::PathBuf;
 use std::sync::LazyLock;
@@ -139,19 +139,19 @@ pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
     let statement = statement(arguments)?;
     let output = Destination::of(arguments.output.as_deref(), Content::Other, arguments.force)?;
     let text = text(arguments, statement);
-    if Scenario::parse("new", "the new scenario", &text)?.vms.is_empty() && arguments.vms.is_some() {
+    let scenario = Scenario::parse("new", "the new scenario", &text)?;
+    if scenario.vms.is_empty() && arguments.vms.is_some() {
         let (found, _) = arguments.kind.name_and_help();
         return Err(Misuse::new(format_args!("--vms: expected a kind with VMs, such as vm or cluster, found {found}")));
     }
     let Some(output) = output else { return screen.say(&text).map(|()| 0) };
     output.write_text(&text)?;
-    // A word without a slash could be a name of the catalogue.
-    let path = output.path().display().to_string();
-    let word = if Scenario::named(&path).is_some() { format!("./{path}") } else { path.clone() };
     screen.prose(&format!(
-        "Wrote {}. Change it until it describes the failure that you fear.\nRun it: leaselab simulate {}\n",
-        shown(&path),
-        quoted(&word)
+        "Wrote {}, which describes this failure: {}\nIts comments help you to change it into the failure that \
+         you fear.\n{}",
+        shown(&output.path().display().to_string()),
+        shown(scenario.title()),
+        super::how_to_simulate(output.path())
     ))?;
     Ok(0)
 }
@@ -185,6 +185,14 @@ fn tables_of(statement: &Statement, io_timeout: u64, engine_host: &str) -> Strin
     text
 }
 
+fn usual_storage_of_lvm(io_timeout: u64) -> String {
+    format!(
+        "[[storage]]\n# How long multipath queues I/O without a path (5 s for each no_path_retry). A kill command must \
+         wait for that.\nfails_after = \"{}s\"\n\n",
+        2 * io_timeout
+    )
+}
+
 /// Returns the text of the scenario.
 fn text(arguments: &New, statement: Option<Statement>) -> String {
     let New { kind, hosts, io_timeout, .. } = arguments;
@@ -204,14 +212,10 @@ fn text(arguments: &New, statement: Option<Statement>) -> String {
     // For a single lease, the other hosts come later, so that the first one gets it.
     let late = if *kind == Kind::Lease { "starts = \"40s..90s\"\n" } else { "" };
     let stated = statement.map(|statement| tables_of(&statement, *io_timeout, &hosts[1]));
-    let value = |word: &str| {
-        match word {
+    let value = |word: &str| match word {
         "profile" => statement.map_or(ProfileName::Sanlock385, |stated| stated.site.profile).id().to_owned(),
         "stated cluster" => stated.clone().unwrap_or_default(),
-        "storage of lvm" => stated.clone().unwrap_or_else(|| {
-            let comment = "How long multipath queues I/O without a path (5 s for each no_path_retry). A kill command must wait for that.";
-            format!("[[storage]]\n# {comment}\nfails_after = \"{}s\"\n\n", 2 * io_timeout)
-        }),
+        "storage of lvm" => stated.clone().unwrap_or_else(|| usual_storage_of_lvm(*io_timeout)),
         "first" => hosts[0].clone(),
         "second" => hosts[1].clone(),
         "other hosts" => hosts[1..].iter().map(|host| format!("[[host]]\nlabel = {host}\n{late}\n")).collect(),
@@ -227,7 +231,6 @@ fn text(arguments: &New, statement: Option<Statement>) -> String {
         "outage" => (24 * io_timeout + 60).to_string(),
         "duration" => (40 * io_timeout + 300).to_string(),
         _ => unreachable!("the templates have no other words"),
-    }
     };
     // Every second piece was in braces. Values are never searched for braces, so names stay as they are.
     let pieces = kind.template().split(['{', '}']).enumerate();

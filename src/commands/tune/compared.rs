@@ -24,7 +24,7 @@ impl Compared {
     pub(super) fn html(&self) -> Html {
         let titles = self.heading.iter().map(|title| title.trim_end()).collect::<Vec<_>>();
         let row =
-            |cells: &Vec<String>| Row { is_chosen: false, cells: cells.iter().map(|it| html!("{}", it)).collect() };
+            |cells: &Vec<String>| Row { is_chosen: false, cells: cells.iter().map(|cell| html!("{}", cell)).collect() };
         let notes = self.notes.iter().map(|text| html!("<p>{}</p>", with_code(text))).collect::<Html>();
         let table = table("", &titles, self.rows.iter().map(row));
         section(self.title, html!("{}<p class=small>{}</p>{}", notes, self.caption, table))

@@ -29,7 +29,8 @@ impl Kinds {
         Ok(Kinds { io_timeout: setting.io_timeout, outage_seconds, runs: RUNS, kinds, kinds_of_lease })
     }
 
-    pub(super) fn table(&self) -> Compared {
+    /// Returns the table. `is_verbose` lets its notes name each weak point.
+    pub(super) fn table(&self, is_verbose: bool) -> Compared {
         let yes = |is: bool| if is { "yes" } else { "no" }.to_owned();
         let percent = |share: f64| format!("{:.0} %", 100.0 * share);
         let row = |kind: &Kind| {
@@ -46,10 +47,15 @@ impl Kinds {
         let heading = &["leases ", "timeout ", "watchdog ", "join", "takeover", "killed", "host reset"];
         let Kinds { io_timeout, outage_seconds, runs, .. } = self;
         let caption = format!(
-            "The kinds of lease with io_timeout {io_timeout} (sanlock_5_1, {runs} runs each; caw is compare-and-write). The \
-             takeover follows a crash. The last two columns are for an outage of {outage_seconds} s."
+            "sanlock 5 has classic leases, and leases that use the disk's compare-and-write command (caw). With a \
+             timeout, the leases of a dead host expire. The table shows how long a host needs to join the cluster, how \
+             long it takes until another host has the lease of a crashed one (takeover), and how often an outage of \
+             {outage_seconds} s kills the program that holds the lease, or lets the watchdog reset its host. Each \
+             figure is from {runs} simulated runs with sanlock 5.1.1 and io_timeout {io_timeout}."
         );
         let rows = self.kinds.iter().map(row).collect();
-        Compared { title: "The kinds of lease", caption, heading, rows, notes: self.kinds_of_lease.clone() }
+        let formats = self.kinds.iter().map(Kind::format).collect::<Vec<_>>();
+        let notes = if is_verbose { self.kinds_of_lease.clone() } else { kinds::cautions(&formats) };
+        Compared { title: "The kinds of lease", caption, heading, rows, notes }
     }
 }

@@ -3,6 +3,7 @@
 use super::compared::Compared;
 use crate::misuse::Misuse;
 use serde::Serialize;
+use text::wrap::paragraph;
 use tune::answer::{Answer, Outages, Settings};
 use tune::kinds::{self, RUNS};
 use tune::lvm::{self, Choice};
@@ -41,13 +42,20 @@ impl Choices {
             no_path_retry: retries.to_string(),
             outage_seconds,
             runs: RUNS,
-            fencing: lvm::verdict(&choices),
+            fencing: lvm::verdict(&choices, outage_seconds),
             fencing_needs: lvm::fencing_needs(),
             choices,
         })
     }
 
-    pub(super) fn table(&self) -> Compared {
+    /// Says in one paragraph whether fencing is worth it.
+    pub(super) fn summary(&self) -> String {
+        let text = format!("{} {} {}", lvm::FENCING_MEANS, self.fencing, lvm::fencing_caution());
+        format!("\n{}", paragraph(&text, "", ""))
+    }
+
+    /// Returns the table. `is_verbose` lets its notes name each way in which fencing fails.
+    pub(super) fn table(&self, is_verbose: bool) -> Compared {
         let seconds = |seconds: Option<f64>| seconds.map_or("blocked".to_owned(), |seconds| format!("{seconds:.0} s"));
         let row = |choice: &Choice| {
             vec![
@@ -61,17 +69,19 @@ impl Choices {
         let heading = &["--setlockargs ", "kill command ", "lost host", "outage", "host reset"];
         let Choices { sanlock_timeout, no_path_retry, outage_seconds, runs, .. } = self;
         let caption = format!(
-            "Shared LVM with lvmlockd --sanlock-timeout {sanlock_timeout} and no_path_retry {no_path_retry} (sanlock_5_1, \
-             {runs} runs each): how long a volume is out of use after its host is lost, and in an outage of \
-             {outage_seconds} s on that host, if another host keeps trying to activate it. The resets are those of the outage."
+            "Shared LVM with lvmlockd --sanlock-timeout {sanlock_timeout} and no_path_retry {no_path_retry} was \
+             simulated {runs} times for each row, with sanlock 5.1.1. The table shows how long a volume is out of use \
+             after its host is lost, and in an outage of {outage_seconds} s on that host, if another host keeps trying \
+             to activate it. The resets are those of the outage."
         );
         let rows = self.choices.iter().map(row).collect();
+        let caution = if is_verbose { self.fencing_needs.clone() } else { lvm::fencing_caution() };
         Compared {
             title: "Is fencing worth it?",
             caption,
             heading,
             rows,
-            notes: vec![self.fencing.clone(), self.fencing_needs.clone()],
+            notes: vec![format!("{} {}", lvm::FENCING_MEANS, self.fencing), caution],
         }
     }
 }

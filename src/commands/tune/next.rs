@@ -1,6 +1,6 @@
 //! Carries the advice of `tune` into the simulator: the commands to run next, and the runs behind the page's plot.
 
-use super::Arguments;
+use super::study::Study;
 use crate::destination::is_standard_output;
 use crate::selection::command_line;
 use lease_core::printable::quoted;
@@ -13,7 +13,6 @@ use text::wrap::paragraph;
 use tune::answer::{Answer, Outages};
 use tune::formulas::Setting;
 use tune::kinds::RUNS;
-use tune::plan::Plan;
 use tune::scenario::Trial;
 use tune::scripted;
 use tune::wait::Wait;
@@ -29,39 +28,45 @@ fn can_run_today(trial: &Trial) -> bool {
 }
 
 /// Returns the end of the answer: how to get a scenario or how to run it, and with `--verbose` a `what-if`.
-pub(super) fn commands(trial: &Trial, answer: &Answer, outages: &Outages, arguments: &Arguments) -> String {
-    let tested = answer.plan.as_ref().and_then(Plan::tested);
-    let mut text = match (&arguments.scenario, tested) {
-        (None, Some(tested)) => {
-            paragraph(&format!("{tested} Add `--scenario outage.toml` to keep that test as a gate."), "", "")
+/// Empty without a recommendation.
+pub(super) fn commands(study: &Study<'_>) -> String {
+    let Study { arguments, answer, outages, .. } = study;
+    let Some(trial) = &study.trial else { return String::new() };
+    let mut text = match &arguments.scenario {
+        None if answer.plan.is_some() => {
+            "To keep that simulation as a test, run tune again with `--scenario outage.toml`.\n".to_owned()
         }
-        (None, None) => {
-            let more =
-                if answer.is_for_lvm { "--verbose says more" } else { "for Incus add --lvm; --verbose says more" };
-            format!("\nWrite a scenario for your gate ({more}):\n{} --scenario outage.toml\n", command_line())
+        None => {
+            let incus = if answer.is_for_lvm { "" } else { " (for Incus, add --lvm)" };
+            format!("To write a file that tests this advice, run{incus}:\n{} --scenario outage.toml\n", command_line())
         }
-        (Some(path), _) if is_standard_output(path) => String::new(),
-        (Some(path), tested) => gates(trial, &quoted(&path.to_string_lossy()).to_string(), tested, arguments),
+        Some(path) if is_standard_output(path) => String::new(),
+        Some(path) => gates(study, trial, &quoted(&path.to_string_lossy()).to_string()),
     };
-    if let Some((failure, command)) = what_if(trial, answer, outages).filter(|_| arguments.verbose) {
-        let _ = writeln!(text, "\nTo see both in {failure}:\n{command}");
+    if arguments.verbose
+        && let Some((failure, command)) = what_if(trial, answer, outages)
+    {
+        let _ = writeln!(text, "\nTo compare the old and the new settings in {failure}, run:\n{command}");
     }
     text
 }
 
-/// Returns the commands that run the scenario in `file`. `tested` says what `tune` has run itself.
-fn gates(trial: &Trial, file: &str, tested: Option<String>, arguments: &Arguments) -> String {
-    let (seconds, [today, _]) = (trial.seconds, trial.choices());
-    let old = if arguments.no_path_retry.is_some() { "today's" } else { "the assumed old" };
-    let (settings, before) = match trial.today != trial.advised && can_run_today(trial) {
-        true => (format!("{old} settings, and with the new ones"), format!("leaselab gate {file} --set {today}\n")),
-        false => ("these settings".to_owned(), String::new()),
-    };
-    let title = match tested {
-        Some(tested) => format!("{tested} Run the gate with {settings}:"),
-        None => format!("Test an outage of {seconds} s with {settings}:"),
-    };
-    format!("{}{before}leaselab gate {file}\n", paragraph(&title, "", ""))
+/// Says what the scenario in `file` contains, and returns the commands that run it.
+fn gates(study: &Study<'_>, trial: &Trial, file: &str) -> String {
+    let harm = if study.answer.is_for_lvm { "lost locks" } else { "killed VMs" };
+    let mut text = format!(
+        "{file} tests an outage of {} s, and then one on a single host that is too long to survive. That host must not \
+         be reset, but a test that passes still reports {harm}.",
+        trial.seconds
+    );
+    let mut commands = String::new();
+    if trial.today != trial.advised && can_run_today(trial) {
+        text += " Run it with the old settings, and then with the new ones:";
+        let _ = writeln!(commands, "leaselab gate {file} --set {}", trial.choices()[0]);
+    } else {
+        text += " Run it with these settings:";
+    }
+    format!("{}{commands}leaselab gate {file}\n", paragraph(&text, "", ""))
 }
 
 /// Returns the words for the failure for which a change is recommended, and a `what-if` command that compares today's
@@ -108,7 +113,7 @@ pub(super) fn availability(trial: &Trial, jobs: usize) -> Option<Html> {
         if scenario.lvm.is_empty() {
             ""
         } else {
-            " The hosts have no kill command, so one that has lost its locks writes again if it is not reset."
+            " lvm.conf has no kill command, so a host that has lost its locks writes again unless it is reset."
         }
     );
     Some(page::availability::plot(things, &note, &curves))

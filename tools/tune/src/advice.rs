@@ -12,17 +12,17 @@ use crate::words::{length, longest_known_length};
 /// The longest io_timeout that is recommended, in seconds. With it, a takeover already needs nine minutes.
 pub const IO_TIMEOUT_MAX: u32 = 60;
 
-/// The longest io_timeout that is safe with sanlock 5.1.1, in seconds. That release waits only 60 s for an owner that it
-/// has not scanned yet, and an owner renews a moment after two io_timeouts.
+/// The longest io_timeout that is safe with sanlock 5.1.1, in seconds. That release waits only 60 s for an owner that
+/// it has not scanned yet, and an owner renews a moment after two io_timeouts.
 const SAFE_IO_TIMEOUT_MAX: u32 = 29;
 
 /// Returns the warning that must accompany an io_timeout, unless lvmlockd is the only client. `None`: it needs none.
 pub fn warning(io_timeout: u32) -> Option<String> {
     (io_timeout > SAFE_IO_TIMEOUT_MAX).then(|| {
         format!(
-            "Warning: with sanlock 5.1.1, do not use an io_timeout above {SAFE_IO_TIMEOUT_MAX}. A host that has just joined \
-             can then take the lease of a healthy host, without any fault, and both keep it. This concerns clients that \
-             wait for a lease, not lvmlockd."
+            "Warning: with sanlock 5.1.1, do not use an io_timeout above {SAFE_IO_TIMEOUT_MAX}. A host that has just \
+             joined can then take the lease of a healthy host, without any fault, and both keep it. This concerns \
+             programs that wait for a lease, which LVM does not."
         )
     })
 }
@@ -35,9 +35,9 @@ pub fn watchdog_warning(watchdog: f64) -> Option<String> {
     let margin = watchdog - Setting { watchdog, ..Setting::new(0.0) }.test_interval();
     (watchdog < f64::from(WATCHDOG_MIN)).then(|| {
         format!(
-            "Warning: do not use a watchdog timeout below {WATCHDOG_MIN} s. With {watchdog} s, a healthy host is reset if \
-             wdmd is late by {margin} s, as it can be under load. The runs have no such delays unless the scenario adds \
-             them. `leaselab tune` refuses such a timeout."
+            "Warning: do not use a watchdog timeout below {WATCHDOG_MIN} s. With {watchdog} s, a healthy host is reset \
+             if sanlock's watchdog daemon (wdmd) is late by {margin} s, as it can be under load. The runs have no such \
+             delays unless the scenario adds them. `leaselab tune` refuses such a timeout."
         )
     })
 }
@@ -63,7 +63,7 @@ pub fn limit(current: u32) -> u32 {
 
 /// Returns the shortest io_timeout from the `current` one up to its [`limit`] that survives an outage.
 pub fn shortest(current: u32, outage: &Outage) -> Option<u32> {
-    (current..=limit(current)).find(|it| survives(*it, outage))
+    (current..=limit(current)).find(|io_timeout| survives(*io_timeout, outage))
 }
 
 /// Returns the io_timeouts that tables show for hosts with the `current` one, from the shortest to the longest.
@@ -151,7 +151,8 @@ impl Advice {
         survived.into_iter().chain(self.doubt()).collect::<Vec<_>>().join(" ")
     }
 
-    /// Says why no io_timeout is sure to survive the outage `outlasting`, and what may. `None`: there is no such outage.
+    /// Says why no io_timeout is sure to survive the outage `outlasting`, and what may. `None`: there is no such
+    /// outage.
     pub(crate) fn doubt(&self) -> Option<String> {
         let (outage, limit) = (self.outlasting.as_ref()?, limit(self.current));
         let lasts = length(outage);

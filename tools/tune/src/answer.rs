@@ -20,7 +20,8 @@ use std::collections::BTreeSet;
 /// The io_timeouts that tables show beside the current and the recommended one, in seconds.
 pub const IO_TIMEOUTS: [u32; 6] = [5, 10, 15, 20, 25, 30];
 
-/// A lowered io_timeout is at least so many times the slowest measured I/O, because a measurement misses the worst hours.
+/// A lowered io_timeout is at least so many times the slowest measured I/O, because a measurement misses the worst
+/// hours.
 pub const LATENCY_MARGIN: f64 = 4.0;
 
 /// The length of a year, in seconds.
@@ -396,6 +397,16 @@ impl Answer {
         (self.recommended, self.settings) = (io_timeout, setting.as_ref().map(Settings::of));
     }
 
+    /// Whether the recommendation changes the io_timeout of a host.
+    pub(crate) fn changes_io_timeout(&self) -> bool {
+        self.recommended.is_some_and(|io_timeout| io_timeout != self.current.seconds || self.current.differs)
+    }
+
+    /// Whether the user has stated that the hosts mount their storage, so that multipath plays no part.
+    pub fn is_on_nfs(&self) -> bool {
+        self.statement.is_some_and(|statement| statement.is_on_nfs())
+    }
+
     /// Returns the row of the current io_timeout.
     pub fn current_row(&self) -> &Row {
         self.row(self.current.seconds)
@@ -432,9 +443,9 @@ pub fn answer(outages: &Outages, current: Current, watchdog: f64, accepted: f64)
     let is_proven = |io_timeout: &u32| outages.kills(&setting(*io_timeout)).is_some_and(|kills| kills.high <= accepted);
     let recommended = match outages {
         Outages::ToSurvive { .. } => {
-            outages.advice(current.seconds).filter(|it| it.outlasting.is_none()).map(|it| it.io_timeout)
+            outages.advice(current.seconds).filter(|advice| advice.outlasting.is_none()).map(|advice| advice.io_timeout)
         }
-        _ => (current.floor()..=limit(current.seconds)).find(is_proven).or(survivor.map(|it| it.io_timeout)),
+        _ => (current.floor()..=limit(current.seconds)).find(is_proven).or(survivor.map(|found| found.io_timeout)),
     };
     let end_of_search = (recommended.is_none()
         && matches!(outages, Outages::Assumed { .. } | Outages::ToSurvive { .. }))

@@ -46,6 +46,25 @@ impl Kind {
     }
 }
 
+/// Returns paragraphs about what a comparison of leases in these formats does not show. They name no weak point.
+pub fn cautions(formats: &[LeaseFormat]) -> Vec<String> {
+    let mut paragraphs = Vec::new();
+    if formats.iter().any(|format| !format.has_timeout()) {
+        paragraphs.push(
+            "Without a timeout, the leases of a dead host stay blocked until somebody switches it off or cuts it off \
+             from the storage, and then marks it dead. A mark on a host that still runs can give a lease two owners."
+                .to_owned(),
+        );
+    }
+    paragraphs.push(
+        "sanlock 5.1.1 has known flaws with each kind of lease, and some can give a lease two owners. Runs show a flaw \
+         only if they have the fault that it needs; --verbose lists the flaws. To change the kind, leases must be \
+         formatted again, which is safe only while no host uses them. The new kinds need sanlock 5 on all hosts."
+            .to_owned(),
+    );
+    paragraphs
+}
+
 /// Returns the length of the outage to run, in seconds: the longest that is logged or assumed. If there is no longest,
 /// returns one that outlasts both the leases and the watchdog.
 pub fn outage_seconds(outages: &Outages, setting: &Setting) -> f64 {
@@ -64,7 +83,7 @@ pub fn compare(setting: &Setting, outage: f64, jobs: usize) -> Result<Vec<Kind>,
     for (timeout, watchdog) in [(true, true), (false, true), (false, false)] {
         for caw in [false, true] {
             let run = |outage| {
-                scenario(setting, (caw, timeout, watchdog), outage).and_then(|it| Observed::run_all(&it, jobs))
+                scenario(setting, (caw, timeout, watchdog), outage).and_then(|parsed| Observed::run_all(&parsed, jobs))
             };
             let (crashes, outages) = (run(None)?, run(Some(outage))?);
             let takeovers = crashes.iter().map(Observed::takeover).collect::<Option<Vec<_>>>();
@@ -109,7 +128,8 @@ fn scenario(
         None => {
             event(format!("{first}s..{last}s"), "A", "do = \"power-loss\"")
                 + &event(format!("{last}s"), "B", "do = \"spawn\"")
-                // B is refused while its last look shows a renewal. It must ask later than that, but before A counts as dead.
+                // B is refused while its last look shows a renewal. It must ask later than that, but before A counts as
+                // dead.
                 + &event(format!("{}s", last + 2.0 * period + 1.0), "B", "do = \"acquire\"")
         }
     };

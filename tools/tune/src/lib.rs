@@ -2,8 +2,9 @@
 //! takes longer.
 //!
 //! [`evidence`] finds outages in the files of operators, and [`formulas`] computes the effects of a setting. [`answer`]
-//! compares the settings for these outages. [`words`] and [`listing`] write the result as text, and [`simulated`] runs
-//! the engine itself. [`advice`] decides which io_timeout survives known outages, also those that [`scripted`] finds in
+//! compares the settings for these outages. [`words`], [`instructions`] and [`listing`] write the result as text.
+//! [`simulated`] runs the engine itself.
+//! [`advice`] decides which io_timeout survives known outages, also those that [`scripted`] finds in
 //! a scenario. [`other_causes`] has the failures that no io_timeout changes. [`kinds`] compares the kinds of lease of
 //! sanlock 5, and [`lvm`] the choices of shared LVM. [`scenario`] turns the advice into a file for the gate.
 //! If the user has made a [`statement`] about the cluster, [`plan`] tests the advice, and has its settings and steps.
@@ -15,6 +16,7 @@ pub mod advice;
 pub mod answer;
 pub mod evidence;
 pub mod formulas;
+pub mod instructions;
 pub mod kinds;
 pub mod length;
 pub mod listing;

@@ -61,16 +61,17 @@ fn group_into_incidents(outages: &[Outage]) -> Vec<Incident<'_>> {
 /// Lists the outages: how many there were in which time, and the longest of them. `all`: lists every outage.
 pub fn seen(outages: &Outages, all: bool) -> String {
     let (hosts, observed, outages) = match outages {
-        Outages::Unknown => return "No outages are known.\n".to_owned(),
-        Outages::ToSurvive { .. } => return String::new(),
-        Outages::Assumed { rate, length } => return format!("Assumed: {rate} outages per host and year ({length}).\n"),
+        Outages::Unknown | Outages::ToSurvive { .. } => return String::new(),
+        Outages::Assumed { rate, length } => {
+            return paragraph(&format!("You expect {rate} outages per host and year ({length})."), "", "");
+        }
         Outages::Seen { hosts, observed, outages } => (*hosts, *observed, outages),
     };
-    let time = format!("in {} of {}", duration(observed), counted(hosts as u64, "host"));
+    let time = format!("in {} of logs from {}", duration(observed), counted(hosts as u64, "host"));
     if outages.is_empty() {
-        return format!("No outage {time}.\n");
+        return format!("No outage appears {time}.\n");
     }
-    let mut text = format!("{} {time}:\n", counted(outages.len() as u64, "outage"));
+    let mut text = format!("tune found {} {time}:\n", counted(outages.len() as u64, "outage"));
     let mut listed = group_into_incidents(outages);
     // Keep the longest incidents, in the order of their beginnings.
     if !all && listed.len() > LISTED {
@@ -88,7 +89,7 @@ pub fn seen(outages: &Outages, all: bool) -> String {
     text
 }
 
-/// Describes an incident in one sentence: when and where it began, its length, and a lost lease or a reset.
+/// Describes an incident in a few sentences: when and where it began, its length, and a lost lease or a reset.
 fn describe_incident(Incident { worst: outage, hosts, .. }: &Incident<'_>) -> String {
     let at = |moment: f64| match outage.clock {
         Clock::Dates => clock_time(moment),
@@ -99,17 +100,17 @@ fn describe_incident(Incident { worst: outage, hosts, .. }: &Incident<'_>) -> St
     // `hosts` includes the host of this outage, and is empty if there is no other.
     let host = match (&*outage.host, hosts.len().max(1) - 1) {
         ("", _) => String::new(),
-        (host, 0) => format!("{host}, "),
-        (host, others) => format!("{host} and {}, ", counted(others as u64, "other host")),
+        (host, 0) => format!(" of {host}"),
+        (host, others) => format!(" of {host} and {}", counted(others as u64, "other host")),
     };
-    let mut text = format!("{begin}  {host}{} ({})", length(outage), outage.kind.name());
+    let mut text = format!("{begin}  The storage{host} was away for {} ({}).", length(outage), outage.kind.name());
     if let Some((lost, _)) = outage.lost {
-        let _ = write!(text, ": lease lost at {}", at(lost));
+        let _ = write!(text, " The host lost its leases at {}.", at(lost));
     }
     match outage.reset {
-        Some(Reset::Probably) => text += ", and the watchdog was left running: the host was probably reset",
+        Some(Reset::Probably) => text += " The watchdog was left running, so the host was probably reset.",
         Some(Reset::Booted(moment)) => {
-            let _ = write!(text, "; the host booted at {}", at(moment));
+            let _ = write!(text, " The host booted at {}.", at(moment));
         }
         None => {}
     }

@@ -1,5 +1,5 @@
-//! Compares the choices of LVM's `vgchange --setlockargs` at one setting, by runs of the engine under `sanlock_5_1`, and
-//! says whether fencing is worth it.
+//! Compares the choices of LVM's `vgchange --setlockargs` at one setting, by runs of the engine under `sanlock_5_1`,
+//! and says whether fencing is worth it.
 //!
 //! Each choice runs two scenarios, in which host A has a volume active and B keeps trying to activate it. In one, A
 //! loses power for good. In the other, A loses its storage for a while. The choice `persist` fences: B removes A's key
@@ -19,6 +19,19 @@ const DEFAULT: &str = "default";
 const FENCING: &str = "persist";
 /// Fencing, with nothing behind it.
 const FENCING_ALONE: &str = "persist,notimeout,nowatchdog";
+
+/// Says what fencing is, for the sentences of [`verdict`].
+pub const FENCING_MEANS: &str =
+    "With fencing, hosts lock a lost host out of the disk, and need not wait for its locks to expire.";
+
+/// Says in short what [`fencing_needs`] says.
+pub fn fencing_caution() -> String {
+    format!(
+        "Fencing has known ways to fail, which these runs do not cover, and some let two hosts write to one volume. \
+         Before you use it, read them with --verbose, and read `leaselab explain {}`.",
+        SET_UP_FENCING.name
+    )
+}
 
 /// Says what fencing needs to be safe.
 pub fn fencing_needs() -> String {
@@ -76,8 +89,8 @@ pub fn compare(setting: &Setting, retries: Retries, outage: f64, jobs: usize) ->
     Ok(choices)
 }
 
-/// Returns the median time for which the volume was out of use in a run, in seconds. `None`: in some run it did not come
-/// back.
+/// Returns the median time for which the volume was out of use in a run, in seconds. `None`: in some run it did not
+/// come back.
 fn out_of_use(runs: &[Observed]) -> Option<f64> {
     let total = |run: &Observed| {
         run.harm.total_downtimes().into_values().next().and_then(|(micros, is_over)| is_over.then_some(micros))
@@ -106,10 +119,12 @@ fn scenario(setting: &Setting, outage: Option<f64>) -> Result<Scenario, String> 
     Scenario::parse("lvm", "a failure of a host with a volume", &text).map_err(|bad| bad.what)
 }
 
-/// Says in one sentence whether fencing is worth it, by the figures of the `choices`. It speaks for no choice that gives
+/// Says whether fencing is worth it, by the figures of the `choices`. It speaks for no choice that gives
 /// up the timeout, because only fencing then keeps two hosts apart.
-pub fn verdict(choices: &[Choice]) -> String {
-    let of = |args, kill_command| choices.iter().find(|it| (it.lock_args, it.kill_command) == (args, kill_command));
+pub fn verdict(choices: &[Choice], outage_seconds: f64) -> String {
+    let of = |args, kill_command| {
+        choices.iter().find(|choice| (choice.lock_args, choice.kill_command) == (args, kill_command))
+    };
     let seconds = |args| of(args, false)?.lost_host_seconds;
     let Some((by_time, fenced)) = seconds(DEFAULT).zip(seconds(FENCING)).filter(|(by_time, fenced)| fenced < by_time)
     else {
@@ -117,15 +132,16 @@ pub fn verdict(choices: &[Choice]) -> String {
     };
     let resets = |args, kill_command| of(args, kill_command).is_some_and(|choice| choice.reset > 0.0);
     let of_resets = match (resets(DEFAULT, false), resets(DEFAULT, true)) {
-        (false, _) => "; this outage resets no host even without it",
+        (false, _) => "resets no host even without fencing",
         (true, false) => {
-            "; to avoid the reset in this outage, a kill command that makes the volumes unwritable is enough"
+            "needs no fencing: a kill command in lvm.conf that makes the volumes unwritable avoids the reset"
         }
-        (true, true) => "; it does not prevent the reset in this outage while hosts have their watchdog",
+        (true, true) => "resets the host with or without fencing, while hosts have their watchdog",
     };
     format!(
-        "Fencing is worth it only if {:.0} s matter: with --setlockargs persist, the volumes of a lost host are active again \
-         after {fenced:.0} s instead of {by_time:.0} s{of_resets}.",
+        "Fencing is worth it only if {:.0} s matter: with `vgchange --setlockargs persist`, the volumes of a lost host \
+         are active again after {fenced:.0} s instead of {by_time:.0} s. A simulated outage of {outage_seconds} s \
+         {of_resets}.",
         by_time.round() - fenced.round()
     )
 }

@@ -42,17 +42,19 @@ impl Retries {
 
     /// Returns the [`Retries::verdict`] as a sentence for the user who has this value.
     pub fn sentence(self, setting: &Setting) -> String {
-        format!("Your no_path_retry {self} with io_timeout {}: {}.", setting.io_timeout, self.verdict(setting))
+        format!("With io_timeout {}, your no_path_retry {self} {}.", setting.io_timeout, self.verdict(setting))
     }
 
-    /// Says "fits", or that the value is too low, or what the limit is and how often more retries end in a reset.
+    /// Says that the value fits, is too low, or is too high and how often it then ends in a reset. The value is the
+    /// subject of these words.
     pub fn verdict(self, setting: &Setting) -> String {
-        match self.fits(setting) {
-            true if setting.gives_up_early(self.count, POLLING_INTERVAL) => {
-                format!("too low, I/O can fail after {} s", self.queues_for())
-            }
-            true => "fits".to_owned(),
-            false => format!("limit {}, {:.1} % end in a reset", setting.most_retries(), self.resets_percent(setting)),
+        if !self.fits(setting) {
+            let (most, percent) = (setting.most_retries(), self.resets_percent(setting));
+            format!("is above {most}: {percent:.1} % end in a reset")
+        } else if setting.gives_up_early(self.count, POLLING_INTERVAL) {
+            format!("is too low: I/O can fail after {} s", self.queues_for())
+        } else {
+            "fits".to_owned()
         }
     }
 }
@@ -105,10 +107,11 @@ impl Danger {
         };
         let assumed =
             if setting == today && !answer.current.stated { " (assumed; --io-timeout states yours)" } else { "" };
-        let late = if answer.is_for_lvm { "A kill command cannot end" } else { "A VM cannot be killed" };
+        let late = if answer.is_for_lvm { "lvm.conf's kill command cannot finish" } else { "A VM cannot be killed" };
         let mut text = format!(
             "{late} while multipath queues its I/O, so the watchdog resets its whole host. With \
-             io_timeout {}{assumed}, the limit is {}. With {own}, {:.1} % of long outages end in a reset.",
+             io_timeout {}{assumed}, no_path_retry may be at most {}. With {own}, {:.1} % of long outages end in \
+             a reset.",
             setting.io_timeout,
             setting.most_retries(),
             own.resets_percent(&setting)

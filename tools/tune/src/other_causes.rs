@@ -92,7 +92,9 @@ pub(crate) fn elsewhere(records: &Records, has_failed: bool) -> Vec<Elsewhere> {
                     failed_join.get_or_insert_with(|| format!("a join of {name} failed with {result} at {}", first()));
                 }
                 Event::Left(name) if !has_failed => {
-                    left.get_or_insert_with(|| format!("processes were killed at {} to leave {name}", first()));
+                    left.get_or_insert_with(|| {
+                        format!("programs were killed at {}, to give up the leases in {name}", first())
+                    });
                 }
                 Event::OtherInvalid(name) => {
                     invalid
@@ -131,7 +133,7 @@ impl Finding {
                 format!("At {when}, {host} {did} in {lockspace}: {}. {}", cause.words(), next_step(*cause))
             }
             Finding::NoTimeout { lockspace, longest } => {
-                let outage = longest.as_ref().map(|it| format!(" Its storage was away for {}.", length(it)));
+                let outage = longest.as_ref().map(|outage| format!(" Its storage was away for {}.", length(outage)));
                 format!(
                     "Lockspace {lockspace} of {host} has NO_TIMEOUT.{} Whatever the io_timeout, an outage costs no lease \
                      there, and sanlock ends no process for it. The watchdog still resets the host, unless it joined \
@@ -192,21 +194,25 @@ pub fn left_out(evidence: &[Evidence]) -> Vec<String> {
         match one {
             Elsewhere::Storage(storage) if !storages.contains(&storage) => storages.push(storage),
             Elsewhere::Storage(_) => {}
-            Elsewhere::Lockspace(what) => others.push(format!("Not counted: on {}, {what}.", name(host))),
+            Elsewhere::Lockspace(what) => others.push(format!("Not counted as an outage: on {}, {what}.", name(host))),
             Elsewhere::Host(id, when) => _ = hosts.entry(*id).or_insert(when),
         }
     }
     // The files of a silent host tell more than those of the others.
     hosts.retain(|id, _| !evidence.iter().any(|host| host.has_failed && host.host_ids.contains(id)));
-    let storages =
-        storages.into_iter().map(|it| format!("Not counted: {it} failed, but no lockspace in the files is on it."));
+    let storages = storages
+        .into_iter()
+        .map(|storage| format!("Not counted as an outage: {storage} failed, but the files show no leases on it."));
     let hosts = hosts.into_iter().map(|(id, when)| {
-        format!("Not counted: host id {id} had stopped renewing by {when}. Only its own logs can show an outage there.")
+        format!(
+            "Not counted as an outage: host id {id} had stopped renewing by {when}. Only its own \
+ logs can show an outage there."
+        )
     });
     let mut all = storages.chain(hosts).chain(others).collect::<Vec<_>>();
     if all.len() > LISTED + 1 {
         let rest = all.split_off(LISTED).len();
-        all.push(format!("Not counted: {rest} more of these."));
+        all.push(format!("Not counted as an outage: {rest} more of these."));
     }
     all
 }

@@ -9,7 +9,7 @@ use crate::answer::{self, Answer, Outages, Row};
 use crate::formulas::queue;
 use crate::length::Length;
 use crate::multipath::{Danger, Retries};
-use crate::{plots, words};
+use crate::{instructions, plots, words};
 use text::html;
 use text::html::{Document, Html, Tone, command, compact_table, section, with_code};
 use text::number::counted;
@@ -58,14 +58,15 @@ impl Page<'_> {
         };
         let price_plot = if words::tells_rates(outages) { plots::by_price(answer) } else { Html::default() };
         let length_plot = plots::by_length(answer, outages);
-        let plots = match price_plot.as_str().is_empty() {
-            true => length_plot,
-            false => html!("<div class='two even'>{}{}</div>\n", price_plot, length_plot),
+        let plots = if price_plot.as_str().is_empty() {
+            length_plot
+        } else {
+            html!("<div class='two even'>{}{}</div>\n", price_plot, length_plot)
         };
         let warnings = words::warnings(answer, outages).into_iter().map(caution);
         let body = [
             warnings.collect(),
-            section(words::settings_title(answer), self.instructions()),
+            section("What to do", instructions::html(answer, outages)),
             availability,
             html!(
                 "<div class=three>{}{}{}</div>\n",
@@ -77,18 +78,33 @@ impl Page<'_> {
             plots,
             section("All settings compared", self.comparison_table()),
             section("If your storage is better or worse than you think", self.sensitivity_table()),
-            section("How to change it", words::steps_for_lvm(answer).map(|steps| steps.html()).unwrap_or_default()),
+            section(
+                "How to change it",
+                instructions::steps_for_lvm(answer).map(|steps| steps.html()).unwrap_or_default(),
+            ),
             // The terminal's text continues a long item on an indented line. A browser breaks it by its own width.
             section("What this is based on", plain(&self.seen.replace("\n      ", " "))),
             section("See it yourself", command(self.again)),
         ];
+        let (tone, status, headline, mut lead) = self.opening();
+        lead.push(words::IO_TIMEOUT_MEANS.to_owned());
+        let size = cluster.machines.map_or(String::new(), |machines| {
+            format!("{}, {} on each", counted(u64::from(cluster.hosts), "host"), counted(u64::from(machines), "VM"))
+        });
+        let about = ["Timeouts for sanlock and its storage", size.as_str()];
+        Document { tone, about, status, headline: &headline, lead: &lead, body: Html::from_iter(body) }.text()
+    }
+
+    /// Returns the tone, the status, the headline, and the paragraphs below it.
+    fn opening(&self) -> (Tone, &'static str, String, Vec<String>) {
+        let Page { answer, outages, cluster, .. } = self;
         // A dangerous no_path_retry comes before the recommendation.
         let (own, recommendation) = (cluster.no_path_retry.map(Retries::new), words::headline(answer, outages));
         let recommendation = match words::harm(answer, outages, own) {
             Some(harm) => format!("{harm}. {recommendation}"),
             None => recommendation,
         };
-        let (tone, status, headline, lead) = match own.and_then(|own| Danger::of(answer, own)) {
+        match own.and_then(|own| Danger::of(answer, own)) {
             Some(Danger { headline, text }) => {
                 (Tone::Bad, "Dangerous setting", headline, vec![text, format!("{recommendation}. {}.", answer.why)])
             }
@@ -104,12 +120,7 @@ impl Page<'_> {
                 };
                 (tone, status, recommendation, [format!("{}.", answer.why)].into_iter().chain(fits).collect())
             }
-        };
-        let size = cluster.machines.map_or(String::new(), |machines| {
-            format!("{}, {} on each", counted(u64::from(cluster.hosts), "host"), counted(u64::from(machines), "VM"))
-        });
-        let about = ["Timeouts for sanlock and multipath", size.as_str()];
-        Document { tone, about, status, headline: &headline, lead: &lead, body: Html::from_iter(body) }.text()
+        }
     }
 
     /// Converts a yearly rate of one host into the number of affected machines in the cluster, as text. `None`: the
@@ -143,9 +154,10 @@ impl Page<'_> {
     /// `figure` does not know the number.
     fn before_and_after(&self, figure: impl Fn(&Row) -> Option<String>, unit: &str, text: &str) -> Option<Html> {
         let (today, chosen) = (self.answer.current_row(), self.answer.chosen_row());
-        let before = match today == chosen {
-            true => String::new(),
-            false => format!(" With io_timeout {}: {} {unit}.", today.setting.io_timeout, figure(today)?),
+        let before = if today == chosen {
+            String::new()
+        } else {
+            format!(" With io_timeout {}, the figure is {} {unit}.", today.setting.io_timeout, figure(today)?)
         };
         let with = chosen.setting.io_timeout;
         Some(html!(
@@ -218,9 +230,12 @@ impl Page<'_> {
     fn comparison_table(&self) -> Html {
         // Returns the titles and the cells of a row. A rate without an interval is assumed, and any other is from logs.
         let columns = |row: &Row| {
-            let lost = row.kills.filter(|_| words::tells_rates(self.outages)).map(|rate| match rate.low == rate.high {
-                true => words::how_often(rate.estimate),
-                false => format!("at most {}", words::how_often(rate.high)),
+            let lost = row.kills.filter(|_| words::tells_rates(self.outages)).map(|rate| {
+                if rate.low == rate.high {
+                    words::how_often(rate.estimate)
+                } else {
+                    format!("at most {}", words::how_often(rate.high))
+                }
             });
             // A phone shows only the first four columns.
             let all = [
@@ -230,12 +245,15 @@ impl Page<'_> {
                     (lost.is_none() && row.survived.is_none()).then(|| format!("{:.0} s", row.survives)),
                 ),
                 ("A host loses its leases", lost),
-                ("Your outages survived", row.survived.map(|it| format!("{it} of {}", self.outages.logged().len()))),
-                ("Takeover after a crash", Some(format!("{:.0} s", row.next_owner[0]))),
-                ("Limit of no_path_retry", Some(row.most_retries.to_string())),
+                (
+                    "Your outages survived",
+                    row.survived.map(|count| format!("{count} of {}", self.outages.logged().len())),
+                ),
+                ("Failover after a crash", Some(format!("{:.0} s", row.next_owner[0]))),
+                ("Highest safe no_path_retry", (!self.answer.is_on_nfs()).then(|| row.most_retries.to_string())),
                 ("VMs killed per year", self.machines_killed(row)),
                 ("VMs paused per year", self.machines_paused(row)),
-                ("1 in 100 waits longer than", Some(format!("{:.0} s", row.next_owner[2]))),
+                ("1 failover in 100 takes over", Some(format!("{:.0} s", row.next_owner[2]))),
             ];
             all.into_iter()
                 .filter_map(|(title, cell)| Some((title, html!("{}", cell?))))
@@ -275,19 +293,5 @@ impl Page<'_> {
             table,
             warning(longest).filter(|_| !self.answer.is_for_lvm).map(caution).unwrap_or_default()
         )
-    }
-
-    /// Lists the settings to make on each host, and how to change them without harm. Empty if no io_timeout is
-    /// recommended.
-    fn instructions(&self) -> Html {
-        if let Some(plan) = &self.answer.plan {
-            return plan.html();
-        }
-        let places = words::places(self.answer).into_iter().map(|words::Place { of, setting, place }| {
-            html!("<dt>{}</dt><dd><code>{}</code></dd><dd>{}</dd>\n", of, setting, place)
-        });
-        let cautions = with_code(&words::cautions(self.answer));
-        let text = html!("<dl class=places>{}</dl><p class=caution>{}</p>", places.collect::<Html>(), cautions);
-        if self.answer.recommended.is_some() { text } else { Html::default() }
     }
 }

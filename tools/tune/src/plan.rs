@@ -6,15 +6,17 @@ mod steps;
 
 use crate::answer::{Answer, Outages};
 use crate::evidence::USUAL_IO_TIMEOUT;
+use crate::instructions::{Detail, bullets, items};
 use crate::multipath::Retries;
 use crate::proof::Proof;
 use crate::scenario::Trial;
 use crate::statement::Statement;
 use crate::wait::Wait;
-use crate::words::changes;
+use crate::words::price;
 use scenarios::{Product, ProfileName, Transport};
 use serde_json::{Value, json};
 use settings::Entry;
+use steps::Limit;
 use text::html;
 use text::html::{Html, with_code};
 use text::wrap::{labelled, paragraph};
@@ -29,17 +31,21 @@ pub struct Plan {
     entries: Vec<Entry>,
     /// The wait that the hosts are taken to have today, if the user has not stated it.
     assumed: Option<Wait>,
-    /// What the user must avoid, in sentences.
-    caution: String,
+    /// Whether any of today's values must change.
+    needs_change: bool,
+    /// Whether that is so for the io_timeout.
+    changes_io_timeout: bool,
+    /// Which wait for the storage is dangerous, in a sentence.
+    caution: &'static str,
     steps: Vec<String>,
     /// What the settings cannot save, in sentences.
-    limits: Vec<String>,
+    limits: Vec<Limit>,
     /// If no setting is safe: what would help.
     remedies: Vec<String>,
 }
 
-/// Returns the longest io_timeout with which a host that joins waits long enough for a healthy owner. sanlock 5.1.1 waits
-/// only for the watchdog's timeout, and an owner renews every two io_timeouts. `None`: there is no such limit.
+/// Returns the longest io_timeout with which a host that joins waits long enough for a healthy owner. sanlock 5.1.1
+/// waits only for the watchdog's timeout, and an owner renews every two io_timeouts. `None`: there is no such limit.
 fn longest_safe(statement: &Statement, watchdog: f64) -> Option<u32> {
     // lvmlockd does not wait for an owner.
     let is_exposed = statement.site.profile == ProfileName::Sanlock51 && statement.site.product != Product::Lvm;
@@ -47,8 +53,8 @@ fn longest_safe(statement: &Statement, watchdog: f64) -> Option<u32> {
 }
 
 /// Tests the recommendation on the cluster of the answer's statement, and gives the answer its plan. Takes the
-/// recommendation back if it is not safe. Does nothing without a statement, or if too little is known about outages. `own`
-/// is the user's `no_path_retry`, and `jobs` the number of threads.
+/// recommendation back if it is not safe. Does nothing without a statement, or if too little is known about outages.
+/// `own` is the user's `no_path_retry`, and `jobs` the number of threads.
 ///
 /// # Errors
 ///
@@ -78,15 +84,17 @@ pub fn add_to(answer: &mut Answer, outages: &Outages, own: Option<Retries>, jobs
         answer.recommend(None, outages);
         (answer.why, plan.remedies) = (why, remedies);
     } else {
-        let needs_change =
-            changes(answer) || !proof.necessary.is_empty() || trial.today.1.can_reset_on_version_4(&trial.today.0);
+        plan.changes_io_timeout = answer.changes_io_timeout();
+        plan.needs_change = plan.changes_io_timeout
+            || !proof.necessary.is_empty()
+            || trial.today.1.can_reset_on_version_4(&trial.today.0);
         plan.entries = settings::entries(&statement, &trial, &proof.necessary);
         plan.assumed = own.is_none().then_some(trial.today.1);
-        plan.caution = settings::caution(&trial, changes(answer));
-        plan.steps = steps::steps(&statement, &trial, changes(answer), needs_change);
+        plan.caution = settings::caution(&trial);
+        plan.steps = steps::steps(&statement, &trial, plan.changes_io_timeout, plan.needs_change);
         plan.limits = steps::limits(&statement, &trial, &proof);
         if matches!(outages, Outages::ToSurvive { .. }) && answer.recommended >= Some(answer.current.seconds) {
-            answer.why = price(&trial);
+            answer.why = price(&trial.today.0, &trial.advised.0);
         }
     }
     answer.plan = Some(Plan { proof: Some(proof), ..plan });
@@ -103,16 +111,7 @@ fn lower_to(answer: &mut Answer, outages: &Outages, safe: u32) {
         && f64::from(safe) >= USUAL_IO_TIMEOUT
     {
         answer.recommend(Some(safe), outages);
-        answer.why = format!("Today's is not safe. {}", refusal::newcomer_reason(safe));
-    }
-}
-
-/// Says what the recommended io_timeout costs, without a full stop.
-fn price(trial: &Trial) -> String {
-    let [old, new] = [trial.today.0, trial.advised.0].map(|setting| setting.next_owner(0.5).round());
-    match old == new {
-        true => format!("A lease of a dead host is free after about {new} s"),
-        false => format!("A lease of a dead host is then free after about {new} s instead of {old} s"),
+        answer.why = format!("Today's io_timeout is not safe. {}", refusal::newcomer_reason(safe));
     }
 }
 
@@ -123,7 +122,9 @@ impl Plan {
             proof: None,
             entries: Vec::new(),
             assumed: None,
-            caution: String::new(),
+            needs_change: false,
+            changes_io_timeout: false,
+            caution: "",
             steps: Vec::new(),
             limits: Vec::new(),
             remedies: Vec::new(),
@@ -147,72 +148,107 @@ impl Plan {
     }
 
     /// Returns what the settings cannot save, in sentences.
-    pub(crate) fn limits(&self) -> &[String] {
-        &self.limits
+    pub(crate) fn limits(&self) -> impl Iterator<Item = String> {
+        self.limits.iter().map(|limit| limit.text.clone())
     }
 
-    /// Says how much time is allowed for the reconnect, and where that figure comes from.
-    pub fn reconnect_sentence(&self) -> String {
+    /// Returns words for the time that is allowed for the reconnect, and for where that figure comes from.
+    pub fn assumed_reconnect(&self) -> String {
         let source = match self.statement.site.storage {
-            _ if self.statement.reconnect.is_some() => ", as you have stated",
-            Transport::Nfs => ". Behind a router, state more with --reconnect",
-            Transport::Iscsi => ", as in one set-up. --reconnect states yours",
-            _ => ", an estimate. --reconnect states yours",
+            _ if self.statement.reconnect.is_some() => "as you have stated",
+            Transport::Nfs => "behind a router, raise --reconnect",
+            Transport::Iscsi => "as in one set-up; see --reconnect",
+            _ => "an estimate; see --reconnect",
         };
-        format!("Hosts get {} s more to reconnect{source}.", self.statement.reconnect_seconds())
+        format!("{} s more for hosts to reconnect ({source})", self.statement.reconnect_seconds())
     }
 
     /// Says what was run. `None`: the advice has not passed.
-    pub fn tested(&self) -> Option<String> {
+    pub fn tested(&self, detail: Detail) -> Option<String> {
         let proof = self.proof.as_ref().filter(|_| self.is_safe())?;
         let Proof { hosts, joins, outages, host_losses, .. } = proof;
-        let release = self.statement.site.release();
-        Some(format!(
-            "Simulated with {hosts} hosts and sanlock {release}: {outages} outages, {host_losses} lost hosts and {joins} joins \
-             passed."
-        ))
+        let mut text = format!(
+            "The advice passed only a simulation of {hosts} hosts with sanlock {}",
+            self.statement.site.release()
+        );
+        if detail == Detail::Verbose {
+            text += &format!(" ({outages} outages, {host_losses} lost hosts and {joins} joins)");
+        }
+        Some(text + ".")
     }
 
-    /// Returns the settings, the steps and the limits for a terminal, or else what would help. `is_verbose` adds where
-    /// each setting counts.
-    pub fn text(&self, is_verbose: bool) -> String {
+    /// Returns the settings, the steps and the limits for a terminal, or else what would help.
+    pub(crate) fn text(&self, detail: Detail) -> String {
         if !self.is_safe() {
-            let remedies = self.remedies.iter().map(|remedy| labelled("* ", remedy));
-            return format!("What would help:\n{}", remedies.collect::<String>());
+            return format!("What to do. {}\n{}", self.before_remedies(), bullets(&self.remedies));
         }
-        let mut text = self.entries.iter().map(Entry::line).collect::<String>();
-        text += &paragraph(&self.caution, "", "");
-        for (number, step) in (1..).zip(&self.steps) {
-            text += &labelled(&format!("{number}. "), step);
-        }
-        if !self.limits.is_empty() {
-            text += &paragraph(&self.limits.join(" "), "", "");
-        }
-        if is_verbose {
-            text.extend(self.details().iter().map(|detail| format!("\n{}", paragraph(detail, "", ""))));
+        let has_steps = detail != Detail::Brief;
+        let mut text = paragraph(&format!("What to do. {}", self.introduction(has_steps)), "", "");
+        text += &bullets(&self.settings());
+        if has_steps {
+            text += if self.needs_change { "\nTake these steps, in this order:\n" } else { "\n" };
+            for (number, step) in (1..).zip(&self.steps) {
+                text += &labelled(&format!("{number}. "), step);
+            }
             text.push('\n');
+        }
+        let mut cautions = vec![self.caution];
+        for limit in &self.limits {
+            if has_steps || !limit.is_minor {
+                cautions.push(&limit.text);
+            }
+        }
+        text += &paragraph(&cautions.join(" "), "", "");
+        if detail == Detail::Verbose {
+            for details in self.details() {
+                text += &format!("\n{}", paragraph(&details, "", ""));
+            }
         }
         text
     }
 
+    /// Returns the sentences that lead to the list of settings. `has_steps`: whether the steps follow it.
+    fn introduction(&self, has_steps: bool) -> String {
+        if !self.needs_change {
+            return "Only check that each host has these settings:".to_owned();
+        }
+        let steps = if has_steps { "the steps below" } else { "the steps that tune prints without --scenario" };
+        if self.changes_io_timeout {
+            format!("Never change hosts one by one, or two can own one lease. Follow {steps} to make these settings:")
+        } else {
+            format!("Follow {steps} to make these settings:")
+        }
+    }
+
+    fn before_remedies(&self) -> &'static str {
+        if self.remedies.len() > 1 { "One of these changes would help:" } else { "This change would help:" }
+    }
+
+    fn settings(&self) -> Vec<String> {
+        self.entries.iter().map(Entry::sentence).collect()
+    }
+
     /// Returns a paragraph about each setting, and about the timeouts that stay.
     fn details(&self) -> Vec<String> {
-        let fixed = self.statement.is_ovirt().then(|| steps::FIXED_IN_OVIRT.to_owned());
-        self.entries.iter().map(Entry::details).chain(fixed).collect()
+        let mut details = self.entries.iter().map(Entry::details).collect::<Vec<_>>();
+        if self.statement.is_ovirt() {
+            details.push(steps::FIXED_IN_OVIRT.to_owned());
+        }
+        details
     }
 
     /// Returns [`Plan::text`] for a page, without the limits, which stand at its top.
     pub(crate) fn html(&self) -> Html {
-        let items = |texts: &[String]| texts.iter().map(|text| html!("<li>{}</li>", with_code(text))).collect::<Html>();
         if !self.is_safe() {
-            return html!("<ul>{}</ul>", items(&self.remedies));
+            return html!("<p>{}</p><ul>{}</ul>", self.before_remedies(), items(&self.remedies));
         }
         html!(
-            "<dl class=places>{}</dl><p class=caution>{}</p><ol>{}</ol><p>{}</p><ul class=small>{}</ul>",
-            self.entries.iter().map(Entry::html).collect::<Html>(),
-            with_code(&self.caution),
+            "<p>{}</p><ul>{}</ul><p class=caution>{}</p><ol>{}</ol>\
+             <details><summary>Where each setting counts</summary><ul class=small>{}</ul></details>",
+            self.introduction(true),
+            items(&self.settings()),
+            with_code(self.caution),
             items(&self.steps),
-            self.tested().unwrap_or_default(),
             items(&self.details())
         )
     }

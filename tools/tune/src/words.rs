@@ -3,18 +3,27 @@
 //! The length of an outage is known only as a range.
 
 use crate::advice::{Advice, limit, survives, warning};
-use crate::answer::{Answer, IO_TIMEOUTS, LATENCY_MARGIN, Outages, Settings, YEAR, poisson};
-use crate::evidence::{Clock, Outage, USUAL_IO_TIMEOUT};
+use crate::answer::{Answer, IO_TIMEOUTS, LATENCY_MARGIN, Outages, YEAR, poisson};
+use crate::evidence::{Clock, Outage};
+use crate::formulas::Setting;
 use crate::multipath::Retries;
 use crate::wait::Wait;
-use explain::procedures::{Instructions, NEW_TIMEOUT, Names};
-use explain::settings as table;
 use inputs::moment::date_words;
 use text::number::counted;
-use text::wrap::paragraph;
+
+/// Explains the setting that each answer is about.
+pub const IO_TIMEOUT_MEANS: &str = "io_timeout is how long sanlock waits for one I/O.";
 
 /// The shortest time from which a rate per year can be estimated, in seconds.
 const ENOUGH: f64 = 30.0 * 86_400.0;
+
+/// Joins items as in a sentence: `a and b`, `a, b, and c`.
+pub fn listed(items: &[String]) -> String {
+    match items {
+        [first @ .., last] if first.len() > 1 => format!("{}, and {last}", first.join(", ")),
+        _ => items.join(" and "),
+    }
+}
 
 /// Writes a number of seconds in a suitable unit.
 pub fn duration(seconds: f64) -> String {
@@ -55,9 +64,10 @@ fn longest(outages: &[Outage]) -> Option<&Outage> {
 /// they do no harm, or that is not known.
 pub fn harm(answer: &Answer, outages: &Outages, own: Option<Retries>) -> Option<String> {
     let (today, current) = (answer.current_row(), answer.current.seconds);
-    let (does, can) = match answer.is_for_lvm {
-        true => ("costs each host its locks", "can cost a host its locks"),
-        false => ("kills each VM that has a lease", "can kill VMs that have a lease"),
+    let (does, can) = if answer.is_for_lvm {
+        ("costs each host its locks", "can cost a host its locks")
+    } else {
+        ("kills each VM that has a lease", "can kill VMs that have a lease")
     };
     if let Some(seconds) = outages.stated_length() {
         let stated = ((seconds - answer.reconnect) * 1e3).round() / 1e3;
@@ -82,8 +92,10 @@ pub fn harm(answer: &Answer, outages: &Outages, own: Option<Retries>) -> Option<
         0 => String::new(),
         count => format!(", and was probably reset in {count}"),
     };
-    (lost > 0)
-        .then(|| format!("A host lost its leases in {lost} of {}{resets}", counted(logged.len() as u64, "outage")))
+    if lost == 0 {
+        return None;
+    }
+    Some(format!("A host lost its leases in {lost} of {}{resets}", counted(logged.len() as u64, "outage")))
 }
 
 /// Returns the answer in a few words, without a full stop. It is an order only if the rate of lost leases is known.
@@ -124,115 +136,125 @@ pub(crate) fn how_often(rate: f64) -> String {
     }
 }
 
-/// Returns the reason for the recommendation, or the reason why there is none. `everything` has the words for all
-/// outages seen.
+/// Says what a change of the timeouts does to a failover, without a full stop.
+pub fn price(old: &Setting, new: &Setting) -> String {
+    let [old, new] = [old, new].map(|setting| setting.next_owner(0.5));
+    let effect = match new.round() - old.round() {
+        0.0 => return format!("A lease of a dead host is free after about {new:.0} s"),
+        0.0.. => "The price is a slower failover",
+        _ => "A failover becomes faster",
+    };
+    format!("{effect}: a lease of a dead host is free after about {new:.0} s instead of {old:.0} s")
+}
+
+/// Returns the reason for the recommendation, or the reason why there is none, without a full stop. `everything` has
+/// the words for all outages seen.
 pub(crate) fn reason(answer: &Answer, outages: &Outages, everything: &str) -> String {
-    let (accepted, advice) = (answer.accepted, outages.advice(answer.current.seconds));
-    let advice = advice.as_ref();
-    let next_owner = |io_timeout: u32| {
-        let row = answer.rows.iter().find(|row| row.setting.io_timeout as u32 == io_timeout);
-        row.map_or(0.0, |row| row.next_owner[0])
-    };
-    let current = answer.current.seconds;
-    // The price of a longer io_timeout, or the benefit of a shorter one.
-    let price = |io_timeout: u32| match io_timeout == current {
-        true => format!("A lease of a dead host is free after about {:.0} s", next_owner(current)),
-        false => format!(
-            "With it, a lease of a dead host is free after about {:.0} s instead of {:.0} s",
-            next_owner(io_timeout),
-            next_owner(current)
-        ),
-    };
-    // Describe the longest outage in the files.
-    let seen = longest(outages.logged()).map(|outage| {
-        let on =
-            if outage.clock == Clock::Dates { format!(", on {}", date_words(outage.begins.1)) } else { String::new() };
-        let open = if outage.ends.1.is_none() { "; no line shows its end" } else { "" };
-        format!("longest outage {}{on}{open}", length(outage))
-    });
-    // The search begins at the floor, so that io_timeout is not known to be the shortest.
-    let meets_rate = |io_timeout: u32, condition: &str| {
-        let rate = format!("a host loses its lease at most {accepted} times per year, {condition}");
-        let limited_by = match answer.current.slowest_io {
-            _ if io_timeout > answer.current.floor() => {
-                return format!("io_timeout {io_timeout} is the shortest with which {rate}.");
-            }
-            None => {
-                "A shorter one needs evidence about latency: add output of fio or of sanlock client renewal".to_owned()
-            }
-            Some(_) => format!(
-                "It is not lowered below {} s, nor below {LATENCY_MARGIN} times the slowest measured I/O",
-                IO_TIMEOUTS[0]
-            ),
-        };
-        format!("With io_timeout {io_timeout}, {rate}. {limited_by}.")
-    };
-    match (answer.recommended, outages) {
-        (Some(io_timeout), Outages::ToSurvive { .. }) => {
-            format!("{} {}", advice.map(Advice::reason).unwrap_or_default(), price(io_timeout))
+    let Some(io_timeout) = answer.recommended else { return reason_for_none(answer, outages) };
+    let advice = outages.advice(answer.current.seconds);
+    let finding = match outages {
+        Outages::ToSurvive { .. } => advice.as_ref().map(Advice::reason).unwrap_or_default(),
+        Outages::Assumed { .. } => {
+            let rate = meets_rate(answer, io_timeout, "if outages are as assumed");
+            misses_stated_length(answer, outages, advice.as_ref()).unwrap_or_default() + &rate
         }
-        (Some(io_timeout), Outages::Assumed { .. }) => {
-            let missed = outages.stated_length().filter(|seconds| *seconds > answer.chosen_row().survives);
-            let missed = missed.zip(advice).map(|(seconds, advice)| {
-                let other = match advice.outlasting {
-                    None => format!("io_timeout {}", advice.io_timeout),
-                    Some(_) => format!("no io_timeout up to {}", limit(current)),
-                };
-                format!("It does not survive each outage of {seconds} s; {other} does. ")
-            });
-            let rate = meets_rate(io_timeout, "if outages are as assumed");
-            format!("{}{rate} {}", missed.unwrap_or_default(), price(io_timeout))
-        }
-        (Some(io_timeout), _) if answer.is_proven() => {
-            let seen = seen.unwrap_or("no outage was seen".to_owned());
+        _ if answer.is_proven() => {
+            let mut text = meets_rate(answer, io_timeout, &format!("with 95 % confidence ({})", longest_seen(outages)));
             // A rate may be acceptable although an outage in the logs would cost leases again.
-            let rare = advice.filter(|advice| advice.deciding().any(|outage| !survives(io_timeout, outage)));
-            let rare = rare.map(|advice| {
-                format!("It does not survive all that was seen. For that: {}. {} ", advice.title(), advice.reason())
-            });
+            if let Some(advice) = &advice
+                && advice.deciding().any(|outage| !survives(io_timeout, outage))
+            {
+                let (title, reason) = (advice.title(), advice.reason());
+                text += &format!(" It does not survive all that was seen. For that: {title}. {reason}");
+            }
+            text
+        }
+        _ => survives_the_logs(answer, io_timeout, outages, everything),
+    };
+    format!("{finding} {}", price(&answer.current_row().setting, &answer.chosen_row().setting))
+}
+
+fn reason_for_none(answer: &Answer, outages: &Outages) -> String {
+    let limit = limit(answer.current.seconds);
+    match outages {
+        Outages::Unknown => {
+            "The right io_timeout depends on how long your storage can be away, and nothing here says that".to_owned()
+        }
+        Outages::Assumed { .. } => format!(
+            "With such outages, a host loses its leases more than {} times per year with every io_timeout up to \
+             {limit}, the longest that tune tries",
+            answer.accepted
+        ),
+        Outages::ToSurvive { .. } => {
+            let longest = Setting { io_timeout: f64::from(limit), ..answer.current_row().setting };
             format!(
-                "{} {}{}",
-                meets_rate(io_timeout, &format!("95 % sure ({seen})")),
-                rare.unwrap_or_default(),
-                price(io_timeout)
+                "Even io_timeout {limit}, the longest that tune tries, survives only {:.0} s. With it, a lease of a \
+                 dead host is free only after about {:.0} s",
+                longest.survives(),
+                longest.next_owner(0.5)
             )
         }
-        // Nothing is proven, so this is the shortest io_timeout that survives the outages seen.
-        (Some(io_timeout), _) => {
-            let (seen, all) = (seen.unwrap_or_default(), outages.logged().len());
-            let has = if answer.current.stated { "which these hosts have," } else { "the usual one," };
-            // The words depend on whether an outage outlasts every io_timeout, and on whether the hosts must change.
-            let finding = match (advice.and_then(Advice::doubt), io_timeout == current) {
-                (None, true) => format!("io_timeout {io_timeout}, {has} survives {everything} ({seen})."),
-                (None, false) => format!("io_timeout {io_timeout} would have survived {everything} ({seen})."),
-                (Some(doubt), true) => format!("Keep io_timeout {io_timeout}, {has} for now ({seen}). {doubt}"),
-                (Some(doubt), false) => format!(
-                    "io_timeout {io_timeout} would have survived {} of {all} outages ({seen}). {doubt}",
-                    answer.chosen_row().survived.unwrap_or_default()
-                ),
-            };
-            format!("{finding} {}", price(io_timeout))
-        }
-        (None, Outages::Unknown) => {
-            "No io_timeout is recommended: nothing here tells how often your storage is away, and for \
-                                     how long. Give sanlock.log of several hosts, or the outage to survive: --length 90s"
-                .to_owned()
-        }
-        (None, Outages::Assumed { .. }) => format!(
-            "No io_timeout is recommended: with such outages a host loses its lease more than {accepted} times per \
-             year, with every io_timeout up to {}, where the search ends",
-            limit(current)
+        Outages::Seen { .. } => "So they give no reason to change the io_timeout".to_owned(),
+    }
+}
+
+/// Describes the longest outage in the files, as a clause.
+fn longest_seen(outages: &Outages) -> String {
+    let Some(outage) = longest(outages.logged()) else { return "no outage was seen".to_owned() };
+    let mut text = format!("the longest outage lasted {}", length(outage));
+    if outage.clock == Clock::Dates {
+        text += &format!(", on {}", date_words(outage.begins.1));
+    }
+    if outage.ends.1.is_none() {
+        text += "; no line shows its end";
+    }
+    text
+}
+
+/// Says that an io_timeout keeps the lost leases within the accepted rate, under a `condition`.
+fn meets_rate(answer: &Answer, io_timeout: u32, condition: &str) -> String {
+    let rate = format!("a host loses its leases at most {} times per year, {condition}", answer.accepted);
+    if io_timeout > answer.current.floor() {
+        return format!("io_timeout {io_timeout} is the shortest with which {rate}.");
+    }
+    // The search begins at the floor, so that io_timeout is not known to be the shortest.
+    let limited_by = match answer.current.slowest_io {
+        None => "To advise a shorter one, tune must know how fast your storage is: give it output of fio or of \
+                 `sanlock client renewal`"
+            .to_owned(),
+        Some(_) => format!(
+            "tune advises no less than {} s, and no less than {LATENCY_MARGIN} times the slowest measured I/O",
+            IO_TIMEOUTS[0]
         ),
-        (None, Outages::ToSurvive { .. }) => format!(
-            "The search ends at io_timeout {}, which survives {:.0} s. With it, a lease of a dead host is free only after \
-             about {:.0} s",
-            limit(current),
-            answer.rows.last().map_or(0.0, |row| row.survives),
-            next_owner(limit(current))
+    };
+    format!("With io_timeout {io_timeout}, {rate}. {limited_by}.")
+}
+
+/// Says that the recommended io_timeout does not survive the longest stated outage. `None`: it does.
+fn misses_stated_length(answer: &Answer, outages: &Outages, advice: Option<&Advice>) -> Option<String> {
+    let seconds = outages.stated_length().filter(|seconds| *seconds > answer.chosen_row().survives)?;
+    let advice = advice?;
+    let other = match advice.outlasting {
+        None => format!("io_timeout {}", advice.io_timeout),
+        Some(_) => format!("no io_timeout up to {}", limit(answer.current.seconds)),
+    };
+    Some(format!("It does not survive each outage of {seconds} s; {other} does. "))
+}
+
+/// Says which of the logged outages an io_timeout survives.
+fn survives_the_logs(answer: &Answer, io_timeout: u32, outages: &Outages, everything: &str) -> String {
+    let (seen, all) = (longest_seen(outages), outages.logged().len());
+    let has = if answer.current.stated { "which these hosts have," } else { "the usual one," };
+    let doubt = outages.advice(answer.current.seconds).and_then(|advice| advice.doubt());
+    // The words depend on whether an outage outlasts every io_timeout, and on whether the hosts must change.
+    match (doubt, io_timeout == answer.current.seconds) {
+        (None, true) => format!("io_timeout {io_timeout}, {has} survives {everything} ({seen})."),
+        (None, false) => format!("io_timeout {io_timeout} would have survived {everything} ({seen})."),
+        (Some(doubt), true) => format!("Keep io_timeout {io_timeout}, {has} for now ({seen}). {doubt}"),
+        (Some(doubt), false) => format!(
+            "io_timeout {io_timeout} would have survived {} of {all} outages ({seen}). {doubt}",
+            answer.chosen_row().survived.unwrap_or_default()
         ),
-        (None, Outages::Seen { .. }) => {
-            "No outage was seen, so nothing speaks for another io_timeout than the one that you have".to_owned()
-        }
     }
 }
 
@@ -254,12 +276,12 @@ pub fn certainty(answer: &Answer, outages: &Outages) -> Option<String> {
     }
     // The upper end of the interval of lost leases, for the recommended io_timeout.
     let most = answer.recommended.and(answer.chosen_row().kills).map(|kills| kills.high);
-    let more = "sanlock writes nothing while all is well, so say how long a log was kept (--observed 8760h), and give the logs \
-                of many hosts.";
+    let more = "sanlock logs nothing while all is well, so say how long the logs were kept, as in `--observed 365d`, \
+                and give those of many hosts.";
     Some(match most.filter(|_| tells_rates(outages)) {
         Some(most) => format!(
-            "With it a host loses its lease at most {most:.1} times per year, 95 % sure. To be sure of {} takes {} of \
-             all hosts together. {more}",
+            "It is 95 % sure that a host then loses its leases at most {most:.1} times per year. To be as sure of {} \
+             times takes {} of logs (the time of all hosts added up). {more}",
             answer.accepted,
             // So many host-years without a lost lease would bring the upper end down to the accepted rate.
             duration(poisson(0).1 / answer.accepted * YEAR)
@@ -268,101 +290,8 @@ pub fn certainty(answer: &Answer, outages: &Outages) -> Option<String> {
     })
 }
 
-/// Where the users of one product set a timeout.
-pub(crate) struct Place {
-    /// The product.
-    pub(crate) of: &'static str,
-    /// The text to enter.
-    pub(crate) setting: String,
-    /// The file or command into which it goes.
-    pub(crate) place: String,
-}
-
-/// Returns the settings of the recommendation for each product. Empty without a recommendation.
-pub(crate) fn places(answer: &Answer) -> Vec<Place> {
-    let Some((io_timeout, settings)) = answer.recommended.zip(answer.settings) else { return Vec::new() };
-    let Settings { no_path_retry, polling_interval, spm_watchdog_interval, nfs_timeo, nfs_retrans } = settings;
-    let place = |setting: &table::Setting, value: u32| Place {
-        of: setting.program,
-        setting: setting.line(value),
-        place: setting.place.to_owned(),
-    };
-    let mut lvm = Place { of: "LVM, Incus", ..place(&table::LVMLOCKD_IO_TIMEOUT, io_timeout) };
-    let mut retries = place(&table::NO_PATH_RETRY, no_path_retry);
-    retries.place += &format!("; never above {}", answer.chosen_row().most_retries);
-    let polling = place(&table::POLLING_INTERVAL, polling_interval);
-    if answer.is_for_lvm {
-        return vec![lvm, retries, polling];
-    }
-    if changes(answer) {
-        lvm.place += &format!("; explain {}", NEW_TIMEOUT.name);
-    }
-    let mut interval = place(&table::VDSM_WATCHDOG_INTERVAL, spm_watchdog_interval);
-    interval.place += "; only recommended";
-    let mount = Place {
-        of: table::NFS_TIMEO.program,
-        setting: format!("{},{}", table::NFS_TIMEO.line(nfs_timeo), table::NFS_RETRANS.line(nfs_retrans)),
-        place: "soft; in oVirt, fields of the domain".to_owned(),
-    };
-    vec![
-        place(&table::VDSM_IO_TIMEOUT, io_timeout),
-        interval,
-        lvm,
-        place(&table::LIBVIRT_IO_TIMEOUT, io_timeout),
-        place(&table::ADD_LOCKSPACE_IO_TIMEOUT, io_timeout),
-        mount,
-        retries,
-        polling,
-    ]
-}
-
-/// What vdsm's documentation says about other io_timeouts.
-pub(crate) const OVIRT_UNTESTED: &str = "oVirt is tested only with io_timeout 10.";
-
-/// Says what to mind with the recommended settings, and how to change the io_timeout without harm.
-pub(crate) fn cautions(answer: &Answer) -> String {
-    let row = answer.chosen_row();
-    let mut text =
-        "Put the last two into a file in /etc/multipath/conf.d; only a boot disk keeps `queue`. If I/O waits \
-                    longer, the watchdog can reset hosts."
-            .to_owned();
-    if changes(answer) {
-        text +=
-            " While hosts have different io_timeouts, two can own one lease. So stop the lockspace on all hosts first.";
-        if answer.is_for_lvm {
-            text += " `leaselab explain new-timeout` has the steps.";
-        }
-    }
-    if !answer.is_for_lvm && row.setting.io_timeout != USUAL_IO_TIMEOUT {
-        text += &format!(" {OVIRT_UNTESTED}");
-    }
-    let queued = Retries::new(Settings::of(&row.setting).no_path_retry).queues_for();
-    if queued < row.survives {
-        text += &format!(" With so short a watchdog, multipath must give up early: I/O can fail after {queued} s.");
-    }
-    text
-}
-
-/// Says what an answer without a statement has assumed, and how to state the cluster. `None`: it has a statement, or no
-/// recommendation.
-pub fn assumed_cluster(answer: &Answer, outages: &Outages) -> Option<String> {
-    answer.recommended.filter(|_| answer.statement.is_none())?;
-    let (engine, options) = match answer.is_for_lvm {
-        true => ("", "--storage iscsi"),
-        false => (", no hosted engine", "--product ovirt --storage nfs"),
-    };
-    let iscsi = scenarios::Transport::Iscsi.usual_reconnect_seconds().unwrap_or_default();
-    let reconnect = outages.stated_length().map(|seconds| {
-        format!(", and that the {seconds} s include the time to reconnect (iSCSI needed up to {iscsi} s in one set-up)")
-    });
-    Some(format!(
-        "Also assumed: sanlock 3.8.5{engine}{}. For tested settings and steps, state your cluster, as in `{options}`.",
-        reconnect.unwrap_or_default()
-    ))
-}
-
-/// Warns if the answer shows or suggests an io_timeout that is not safe with sanlock 5.1.1. `None`: it does not, it is for
-/// LVM, or it has a plan, which knows the release.
+/// Warns if the answer shows or suggests an io_timeout that is not safe with sanlock 5.1.1. `None`: it does not, it is
+/// for LVM, or it has a plan, which knows the release.
 pub fn timeout_warning(answer: &Answer, outages: &Outages) -> Option<String> {
     let shown = answer.rows.iter().map(|row| row.setting.io_timeout as u32);
     // Each table has the rows of `IO_TIMEOUTS`, for comparison only.
@@ -373,8 +302,8 @@ pub fn timeout_warning(answer: &Answer, outages: &Outages) -> Option<String> {
 }
 
 /// What no setting protects with Incus.
-pub(crate) const INCUS: &str = "Warning: Incus keeps the disks of VMs active in shared mode, so no lease protects them. A \
-    second host can write to such a disk, whatever the timeout.";
+pub(crate) const INCUS: &str = "Warning: Incus keeps the disks of VMs active in shared mode, so no lease protects \
+    them. A second host can write to such a disk, whatever the timeout.";
 
 /// Warns of what the settings do not protect. `None`: the answer is not for LVM, or its plan says so.
 pub fn product_warning(answer: &Answer) -> Option<String> {
@@ -383,47 +312,6 @@ pub fn product_warning(answer: &Answer) -> Option<String> {
 
 /// Returns all warnings that belong beside the recommendation.
 pub fn warnings(answer: &Answer, outages: &Outages) -> Vec<String> {
-    let of_plan = answer.plan.iter().flat_map(|plan| plan.limits().iter().cloned());
+    let of_plan = answer.plan.iter().flat_map(|plan| plan.limits());
     timeout_warning(answer, outages).into_iter().chain(product_warning(answer)).chain(of_plan).collect()
-}
-
-/// Returns the steps that set the recommended io_timeout. `None`: the answer is not for LVM, or changes nothing.
-pub(crate) fn steps_for_lvm(answer: &Answer) -> Option<Instructions> {
-    let seconds = answer.recommended.filter(|_| answer.is_for_lvm && changes(answer))?;
-    Some(NEW_TIMEOUT.instructions(&Names::default().timeout(seconds)))
-}
-
-/// Whether the recommendation changes the io_timeout of a host.
-pub(crate) fn changes(answer: &Answer) -> bool {
-    answer.recommended.is_some_and(|io_timeout| io_timeout != answer.current.seconds || answer.current.differs)
-}
-
-pub(crate) fn settings_title(answer: &Answer) -> &'static str {
-    match &answer.plan {
-        Some(plan) if plan.is_safe() => "Settings and steps",
-        Some(_) => "What would help",
-        None if changes(answer) => "Set on every host",
-        None => "Check on every host",
-    }
-}
-
-/// Lists the settings for each host, and what to mind. Empty without a recommendation or a plan. `is_verbose` adds
-/// LVM's commands for a change.
-pub fn settings(answer: &Answer, is_verbose: bool) -> String {
-    let mut text = match &answer.plan {
-        Some(plan) => plan.text(is_verbose),
-        None if answer.recommended.is_some() => settings_of_all_products(answer),
-        None => String::new(),
-    };
-    text.extend(steps_for_lvm(answer).filter(|_| is_verbose).map(|steps| format!("\n{}", steps.text())));
-    text
-}
-
-fn settings_of_all_products(answer: &Answer) -> String {
-    let mut text = format!("{}:\n", settings_title(answer));
-    for Place { of, setting, place } in places(answer) {
-        let start = format!("  {of:<10}  {setting:<23}  ");
-        text += &paragraph(&place, &start, &" ".repeat(start.len()));
-    }
-    text + &paragraph(&cautions(answer), "", "")
 }

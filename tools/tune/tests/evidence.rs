@@ -16,19 +16,19 @@ fn sample(name: &str) -> Source {
     Source::file(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/data/samples").join(name), None)
 }
 
-/// Returns the list of outages in some texts, each of which is a file, and the answer.
+/// Returns the list of outages in some texts, each of which is a file, in one line, and the answer.
 fn outages_and_answer(texts: &[&str], observed: Option<f64>) -> (String, Answer) {
     let sources = texts.iter().enumerate().map(|(number, text)| Source::text(format!("{number}"), None, text));
     let mut evidence = read(&sources.collect::<Vec<_>>());
     let outages = Outages::seen(&mut evidence, observed);
     let answer = answer(&outages, Current::of(&evidence), 60.0, 0.1);
-    (listing::seen(&outages, true), answer)
+    (listing::seen(&outages, true).split_whitespace().collect::<Vec<_>>().join(" "), answer)
 }
 
 /// Checks the list of outages in one text, and the io_timeout that is recommended.
 fn check(text: &str, expected: &str, recommended: Option<u32>) {
     let (found, answer) = outages_and_answer(&[text], None);
-    assert_eq!(found.trim_end(), expected, "{text}");
+    assert_eq!(found, expected, "{text}");
     assert_eq!(answer.recommended, recommended, "{text}\n{}", answer.why);
 }
 
@@ -68,7 +68,9 @@ fn all_files_of_a_host_show_its_outages_once() {
 fn a_lost_lease_is_an_outage_with_little_data_too() {
     check(
         "2019-07-14 02:53:20 15578 [4352]: s5 check_our_lease failed 80",
-        "1 outage in 1.3 minutes of 1 host:\n  14 Jul 2019 02:52:20  80 s or more (sanlock.log): lease lost at 02:53:20",
+        "tune found 1 outage in 1.3 minutes of logs from 1 host: \
+         14 Jul 2019 02:52:20 The storage was away for 80 s or more (sanlock.log). \
+         The host lost its leases at 02:53:20.",
         Some(10),
     );
     // An I/O that returns an error does not show that the storage works again.
@@ -77,7 +79,9 @@ fn a_lost_lease_is_an_outage_with_little_data_too() {
          2026-04-13 14:28:25 13287 [701]: LNAME aio collect RD 0x1:0x2:0x3 result -5:0 match res\n\
          2026-04-13 14:28:25 13287 [701]: s1 renewal error -5 delta_length 0 last_success 13256\n\
          2026-04-13 14:29:14 13336 [700]: s1 check_our_lease failed 80",
-        "1 outage in 1.3 minutes of 1 host:\n  13 Apr 2026 14:28:15  80 s or more (sanlock.log): lease lost at 14:29:14",
+        "tune found 1 outage in 1.3 minutes of logs from 1 host: \
+         13 Apr 2026 14:28:15 The storage was away for 80 s or more (sanlock.log). \
+         The host lost its leases at 14:29:14.",
         Some(10),
     );
 }
@@ -110,15 +114,17 @@ fn logs_of_the_system_show_lost_leases_and_lost_paths() {
     check(
         "Dec 23 09:26:21 node1 sanlock[1816]: 2019-12-23 09:26:21 2445 [1816]: s2 check_our_lease failed 80\n\
          Dec 23 09:26:22 node1 kernel: watchdog watchdog0: watchdog did not stop!",
-        "1 outage in 1.3 minutes of 1 host:\n  23 Dec 2019 09:25:21  node1, 80 s or more (sanlock.log): lease lost at\n      \
-         09:26:21, and the watchdog was left running: the host was probably reset",
+        "tune found 1 outage in 1.3 minutes of logs from 1 host: \
+         23 Dec 2019 09:25:21 The storage of node1 was away for 80 s or more (sanlock.log). \
+         The host lost its leases at 09:26:21. The watchdog was left running, so the host was probably reset.",
         Some(10),
     );
     check(
         "Aug  3 13:41:35 n1 multipathd: mpatha: remaining active paths: 0\n\
          Aug  3 13:42:44 n1 multipathd: mpatha: remaining active paths: 2\n\
          Aug  3 13:42:45 n1 kernel: x",
-        "1 outage in 1.2 minutes of 1 host:\n  3 Aug 13:41:35  n1, 69 s (journal)",
+        "tune found 1 outage in 1.2 minutes of logs from 1 host: \
+         3 Aug 13:41:35 The storage of n1 was away for 69 s (journal).",
         Some(13),
     );
     // Here, only wdmd reports the lost lease.
@@ -126,8 +132,9 @@ fn logs_of_the_system_show_lost_leases_and_lost_paths() {
         "Dec 23 09:26:21 node1 wdmd[900]: test failed rem 59 now 2445 ping 2435 close 0 renewal 2365 expire 2445 client 1816 sanlock\n\
          Dec 23 09:26:31 node1 wdmd[900]: test failed rem 49 now 2455 ping 2435 close 0 renewal 2365 expire 2445 client 1816 sanlock\n\
          Dec 23 09:29:00 node1 kernel: Linux version 5.14.0",
-        "1 outage in 2.6 minutes of 1 host:\n  23 Dec 09:25:21  node1, 90 s or more (journal): lease lost at 09:26:21; the\n      \
-         host booted at 09:29:00",
+        "tune found 1 outage in 2.6 minutes of logs from 1 host: \
+         23 Dec 09:25:21 The storage of node1 was away for 90 s or more (journal). \
+         The host lost its leases at 09:26:21. The host booted at 09:29:00.",
         Some(10),
     );
 }
@@ -140,7 +147,10 @@ fn errors_of_renewals_are_outages() {
     for failing in ["next_timeouts=0 next_errors=2", "next_timeouts=2 next_errors=0", "next_timeouts=2", ""] {
         let text = format!("{quiet}timestamp=7199 read_ms=2 write_ms=4 {failing}\n{last}");
         let (found, _) = outages_and_answer(&[&text], None);
-        assert!(found.starts_with("1 outage in 1.7 minutes") && found.contains("40 to 61 s"), "{failing}: {found}");
+        assert!(
+            found.starts_with("tune found 1 outage in 1.7 minutes") && found.contains("40 to 61 s"),
+            "{failing}: {found}"
+        );
     }
     // The outage has not ended yet.
     let (found, _) = outages_and_answer(
@@ -157,7 +167,7 @@ fn lists_of_several_lockspaces_show_one_outage() {
                 timestamp=7240 read_ms=2 write_ms=4 next_timeouts=1 next_errors=0\n\
                 timestamp=7281 read_ms=2 write_ms=4 next_timeouts=0 next_errors=0\n";
     let (found, _) = outages_and_answer(&[&format!("{list}$ sanlock client renewal -s LS2\n{list}")], None);
-    assert!(found.starts_with("2 outages in 2.0 minutes"), "{found}");
+    assert!(found.starts_with("tune found 2 outages in 2.0 minutes"), "{found}");
 }
 
 #[test]
@@ -168,10 +178,11 @@ fn a_status_shows_a_lockspace_that_is_not_renewed() {
              renewal_last_success=7200\n"
         )
     };
-    check(&status(7240), "No outages are known.", None);
+    check(&status(7240), "", None);
     check(
         &status(7300),
-        "1 outage in 1.7 minutes of 1 host:\n  second 7240 since boot  100 s or more (sanlock client status)",
+        "tune found 1 outage in 1.7 minutes of logs from 1 host: \
+         second 7240 since boot The storage was away for 100 s or more (sanlock client status).",
         Some(20),
     );
 }
@@ -194,23 +205,33 @@ fn a_host_that_cannot_join_again_has_one_outage() {
         text += &format!("2026-04-13 14:{minute}:00 {at} [701]: LS aio timeout RD 0x1:0x2:0x3 ioto 10 to_count 1\n");
     }
     let (found, _) = outages_and_answer(&[&text], None);
-    assert!(found.starts_with("1 outage in 14.1 minutes") && found.contains("14.1 minutes or more"), "{found}");
+    assert!(
+        found.starts_with("tune found 1 outage in 14.1 minutes") && found.contains("14.1 minutes or more"),
+        "{found}"
+    );
 }
 
 #[test]
 fn moments_are_never_made_up() {
     check(
         "s2 check_our_lease failed 80",
-        "1 outage in 1.3 minutes of 1 host:\n  an unknown time  80 s or more (sanlock.log): lease lost at an unknown time",
+        "tune found 1 outage in 1.3 minutes of logs from 1 host: \
+         an unknown time The storage was away for 80 s or more (sanlock.log). \
+         The host lost its leases at an unknown time.",
         Some(10),
     );
     let kernel = "[ 7264.012345] multipathd: x\n[ 7264.012345] nfs: server a not responding, still trying\n\
                   [ 7294.012345] nfs: server a OK\n";
-    check(kernel, "1 outage in 30 s of 1 host:\n  second 7264 since boot  25 to 90 s (journal)", Some(16));
+    check(
+        kernel,
+        "tune found 1 outage in 30 s of logs from 1 host: \
+         second 7264 since boot The storage was away for 25 to 90 s (journal).",
+        Some(16),
+    );
     // Another log of the same host shows when it booted.
     let log = "2026-12-17 15:21:55 7152 [32579]: s1 lockspace LS:1:/mnt/a/ids:0\n";
     let (found, _) = outages_and_answer(&[kernel, log], None);
-    assert!(found.contains("\n  17 Dec 2026 15:23:47  25 to 90 s (journal)"), "{found}");
+    assert!(found.contains(" 17 Dec 2026 15:23:47 The storage was away for 25 to 90 s (journal)"), "{found}");
 }
 
 const LOST: &str = "2026-12-17 15:24:13 7289 [580]: s1 renewal error -202 delta_length 10 last_success 7259\n\
@@ -219,8 +240,8 @@ const LOST: &str = "2026-12-17 15:24:13 7289 [580]: s1 renewal error -202 delta_
 /// Returns the longest outage that all texts of a host show together, as the answer describes it.
 fn longest(texts: &[&str]) -> String {
     let (found, answer) = outages_and_answer(texts, None);
-    assert!(found.starts_with("1 outage "), "{texts:?}: {found}");
-    let (_, longest) = answer.why.split_once("longest outage ").expect("there is one");
+    assert!(found.starts_with("tune found 1 outage "), "{texts:?}: {found}");
+    let (_, longest) = answer.why.split_once("longest outage lasted ").expect("there is one");
     longest.split(')').next().unwrap_or(longest).to_owned()
 }
 

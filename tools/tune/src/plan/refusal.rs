@@ -12,8 +12,8 @@ type Refusal = (String, Vec<String>);
 /// Says what an io_timeout above `safe` does with sanlock 5.1.1, without a full stop.
 pub(super) fn newcomer_reason(safe: u32) -> String {
     format!(
-        "With an io_timeout of {} or more, a host that has just joined can take the lease of a healthy host, without any \
-         fault, and both keep it",
+        "This sanlock has a flaw: with an io_timeout of {} or more, a host that has just joined the cluster can take \
+         the lease of a healthy host, without any fault, and both keep it",
         safe + 1
     )
 }
@@ -22,7 +22,7 @@ pub(super) fn newcomer_reason(safe: u32) -> String {
 pub(super) fn newcomer(trial: &Trial, statement: &Statement, safe: u32, proof: &Proof) -> Refusal {
     let (needed, seen) = (trial.advised.0, trial.seen());
     let mut why = format!(
-        "Hosts see it for up to {seen} s, and need io_timeout {}. {}",
+        "With the time to reconnect, the outage lasts up to {seen} s, so hosts need io_timeout {}. {}",
         needed.io_timeout,
         newcomer_reason(safe)
     );
@@ -34,10 +34,11 @@ pub(super) fn newcomer(trial: &Trial, statement: &Statement, safe: u32, proof: &
     let remedies = vec![
         shorter_outage(statement, &Setting { io_timeout: f64::from(safe), ..needed }),
         format!(
-            "A watchdog timeout of {watchdog} s on all hosts, if their devices allow it. A host that joins waits that \
-             long for an owner. Test it with `--watchdog {watchdog}`."
+            "Raise the watchdog timeout to {watchdog} s on all hosts, if their devices allow it. A host that joins \
+             waits that long before it takes a lease. To test it, run tune with `--watchdog {watchdog}`."
         ),
-        "A sanlock without this weak point, such as 3.8.5 or 3.9.5. Test it with `--release 3.8.5`.".to_owned(),
+        "Use a sanlock without this flaw, such as 3.8.5 or 3.9.5. To test it, run tune with `--release 3.8.5`."
+            .to_owned(),
     ];
     (why, remedies)
 }
@@ -46,7 +47,7 @@ pub(super) fn newcomer(trial: &Trial, statement: &Statement, safe: u32, proof: &
 pub(super) fn too_long(answer: &Answer, statement: &Statement, safe: Option<u32>) -> Refusal {
     let most = limit(answer.current.seconds);
     let longest = Setting { io_timeout: f64::from(most.min(safe.unwrap_or(most))), ..answer.current_row().setting };
-    let why = format!("It outlasts every io_timeout up to {most}, with which a failover already takes nine minutes");
+    let why = format!("The outage outlasts every io_timeout up to {most}, with which a failover takes nine minutes");
     (why, vec![shorter_outage(statement, &longest)])
 }
 
@@ -60,12 +61,14 @@ pub(super) fn failed(trial: &Trial, Failure { test, failed, runs, what }: &Failu
     let settings = &trial.choices()[1];
     let why = match failed {
         0 => format!("The simulated {kind} could not test {settings}, which fits the outage: {what}"),
-        _ => format!("{settings} fits the outage, but failed in {failed} of {runs} simulated {kind}: {what}"),
+        _ => {
+            format!("The settings {settings} fit the outage, but failed in {failed} of {runs} simulated {kind}: {what}")
+        }
     };
     let usual = Setting::new(0.0).watchdog;
-    let mut remedies = vec!["A storage that is back sooner. Test that with a shorter `--length`.".to_owned()];
+    let mut remedies = vec!["Make the outage shorter. To test that, run tune with a shorter `--length`.".to_owned()];
     if trial.advised.0.watchdog < usual {
-        remedies.push(format!("The usual watchdog timeout. Test it with `--watchdog {usual}`."));
+        remedies.push(format!("Use the usual watchdog timeout. To test it, run tune with `--watchdog {usual}`."));
     }
     (why, remedies)
 }
@@ -74,11 +77,11 @@ pub(super) fn failed(trial: &Trial, Failure { test, failed, runs, what }: &Failu
 fn shorter_outage(statement: &Statement, setting: &Setting) -> String {
     let seconds = setting.survives() - statement.reconnect_seconds();
     if seconds < 1.0 {
-        return "Hosts that reconnect sooner. `--reconnect` states that time.".to_owned();
+        return "Let the hosts reconnect sooner, and state that time with `--reconnect`.".to_owned();
     }
     format!(
-        "A storage that is back within {seconds} s, which io_timeout {} survives. `--length {seconds}s` gives the \
-         settings for that. A longer outage then ends in a failover.",
+        "Have the storage back within {seconds} s, which io_timeout {} survives. For those settings, run tune with \
+         `--length {seconds}s`. In a longer outage, hosts can then lose their leases.",
         setting.io_timeout
     )
 }

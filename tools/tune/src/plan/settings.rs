@@ -1,5 +1,7 @@
 //! The settings of a plan. The table of `explain` says where each belongs.
 
+use crate::formulas::POLLING_INTERVAL;
+use crate::multipath::Retries;
 use crate::scenario::Trial;
 use crate::statement::Statement;
 use crate::wait::{Knob, Wait};
@@ -7,38 +9,35 @@ use explain::settings as table;
 use explain::settings::Setting;
 use scenarios::{Mount, Product};
 use serde_json::{Value, json};
-use text::html;
-use text::html::Html;
 
 /// One setting with its value.
 #[derive(Clone, PartialEq, Debug)]
 pub(super) struct Entry {
     setting: &'static Setting,
     value: String,
+    /// What to do, without a full stop.
+    instruction: String,
+    /// What stands for the setting in a scenario.
+    knobs: &'static [Knob],
     /// Whether the gate's scenario fails with today's value in its place.
     is_necessary: bool,
 }
 
 impl Entry {
-    fn need(&self) -> &'static str {
-        if self.is_necessary { "necessary" } else { "recommended" }
+    /// Creates an entry. In the `instruction`, `{}` stands for the setting as an operator types it.
+    fn new(setting: &'static Setting, value: impl ToString, knobs: &'static [Knob], instruction: &str) -> Entry {
+        let value = value.to_string();
+        let instruction = instruction.replace("{}", &setting.line(&value));
+        Entry { setting, value, instruction, knobs, is_necessary: false }
     }
 
-    fn typed(&self) -> String {
-        self.setting.line(&self.value)
-    }
-
-    pub(super) fn line(&self) -> String {
-        format!("  {:<11}  {:<22}  {}\n", self.need(), self.typed(), self.setting.place)
+    pub(super) fn sentence(&self) -> String {
+        format!("{} ({}).", self.instruction, if self.is_necessary { "required" } else { "recommended" })
     }
 
     pub(super) fn details(&self) -> String {
         let Setting { set_in, overridden_by, takes_effect, shown_by, .. } = self.setting;
-        format!("`{}`: {set_in} {overridden_by} {takes_effect} {shown_by}", self.typed())
-    }
-
-    pub(super) fn html(&self) -> Html {
-        html!("<dt>{}</dt><dd><code>{}</code></dd><dd>{}</dd>\n", self.need(), self.typed(), self.setting.place)
+        format!("`{}`: {set_in} {overridden_by} {takes_effect} {shown_by}", self.setting.line(&self.value))
     }
 
     pub(super) fn as_json(&self) -> Value {
@@ -47,62 +46,70 @@ impl Entry {
     }
 }
 
-/// A setting, its value, and what stands for it in a scenario.
-type Row = (&'static Setting, String, &'static [Knob]);
-
 /// Returns the settings of this cluster.
 pub(super) fn entries(statement: &Statement, trial: &Trial, necessary: &[Knob]) -> Vec<Entry> {
-    let mut rows = of_sanlock(statement, trial.advised.0.io_timeout as u32);
-    match trial.advised.1 {
-        Wait::Nfs(mount) => rows.extend(of_mount(statement, mount)),
-        Wait::Multipath(retries) => {
-            rows.push((&table::NO_PATH_RETRY, retries.to_string(), &[Knob::Retries]));
-            rows.push((&table::POLLING_INTERVAL, crate::formulas::POLLING_INTERVAL.to_string(), &[]));
-            rows.push((&table::BOOT_DISK_RETRY, "queue".to_owned(), &[]));
-        }
+    let mut entries = of_sanlock(statement, trial.advised.0.io_timeout as u32);
+    entries.extend(match trial.advised.1 {
+        Wait::Nfs(mount) => of_mount(statement, mount),
+        Wait::Multipath(retries) => of_multipath(retries),
+    });
+    for entry in &mut entries {
+        entry.is_necessary = entry.knobs.iter().any(|knob| necessary.contains(knob));
     }
-    let entry = |(setting, value, knobs): Row| Entry {
-        setting,
-        value,
-        is_necessary: knobs.iter().any(|knob| necessary.contains(knob)),
-    };
-    rows.into_iter().map(entry).collect()
+    entries
 }
 
-fn of_sanlock(statement: &Statement, io_timeout: u32) -> Vec<Row> {
-    let row = |setting: &'static Setting| -> Row { (setting, io_timeout.to_string(), &[Knob::IoTimeout]) };
+fn of_sanlock(statement: &Statement, io_timeout: u32) -> Vec<Entry> {
+    let entry = |setting, instruction| Entry::new(setting, io_timeout, &[Knob::IoTimeout], instruction);
     match statement.site.product {
-        Product::Lvm => vec![row(&table::LVMLOCKD_IO_TIMEOUT)],
-        Product::Libvirt => vec![row(&table::LIBVIRT_IO_TIMEOUT), row(&table::ADD_LOCKSPACE_IO_TIMEOUT)],
-        _ => vec![row(&table::VDSM_IO_TIMEOUT), (&table::VDSM_WATCHDOG_INTERVAL, (2 * io_timeout).to_string(), &[])],
+        Product::Lvm => vec![entry(&table::LVMLOCKD_IO_TIMEOUT, "Start lvmlockd with `{}`")],
+        Product::Libvirt => vec![
+            entry(&table::LIBVIRT_IO_TIMEOUT, "With auto_disk_leases, set `{}` in qemu-sanlock.conf"),
+            entry(&table::ADD_LOCKSPACE_IO_TIMEOUT, "With <lease> elements, use `sanlock client {}`"),
+        ],
+        _ => vec![
+            entry(&table::VDSM_IO_TIMEOUT, "Set `{}` under [sanlock] in vdsm.conf"),
+            Entry::new(&table::VDSM_WATCHDOG_INTERVAL, 2 * io_timeout, &[], "Set `{}` under [spm] in vdsm.conf"),
+        ],
     }
 }
 
-fn of_mount(statement: &Statement, Mount { timeo, retrans, .. }: Mount) -> Vec<Row> {
+fn of_multipath(retries: Retries) -> Vec<Entry> {
+    vec![
+        Entry::new(&table::NO_PATH_RETRY, retries, &[Knob::Retries], "For multipath, set `{}` under overrides"),
+        Entry::new(&table::POLLING_INTERVAL, POLLING_INTERVAL, &[], "For multipath, set `{}` under defaults"),
+        Entry::new(&table::BOOT_DISK_RETRY, "queue", &[], "Give a SAN boot disk `{}` under multipaths"),
+    ]
+}
+
+fn of_mount(statement: &Statement, Mount { timeo, retrans, .. }: Mount) -> Vec<Entry> {
     if !statement.is_ovirt() {
         return vec![
-            (&table::NFS_SOFT, "soft".to_owned(), &[Knob::Soft]),
-            (&table::NFS_TIMEO, timeo.to_string(), &[Knob::Timeo]),
-            (&table::NFS_RETRANS, retrans.to_string(), &[Knob::Retrans]),
+            Entry::new(&table::NFS_SOFT, "soft", &[Knob::Soft], "Mount with `{}`, so that I/O fails in the end"),
+            Entry::new(
+                &table::NFS_TIMEO,
+                timeo,
+                &[Knob::Timeo],
+                &format!("Mount with `{{}}`, which is {} s", timeo / 10),
+            ),
+            Entry::new(&table::NFS_RETRANS, retrans, &[Knob::Retrans], "Mount with `{}`"),
         ];
     }
-    let mut rows: Vec<Row> = vec![
-        (&table::OVIRT_TIMEO, timeo.to_string(), &[Knob::Timeo]),
-        (&table::OVIRT_RETRANS, retrans.to_string(), &[Knob::Retrans]),
+    let mut entries = vec![
+        Entry::new(&table::OVIRT_TIMEO, timeo, &[Knob::Timeo], "Set {} in each domain's Custom Connection Parameters"),
+        Entry::new(&table::OVIRT_RETRANS, retrans, &[Knob::Retrans], "Set {} in the same place"),
     ];
     if statement.site.product == Product::OvirtHosted {
-        let options = format!("timeo={timeo},retrans={retrans}");
-        rows.push((&table::HOSTED_ENGINE_MOUNT_OPTIONS, options, &[Knob::Timeo, Knob::Retrans]));
+        let (options, knobs) = (format!("timeo={timeo},retrans={retrans}"), &[Knob::Timeo, Knob::Retrans]);
+        entries.push(Entry::new(&table::HOSTED_ENGINE_MOUNT_OPTIONS, options, knobs, "Set `{}` in hosted-engine.conf"));
     }
-    rows
+    entries
 }
 
-/// Says which values are dangerous.
-pub(super) fn caution(trial: &Trial, changes_io_timeout: bool) -> String {
-    let value = match trial.advised.1 {
-        Wait::Nfs(_) => "A `hard` mount",
-        Wait::Multipath(_) => "Elsewhere, queue",
-    };
-    let mixed = if changes_io_timeout { " Mixed io_timeouts can give a lease two owners." } else { "" };
-    format!("{value} can reset hosts.{mixed}")
+/// Says which wait for the storage is dangerous.
+pub(super) fn caution(trial: &Trial) -> &'static str {
+    match trial.advised.1 {
+        Wait::Nfs(_) => "A `hard` mount can get a host reset.",
+        Wait::Multipath(_) => "Except on a boot disk, `queue` can get a host reset in a long outage.",
+    }
 }

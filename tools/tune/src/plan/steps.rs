@@ -2,6 +2,7 @@
 
 use crate::evidence::USUAL_IO_TIMEOUT;
 use crate::formulas::Setting;
+use crate::instructions::OVIRT_UNTESTED;
 use crate::proof::Proof;
 use crate::scenario::Trial;
 use crate::statement::Statement;
@@ -9,21 +10,22 @@ use explain::procedures::NEW_TIMEOUT;
 use scenarios::{Product, ProfileName};
 
 /// The timeouts of oVirt that no setting of a plan changes.
-pub(super) const FIXED_IN_OVIRT: &str = "oVirt has timeouts of its own: vdsm waits 180 s for its host id, and the manager \
-    has `vdsTimeout` 180 s. vdsm's documentation says that the manager may need longer ones. Their effect was not tested.";
+pub(super) const FIXED_IN_OVIRT: &str = "oVirt has timeouts of its own: vdsm waits 180 s for its host id, and oVirt's \
+    engine has `vdsTimeout` 180 s. vdsm's documentation says that the engine may need longer ones. Their effect was \
+    not tested.";
 
-/// From this length on, in seconds, an outage comes near the 300 s for which the agent of a hosted engine bears a silent
-/// manager.
+/// From this length on, in seconds, an outage comes near the 300 s for which the agent of a hosted engine bears a
+/// silent manager.
 const NEAR_BAD_HEALTH: f64 = 240.0;
 /// A failover is worth a sentence if it ends so many seconds after its lease is surely free.
 const LATE: f64 = 60.0;
 /// From this io_timeout on, lvmlockd can take a healthy host's lock on very slow storage, with sanlock 5.1.1.
 const SLOW_FOR_LVM: f64 = 20.0;
 
-const CHECK: &str = "Run `leaselab doctor --etc /etc` on each host.";
+const CHECK: &str = "Check the settings of each host with `leaselab doctor --etc /etc`.";
 
-/// Returns the steps in their order. `changes_io_timeout`: whether hosts must leave their lockspaces for a new io_timeout.
-/// `needs_change`: whether any of today's values must change.
+/// Returns the steps in their order. `changes_io_timeout`: whether hosts must leave their lockspaces for a new
+/// io_timeout. `needs_change`: whether any of today's values must change.
 pub(super) fn steps(statement: &Statement, trial: &Trial, changes_io_timeout: bool, needs_change: bool) -> Vec<String> {
     if !needs_change {
         return vec![format!("Nothing needs to change for this outage. {CHECK}")];
@@ -40,7 +42,7 @@ pub(super) fn steps(statement: &Statement, trial: &Trial, changes_io_timeout: bo
     let is_lvm = statement.site.product == Product::Lvm;
     if statement.site.profile == ProfileName::Sanlock51 && (!is_lvm || trial.advised.0.io_timeout >= SLOW_FOR_LVM) {
         // The last step begins to use the leases.
-        let wait = "After each join, wait until `sanlock client host_status` lists it everywhere.";
+        let wait = "When a host has joined, wait until `sanlock client host_status` lists it on all hosts.";
         steps.insert(steps.len() - 1, wait.to_owned());
     }
     steps
@@ -48,117 +50,158 @@ pub(super) fn steps(statement: &Statement, trial: &Trial, changes_io_timeout: bo
 
 const MULTIPATH: &str = "put multipath's values into a file in /etc/multipath/conf.d, and reload multipathd";
 
+const EACH_LOCKSPACE: &str = "each lockspace (a shared area of leases; `sanlock client status` lists them) with \
+    `sanlock client rem_lockspace -s`";
+
 fn of_ovirt(statement: &Statement, changes_io_timeout: bool) -> Vec<String> {
     let mut steps = vec!["Shut down all VMs, and put all storage domains and hosts into maintenance.".to_owned()];
-    steps.push(match statement.is_on_nfs() {
-        true => "Edit each domain, and set its Timeout and Retransmissions.".to_owned(),
-        false => format!("On every host, {MULTIPATH}."),
+    steps.push(if statement.is_on_nfs() {
+        "Edit each domain, and set its Timeout and Retransmissions.".to_owned()
+    } else {
+        format!("On every host, {MULTIPATH}.")
     });
     if changes_io_timeout {
         steps.push("On every host, edit vdsm.conf, and restart vdsmd.".to_owned());
     }
-    steps.push(format!("{CHECK} Activate hosts and domains."));
+    steps.push(format!("{CHECK} Then activate the hosts and domains."));
     steps.push("Start the VMs.".to_owned());
     steps
 }
 
 fn of_hosted_engine(statement: &Statement) -> Vec<String> {
-    let (fields, files) = match statement.is_on_nfs() {
-        true => ("; edit them", "vdsm.conf and hosted-engine.conf"),
-        false => ("", "vdsm.conf and /etc/multipath/conf.d"),
+    let (fields, files) = if statement.is_on_nfs() {
+        (", and set their Timeout and Retransmissions", "vdsm.conf and hosted-engine.conf")
+    } else {
+        ("", "vdsm.conf and /etc/multipath/conf.d")
     };
     vec![
-        format!("Shut down all other VMs. Put the other domains into maintenance{fields}."),
-        "Run `hosted-engine --set-maintenance --mode=global`, then `--vm-shutdown`.".to_owned(),
         format!(
-            "On all hosts, stop ovirt-ha-agent, ovirt-ha-broker and vdsmd, and leave each lockspace with \
-             `sanlock client rem_lockspace -s`. Only then edit {files}, and reboot them."
+            "Shut down all VMs but the hosted engine. Put all storage domains but its own into maintenance{fields}."
         ),
-        "Run `leaselab doctor --etc /etc`, set `--mode=none`, and start the rest.".to_owned(),
+        "Run `hosted-engine --set-maintenance --mode=global`, and then `hosted-engine --vm-shutdown`.".to_owned(),
+        format!(
+            "On all hosts, stop ovirt-ha-agent, ovirt-ha-broker and vdsmd, and leave {EACH_LOCKSPACE}. Only when all \
+             hosts have left, edit {files} on each, and reboot them."
+        ),
+        format!(
+            "{CHECK} Then run `hosted-engine --set-maintenance --mode=none`, activate the domains, and start the VMs."
+        ),
     ]
 }
 
 fn of_libvirt(statement: &Statement, changes_io_timeout: bool) -> Vec<String> {
     let edit = if changes_io_timeout { "Set the io_timeout in the one of its two places that you use. " } else { "" };
-    let storage = match statement.is_on_nfs() {
-        true => "Unmount the export on every host, and mount it with the new options.".to_owned(),
-        false => format!("On every host, {MULTIPATH}."),
+    let storage = if statement.is_on_nfs() {
+        "Unmount the export on every host, and mount it with the new options.".to_owned()
+    } else {
+        format!("On every host, {MULTIPATH}.")
     };
     vec![
         "On all hosts, shut down the VMs, and stop libvirt's daemon with its sockets: any client would start it again, \
          and it would join with the old value."
             .to_owned(),
-        "On all hosts, leave the lockspace with `sanlock client rem_lockspace`.".to_owned(),
+        "On all hosts, leave the lockspace (the shared area of leases) with `sanlock client rem_lockspace`.".to_owned(),
         storage,
-        format!("{edit}Start libvirt or your script, which joins."),
+        format!("{edit}Start libvirt, or your own script that joins the lockspace."),
         "Check `io_timeout=` in `sanlock client status -D`, and start the VMs.".to_owned(),
     ]
 }
 
 fn of_lvm() -> Vec<String> {
     vec![
-        format!("On all hosts, follow `leaselab explain {}` up to its wait.", NEW_TIMEOUT.name),
+        format!(
+            "On all hosts, follow the steps that `leaselab explain {}` prints, until they tell you to wait.",
+            NEW_TIMEOUT.name
+        ),
         format!("On every host, {MULTIPATH}."),
-        "When all hosts have come that far, finish that procedure.".to_owned(),
+        "When all hosts have come that far, take the rest of those steps.".to_owned(),
         "Activate the volumes.".to_owned(),
     ]
 }
 
-/// Says what the settings cannot save, in sentences.
-pub(super) fn limits(statement: &Statement, trial: &Trial, proof: &Proof) -> Vec<String> {
+/// Something that the settings cannot save.
+#[derive(Clone, PartialEq, Debug)]
+pub(super) struct Limit {
+    pub(super) text: String,
+    /// Whether it is known to harm no VM and no host, so that a brief answer leaves it out.
+    pub(super) is_minor: bool,
+}
+
+impl Limit {
+    fn new(text: impl Into<String>) -> Limit {
+        Limit { text: text.into(), is_minor: false }
+    }
+}
+
+/// Says what the settings cannot save.
+pub(super) fn limits(statement: &Statement, trial: &Trial, proof: &Proof) -> Vec<Limit> {
     let ((advised, wait), seen) = (trial.advised, trial.seen());
     let mut limits = Vec::new();
     if wait.seconds() < seen {
-        limits.push(format!(
-            "With so short a watchdog, I/O must fail after {} s, before the outage ends.",
-            wait.seconds()
-        ));
+        let seconds = wait.seconds();
+        limits.push(Limit::new(format!(
+            "With so short a watchdog, I/O must fail after {seconds} s, before the outage ends."
+        )));
     }
     if let Some(seconds) = proof.failover_seconds_max.filter(|seconds| *seconds > advised.next_owner(1.0) + LATE) {
-        limits
-            .push(format!("A simulated failover took {seconds} s, which is much longer than the wait for the lease."));
+        limits.push(Limit::new(format!(
+            "A simulated failover took {seconds} s, which is much longer than the wait for the lease."
+        )));
     }
     if wait.can_reset_on_version_4(&advised) {
-        limits.push("Use NFS 3: with so short a timeout, a long outage of NFS 4.2 can reset hosts.".to_owned());
+        limits.push(Limit::new("Use NFS 3: with so short a timeout, a long outage of NFS 4.2 can reset hosts."));
     } else if trial.today.1.can_reset_on_version_4(&advised) {
-        limits.push("With NFS 4.2, today's mount waits so long that an outage can reset hosts.".to_owned());
+        limits.push(Limit::new("With NFS 4.2, today's mount waits so long that an outage can reset hosts."));
     }
     if statement.site.product == Product::OvirtHosted {
-        limits.extend(of_agents(statement, seen));
+        limits.extend(limits_of_agents(statement, seen));
     }
     if statement.is_ovirt() && advised.io_timeout != USUAL_IO_TIMEOUT {
-        limits.push(format!("{} Its `vdsTimeout` stays 180 s.", crate::words::OVIRT_UNTESTED));
+        limits.push(Limit::new(OVIRT_UNTESTED));
     }
     if let Some(minutes) = trial.domain_failure_minutes().filter(|_| statement.is_ovirt()) {
-        limits.push(format!(
-            "Recommended: `engine-config -s StorageDomainFailureTimeoutInMinutes={minutes}`, or the manager moves VMs off \
-             hosts that reconnect late."
-        ));
+        limits.push(Limit::new(format!(
+            "Also run `engine-config -s StorageDomainFailureTimeoutInMinutes={minutes}`, or oVirt's engine moves VMs \
+             off hosts that reconnect late."
+        )));
     }
     if statement.site.product == Product::Lvm {
-        if trial.today.1.seconds() < seen {
-            let old = trial.today.1.words();
-            limits.push(format!("With {old}, the locks survive, but writes fail. The simulator cannot show that."));
-        }
-        limits.push("Without `lvmlockctl_kill_command`, a longer outage resets the host anyway.".to_owned());
-        limits.push(crate::words::INCUS.to_owned());
+        limits.extend(limits_of_lvm(trial));
     }
     limits
 }
 
+fn limits_of_lvm(trial: &Trial) -> Vec<Limit> {
+    let mut limits = Vec::new();
+    if trial.today.1.seconds() < trial.seen() {
+        limits.push(Limit::new(format!(
+            "If you keep {}, the locks survive this outage, but writes fail, which the simulation cannot show.",
+            trial.today.1.words()
+        )));
+    }
+    limits.push(Limit::new(
+        "A longer outage still resets the host, unless `lvmlockctl_kill_command` in lvm.conf names a command that \
+         makes its volumes unwritable in time.",
+    ));
+    limits.push(Limit::new(crate::words::INCUS));
+    limits
+}
+
 /// Says what the agents of a hosted engine lose in an outage of `seen` seconds.
-fn of_agents(statement: &Statement, seen: f64) -> Vec<String> {
+fn limits_of_agents(statement: &Statement, seen: f64) -> Vec<Limit> {
     let mut limits = Vec::new();
     if seen > Setting::new(USUAL_IO_TIMEOUT).survives() {
-        limits.push(format!(
-            "Only the agents' own lockspace keeps io_timeout {USUAL_IO_TIMEOUT}. They rejoin; no VM is lost."
-        ));
+        let text = format!(
+            "ovirt-ha-agent keeps io_timeout {USUAL_IO_TIMEOUT} for itself, so it must join again after such an \
+             outage. That costs no VM."
+        );
+        limits.push(Limit { text, is_minor: true });
     }
     if seen >= NEAR_BAD_HEALTH {
-        limits.push("An agent may end and boot the manager's VM if that is silent for 300 s.".to_owned());
+        limits.push(Limit::new("ovirt-ha-agent may end and boot the hosted engine if that is silent for 300 s."));
     }
     if statement.is_on_nfs() {
-        limits.push("Hosts without an agent keep the old mount, so give each host one.".to_owned());
+        limits.push(Limit::new("Hosts without ovirt-ha-agent keep the old mount, so deploy it on each."));
     }
     limits
 }

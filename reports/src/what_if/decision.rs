@@ -1,0 +1,212 @@
+//! Decides which column of a comparison is the best.
+
+use super::pairs::Kind;
+use super::{Column, Comparison};
+
+/// Why columns were ruled out.
+enum Reason {
+    /// They lack what these words say.
+    Lacks(&'static str),
+    /// They have clearly more of a harm.
+    More(Kind),
+}
+
+/// Whether one setting is the best.
+pub(super) enum Decision {
+    /// The index of the column, and the words for what makes it the best.
+    Best(usize, String),
+    /// Of the two best columns, one is better for some things, and the other one for others.
+    Trade,
+    Open,
+}
+
+/// The columns that were not ruled out, by their indices, and the first reason that ruled one out. A column that was
+/// not tested can lose, but rules out no other.
+struct Contest<'a> {
+    comparison: &'a Comparison,
+    left: Vec<usize>,
+    reason: Option<Reason>,
+    /// The columns that this reason has ruled out.
+    losers: Vec<usize>,
+    /// The columns that were both left when a harm was compared, although each is better for some thing.
+    trades: Vec<(usize, usize)>,
+}
+
+impl Contest<'_> {
+    /// Returns the columns that may still be the best.
+    fn candidates(&self) -> impl Iterator<Item = usize> {
+        self.left.iter().copied().filter(|index| self.comparison.columns[*index].is_tested())
+    }
+
+    /// Keeps the columns that are `good`, unless no candidate is.
+    fn keep(&mut self, reason: Reason, good: impl Fn(usize) -> bool) {
+        if !self.candidates().any(&good) {
+            return;
+        }
+        let (kept, losers) = self.left.iter().partition::<Vec<usize>, _>(|index| good(**index));
+        self.left = kept;
+        if self.reason.is_none() && !losers.is_empty() {
+            (self.reason, self.losers) = (Some(reason), losers);
+        }
+    }
+
+    /// Prefers the columns that are `good`. `words` say what they have in common.
+    fn prefer(&mut self, words: &'static str, good: impl Fn(&Column) -> bool) {
+        let columns = &self.comparison.columns;
+        self.keep(Reason::Lacks(words), |index| good(&columns[index]));
+    }
+
+    /// Rules out the columns that have clearly more of a harm than a candidate.
+    fn prefer_least(&mut self, kind: Kind) {
+        let (differences, rivals) = (&self.comparison.differences, self.candidates().collect::<Vec<_>>());
+        self.keep(Reason::More(kind), |index| !rivals.iter().any(|rival| differences.beats(kind, *rival, index)));
+        let left = self.candidates().collect::<Vec<_>>();
+        for &one in &left {
+            self.trades.extend(
+                left.iter().filter(|other| differences.is_trade(kind, one, **other)).map(|other| (one, *other)),
+            );
+        }
+    }
+
+    /// Says what speaks for the `best` column. A superlative must be clear against all columns, also those that could
+    /// not win. `None`: it is not clearly better than any that has lost.
+    fn words_for(&self, best: usize) -> Option<String> {
+        let Comparison { columns, differences, .. } = self.comparison;
+        let kinds = match *self.reason.as_ref()? {
+            Reason::Lacks(words) => return Some(words.to_owned()),
+            // The harm says more than that a limit on it was broken.
+            Reason::More(Kind::BreaksLimits) => {
+                vec![Kind::Resets, Kind::Killed, Kind::DowntimeSeconds, Kind::BreaksLimits]
+            }
+            Reason::More(kind) => vec![kind],
+        };
+        kinds.into_iter().find_map(|kind| {
+            let loser = self.losers.iter().find(|loser| differences.beats(kind, best, **loser))?;
+            let [none, least, less] = kind.words(self.comparison.things());
+            Some(if kind.is_absent(&columns[best]) {
+                none
+            } else if (0..columns.len()).all(|other| other == best || differences.beats(kind, best, other)) {
+                least
+            } else {
+                format!("{less} than {}", columns[*loser].name_within())
+            })
+        })
+    }
+}
+
+impl Comparison {
+    /// Returns the index of the best column, and the words for what makes it the best.
+    pub(super) fn best(&self) -> Option<(usize, String)> {
+        if let Decision::Best(index, words) = self.decide() { Some((index, words)) } else { None }
+    }
+
+    /// Finds the best column. Settings that were not tested, can reset hosts, keep them from joining, or with which two
+    /// hosts wrote to a volume, never are. Nor is an io_timeout that is too short for the outage, if one of those is
+    /// long enough.
+    ///
+    /// Two owners weigh most, then the scenario's limits, resets, kills, the advice, pauses and downtime. A difference
+    /// counts only if it is clear in [`super::pairs`]. In an incident, only a choice that keeps the leases can be the
+    /// best, and the advice weighs more than kills: a machine that multipath has paused is sometimes ended, with any
+    /// io_timeout.
+    pub(super) fn decide(&self) -> Decision {
+        let (columns, things) = (&self.columns[..], self.things());
+        let left = (0..columns.len()).filter(|index| self.may_win(&columns[*index])).collect::<Vec<_>>();
+        let is_rest_dangerous = left.len() == 1;
+        let mut contest = Contest { comparison: self, left, reason: None, losers: Vec::new(), trades: Vec::new() };
+        contest.prefer_least(Kind::TwoOwnersSeconds);
+        contest.prefer_least(Kind::BreaksLimits);
+        contest.prefer_least(Kind::Resets);
+        if !self.is_incident {
+            contest.prefer_least(Kind::Killed);
+        }
+        contest.prefer("keeps the leases in such an outage", |column| column.is_enough);
+        contest.prefer_least(Kind::LostLeases);
+        if let Some(advice) = self.advice.as_ref().filter(|advice| advice.survives_all) {
+            // A longer io_timeout than the recommended one only delays each fail-over.
+            let enough = contest
+                .candidates()
+                .map(|index| columns[index].io_timeout)
+                .filter(|seconds| *seconds >= advice.io_timeout);
+            let shortest = enough.min();
+            contest.prefer("is enough for such an outage", |column| Some(column.io_timeout) == shortest);
+        }
+        contest.prefer_least(Kind::Killed);
+        contest.prefer_least(Kind::Paused);
+        if self.has_volumes {
+            contest.prefer_least(Kind::StillDown);
+        }
+        contest.prefer_least(Kind::DowntimeSeconds);
+        contest.prefer("does no more harm, and needs no fencing", |column| !column.needs_fencing);
+        // Each kind of lease has its own weak points, so chance must not choose between them.
+        if contest.left.windows(2).any(|pair| columns[pair[0]].is_caw != columns[pair[1]].is_caw) && !self.is_incident {
+            return Decision::Open;
+        }
+        // Of those that no figure tells apart, the one with the shortest median downtime comes first.
+        let downtime = |index: &usize| columns[*index].downtime_median_seconds.map_or(0.0, |median| median.value);
+        let Some(best) = contest.candidates().min_by(|one, two| downtime(one).total_cmp(&downtime(two))) else {
+            return Decision::Open;
+        };
+        if self.is_incident {
+            let words = if columns[best].saves() {
+                format!("would have saved the {things}")
+            } else if columns[best].keeps_leases_of_incident() {
+                format!("would have kept the leases, but not all {things}")
+            } else {
+                "would have avoided the reset, but not the loss of the locks".to_owned()
+            };
+            Decision::Best(best, words)
+        } else if contest.trades.iter().any(|(one, _)| *one == best) {
+            Decision::Trade
+        } else if is_rest_dangerous {
+            Decision::Best(best, "is the only choice left".to_owned())
+        } else {
+            contest.words_for(best).map_or(Decision::Open, |words| Decision::Best(best, words))
+        }
+    }
+
+    /// Whether a column takes part in the contest.
+    fn may_win(&self, column: &Column) -> bool {
+        let is_dangerous = column.can_reset_hosts
+            || self.shortens_watchdog_too_much(column)
+            || column.has_two_writers()
+            || self.keeps_hosts_out(column)
+            || self.adopts_in_vain(column);
+        if is_dangerous {
+            return false;
+        }
+        if !self.is_incident {
+            return column.is_enough || !self.columns.iter().any(|other| other.is_enough && other.can_reset_hosts);
+        }
+        // With volumes, a loss of the leases costs the whole host, so it also helps to avoid that.
+        let has_resets = self.has_volumes && self.columns.iter().any(|other| other.resets.value > 0.0);
+        column.saves() || column.keeps_leases_of_incident() || has_resets && column.resets.value == 0.0
+    }
+
+    /// Whether the watchdog of a column is too short, while that of another column is not.
+    pub(super) fn shortens_watchdog_too_much(&self, column: &Column) -> bool {
+        column.watchdog_too_short && self.columns.iter().any(|other| !other.watchdog_too_short)
+    }
+
+    /// Returns the index of the best column. `None`: none is clearly better, or none would have helped in the incident.
+    /// Leases without a timeout never win against those with one: their price shows only when a host dies.
+    pub fn winner(&self) -> Option<usize> {
+        self.best().map(|(index, _)| index).filter(|index| !self.gives_up_timeout(&self.columns[*index]))
+    }
+
+    /// Whether the leases of a column have no timeout, while those of another column have one.
+    pub(super) fn gives_up_timeout(&self, column: &Column) -> bool {
+        column.needs_fencing && self.columns.iter().any(|other| !other.needs_fencing)
+    }
+
+    /// Whether adoption fails with the settings of a column, and not with those of all others. No figure shows that,
+    /// unless the scenario kills lvmlockd and then needs it.
+    pub(super) fn adopts_in_vain(&self, column: &Column) -> bool {
+        column.adoption_fails && self.columns.iter().any(|other| !other.adoption_fails)
+    }
+
+    /// Whether hosts fail to join with the settings of a column: clearly more often than with others, or in each run.
+    pub fn keeps_hosts_out(&self, column: &Column) -> bool {
+        let out = column.never_joined;
+        out.value >= 1.0 || self.columns.iter().any(|other| other.never_joined.high.is_some_and(|high| high < out.low))
+    }
+}

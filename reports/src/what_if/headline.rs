@@ -1,0 +1,148 @@
+//! Words the decision: the headline, the marks of the columns, and what to do.
+
+use super::decision::Decision;
+use super::{Column, Comparison};
+use text::number::counted;
+
+impl Comparison {
+    /// Returns the words that mark a column as the best or as dangerous. `None`: it is neither.
+    pub fn mark(&self, index: usize) -> Option<&'static str> {
+        let column = &self.columns[index];
+        let marks = [
+            (column.has_two_writers(), "two writers"),
+            (column.can_reset_hosts, "can reset hosts"),
+            (self.shortens_watchdog_too_much(column), "watchdog too short"),
+            (self.adopts_in_vain(column), "adoption fails"),
+            (self.keeps_hosts_out(column), "hosts cannot join"),
+            (!column.is_tested(), "not tested"),
+            (self.gives_up_timeout(column) && column.fences_itself, "relies on fencing"),
+            (self.gives_up_timeout(column), "needs fencing"),
+            (self.winner() == Some(index), "best"),
+        ];
+        marks.into_iter().find(|(applies, _)| *applies).map(|(_, mark)| mark)
+    }
+
+    /// Says which choice of settings is best, without a full stop. If one can reset hosts, says so as well, and
+    /// likewise if one has no timeout.
+    pub fn headline(&self) -> String {
+        let mut answer = self.headline_of_figures();
+        let unsafe_ones = self.columns.iter().filter(|column| column.has_two_writers()).collect::<Vec<_>>();
+        match unsafe_ones[..] {
+            [] => {}
+            _ if unsafe_ones.len() == self.columns.len() => {
+                return "With each setting, two hosts write to one volume".to_owned();
+            }
+            [one] => answer += &format!("; with {}, two hosts write to one volume", one.name_within()),
+            _ => answer += &format!("; with {} settings, two hosts write to one volume", unsafe_ones.len()),
+        }
+        if let Some(column) = self.columns.iter().find(|column| self.adopts_in_vain(column)) {
+            answer += &format!("; with {}, adoption fails", column.name_within());
+        }
+        if let Some(column) = self.columns.iter().find(|column| self.shortens_watchdog_too_much(column)) {
+            answer += &format!("; with {}, the watchdog is too short", column.name_within());
+        }
+        // That hosts cannot join is a result of the runs.
+        let untested = self.columns.iter().filter(|column| !column.is_tested() && !self.keeps_hosts_out(column));
+        let untested = untested.collect::<Vec<_>>();
+        match untested[..] {
+            _ if !self.columns.iter().any(Column::is_tested) => {}
+            [] => {}
+            [one] => answer += &format!("; {} was not tested", one.name_within()),
+            _ => answer += &format!("; {} settings were not tested", untested.len()),
+        }
+        let price = |column: &Column| {
+            if column.fences_itself {
+                "only fencing keeps two hosts from writing"
+            } else {
+                "a dead host's leases stay blocked"
+            }
+        };
+        let best = self.best().map(|(index, _)| &self.columns[index]).filter(|column| self.gives_up_timeout(column));
+        match (best, self.columns.iter().find(|column| self.gives_up_timeout(column))) {
+            (Some(column), _) => format!("{answer}, but {}", price(column)),
+            (None, Some(column)) => format!("{answer}; without a timeout, {}", price(column)),
+            _ => answer,
+        }
+    }
+
+    /// Returns the headline without the price of leases that have no timeout.
+    fn headline_of_figures(&self) -> String {
+        let things = self.things();
+        let was_lucky = |column: &Column| column.lost_leases_at_logged_moment.is_some_and(|lost| lost.value == 0.0);
+        let dangerous = self.columns.iter().find(|column| column.can_reset_hosts);
+        match (self.best(), dangerous) {
+            (Some((index, reason)), None) => format!("{} {reason}", self.columns[index].name()),
+            (Some((index, reason)), Some(other)) => {
+                format!("{} {reason}; {} can reset hosts", self.columns[index].name(), other.name())
+            }
+            (None, Some(column)) => {
+                match self.columns.iter().find(|other| !other.is_enough && !other.can_reset_hosts) {
+                    Some(short) => {
+                        format!(
+                            "{} can reset hosts; {} is too short for the outage",
+                            column.name(),
+                            short.name_within()
+                        )
+                    }
+                    None => format!("{} can reset hosts", column.name()),
+                }
+            }
+            (None, None) if !self.columns.iter().any(Column::is_tested) => {
+                "No setting is the best, because the runs have tested none".to_owned()
+            }
+            (None, None) if matches!(self.decide(), Decision::Trade) => {
+                let things = if self.has_volumes || self.has_machines { things } else { "leases" };
+                format!("No setting is the best for all {things}: some gain, and others lose")
+            }
+            (None, None) if !self.is_incident => {
+                format!("No setting is clearly better in {}", counted(self.runs, "run"))
+            }
+            (None, None) if self.columns.iter().any(was_lucky) => {
+                format!("None of these settings is sure to save the {things} in an outage like it")
+            }
+            (None, None) => format!("None of these settings would have saved the {things}"),
+        }
+    }
+
+    /// Explains the mark "can reset hosts". `None`: no column has it.
+    pub fn danger(&self) -> Option<String> {
+        let late = if self.has_volumes { "the kill command cannot end" } else { "a VM cannot be killed" };
+        let text = format!(
+            "With such a no_path_retry, multipath queues I/O for so long that {late} in time. In a long outage, the \
+             watchdog then resets its whole host. tune states the highest safe no_path_retry for each io_timeout."
+        );
+        self.columns.iter().any(|column| column.can_reset_hosts).then_some(text)
+    }
+
+    /// Explains the words of LVM's marks, in sentences.
+    pub(super) fn terms(&self) -> Vec<&'static str> {
+        let mut sentences = Vec::new();
+        if self.columns.iter().any(|column| self.adopts_in_vain(column)) {
+            sentences.push("Adoption means that a new lvmlockd takes over the locks of one that has crashed.");
+        }
+        if self.columns.iter().any(|column| self.gives_up_timeout(column)) {
+            sentences.push("Fencing means to cut a host off from the storage.");
+        }
+        sentences
+    }
+
+    /// Says what follows from the comparison, in sentences.
+    #[doc(hidden)]
+    pub fn what_to_do(&self) -> String {
+        let mut text = match (&self.advice, self.winner().map(|index| &self.columns[index])) {
+            (Some(advice), _) => advice.text.clone(),
+            (None, Some(best)) if best.is_present() => "These runs give no reason for a change.".to_owned(),
+            (None, Some(best)) => {
+                format!("Prefer {} for this failure, but also try it in the others that you fear.", best.settings)
+            }
+            (None, None) => "Do not choose a setting by these runs alone: they single out none.".to_owned(),
+        };
+        let advised = self.advice.iter().map(|advice| advice.io_timeout);
+        let mut io_timeouts = self.columns.iter().map(|column| column.io_timeout).chain(advised);
+        if io_timeouts.any(|seconds| seconds != self.io_timeout) {
+            text += " Never change the io_timeout host by host, or two hosts can own one lease. `leaselab tune` says \
+                     where to set it, and how.";
+        }
+        text
+    }
+}

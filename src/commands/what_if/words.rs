@@ -1,0 +1,91 @@
+//! Prints the answer of `what-if`: the result, a short table, what to do, and what was not tested.
+
+use super::{Stop, Work, stays_blocked};
+use crate::misuse::Misuse;
+use crate::screen::Screen;
+use explain::procedures::ENABLE_ADOPTION;
+use reports::table::columns;
+use reports::what_if::Comparison;
+use scenarios::Settings;
+use text::table::folded;
+use text::wrap::WIDTH;
+
+pub(super) fn print(comparison: &Comparison, is_verbose: bool, screen: &mut Screen) -> Result<(), Misuse> {
+    let headline = comparison.worst().into_iter().chain([comparison.headline()]).map(|sentence| sentence + ".");
+    let needs_care = comparison.winner().is_none() || comparison.needs_care();
+    screen.long_headline(crate::colour::severity_if(false, needs_care), &headline.collect::<Vec<_>>())?;
+    for alert in comparison.alerts() {
+        screen.prose(&alert)?;
+    }
+
+    let caption = if is_verbose { comparison.caption() } else { comparison.introduction() };
+    screen.prose(&format!("\n{caption}\n\n{}", table(comparison, is_verbose).trim_start_matches('\n')))?;
+    let remarks = comparison.pairs_with(is_verbose).into_iter().chain(comparison.never()).collect::<Vec<_>>();
+    if !remarks.is_empty() {
+        screen.prose(&format!("\n{}", remarks.join("\n")))?;
+    }
+
+    screen.say("\n")?;
+    screen.titled("What to do", &comparison.what_to_do())?;
+    for caution in comparison.cautions().iter().chain(&comparison.kinds_of_lease) {
+        screen.prose(&format!("\n{caution}"))?;
+    }
+    let more = if is_verbose { "" } else { " --verbose shows how certain each figure is." };
+    screen.say("\n")?;
+    screen.titled("Not tested", &format!("The runs cover only this scenario, and not your real hosts.{more}"))
+}
+
+/// Says why the comparison has ended at these `settings`.
+pub(super) fn stop(stop: &Stop, settings: &Settings) -> String {
+    match stop {
+        Stop::Interrupted => "Not decided: interrupted.".to_owned(),
+        Stop::Asserted { seed } => format!(
+            "An assertion of the lease engine or of leaselab itself failed in seed {seed} ({settings}). So there is no \
+             comparison. To see that run, give the scenario and these settings to `leaselab simulate --seed {seed}`."
+        ),
+        Stop::NoVolume { reasons } => {
+            let reasons = reasons.iter().map(|reason| format!(" {reason}")).collect::<String>();
+            format!("Not decided: no host activated a volume in any run ({settings}).{reasons}")
+        }
+    }
+}
+
+/// Returns the paragraphs about the kinds of lease that are compared. Empty unless a choice names a kind, or the leases
+/// are those of sanlock 5. If hosts fence each other, or a choice is about adoption, the first paragraph says what that
+/// needs. `is_verbose` names each weak point.
+pub(super) fn kinds_of_lease(work: &Work<'_>, is_verbose: bool) -> Vec<String> {
+    let Work { choices, variants, .. } = work;
+    let mut paragraphs = Vec::new();
+    let fences = variants.iter().flat_map(|variant| &variant.lvm.groups).any(|group| group.persist);
+    if fences && is_verbose {
+        paragraphs.push(tune::lvm::fencing_needs());
+    } else if fences {
+        paragraphs.push(format!("{} {}", tune::lvm::FENCING_MEANS, tune::lvm::fencing_caution()));
+    } else if choices.iter().any(|choice| choice.value("adopt").is_some()) {
+        paragraphs.push(format!("{} {}", ENABLE_ADOPTION.reference(), ENABLE_ADOPTION.caution));
+    }
+
+    let formats = variants.iter().flat_map(|variant| variant.formats_under(work.profile)).collect::<Vec<_>>();
+    let names_kind = choices.iter().any(|choice| choice.value("leases").or(choice.value("timeout")).is_some());
+    let has_new_kind = formats.iter().any(|format| format.is_caw() || !format.has_timeout());
+    // The paragraph about fencing covers locks without a timeout, and with fencing these do not stay blocked.
+    let has_other_news = !fences || variants.iter().any(stays_blocked) || formats.iter().any(|format| format.is_caw());
+    if (names_kind || has_new_kind) && has_other_news {
+        let describe = if is_verbose { explain::weak_points::of_kinds } else { tune::kinds::cautions };
+        paragraphs.extend(describe(&formats));
+    }
+    paragraphs
+}
+
+/// Returns the table for a terminal. Each setting of a choice has a line of its own, which keeps the columns narrow.
+fn table(comparison: &Comparison, is_verbose: bool) -> String {
+    let line = |number: usize| {
+        let settings = comparison.columns.iter().map(|column| column.settings.split(',').nth(number).unwrap_or(""));
+        [""].into_iter().chain(settings).map(str::to_owned).collect::<Vec<_>>()
+    };
+    // A title that ends in a blank aligns its column to the left.
+    let titles = line(0).into_iter().map(|title| title + " ").collect::<Vec<_>>();
+    let more_titles = (1..).map(line).take_while(|line| line.iter().any(|setting| !setting.is_empty()));
+    let rows = more_titles.chain(comparison.rows_with(is_verbose)).collect::<Vec<_>>();
+    folded(&columns(&titles.iter().map(String::as_str).collect::<Vec<_>>(), &rows), WIDTH)
+}

@@ -1,0 +1,168 @@
+//! Says what to do with a recommendation. For a stated cluster, its [plan](crate::plan) has the settings and steps.
+//! Otherwise each product gets a sentence.
+
+use crate::answer::{Answer, Outages, Settings};
+use crate::evidence::USUAL_IO_TIMEOUT;
+use crate::multipath::Retries;
+use explain::procedures::{Instructions, NEW_TIMEOUT, Names};
+use explain::settings as table;
+use text::html;
+use text::html::{Html, with_code};
+use text::wrap::{labelled, paragraph};
+
+/// What vdsm's documentation says about other io_timeouts.
+pub(crate) const OVIRT_UNTESTED: &str = "oVirt is tested only with io_timeout 10.";
+
+/// How much the user wants to know about making the change.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Detail {
+    /// The user tests the advice next, so the steps can wait.
+    Brief,
+    /// The settings and steps.
+    Usual,
+    /// Also optional settings, LVM's commands, and where each setting counts.
+    Verbose,
+}
+
+/// Returns the paragraph "What to do" for a terminal, with its lists.
+pub fn text(answer: &Answer, outages: &Outages, detail: Detail) -> String {
+    let mut text = match &answer.plan {
+        Some(plan) => plan.text(detail),
+        None if answer.recommended.is_some() => for_all_products(answer, detail),
+        None => paragraph(&format!("What to do. {}", without_recommendation(answer, outages)), "", ""),
+    };
+    if detail == Detail::Verbose
+        && let Some(steps) = steps_for_lvm(answer)
+    {
+        text += &format!("\n{}", steps.text());
+    }
+    text
+}
+
+/// Returns the same for a page.
+pub(crate) fn html(answer: &Answer, outages: &Outages) -> Html {
+    match &answer.plan {
+        Some(plan) => plan.html(),
+        None if answer.recommended.is_some() => {
+            let items = items(&settings(answer, Detail::Verbose));
+            html!("<p class=caution>{}</p><ul>{}</ul>", with_code(&introduction(answer)), items)
+        }
+        None => html!("<p>{}</p>", with_code(&without_recommendation(answer, outages))),
+    }
+}
+
+/// Returns the items of a list on a page.
+pub(crate) fn items(texts: &[String]) -> Html {
+    texts.iter().map(|text| html!("<li>{}</li>", with_code(text))).collect()
+}
+
+/// Returns a list for a terminal.
+pub(crate) fn bullets(texts: &[String]) -> String {
+    texts.iter().map(|text| labelled("* ", text)).collect()
+}
+
+fn without_recommendation(answer: &Answer, outages: &Outages) -> String {
+    match outages {
+        Outages::Unknown => "Give tune the sanlock.log of several hosts, or state the outage that they must survive, \
+                             as in `leaselab tune --length 90s`."
+            .to_owned(),
+        Outages::Seen { .. } => format!(
+            "With io_timeout {}, a host survives an outage of up to {:.0} s. If your storage is never away for \
+             longer, you need no higher value. Otherwise state the length, as in `leaselab tune --length 300s`.",
+            answer.current.seconds,
+            answer.current_row().survives
+        ),
+        Outages::Assumed { .. } => {
+            "Make the outages rarer or shorter, or allow more losses per year with --accept.".to_owned()
+        }
+        Outages::ToSurvive { .. } => {
+            "Make the outage shorter, or accept that hosts lose their leases in it.".to_owned()
+        }
+    }
+}
+
+fn for_all_products(answer: &Answer, detail: Detail) -> String {
+    if detail == Detail::Brief {
+        let mut text =
+            "What to do. Test the advice as shown below. Without --scenario, tune lists all values to set.".to_owned();
+        if answer.changes_io_timeout() {
+            text += &format!(" {STOP_FIRST}");
+        }
+        return paragraph(&text, "", "");
+    }
+    paragraph(&format!("What to do. {}", introduction(answer)), "", "") + &bullets(&settings(answer, detail))
+}
+
+const STOP_FIRST: &str = "While hosts have different io_timeouts, two can own one lease. So stop the lockspace (the \
+    shared area of leases) on all hosts first.";
+
+/// Returns the sentences that lead to the list of [`settings`].
+fn introduction(answer: &Answer) -> String {
+    if !answer.changes_io_timeout() {
+        return "The io_timeout can stay. Check that each host has the settings that go with it:".to_owned();
+    }
+    if answer.is_for_lvm {
+        return format!("{STOP_FIRST} `leaselab explain {}` has the steps. On each host:", NEW_TIMEOUT.name);
+    }
+    format!("{STOP_FIRST} Then:")
+}
+
+/// Returns a sentence for each product and each kind of storage. Empty without a recommendation.
+fn settings(answer: &Answer, detail: Detail) -> Vec<String> {
+    let Some((io_timeout, fitting)) = answer.recommended.zip(answer.settings) else { return Vec::new() };
+    let lvmlockd = table::LVMLOCKD_IO_TIMEOUT.line(io_timeout);
+    if answer.is_for_lvm {
+        return vec![format!("Start lvmlockd with `{lvmlockd}`."), of_multipath(answer, &fitting)];
+    }
+    let mut ovirt =
+        format!("For oVirt, set `{}` under [sanlock] in vdsm.conf.", table::VDSM_IO_TIMEOUT.line(io_timeout));
+    let mut lvm = format!("For LVM and Incus, start lvmlockd with `{lvmlockd}`.");
+    if detail == Detail::Verbose {
+        let interval = table::VDSM_WATCHDOG_INTERVAL.line(fitting.spm_watchdog_interval);
+        ovirt += &format!(" vdsm also recommends `{interval}` under [spm].");
+        if answer.changes_io_timeout() {
+            lvm += &format!(" `leaselab explain {}` has the steps.", NEW_TIMEOUT.name);
+        }
+    }
+    let libvirt = table::LIBVIRT_IO_TIMEOUT.line(io_timeout);
+    let join = table::ADD_LOCKSPACE_IO_TIMEOUT.line(io_timeout);
+    let (timeo, retrans) = (table::NFS_TIMEO.line(fitting.nfs_timeo), table::NFS_RETRANS.line(fitting.nfs_retrans));
+    vec![
+        ovirt,
+        lvm,
+        format!("For libvirt with auto_disk_leases, set `{libvirt}` in qemu-sanlock.conf."),
+        format!("For libvirt with <lease> elements, use `sanlock client {join}`."),
+        format!("For NFS, mount with `soft,{timeo},{retrans}`; in oVirt, edit the domain."),
+        of_multipath(answer, &fitting),
+    ]
+}
+
+fn of_multipath(answer: &Answer, fitting: &Settings) -> String {
+    let row = answer.chosen_row();
+    let mut text = format!(
+        "For multipath, set `{}` under overrides and `{}` under defaults, in a file in /etc/multipath/conf.d. With \
+         more than {} retries, the watchdog can reset hosts; only a boot disk keeps `queue`.",
+        table::NO_PATH_RETRY.line(fitting.no_path_retry),
+        table::POLLING_INTERVAL.line(fitting.polling_interval),
+        row.most_retries
+    );
+    let queued = Retries::new(fitting.no_path_retry).queues_for();
+    if queued < row.survives {
+        text += &format!(" With so short a watchdog, multipath must give up early: I/O can fail after {queued} s.");
+    }
+    text
+}
+
+/// Says that oVirt's makers have not tested the recommended io_timeout. `None`: they have, oVirt is not meant, or the
+/// plan says so.
+pub fn untested_in_ovirt(answer: &Answer) -> Option<&'static str> {
+    let is_unusual = f64::from(answer.recommended?) != USUAL_IO_TIMEOUT;
+    (is_unusual && !answer.is_for_lvm && answer.plan.is_none()).then_some(OVIRT_UNTESTED)
+}
+
+/// Returns the steps that set the recommended io_timeout. `None`: the answer is not for LVM, or changes nothing.
+pub(crate) fn steps_for_lvm(answer: &Answer) -> Option<Instructions> {
+    let seconds = answer.recommended.filter(|_| answer.is_for_lvm && answer.changes_io_timeout())?;
+    Some(NEW_TIMEOUT.instructions(&Names::default().timeout(seconds)))
+}
