@@ -93,9 +93,12 @@ impl IndexArguments {
     fn operation(&self) -> Result<IndexOperation, Misuse> {
         // As in sanlock, an empty name and the offset 0 mean that they are not given.
         let (name, offset) = self.entry.as_deref().map_or(Ok((Name::EMPTY, 0)), index::entry)?;
-        let require_name = |what: &str| match name.is_empty() {
-            true => Err(Misuse::new(format_args!("{what}: expected -e NAME, found no name"))),
-            false => Ok(()),
+        let require_name = |what: &str| {
+            if name.is_empty() {
+                Err(Misuse::new(format_args!("{what}: expected -e NAME, found no name")))
+            } else {
+                Ok(())
+            }
         };
         Ok(match self.operation {
             Operation::Format => IndexOperation::Format {
@@ -204,12 +207,9 @@ impl Guard {
             writes.iter().find_map(|written| occupant(written, length, &mut read).transpose()).transpose()
         };
         let found = find().unwrap_or_else(|error| Some(format!("a file that cannot be read ({})", plain(&error))));
-        found.map_or(Ok(()), |found| {
-            let image = image.display();
-            Err(Misuse::new(format_args!(
-                "{image}: expected empty or free areas, found {found}. --force overwrites it"
-            )))
-        })
+        let Some(found) = found else { return Ok(()) };
+        let image = image.display();
+        Err(Misuse::new(format_args!("{image}: expected empty or free areas, found {found}. --force overwrites it")))
     }
 }
 
@@ -228,7 +228,10 @@ impl Sizes {
     /// error.
     fn geometry(&self, file: &Path) -> Result<Option<Geometry>, Misuse> {
         let is_given = self.sector.is_some() || self.align.is_some();
-        Ok(is_given.then(|| index::sizes(file, self.sector, self.align)).transpose()?)
+        if !is_given {
+            return Ok(None);
+        }
+        Ok(Some(index::sizes(file, self.sector, self.align)?))
     }
 }
 

@@ -582,9 +582,10 @@ pub fn layout(path: &Path, areas: &[Fresh], geometry: Geometry) -> Result<Vec<Ra
             return Err(ImageError::new(file, "areas that do not overlap", found));
         }
     }
-    match ranges.is_empty() {
-        true => Err(ImageError::new(file, "at least one area (-s, -r or -x)", "none")),
-        false => Ok(ranges.into_iter().map(|(start, end)| start..end).collect()),
+    if ranges.is_empty() {
+        Err(ImageError::new(file, "at least one area (-s, -r or -x)", "none"))
+    } else {
+        Ok(ranges.into_iter().map(|(start, end)| start..end).collect())
     }
 }
 

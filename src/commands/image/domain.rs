@@ -59,6 +59,7 @@ pub(super) fn make(arguments: &Arguments, screen: &mut Screen) -> Result<(), Mis
         machines: arguments.machines.clone(),
     };
     domain.make(&arguments.folder)?;
+    screen.prose("The storage domain was created. It has these leases:\n")?;
     show(&arguments.folder, screen).map(drop)
 }
 

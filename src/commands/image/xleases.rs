@@ -15,6 +15,11 @@ use model::xleases::{Behaviour, Operation, Plan, Refused, plan};
 use std::path::{Path, PathBuf};
 use text::number::counted;
 
+const WHAT_WAS_SEARCHED: &str = "oVirt keeps the leases of VMs in the volume xleases, with an index. The rule \
+    I-XLEASE says that each lease is where the index says, and that no other lease is there. A state is one \
+    possible content of a small simulated volume, while leases are added and removed and a crash can interrupt any \
+    write.";
+
 #[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
 enum Verb {
     /// Write an empty index
@@ -83,14 +88,15 @@ pub(super) fn operate(arguments: &Arguments, screen: &mut Screen) -> Result<u8, 
         Err(unknown) => return screen.prose(&format!("Nothing was changed: {unknown}.\n")).map(|()| 3),
     };
     if *dry_run {
-        writes.iter().try_for_each(|write| {
-            screen.say(&format!("Would write {} at byte {}.\n", write.subject, write.range.start))
-        })?;
+        for write in &writes {
+            screen.say(&format!("Would write {} at byte {}.\n", write.subject, write.range.start))?;
+        }
     } else {
         volume.apply(&writes)?;
     }
     match result {
-        Ok(offset) => offset.map_or(Ok(()), |offset| screen.say(&format!("{offset}\n"))).map(|()| 0),
+        Ok(None) => Ok(0),
+        Ok(Some(offset)) => screen.say(&format!("{offset}\n")).map(|()| 0),
         // A bad name, a missing index and an I/O error count as misuse, with the status 2.
         Err(why @ (Refused::Name(_) | Refused::NoIndex | Refused::Io(_))) => {
             Err(Misuse::new(format_args!("{}: {why}", file.display())))
@@ -106,13 +112,25 @@ pub(super) fn crashes(how: &How, screen: &mut Screen) -> Result<u8, Misuse> {
     let geometry = how.sizes.geometry(Path::new("image crashes"))?.unwrap_or(Geometry::S512A1M);
     let Searched { states, violations } =
         search(geometry, &|volume, operation| plan(volume, operation, how.behaviour()));
+    let states = counted(states as u64, "state");
     if violations.is_empty() {
-        return screen.say(&format!("I-XLEASE holds in all {}.\n", counted(states as u64, "state"))).map(|()| 0);
+        screen.prose("No order of operations and no crash loses or damages the lease of a VM.\n")?;
+        screen.say(&format!("I-XLEASE holds in all {states}.\n"))?;
+        screen.prose(&format!(
+            "{WHAT_WAS_SEARCHED}\nNothing needs to be done. To test vdsm's way of doing the same, add --as-vdsm.\n"
+        ))?;
+        return Ok(0);
     }
+    screen.prose("These operations can lose or damage the lease of a VM.\n")?;
     screen.say(&format!("I-XLEASE is violated in {}.\n", counted(violations.len() as u64, "way")))?;
     for (violation, steps) in violations {
         screen.say(&format!("\n{violation}:\n"))?;
-        (1..).zip(steps).try_for_each(|(number, step)| screen.say(&format!("  {number}. {step}\n")))?;
+        for (number, step) in (1..).zip(steps) {
+            screen.say(&format!("  {number}. {step}\n"))?;
+        }
     }
-    screen.say(&format!("\nThe search saw {}.\n", counted(states as u64, "state"))).map(|()| 1)
+    screen.prose(&format!("\nThe search saw {states}. {WHAT_WAS_SEARCHED}\n"))?;
+    screen
+        .prose("What to do. Avoid these sequences. Above all, remove the lease of a VM only while the VM is down.\n")?;
+    Ok(1)
 }

@@ -127,10 +127,8 @@ impl Domain {
 
     /// Creates all volumes of the domain in an empty folder: the special ones, the disks, and the leases of machines.
     fn create_volumes(&self, folder: &Path) -> Result<(), ImageError> {
-        let (special, volumes) = match self.is_block {
-            true => (folder.to_owned(), &OF_BLOCKS[..]),
-            false => (folder.join("dom_md"), &OF_FILES[..]),
-        };
+        let (special, volumes) =
+            if self.is_block { (folder.to_owned(), &OF_BLOCKS[..]) } else { (folder.join("dom_md"), &OF_FILES[..]) };
         // Create the special volumes as empty files. Version 3 lacks the first one, `xleases`.
         volumes[usize::from(self.version < 4)..]
             .iter()

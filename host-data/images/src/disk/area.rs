@@ -71,9 +71,10 @@ impl Area<'_> {
         }
         // Blocks have checksums, so they can be recognised without the records before them.
         let is_block = |record: &[u8]| HostBlock::read(record).is_ok_and(|block| block.mbal.0 > 0);
-        match self.blocks().next().is_some() && self.blocks().all(|(_, record)| is_block(record)) {
-            true => Kind::Resource,
-            false => Kind::Unknown,
+        if self.blocks().next().is_some() && self.blocks().all(|(_, record)| is_block(record)) {
+            Kind::Resource
+        } else {
+            Kind::Unknown
         }
     }
 

@@ -30,7 +30,11 @@ pub(super) fn check(state: &State, planner: Planner<'_>) -> Vec<Violation> {
     let running = beliefs.running.map(|offset| (machine, offset));
     let found = listed.violations(volume, &promised.collect::<Vec<_>>(), running.as_slice());
     let mut found = found.into_iter().map(|(violation, _)| violation).collect::<Vec<_>>();
-    let mut add_if = |is_violated: bool, violation| found.extend(is_violated.then_some(violation));
+    let mut add_if = |is_violated: bool, violation| {
+        if is_violated {
+            found.push(violation);
+        }
+    };
     // The lease of the running machine must not look free, and no block may be damaged or newer than its leader.
     for (name, offset) in listed.finished {
         let Some(leader) = state.leader(offset).filter(|leader| leader.resource_name == name) else { continue };
