@@ -81,6 +81,8 @@ pub(crate) struct Name {
     pub(crate) synonyms: Vec<String>,
     /// The meaning, in sentences.
     pub(crate) meaning: String,
+    /// The meaning for a reader who has not asked for details. `None`: `meaning` is short enough.
+    pub(crate) summary: Option<String>,
     /// What an operator can do about it, if anything.
     pub(crate) advice: Option<String>,
     /// Commands that show more, each with what it shows.
@@ -89,7 +91,15 @@ pub(crate) struct Name {
 
 impl Name {
     fn new(kind: Kind, name: &str, meaning: String) -> Name {
-        Name { kind, name: name.to_owned(), synonyms: Vec::new(), meaning, advice: None, commands: Vec::new() }
+        Name {
+            kind,
+            name: name.to_owned(),
+            synonyms: Vec::new(),
+            meaning,
+            summary: None,
+            advice: None,
+            commands: Vec::new(),
+        }
     }
 
     /// Adds a command that shows more.
@@ -155,7 +165,7 @@ pub(crate) fn scenario_key(word: &str) -> Option<Name> {
     let mut keys = scenarios::keys();
     keys.retain(|key| is_same_name(name_of(key), word));
     let name = Name::new(Kind::Term, name_of(keys.first()?), scenario_format::explanation(&keys));
-    Some(name.see("leaselab list --markdown scenario-format".to_owned(), "all keys"))
+    Some(name.see("leaselab list --markdown scenario-format".to_owned(), "all keys of scenario files"))
 }
 
 /// Returns the settings of hosts that have this name or key. If there are many, returns only the commands that explain
@@ -165,18 +175,20 @@ pub(crate) fn host_settings(word: &str) -> Vec<Name> {
     if found.len() <= 2 {
         return found.into_iter().map(of_setting).collect();
     }
-    let mut name = Name::new(Kind::Term, found[0].key, "Each program has it in another place.".to_owned());
+    let mut name =
+        Name::new(Kind::Term, found[0].key, "Each program has it in another place, so choose yours.".to_owned());
     for setting in found {
-        name = name.see(format!("leaselab explain {}", setting.name), setting.place);
+        // A command's purpose must be a constant. These few stay in memory until the command ends.
+        let purpose = format!("how to set it for {} ({})", setting.program, setting.place).leak();
+        name = name.see(format!("leaselab explain {}", setting.name), purpose);
     }
     vec![name]
 }
 
 fn of_setting(setting: &Setting) -> Name {
     let Setting { name, means, set_in, overridden_by, takes_effect, shown_by, source, .. } = setting;
-    let meaning = format!(
-        "{means}\nWhere: {set_in} {overridden_by}\nWhen: {takes_effect}\nIn effect: {shown_by}\nSource: {source}"
-    );
+    let meaning =
+        format!("{means}\n{set_in} {overridden_by}\n{takes_effect} {shown_by}\nThe source for this is {source}");
     Name::new(Kind::Term, name, meaning)
 }
 
@@ -196,18 +208,33 @@ fn of_scenario(scenario: &Scenario) -> Name {
     let (name, story) = (&scenario.name, scenario.story.split_whitespace().collect::<Vec<_>>().join(" "));
     let expected = scenario.profiles().map(|profile| format!("under {profile}: {}", scenario.expected(profile)));
     let mut meaning = format!("{} Expected {}.", sentence(&story), expected.collect::<Vec<_>>().join("; "));
-    meaning.extend(findings::of(scenario).map(|finding| format!(" {}", finding.conditions())));
+    if let Some(finding) = findings::of(scenario) {
+        meaning += &format!(" {}", finding.conditions());
+    }
     let profile = scenario.profiles().next().unwrap_or(ProfileName::Hardened);
-    Name::new(kind, name, meaning)
-        .see(format!("leaselab {verb} {name} --profile {profile}"), "what happens")
+    let title =
+        scenario.story.split("\n\n").next().unwrap_or_default().split_whitespace().collect::<Vec<_>>().join(" ");
+    let summary = format!(
+        "{} This is a built-in example, which leaselab runs on simulated hosts. Add --verbose for its whole \
+         description and its expected results.",
+        sentence(&title)
+    );
+    Name { summary: Some(summary), ..Name::new(kind, name, meaning) }
+        .see(format!("leaselab {verb} {name} --profile {profile}"), "what happens in it")
         .see(format!("leaselab scenario show {name}"), "its file")
 }
 
 fn of_property(property: Property) -> Name {
     let rule = rule(property);
-    let meaning = format!("{} If it is violated ({}): {}. {}", property.title(), rule.short, rule.can, rule.harm());
+    let meaning = format!(
+        "{} leaselab tests this rule, and calls a violation \"{}\". If it is broken: {}. {}",
+        property.title(),
+        rule.short,
+        rule.can,
+        rule.harm()
+    );
     Name { synonyms: vec![rule.short.to_owned()], ..Name::new(Kind::Property, property.id(), meaning) }
-        .see(format!("leaselab list {property}"), "the scenarios, worlds and mutants that violate it, if any")
+        .see(format!("leaselab list {property}"), "the built-in examples that break this rule, if any")
 }
 
 fn of_fault(fault: Fault) -> Name {
@@ -224,22 +251,30 @@ fn of_fault(fault: Fault) -> Name {
 }
 
 fn of_behaviour(point: WeakPoint) -> Name {
-    let meaning =
-        format!("{}. Who has it: {}. The fix in the hardened profile: {}.", point.sentence(), point.scope(), point.fix);
+    let meaning = format!(
+        "{}. This applies to {}. What sanlock would have to change. {}.",
+        point.sentence(),
+        point.scope(),
+        point.fix
+    );
     let advice = (!point.advice.is_empty()).then(|| point.advice.to_owned());
     let name = Name { advice, ..Name::new(Kind::Behaviour, point.behaviour, meaning) };
     match Scenario::named(point.scenario) {
         Some(scenario) => {
             let verb = if scenario.check.is_some() { "check" } else { "simulate" };
             let profile = scenario.sanlock_profile();
-            name.see(format!("leaselab {verb} {} --profile {profile}", point.scenario), "what can come of it")
+            name.see(
+                format!("leaselab {verb} {} --profile {profile}", point.scenario),
+                "in a simulation what can happen",
+            )
         }
         None => name,
     }
 }
 
 fn of_procedure(procedure: &Procedure) -> Name {
-    let name = Name::new(Kind::Procedure, procedure.name, "Steps for shared LVM, which follow below.".to_owned());
+    let name =
+        Name::new(Kind::Procedure, procedure.name, "These are steps for shared LVM. They follow below.".to_owned());
     match procedure.scenario {
         Some(scenario) => name.see(format!("leaselab simulate {scenario} --seed 0"), "a simulation of it"),
         None => name,

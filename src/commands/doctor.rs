@@ -11,7 +11,7 @@ use clap::Args;
 use doctor::hosts::{Hosts, Process};
 use doctor::ovirt::Ovirt;
 use doctor::settings::Configuration;
-use doctor::{Disk, Finding, Weight, disks, findings, words};
+use doctor::{Disk, Finding, Weight, brief, disks, findings, words};
 use lease_core::printable::shown;
 use reports::account::Severity;
 use serde::Serialize;
@@ -28,6 +28,8 @@ const PATIENCE: Duration = Duration::from_secs(12);
 pub(crate) const SIGN_OF_LIFE: &str = "\u{1}";
 /// Follows [`SIGN_OF_LIFE`] in a line with the exit status of the findings. The next line is their headline.
 const BEFORE_HEADLINE: &str = "\u{2}";
+/// A longer list of what the hosts hold, in lines, would distract from a problem.
+const BESIDE_A_PROBLEM_MAX: usize = 8;
 /// Clears the terminal. Begins a text that replaces the previous text.
 const CLEAR: &str = "\u{1b}[H\u{1b}[J";
 
@@ -58,6 +60,9 @@ pub(crate) struct Arguments {
     /// Describe each known weak point of the hosts' release of sanlock and kind of lease, with its advice
     #[arg(long, conflicts_with = "tls")]
     weak_points: bool,
+    /// Also print each note for each host, and all leases and locks that the outputs list
+    #[arg(short, long)]
+    verbose: bool,
     #[command(flatten)]
     json: JsonOption,
     /// Show the certificates that a manager, a host or a console really sends, and whether they are the expected ones
@@ -94,10 +99,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if [&arguments.disks, &arguments.hosts, &arguments.status, &arguments.etc].iter().all(|paths| paths.is_empty()) {
         return Err(Misuse::new("expected a lease disk, --hosts, --status or --etc, found nothing to look at"));
     }
-    match arguments.reads {
-        true => examine(arguments, screen),
-        false => wait_for_reader(arguments, screen),
-    }
+    if arguments.reads { examine(arguments, screen) } else { wait_for_reader(arguments, screen) }
 }
 
 /// Refuses `--tls`, because this program was built without that feature.
@@ -123,7 +125,7 @@ fn certificates(address: &str, arguments: &Arguments, screen: &mut Screen) -> Re
         screen.say(&doctor::tls::as_pem(&chain))?;
     }
     let all_clear = "The certificate is valid now, is for this name, and leads to a trusted CA.\n\
-        Not checked: whether a certificate was revoked.\n";
+        Not tested. leaselab did not check whether a certificate was revoked.\n";
     screen.lines(&format!("\n{}", words::list_or(&chain.findings, all_clear)))?;
     Ok(words::status(&chain.findings))
 }
@@ -205,12 +207,23 @@ struct Report<'a> {
     scope: &'a doctor::Scope,
 }
 
+/// All inputs as they were at one moment, and the findings about them.
+struct Examination {
+    disk: Disk,
+    ovirt: Ovirt,
+    hosts: Hosts,
+    scope: doctor::Scope,
+    /// Sorted.
+    findings: Vec<Finding>,
+    /// Whether a second read of the disk or a daemon has shown which hosts still renew their leases.
+    knows_liveness: bool,
+}
+
 /// Does the work of the reading process: reads the disks and the other files, and prints leases and findings. Reads
 /// again after a pause for `--twice` and `--watch`. Returns the exit status.
 fn examine(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let mut before: Option<Disk> = None;
     loop {
-        // Read the disks.
         let sign_of_life = &mut |disk: &str| drop(screen.control(&format!("{SIGN_OF_LIFE}{}\n", shown(disk))));
         let mut hosts = Hosts::default();
         let mut disk = disks::read_among(
@@ -220,67 +233,99 @@ fn examine(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
         )
         .map_err(Misuse::new)?;
         let ovirt = Ovirt::read(&arguments.disks, &mut disk, sign_of_life);
-        let io_timeout_max =
-            disk.lockspaces.iter().flat_map(|space| &space.hosts).map(|(_, lease)| lease.io_timeout).max();
-        // A host renews every two io_timeouts (by default 10 s), so each living host renews within this pause.
-        let pause = 2 * u64::from(io_timeout_max.unwrap_or(10)) + 1;
+        let pause = renewal_pause(&disk);
         if arguments.twice && before.is_none() {
             before = Some(disk);
-            wait_with_signs_of_life(pause, screen)?;
-            continue;
+        } else {
+            add_named_inputs(arguments, &mut hosts, sign_of_life)?;
+            let examination = Examination::new(disk, ovirt, hosts, before.as_ref(), arguments.weak_points);
+            examination.print(arguments, screen)?;
+            if !arguments.watch {
+                return Ok(words::status(&examination.findings));
+            }
+            before = Some(examination.disk);
         }
-        // Collect the findings.
-        let mut all_findings = [findings(&disk), ovirt.findings()].concat();
-        if let Some(before) = &before {
-            all_findings.extend(doctor::findings::silent(before, &disk, pause));
+        wait_with_signs_of_life(pause, screen)?;
+    }
+}
+
+/// Returns the seconds within which each living host renews its lease: two io_timeouts, by default 10 s each.
+fn renewal_pause(disk: &Disk) -> u64 {
+    let io_timeouts = disk.lockspaces.iter().flat_map(|space| &space.hosts).map(|(_, lease)| lease.io_timeout);
+    2 * u64::from(io_timeouts.max().unwrap_or(10)) + 1
+}
+
+impl Examination {
+    /// Runs all checks. `before` is the disk at the previous read, if there was one.
+    fn new(disk: Disk, ovirt: Ovirt, hosts: Hosts, before: Option<&Disk>, each_weak_point: bool) -> Examination {
+        let mut found = [findings(&disk), ovirt.findings(), hosts.findings(), hosts.against(&disk)].concat();
+        if let Some(before) = before {
+            found.extend(doctor::findings::silent(before, &disk, renewal_pause(&disk)));
         }
-        add_named_inputs(arguments, &mut hosts, sign_of_life)?;
-        all_findings.extend(hosts.findings());
-        all_findings.extend(hosts.against(&disk));
-        let scope = hosts.scope(&disk);
-        all_findings.extend(doctor::weak_points::findings(&disk, &hosts, arguments.weak_points));
-        all_findings.sort();
-        let status = words::status(&all_findings);
-        // Print them.
+        found.extend(doctor::weak_points::findings(&disk, &hosts, each_weak_point));
+        found.sort();
+        let (scope, knows_liveness) = (hosts.scope(&disk), before.is_some() || hosts.shows_liveness());
+        Examination { disk, ovirt, hosts, scope, findings: found, knows_liveness }
+    }
+
+    fn print(&self, arguments: &Arguments, screen: &mut Screen) -> Result<(), Misuse> {
         let report = Report {
-            disk: words::report(&disk, all_findings.clone()),
-            ovirt: &ovirt,
-            configuration: hosts.configurations.first(),
-            configurations: &hosts.configurations,
-            processes: hosts.processes(),
-            scope: &scope,
+            disk: words::report(&self.disk, self.findings.clone()),
+            ovirt: &self.ovirt,
+            configuration: self.hosts.configurations.first(),
+            configurations: &self.hosts.configurations,
+            processes: self.hosts.processes(),
+            scope: &self.scope,
         };
         arguments.json.put(&report, screen)?;
-        if !arguments.json.is_printed() {
-            if arguments.watch {
-                screen.control(CLEAR)?;
-            }
-            let leases = leases_text(&disk, &ovirt, before.is_some() || hosts.shows_liveness()) + &hosts.lines();
-            let files_read = hosts.extents();
-            // Notes are no part of the answer that `--quiet` asks for.
-            let is_shown = |finding: &&Finding| !screen.is_quiet || finding.weight != Weight::Note;
-            let limits = if screen.is_quiet { String::new() } else { scope.lines() };
-            let listed = all_findings.iter().filter(is_shown).cloned().collect::<Vec<_>>();
-            let mut findings = words::list_or(&listed, &[scope.headline(), &limits].concat());
-            if status != 0 && hosts.has_outputs() {
-                findings += &limits;
-            }
-            let colour = if status == 0 && !scope.can_clear() { 3 } else { status };
-            // Both the owners and the findings answer a question. A long list must not push the findings off the screen.
-            let (above, below) = match leases.lines().count() {
-                _ if screen.is_quiet => (String::new(), String::new()),
-                ..=8 => (leases + &files_read, String::new()),
-                _ => (String::new(), format!("\n{leases}{files_read}")),
-            };
-            screen.lines(&above)?;
-            screen.control(&format!("{SIGN_OF_LIFE}{BEFORE_HEADLINE}{colour}\n"))?;
-            screen.lines(&(findings + &below))?;
+        if arguments.json.is_printed() {
+            return Ok(());
         }
-        if !arguments.watch {
-            return Ok(status);
+        if arguments.watch {
+            screen.control(CLEAR)?;
         }
-        before = Some(disk);
-        wait_with_signs_of_life(pause, screen)?;
+        let status = words::status(&self.findings);
+        let colour = if status == 0 && !self.scope.can_clear() { 3 } else { status };
+        screen.control(&format!("{SIGN_OF_LIFE}{BEFORE_HEADLINE}{colour}\n"))?;
+        screen.lines(&if screen.is_quiet { self.quiet_text() } else { self.text(arguments) })
+    }
+
+    /// Returns the answer for `--quiet`, which has no notes.
+    fn quiet_text(&self) -> String {
+        let mut listed = self.findings.clone();
+        listed.retain(|finding| finding.weight != Weight::Note);
+        words::list_or(&listed, &self.scope.headline(&self.findings))
+    }
+
+    /// Returns the findings, the owners of the leases, and the limits of the answer.
+    fn text(&self, arguments: &Arguments) -> String {
+        let mut listed = self.findings.clone();
+        if !arguments.verbose {
+            brief::merge_restart_notes(&mut listed);
+            if !arguments.weak_points {
+                brief::merge_weak_points(&mut listed);
+            }
+        }
+        let status = words::status(&self.findings);
+        let findings = words::list_or(&listed, &self.scope.headline(&self.findings));
+
+        let mut leases = leases_text(&self.disk, &self.ovirt, self.knows_liveness);
+        let of_hosts = self.hosts.lines();
+        if status == 1 && !arguments.verbose && of_hosts.lines().count() > BESIDE_A_PROBLEM_MAX {
+            leases += "To see which leases and locks each host has, add --verbose.\n";
+        } else {
+            leases += &of_hosts;
+        }
+
+        let mut limits = self.hosts.extents();
+        if status == 0 || self.hosts.has_outputs() {
+            limits += &self.scope.lines();
+        }
+        let mut parts = vec![findings, leases, limits];
+        parts.retain(|part| !part.is_empty());
+        let text = parts.join("\n");
+        let definitions = explain::vocabulary::definitions(&text, "");
+        text + &definitions
     }
 }
 
@@ -291,8 +336,7 @@ fn leases_text(disk: &Disk, ovirt: &Ovirt, knows_liveness: bool) -> String {
     if !leases.is_empty() && !knows_liveness {
         leases.push_str(words::AFTER_ONE_LOOK);
     }
-    let text = ovirt.lines() + &leases;
-    if disk.volumes.is_empty() && text.is_empty() { text } else { text + "\n" }
+    ovirt.lines() + &leases
 }
 
 /// Sleeps in the reader, and prints a sign of life each second, so that the waiting process does not take the pause for

@@ -8,7 +8,7 @@ use crate::names::{self, Kind, Name};
 use crate::screen::Screen;
 use ::explain::procedures::{self, Names};
 use ::explain::table::{self, Severity};
-use ::explain::{Answer, Explainer, Explanation, Unknown, text};
+use ::explain::{Answer, Explainer, Explanation, Unknown, text, vocabulary};
 use clap::Args;
 use inputs::Source;
 use std::ffi::OsString;
@@ -27,6 +27,9 @@ pub(crate) struct Arguments {
     /// The watchdog timeout of the host in seconds; by default what the lines state, or 60
     #[arg(long, value_name = "SECONDS", value_parser = seconds::<u32>(10..=600))]
     watchdog: Option<u32>,
+    /// Describe a scenario in full, with its expected results and the evidence for them
+    #[arg(short, long)]
+    verbose: bool,
     #[command(flatten)]
     json: JsonOption,
 }
@@ -62,7 +65,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     explainer.read(&source).map_err(Misuse::new)?;
     let mut answer = explainer.answer();
     if words != ["-"] {
-        add_names(&words.join(" "), &mut answer);
+        let in_full = arguments.verbose || arguments.json.is_printed() || arguments.json.file().is_some();
+        add_names(&words.join(" "), in_full, &mut answer);
         add_settings(&words.join(" "), &mut answer);
     }
     let is_recognised = answer.is_recognised();
@@ -76,18 +80,23 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     arguments.json.put(&answer, screen)?;
     if !arguments.json.is_printed() {
-        screen.say(&text::answer(&answer))?;
+        let text = text::answer(&answer);
+        screen.say(&text)?;
+        if is_recognised && !screen.is_quiet {
+            screen.say(&vocabulary::definitions(&text, &subject_of(&words.join(" "))))?;
+        }
     }
     Ok(if is_recognised { 0 } else { 3 })
 }
 
 /// Adds the meanings of the names that the user asks for to an answer. If there is still nothing to explain, suggests a
-/// similar name.
-fn add_names(question: &str, answer: &mut Answer) {
+/// similar name. `in_full`: whether to give whole meanings instead of summaries.
+fn add_names(question: &str, in_full: bool, answer: &mut Answer) {
     let mut names = names::candidates(&spellings(&subject_of(question)));
     if answer.explanations.is_empty() && names_in(question, &names, false).is_empty() {
         names = names::all();
     }
+
     let found = names_in(question, &names, answer.explanations.is_empty());
     // The words of a name such as `vm-host-shut-down` can match a question by chance.
     if found.iter().any(|name| !matches!(name.kind, Kind::Term | Kind::Recipe)) {
@@ -96,14 +105,15 @@ fn add_names(question: &str, answer: &mut Answer) {
     if !found.is_empty() {
         // With one line for all explanations, the text does not repeat the question above each.
         let line = answer.explanations.first().map_or_else(|| text::safe(question), |first| first.line.clone());
-        answer
-            .explanations
-            .extend(found.into_iter().map(|name| explanation(name, [name.kind.words()[0], name.kind.id()], &line)));
+        for name in found {
+            let meaning = name.summary.as_ref().filter(|_| !in_full).unwrap_or(&name.meaning);
+            answer.explanations.push(explanation(name, meaning, [name.kind.words()[0], name.kind.id()], &line));
+        }
         answer.unknown = Unknown::default();
     } else if answer.explanations.is_empty() {
         // Many keys are common words, so a key is the answer only if nothing else is.
         if let Some(key) = names::scenario_key(&subject_of(question)) {
-            answer.explanations.push(explanation(&key, ["scenario format"; 2], &text::safe(question)));
+            answer.explanations.push(explanation(&key, &key.meaning, ["scenario format"; 2], &text::safe(question)));
             answer.unknown = Unknown::default();
             return;
         }
@@ -119,7 +129,7 @@ fn add_names(question: &str, answer: &mut Answer) {
 fn add_settings(question: &str, answer: &mut Answer) {
     let line = answer.explanations.first().map_or_else(|| text::safe(question), |first| first.line.clone());
     for name in names::host_settings(&subject_of(question)) {
-        answer.explanations.push(explanation(&name, ["setting"; 2], &line));
+        answer.explanations.push(explanation(&name, &name.meaning, ["setting"; 2], &line));
         answer.unknown = Unknown::default();
     }
 }
@@ -154,7 +164,7 @@ fn subject_of(question: &str) -> String {
 }
 
 /// Explains a name in the form that messages have. `kind` says what it names, and `line` is the user's question.
-fn explanation(name: &Name, [kind, kind_id]: [&str; 2], line: &str) -> Explanation {
+fn explanation(name: &Name, meaning: &str, [kind, kind_id]: [&str; 2], line: &str) -> Explanation {
     // An `Explanation` takes some texts only as constants. These few stay in memory until the command ends.
     let lasting = |text: &str| &*text.to_owned().leak();
     let procedure = procedures::named(&name.name).filter(|_| name.kind == Kind::Procedure);
@@ -171,7 +181,7 @@ fn explanation(name: &Name, [kind, kind_id]: [&str; 2], line: &str) -> Explanati
         code: None,
         signal: None,
         name: Some(lasting(&name.name)),
-        means: format!("{} ({kind}): {}", name.name, name.meaning),
+        means: format!("{} ({kind}): {meaning}", name.name),
         next: None,
         advice: name.advice.clone(),
         procedures: procedure.iter().map(|procedure| procedure.instructions(&Names::default())).collect(),

@@ -72,7 +72,7 @@ fn two_looks_are_proposed_only_after_one() {
         let output = command(LEASELAB, "doctor").arg(&image).args(flag).output().expect("it runs");
         let told = String::from_utf8_lossy(&output.stdout);
         assert!(told.contains("Resource LS:RES1 is held by host2"), "{told}");
-        assert_eq!(told.contains("takes two looks"), is_proposed, "{told}");
+        assert_eq!(told.contains("add --twice"), is_proposed, "{told}");
     }
 }
 
@@ -124,18 +124,20 @@ fn a_configuration_is_judged_and_what_was_read_is_said() {
         (status, told.as_str()),
         (
             Some(0),
-            "Read 2 files: multipath.conf, sanlock.conf; not there: vdsm.conf, qemu.conf.\n\
-             Judged only by files, so other values may be in effect: the io_timeout (`sanlock client status -D`), multipath \
-             (`multipathd show config local`).\nNothing is wrong in what was compared.\n\
-             Compared: the settings.\nMissing, to tell whether two hosts can write: `sanlock client status -D` of each host, \
-             with `virsh list`, or with `lvmlockctl -i` and `dmsetup table`.\n"
+            "Nothing is wrong in what was checked.\n\n\
+             doctor read 2 files: multipath.conf, sanlock.conf. It did not find vdsm.conf, qemu.conf.\n\
+             These settings were read only from files, so other values may be in effect: the io_timeout (`sanlock client status -D`), multipath \
+             (`multipathd show config local`).\n\
+             doctor checked the settings.\nNot tested. To rule out that two hosts write to one disk, this is missing: `sanlock client status -D` of each host, \
+             with `virsh list`, or with `lvmlockctl -i` and `dmsetup table`.\n\n\
+             Words used here. The io_timeout is how long sanlock waits for one read or write.\n"
         )
     );
     let drop_in = ("etc/multipath/conf.d/array.conf", "overrides {\n no_path_retry queue\n}\n");
     let (status, told) = etc("drop-in", &[("etc/multipath.conf", "defaults {\n no_path_retry 4\n}\n"), drop_in]);
     assert_eq!(status, Some(1), "{told}");
     assert!(
-        told.contains("Read 2 files: multipath.conf, 1 drop-in of multipath;")
+        told.contains("doctor read 2 files: multipath.conf, 1 drop-in of multipath.")
             && told.contains("array.conf:2: all arrays"),
         "{told}"
     );

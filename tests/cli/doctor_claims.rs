@@ -25,13 +25,15 @@ fn each_sample_gets_its_answer() {
         ("cases", "doctor a3", 1, &["a3/node1 and a3/node2 hold it"]),
         ("cases", "doctor a-locks.txt a4-lvs.txt", 1, &["volume db", "locked although it is not active"]),
         (reset, "doctor .", 1, &["vg0/db on A: it is active without a lock", "B has it active", "power A off"]),
-        (reset, guide, 0, &["!Nothing is wrong", "can write: `dmsetup table` of A", "the outputs of host id 2"]),
+        (reset, guide, 0, &["!Nothing is wrong", "missing: `dmsetup table` of A", "the outputs of host id 2"]),
+        (reset, "doctor .", 1, &["sanlock on 2 hosts", "Add --weak-points", "!caw_join", "!lvmlockd has volume group"]),
+        (reset, "doctor . -v", 1, &["!sanlock on 2 hosts", "caw_join", "lvmlockd has volume group"]),
         (reset, "doctor A.status B.lvmlockctl B.dmtable", 0, &["!Nothing is wrong"]),
         (reset, "doctor A.dmtable B.dmtable", 3, &["active on A and B"]),
         ("orphan", guide, 1, &["an orphan", "the group is not started, or lvmlockd hangs"]),
         ("orphan-of-the-global-lock", guide, 1, &["lvmlockd is dead", "`pvcreate`", "!--adopt 1", "!process 0"]),
         ("storage-lost-5.1.1", guide, 1, &["the watchdog resets it", "dmsetup remove", "--drop"]),
-        ("healthy-3.8.5", "doctor .", 0, &["Compared: `sanlock client status`, `lvmlockctl -i` of A"]),
+        ("healthy-3.8.5", "doctor .", 0, &["doctor checked `sanlock client status`, `lvmlockctl -i` of A"]),
         ("healthy-5.1.1-disk", "doctor .", 0, &["of A and B; the records on the disk", "!weak points"]),
         ("healthy-5.1.1-disk", "scenario import A.status B.status dump.txt.gz", 0, &["!classic and compare"]),
     ] {
@@ -66,7 +68,7 @@ fn outputs_of_different_moments_are_no_split_brain() {
         (lock(100), lock(102), 1, "both may write"),
         (lock(100), lock(900), 3, "of both hosts again"),
         (lease(100, 1), lease(130, 2), 3, "of both hosts again"),
-        (lease(130, 1), lease(100, 2), 1, "the earlier owner still had it"),
+        (lease(130, 1), lease(100, 2), 1, "The earlier owner still had it"),
     ] {
         check(&with_files("moments", &[("n1/out", &first), ("n2/out", &second)], "n1 n2"), status, &[said]);
     }
@@ -83,7 +85,7 @@ fn vgs_shows_that_a_group_without_any_lockspace_is_shared() {
 fn a_log_alone_gets_no_all_clear() {
     let log = [("n1/sanlock.log", "2026-12-27 04:32:34 24 [232]: s1 lockspace lvm_vg0:1:/dev/mapper/vg0-lvmlock:0\n")];
     for arguments in ["n1/sanlock.log", "n1"] {
-        check(&with_files("log-alone", &log, arguments), 0, &["!Nothing is wrong", "Missing, to tell whether"]);
+        check(&with_files("log-alone", &log, arguments), 0, &["!Nothing is wrong", "Not tested. To rule out"]);
     }
 }
 
@@ -104,7 +106,7 @@ fn the_block_of_the_guide_collects_all_for_an_all_clear() {
         );
         shell(&here, &(mocks + block));
     }
-    check(&leaselab_in(&here, "doctor A B"), 0, &["Nothing is wrong in what was compared", "!Missing"]);
+    check(&leaselab_in(&here, "doctor A B"), 0, &["Nothing is wrong in what was checked", "!Not tested"]);
     check(&leaselab_in(&here, "doctor B"), 0, &["!Nothing is wrong", "the outputs of host id 1"]);
 }
 

@@ -47,7 +47,7 @@ fn an_all_clear_needs_leases() {
         ("in-the-first-record", &whole[..100], 3, "it ends too early, at byte 100"),
         ("in-the-first-area", &whole[..1 << 19], 3, "inside lockspace LS, of which 1024 of 2000 host ids are there"),
         ("in-a-resource", &whole[..(1 << 20) + 4096], 3, "inside resource RES1 of LS"),
-        ("whole", &whole, 0, "Nothing is wrong in what was compared."),
+        ("whole", &whole, 0, "Nothing is wrong in what was checked."),
     ] {
         let (code, told) = doctor(&[&written(&folder, name, bytes)]);
         assert_eq!(code, Some(status), "{name}: {told}");

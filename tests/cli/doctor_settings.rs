@@ -7,7 +7,7 @@ use std::process::Output;
 
 const DATA: &str = "tests/data/settings";
 const DOMAIN: &str = "84dc4e3c-00fd-4263-84e8-fc246eeee6e9";
-const ONLY_FILES: &str = "Judged only by files";
+const ONLY_FILES: &str = "These settings were read only from files";
 
 fn sample(arguments: &str) -> Output {
     leaselab_in(&root().join(DATA), &format!("doctor {arguments}"))
@@ -84,7 +84,7 @@ fn ovirt_takes_its_nfs_timeouts_from_the_engine() {
 fn the_hosted_engine_has_its_own_mount_options_and_io_timeout() {
     let vdsm = ("vdsm/vdsm.conf", "[sanlock]\nio_timeout = 25\n");
     for (conf, exit, said) in [
-        ("domainType=nfs\nmnt_options=\n", 1, "set mnt_options=timeo="),
+        ("domainType=nfs\nmnt_options=\n", 1, "Set mnt_options=timeo="),
         ("domainType=nfs3\r\nmnt_options=timeo=250,retrans=6\r\n", 0, "!hosted engine's domain:"),
         ("domainType=iscsi\n", 0, "!hosted engine's domain:"),
     ] {
@@ -213,7 +213,11 @@ fn no_doubt_follows_the_proof_of_two_owners() {
         files.push((format!("C/{name}"), text));
     }
     let files = files.iter().map(|(name, text)| (name.as_str(), text.as_str())).collect::<Vec<_>>();
-    check(&with_files("proven", &files, "C D"), 1, &["hold it, and not only shared", "!nothing shows that"]);
+    check(
+        &with_files("proven", &files, "C D"),
+        1,
+        &["hold it, although one of them should have it alone", "!nothing shows that"],
+    );
     check(&with_files("proven", &files, "C D --json"), 1, &["volume-unprotected"]);
 }
 
@@ -222,9 +226,15 @@ fn each_setting_is_explained() {
     for (word, said) in [
         ("timeo", &["nfs-timeo", "refuses `timeo`", "/proc/mounts"][..]),
         ("hard", &["nfs-soft-or-hard"]),
+        // `tune` names these.
+        ("vdsTimeout", &["engine-config -s"]),
+        ("StorageDomainFailureTimeoutInMinutes", &["engine-config -s"]),
+        ("Retransmissions", &["Custom Connection Parameters"]),
+        ("lvmlockctl_kill_command", &["kill-command` has the steps"]),
+        ("watchdog_fire_timeout", &["All hosts need the same value"]),
         ("mnt_options", &["hosted-engine.conf"]),
         ("io_timeout", &["io_timeout (term)", "leaselab explain libvirt-io-timeout"]),
-        ("vdsm-io-timeout", &["In effect:", "Source:"]),
+        ("vdsm-io-timeout", &["has `io_timeout=` below", "The source for this is"]),
     ] {
         check(&leaselab(&["explain", word]), 0, said);
     }

@@ -68,15 +68,17 @@ fn a_log_in_the_folder_is_judged_by_the_status() {
         ("journal", lost(5080), &other, 1, "has not joined again"),
         ("from-bob.txt", lost(5080), &other, 1, "has not joined again"),
         ("journal", lost(5080), &rejoined, 0, "That is over"),
+        ("journal", lost(5080), &rejoined, 0, "A host lost its leases earlier."),
+        ("messages", case("b3.log"), &rejoined, 0, "A host was reset earlier."),
         // The log is of an earlier boot.
         ("journal", lost(90_000), &rejoined, 0, "That is over"),
         // The log was collected after the status.
         ("journal", lost(6030), &rejoined, 1, "has lost its leases"),
         ("messages", case("b3.log"), &rejoined, 0, "The host was reset"),
-        ("journal", noise.to_owned() + &at(5000, "s2 add_lockspace fail result -19"), &rejoined, 0, "Searched only"),
+        ("journal", noise.to_owned() + &at(5000, "s2 add_lockspace fail result -19"), &rejoined, 0, "searched only"),
     ] {
         let files = [("hv1/hv1.status", status.as_str()), (&format!("hv1/{name}"), &log)];
-        check(&with_files("log-beside", &files, "hv1"), exit, &[said, "!unknown to this program"]);
+        check(&with_files("log-beside", &files, "hv1"), exit, &[said, "!leaselab does not know"]);
     }
 }
 
@@ -126,7 +128,7 @@ fn a_reset_is_told_as_a_reset() {
         check(
             &doctor(&log),
             1,
-            &["1 thing", "The host was reset", "!still there", "!cannot be told", "!Nothing stops"],
+            &["1 thing", "The host was reset", "!still there", "!cannot tell", "!no longer saves these leases"],
         );
     }
     let between = |line: &str| log.replace("Mar  9 10:02:40", &format!("Mar  9 10:01:30 hv1 {line}\nMar  9 10:02:40"));
@@ -198,7 +200,7 @@ fn a_weak_point_is_named_if_the_settings_meet_its_conditions() {
         ("5.1.1", "lvm_vg", "io_timeout=20", 0, &["very slow storage"]),
         ("5.1.1", "lvm_vg", "io_timeout=19", 0, &["!owner_io_timeout"]),
         ("3.9.5", "lvm_vg", "io_timeout=41", 0, &["!owner_io_timeout"]),
-        ("5.1.1", "LS", "io_timeout=41 no_timeout=1", 0, &["!owner_io_timeout", "sharer_expiry"]),
+        ("5.1.1", "LS", "io_timeout=41 no_timeout=1", 0, &["!owner_io_timeout", "1 known flaw"]),
         ("3.9.5", "LS", "io_timeout=41", 0, &["!owner_io_timeout", "name is fixed"]),
     ] {
         check(&doctor(&status(1, version, lockspace, keys, "")), exit, said);
@@ -209,7 +211,7 @@ fn a_weak_point_is_named_if_the_settings_meet_its_conditions() {
     let mixed = status(1, "5.1.1", "LS", "", "") + &status(2, "3.8.5", "LS", "io_timeout=41", "");
     check(&doctor(&mixed), 1, &[without_fault, "different io_timeouts"]);
     let made_up = status(1, "3.8.5", "LS", "", "").replace("hv1", "00000000-0000-4000-8000-000000000001.hv1");
-    check(&doctor(&made_up), 0, &["!name is fixed", "!weak point"]);
+    check(&doctor(&made_up), 0, &["!name is fixed", "!at once", "!weak point", "!known flaw"]);
     let settings = [("etc/sanlock/sanlock.conf", "io_timeout = 41\n")];
     check(&with_files("long-io-timeout", &settings, "--etc etc"), 0, &["if a host has sanlock 5.1.1", without_fault]);
 }
@@ -238,12 +240,12 @@ fn of_two_hosts(versions: [u32; 2], dates: [u32; 2]) -> Output {
 
 #[test]
 fn two_holders_at_the_same_time_are_two_owners() {
-    check(&of_two_hosts([1, 2], [100, 100]), 1, &["it has two owners", "!cannot be told"]);
+    check(&of_two_hosts([1, 2], [100, 100]), 1, &["it has two owners", "!cannot tell"]);
     check(&of_two_hosts([1, 1], [100, 140]), 1, &["the same version"]);
     check(&of_two_hosts([1, 2], [100, 140]), 3, &["of both hosts again"]);
 }
 
 #[test]
 fn hosts_without_libvirt_and_lvm_are_not_incomplete() {
-    check(&of_two_hosts([1, 0], [100, 100]), 0, &["Nothing is wrong in what was compared", "!Missing"]);
+    check(&of_two_hosts([1, 0], [100, 100]), 0, &["Nothing is wrong in what was checked", "!Not tested"]);
 }

@@ -48,7 +48,7 @@ fn what_is_unknown_or_misused_has_its_own_status() {
     let unknown = explain(&["check_our_leas", "warnin"], b"");
     let text = String::from_utf8_lossy(&unknown.stdout);
     assert_eq!(unknown.status.code(), Some(3), "{text}");
-    assert!(text.starts_with("Not recognised: ") && text.contains("Nearest: check_our_lease"), "{text}");
+    assert!(text.starts_with("Not recognised: ") && text.contains("Did you mean: check_our_lease"), "{text}");
     for (arguments, part) in [
         (&[][..], "WORDS"),
         (&["Cargo.toml"], "leaselab explain - < Cargo.toml"),

@@ -87,7 +87,7 @@ fn doctor_names_the_weak_points_of_a_release_and_its_leases() {
         assert_eq!(named.collect::<Vec<_>>(), expected, "{name}");
         let is_certain = !expected.contains(&"weak-points-unknown");
         let mut of_caw = found.iter().filter(|(kind, _)| kind == "caw_join");
-        assert!(of_caw.all(|(_, what)| what.starts_with("may apply") != is_certain), "{found:?}");
+        assert!(of_caw.all(|(_, what)| what.starts_with("this may apply") != is_certain), "{found:?}");
     }
     // Without the flag, only the weak points of the new leases have a note of their own.
     let found = findings("short", &status("5.1.1", "caw=1 no_timeout=0"), "");
@@ -97,7 +97,7 @@ fn doctor_names_the_weak_points_of_a_release_and_its_leases() {
 
 #[test]
 fn a_disk_shows_the_kind_of_lease_but_not_the_release() {
-    let text = printed(&leaselab_in(&root().join("tests/data/releases"), "doctor 5.1.1-no-timeout.dump"));
+    let text = printed(&leaselab_in(&root().join("tests/data/releases"), "doctor 5.1.1-no-timeout.dump -v"));
     assert!(text.contains("sharer_expiry") && text.contains("may apply") && !text.contains("caw_join"), "{text}");
 }
 

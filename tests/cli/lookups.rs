@@ -67,7 +67,7 @@ fn explain_knows_each_kind_of_name() {
         assert!(output.status.success() && unwrapped(&stdout(&output)).starts_with(start), "{}", stdout(&output));
     }
     let unknown = leaselab("explain own_vot");
-    assert!(unknown.status.code() == Some(3) && stdout(&unknown).contains("Nearest: own_vote"));
+    assert!(unknown.status.code() == Some(3) && stdout(&unknown).contains("Did you mean: own_vote"));
     let rule = &json("explain i-wd --json")["explanations"][0];
     assert_eq!([&rule["name"], &rule["id"]], ["I-WD", "property-I-WD"]);
 }

@@ -101,7 +101,7 @@ fn a5_a_dump_with_flags_keeps_its_hosts() {
         &data("operators"),
         "doctor a5-dump-with-flags.txt",
         0,
-        &["node2 is in it (generation 4)", "LS:vm1 is free"],
+        &["node2 has joined (generation 4)", "LS:vm1 is free"],
     );
 }
 
@@ -295,7 +295,7 @@ fn the_old_lease_of_a_volume_is_no_fault_unless_both_are_held() {
     assert_harmless(&doctor("old-lease", dump(1, 2), 1, &["held at both"]));
     let uuid = "11111111-aaaa-4000-8000-000000000055";
     let part = (line(101, uuid, 0) + &line(102, uuid, 2)).replace("domain", uuid);
-    assert_harmless(&doctor("old-lease", part, 0, &["Nothing is to be done"]));
+    assert_harmless(&doctor("old-lease", part, 0, &["Nothing needs to be done"]));
     doctor("old-lease", line(101, "vm", 0) + &line(102, "vm", 0), 1, &["do not exclude each other"]);
 }
 

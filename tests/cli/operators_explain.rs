@@ -18,6 +18,8 @@ pub(crate) fn answer(lines: &str) -> Answer {
 fn check(lines: &str, present: &[&str], absent: &[&str]) {
     let output = leaselab_reading(lines.as_bytes(), "explain -");
     let text = unwrapped(&stdout(&output));
+    // The definitions at the end say nothing about these lines.
+    let text = text.split("Words used here.").next().expect("there is a first part");
     assert_eq!(output.status.code(), Some(0), "{lines}\n{text}");
     for part in present {
         assert!(text.contains(part), "{lines}\nlacks {part:?}: {text}");
@@ -46,7 +48,8 @@ fn a_failing_or_dead_host_is_named() {
 
 #[test]
 fn leases_without_a_timeout_do_not_expire() {
-    let expiry = ["SIGTERM", "SIGKILL", "reset", "Nothing stops", "loses its leases", "can take its leases now"];
+    let expiry =
+        ["SIGTERM", "SIGKILL", "reset", "no longer saves these leases", "loses its leases", "can take its leases now"];
     check_file("a8-failed-no-timeout.txt", &["do not time out", "sends no signal"], &expiry);
     check_file("a9-new-code.txt", &["owner is silent (-249)", "Waiting frees nothing", "fence", "DEAD_EXT"], &[]);
     let late = "s1 check_our_lease failed 80 (no_timeout)";
@@ -97,7 +100,7 @@ fn repeated_lines_keep_each_host_and_volume() {
     let dead = logged(&["s1 host 10 1 5 is dead", "s1 host 9 1 5 is dead", "s1 host 2 1 5 is dead"]);
     check(&dead, &["Host id 2", "host id 9; host id 10."], &[]);
     let killed = logged(&["s1 kill 41 sig 15 count 1", "s2 kill 42 sig 15 count 1", "s2 kill 42 sig 15 count 2"]);
-    check(&killed, &["process 42", "of process 41, lockspace s1."], &[]);
+    check(&killed, &["process 42", "for process 41, lockspace s1."], &[]);
     let volumes = "LV locked by other host: vg1/a (host_id 7)\nLV locked by other host: vg1/b (host_id 4)";
     check(volumes, &["host id 7, volume vg1/a", "vg1/b is active on another host, host id 4"], &[]);
     check("LV locked by other host: vg1/a;reboot", &["lvchange -an VG/LV"], &[]);
@@ -183,14 +186,14 @@ fn messages_and_locks_of_lvm_are_known() {
 
 #[test]
 fn lines_of_the_hosted_engine_and_the_manager_are_known() {
-    check_file("e3-vm-status.txt", &["The manager is down on node1", "no agent starts the manager"], &["not known"]);
-    check_file("e4-agent.log", &["stops the manager's VM", "node2", "800 or more better"], &["not known"]);
+    check_file("e3-vm-status.txt", &["The engine is down on node1", "no agent starts the engine"], &["not known"]);
+    check_file("e4-agent.log", &["stops the engine's VM", "node2", "800 or more better"], &["not known"]);
     check_file("e5-engine.log", &["VM db has paused after an I/O error"], &["not known"]);
     let status = read(&root().join("tests/data/operators/e3-vm-status.txt"))
         + "--== Host node2 (id: 2) status ==--\n\nEngine status : {\"health\": \"good\", \"vm\": \"up\", \"detail\": \"Up\"}\n";
-    check(&status, &["The manager runs on node2", "does not run on node1"], &["The manager is down"]);
+    check(&status, &["The engine runs on node2", "does not run on node1"], &["The engine is down"]);
     let silent = "--== Host node2 (id: 2) status ==--\nEngine status : unknown stale-data\n\tstate=EngineUp";
-    check(silent, &["The agent of node2 does not report"], &["The manager runs"]);
+    check(silent, &["The agent of node2 does not report"], &["The engine runs"]);
 }
 
 #[test]
@@ -293,7 +296,7 @@ proptest! {
         };
         for it in answer(&changed).explanations {
             // A pattern that ends with free text cannot tell a new ending, and must say that it does not read it.
-            let admits_it = !ending.is_empty() && !has_code && it.means.contains("not read here");
+            let admits_it = !ending.is_empty() && !has_code && it.means.contains("does not interpret the rest");
             prop_assert!(it.severity != Severity::Routine || admits_it, "{changed}: {it:?}");
             let advice = it.advice.as_deref().unwrap_or_default();
             let is_named = has_code || it.unknown_ending.is_some();

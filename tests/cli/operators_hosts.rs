@@ -75,21 +75,28 @@ const DOWN: &str = "{'reason': 'vm not running on this host', 'health': 'bad', '
 
 #[test]
 fn silence_frees_nothing_without_a_timeout() {
-    let said = ["silence frees nothing", "-249", "first fence it", "-i 2 -g 1 -F DEAD_EXT", "!can take", "!it is dead"];
+    let said = [
+        "waiting does not free them",
+        "-249",
+        "fence it: switch it off",
+        "-i 2 -g 1 -F DEAD_EXT",
+        "!can take",
+        "!it is dead",
+    ];
     for arguments in ["--hosts a3-no-timeout.hosts", "a3-no-timeout.hosts", "--hosts no-timeout.hosts"] {
         check(&sample(arguments), 1, &said);
     }
     check(&sample("no-timeout.hosts"), 1, &["host id 2 (node2) of volume group vg1", "!host id 1"]);
     // `gets` does not tell, but a status does.
     let gets = "s lvm_vg1:1:/dev/x:0 \nh 2 gen 3 timestamp 12 FAIL\n";
-    check(&piped(gets), 1, &["it may still write", "!set_host"]);
+    check(&piped(gets), 1, &["It may still write", "!set_host"]);
     let own = status("n1", 1, "5.1.1", 10, 60).replace("use_watchdog=1", "use_watchdog=0") + "    no_timeout=1\n";
     check(&with_files("no-timeout", &[("a", gets), ("b", &own)], "a b"), 1, &["-i 2 -g 3", "!without a watchdog"]);
 }
 
 #[test]
 fn a_host_that_was_declared_dead_is_dead_now() {
-    check(&sample("--hosts a4-declared-dead.hosts"), 0, &["has declared it so", "take what it held now", "! s,"]);
+    check(&sample("--hosts a4-declared-dead.hosts"), 0, &["has declared it so", "now take its leases", "! s,"]);
 }
 
 #[test]
@@ -102,7 +109,7 @@ fn times_follow_from_the_timeouts_of_the_hosts() {
     }
     // The daemon knows its watchdog, be it shorter or longer.
     check(&piped(&silent(75, 5, "host_state=DEAD\n")), 0, &["it is dead", "!assume"]);
-    check(&piped(&silent(150, 10, "host_state=FAIL\n")), 1, &["it may still write", "!it is dead"]);
+    check(&piped(&silent(150, 10, "host_state=FAIL\n")), 1, &["It may still write", "!it is dead"]);
     check(&piped(&own.replace("=4999", "=4970")), 1, &["for 30 s: it loses its leases in 10 s"]);
 }
 
@@ -131,7 +138,7 @@ fn the_io_timeout_of_lvmlockd_counts() {
 fn the_grace_time_must_fit_the_watchdog() {
     for (conf, options, code, said) in [
         ("kill_grace_seconds = 58", "", 1, "resets the host after 50 s"),
-        ("watchdog_fire_timeout = 30", "-g 40", 1, "use -g 15"),
+        ("watchdog_fire_timeout = 30", "-g 40", 1, "option -g 15"),
         ("watchdog_fire_timeout = 30", "", 0, "Nothing is wrong"),
         ("watchdog_fire_timeout = 120", "-g 55", 0, "Nothing is wrong"),
         ("use_compare_and_write = no\ncreate_old_paxos_disk_version = 6.4", "", 0, "Nothing is wrong"),
@@ -153,7 +160,7 @@ fn the_restart_weakness_is_reported_for_all_releases() {
     check(
         &sample("--status sanlock-5.1.1.status"),
         0,
-        &["killed and started again", "!knows the releases", "!not judged", "!release of sanlock", "!not tested"],
+        &["killed and started again", "!knows the releases", "!not checked", "!release of sanlock", "!not tested"],
     );
     check(&piped(&status("n1", 1, "6.0.0", 10, 60)), 3, &["sanlock 6.0.0 is unknown", "killed and started again"]);
     for page in ["README.md", "docs/concepts/weak-points.md"] {
@@ -166,7 +173,7 @@ fn all_that_real_daemons_print_is_known() {
     for file in ["sanlock-3.9.5.outputs", "sanlock-5.1.1.outputs"] {
         // The hosts of that run had different io_timeouts.
         check(
-            &sample(file),
+            &sample(&format!("{file} -v")),
             1,
             &["1 thing is wrong", "17 s on host id 3", "holds lease LS:R1", "!unknown", "!not known"],
         );
@@ -179,11 +186,11 @@ fn gets_says_which_host_is_dead() {
         check(
             &sample(arguments),
             0,
-            &["host id 2 of volume group vg1", "it is dead", "is alive", "!cannot be told", "!host_status -D"],
+            &["host id 2 of volume group vg1", "it is dead", "is alive", "!cannot tell", "!host_status -D"],
         );
     }
     check(&piped("s LS:1:/dev/x:0 \nh 2 gen 1 timestamp 5 UNKNOWN\n"), 3, &["may be alive or dead"]);
-    check(&piped("s LS:1:/dev/x:0 \nhosts not ready\n"), 3, &["could not list the hosts", "!not judged"]);
+    check(&piped("s LS:1:/dev/x:0 \nhosts not ready\n"), 3, &["could not list the hosts", "!not checked"]);
     check(&leaselab("doctor tests/data/samples/incident/node1.host_status"), 3, &["is in use", "gets -h 1"]);
 }
 
@@ -198,7 +205,7 @@ fn a_plain_status_says_which_machines_hold_no_lease() {
     assert_eq!(json["processes"][0]["leases"][0], "LS:db");
     let list =
         "[root@node1 ~]# virsh -r list\n Id Name State\n---------\n 1 db running\n 2 mail running\n - old shut off\n\n";
-    let said = ["VM mail: it runs, but is no client", "!VM db:", "!VM old", "!not judged"];
+    let said = ["VM mail: it runs, but is no client", "!VM db:", "!VM old", "!not checked"];
     check(&piped(&(list.to_owned() + &text_of("e2-plain.status"))), 3, &said);
     check(&piped("<domain>\n<name>web</name>\n</domain>\n"), 0, &["VM web: its definition has no <lease>"]);
     check(&leaselab("doctor tests/data/samples/virsh/dumpxml.db"), 0, &["VM db has a <lease>"]);
@@ -210,17 +217,17 @@ fn the_locks_of_lvm_are_read() {
     check(&sample("c9-lvmlockctl-info.txt"), 1, &said);
     let group = "# lvmlockctl -i\nVG vg1 lock_type=sanlock Ab-12\nLS sanlock lvm_vg1\nLK VG un ver 3\nLK LV ex Cd-34\n";
     check(&piped(group), 0, &["logical volume Cd-34 in volume group vg1 is held exclusively by this host"]);
-    check(&piped(&format!("{group}LW GL ex ver 0 pid 9 (vgcreate)\n")), 3, &["vgcreate (pid 9) waits", "another host"]);
+    check(&piped(&format!("{group}LW GL ex ver 0 pid 9 (vgcreate)\n")), 3, &["vgcreate (pid 9) waits", "Another host"]);
     let fencing = format!("{group}LW LV ex Ef-56 fence_owner 4.2\nPR host_id 4 generation 2 key 0x10 failed\n");
     check(&piped(&fencing), 1, &["host id 4 owns it", "could not remove its reservation key"]);
 }
 
 #[test]
 fn the_status_of_the_hosted_engine_is_read() {
-    check(&sample("e3-vm-status.txt"), 1, &["the manager is down, and no agent starts it during global maintenance"]);
+    check(&sample("e3-vm-status.txt"), 1, &["the engine is down, and no agent starts it during global maintenance"]);
     let two = |first: &str, second: &str, score| piped(&(agent(1, first, score) + &agent(2, second, score)));
-    check(&two(UP, DOWN, 3_400), 0, &["node1 (host id 1): the manager runs here"]);
-    check(&two(&UP.replace(", \"detail", ",\n\"detail"), DOWN, 3_400), 0, &["the manager runs here"]);
+    check(&two(UP, DOWN, 3_400), 0, &["node1 (host id 1): the engine runs here"]);
+    check(&two(&UP.replace(", \"detail", ",\n\"detail"), DOWN, 3_400), 0, &["the engine runs here"]);
     check(&piped(&agent(1, UP, 3_400).replace(" 2026)", "\n2026)")), 0, &["state EngineDown"]);
     check(&two(UP, UP, 3_400), 1, &["two copies"]);
     check(&two(DOWN, DOWN, 0), 1, &["no agent starts it now"]);
@@ -232,7 +239,7 @@ fn the_status_of_the_hosted_engine_is_read() {
 fn logs_are_explained() {
     let output = leaselab("doctor tests/data/samples/incident/node1.sanlock.log");
     check(&output, 1, &["node1.sanlock.log (", "SIGTERM"]);
-    check(&piped("2026-03-01 10:00:00,100 INFO something new\n"), 3, &["not judged: 1 line"]);
+    check(&piped("2026-03-01 10:00:00,100 INFO something new\n"), 3, &["does not know 1 line"]);
     check(&piped("Hi,\nlockspace broken\n"), 2, &["found a text that begins with"]);
     let pasted = text_of("e1-gets.txt") + "2026-03-01 10:00:00 99 [7]: s1 check_our_lease failed 80\n";
     check(&piped(&pasted), 1, &["it is dead", "standard input (1 line)"]);
@@ -244,9 +251,9 @@ fn the_statuses_of_several_hosts_are_compared() {
     let holding = |status: &str, lease: &str| format!("{status}r {lease} p 700\n");
     let with = |first: &str, second: &str| with_files("statuses", &[("a", first), ("b", second)], "a --status b");
     let second = status("n2", 2, "3.9.5", 10, 60);
-    check(&with(&first, &second), 0, &["No finding", "the daemon on n2"]);
-    check(&with(&first, &first), 0, &["No finding"]);
-    check(&with(&first, &first.replace("700", "800")), 3, &["were taken to be of one host"]);
+    check(&with(&first, &second), 0, &["No problem was found", "sanlock on 2 hosts", "daemon n2"]);
+    check(&with(&first, &first), 0, &["No problem was found"]);
+    check(&with(&first, &first.replace("700", "800")), 3, &["took them to be of one host"]);
     for (second, said) in [
         (status("n2", 1, "3.9.5", 10, 60), "n1 and n2 have the same host id 1"),
         (status("n1", 2, "3.9.5", 10, 60), "the host name n1"),
@@ -261,18 +268,18 @@ fn the_statuses_of_several_hosts_are_compared() {
     let (exclusive, shared) = ("lvm_vg1:Cd-34:/dev/x:70254592:4", "lvm_vg1:Cd-34:/dev/x:70254592:SH");
     check(&with(&holding(&first, exclusive), &holding(&second, exclusive)), 1, &["n1 and n2 hold it"]);
     check(&with(&holding(&first, exclusive), &holding(&second, shared)), 3, &["of the same moment"]);
-    check(&with(&holding(&first, shared), &holding(&second, shared)), 0, &["No finding"]);
+    check(&with(&holding(&first, shared), &holding(&second, shared)), 0, &["No problem was found"]);
     let global = |group: &str| format!("LS sanlock lvm_{group}\nLK GL un ver 0\n");
     check(&with(&global("vg1"), &global("vg2")), 1, &["vg1 (on a) and vg2 (on b)", "--gl-disable"]);
     check(&with(&holding(&first, "lvm_vg1:GLLK:/dev/x:68157440:SH"), &global("vg2")), 1, &["vg1 (on n1) and vg2"]);
-    check(&with(&global("vg1"), &global("vg1")), 0, &["No finding"]);
+    check(&with(&global("vg1"), &global("vg1")), 0, &["No problem was found"]);
 }
 
 #[test]
 fn the_configurations_of_several_hosts_are_compared() {
     let (one, two) = ("local {\n\thost_id = 1\n}\n", "local {\n\t# host_id = 1\n\thost_id = 2\n}\n");
     let sound = [("n1/etc/lvm/lvmlocal.conf", one), ("n2/etc/lvm/lvmlocal.conf", two)];
-    check(&with_files("etcs", &sound, "--etc n1 --etc n2 --etc n1/etc"), 0, &["n2/etc: Read 1 file"]);
+    check(&with_files("etcs", &sound, "--etc n1 --etc n2 --etc n1/etc"), 0, &["n2/etc: doctor read 1 file"]);
     let cloned = [
         ("n1/etc/lvm/lvmlocal.conf", one),
         ("n2/etc/lvm/lvmlocal.conf", one),
@@ -354,7 +361,8 @@ proptest! {
         let text = place.get(&texts);
         let found = findings(text);
         let answer = words::list(&found);
-        prop_assert!(answer.contains(&word) && answer.contains("unknown"), "{text}\n{answer}");
+        let admits_it = answer.contains("leaselab does not know") || answer.contains("unknown");
+prop_assert!(answer.contains(&word) && admits_it, "{text}\n{answer}");
         // Neither an all-clear nor a fault.
         prop_assert_eq!(words::status(&found), 3, "{}\n{}", text, answer);
         for harm in ["damaged", "set_host", "--gl-disable", "--drop", "--set-maintenance", "direct init", "can take"] {

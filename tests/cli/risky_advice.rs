@@ -356,7 +356,7 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         input: |folder, evidence| domain(folder, evidence, "f512-20"),
     },
     Advice {
-        words: "do not rebuild it while a VM uses one of these leases",
+        words: "not rebuild it while a VM uses one of these leases",
         evidence: "an index whose formatting was stopped",
         source: "vdsm-tool rebuild-xleases",
         input: |folder, evidence| domain(folder, evidence, "f512-22"),
@@ -400,7 +400,7 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         },
     },
     Advice {
-        words: "correct the line and restart libvirtd",
+        words: "the line and restart libvirtd",
         evidence: "a file that libvirt refuses",
         source: "libvirt reads qemu.conf only when it starts",
         input: |folder, evidence| {
@@ -424,7 +424,7 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         },
     },
     Advice {
-        words: "correct the line and restart sanlock",
+        words: "the line and restart sanlock",
         evidence: "a line from which sanlock takes an arbitrary value",
         source: "sanlock reads sanlock.conf only when it starts",
         input: |folder, evidence| {
@@ -459,7 +459,7 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         },
     },
     Advice {
-        words: "to free it, deactivate this host's shared volumes",
+        words: "free it, deactivate this host's shared volumes",
         evidence: "an orphan of the global lock or of a group's lock",
         source: "the recorded run lvm-reset-by-a-reboot",
         input: |folder, evidence| {

@@ -382,27 +382,34 @@ fn doctor_reads_the_status_of_a_daemon() {
         "doctor --status tests/data/samples/incident/node2.status-D --hosts tests/data/samples/incident/node2.host_status-D.node1-silent",
         expect![[r#"
             status 1
+            4 things are wrong:
+              1. host id 1 (7aeb41c9-f186-43d5-bdcd-fd1edeab17b7.node1.exam) of lockspace 6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01: it has not renewed its lease for 82 s.
+                 Other hosts can take its leases in 59 s, if it does not come back. Wait that long, and find out why it is silent.
+              2. host id 1 (7aeb41c9-f186-43d5-bdcd-fd1edeab17b7.node1.exam) of lockspace b2a7f3c4-95de-4c1b-8a60-7e1f4d3c2b02: it has not renewed its lease for 82 s.
+                 Other hosts can take its leases in 59 s, if it does not come back. Wait that long, and find out why it is silent.
+              3. host id 1 (7aeb41c9-f186-43d5-bdcd-fd1edeab17b7.node1.exam) of lockspace hosted-engine: it has not renewed its lease for 82 s.
+                 Other hosts can take its leases in 59 s, if it does not come back. Wait that long, and find out why it is silent.
+              4. the daemon: it runs without a watchdog (use_watchdog = 0).
+                 A host that hangs is not reset, and two hosts can own one lease when it goes on. `leaselab doctor --etc /etc` on that host shows which setting to change.
+                 To see in a simulation what can happen: leaselab simulate no-watchdog --profile sanlock_3_8_5
+            This is worth knowing:
+              5. the daemon: if sanlock is ever killed and started again, it lets other hosts take leases that programs here still use.
+                 This needs no action now. But after a crash of sanlock, reset the host before you start sanlock again.
+                 To see in a simulation what can happen: leaselab simulate daemon-crash --profile sanlock_3_8_5
+
             tests/data/samples/incident/node2.status-D:
               daemon e8046fd6-e3e2-4817-a86e-64088cdac572.node2.examp, sanlock 3.8.5
               host id 2 in lockspace b2a7f3c4-95de-4c1b-8a60-7e1f4d3c2b02
               host id 2 in lockspace hosted-engine
               host id 2 in lockspace 6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01
-            4 things are wrong:
-              1. host id 1 (7aeb41c9-f186-43d5-bdcd-fd1edeab17b7.node1.exam) of lockspace 6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01: it has not renewed its lease for 82 s
-                 others can take what it holds in 59 s, if it does not come back.
-              2. host id 1 (7aeb41c9-f186-43d5-bdcd-fd1edeab17b7.node1.exam) of lockspace b2a7f3c4-95de-4c1b-8a60-7e1f4d3c2b02: it has not renewed its lease for 82 s
-                 others can take what it holds in 59 s, if it does not come back.
-              3. host id 1 (7aeb41c9-f186-43d5-bdcd-fd1edeab17b7.node1.exam) of lockspace hosted-engine: it has not renewed its lease for 82 s
-                 others can take what it holds in 59 s, if it does not come back.
-              4. the daemon: it runs without a watchdog (use_watchdog = 0)
-                 a host that hangs is not reset, and two hosts can own one lease when it goes on.
-                 What can come of it: leaselab simulate no-watchdog --profile sanlock_3_8_5
-            Worth knowing:
-              5. the daemon: a daemon that is killed and started again lets others take what its clients still use
-                 after a crash of sanlock, reset the host before you start sanlock again.
-                 What can come of it: leaselab simulate daemon-crash --profile sanlock_3_8_5
-            Compared: `sanlock client status` of node2; the renewals of the hosts.
-            Missing, to tell whether two hosts can write: `virsh list` of node2; the outputs of host id 1 (7aeb41c9-f186-43d5-bdcd-fd1edeab17b7.node1.exam) of lockspace b2a7f3c4-95de-4c1b-8a60-7e1f4d3c2b02; outputs of one moment, for these are more than a minute apart.
+
+            doctor checked `sanlock client status` of node2; the renewals of the hosts.
+            Not tested. To rule out that two hosts write to one disk, this is missing: `virsh list` of node2; the outputs of host id 1 (7aeb41c9-f186-43d5-bdcd-fd1edeab17b7.node1.exam) of lockspace b2a7f3c4-95de-4c1b-8a60-7e1f4d3c2b02; outputs of one moment, because these are more than a minute apart.
+
+            Words used here. A lockspace is the area of the shared storage where hosts show
+            that they are alive. A host id is the number of a host among those that share
+            the storage. The watchdog is a timer that resets a host if it hangs or goes on
+            using lost leases.
         "#]],
     );
 }
@@ -413,19 +420,24 @@ fn doctor_reads_a_lease_disk() {
         "doctor tests/data/golden/s512-05-res1-held-h2-g1-lver1.img.xz",
         expect![[r#"
             status 0
-            Nothing is wrong in what was compared.
-            Compared: the records on the disk.
-            Missing, to tell whether two hosts can write: `sanlock client status -D` of each host, with `virsh list`, or with `lvmlockctl -i` and `dmsetup table`.
+            Nothing is wrong in what was checked.
 
-            Lockspace LS (sectors of 512, areas of 1 MiB)
-              host id 1    host1 is in it (generation 1, io_timeout 2 s)
-              host id 2    host2 is in it (generation 1, io_timeout 2 s)
-              host id 3    host3 is in it (generation 1, io_timeout 2 s)
+            Lockspace LS (sectors of 512 bytes, areas of 1 MiB)
+              host id 1    host1 has joined (generation 1, io_timeout 2 s)
+              host id 2    host2 has joined (generation 1, io_timeout 2 s)
+              host id 3    host3 has joined (generation 1, io_timeout 2 s)
             Resource LS:RES1 is held by host2 (host id 2) (version 1)
             Resource LS:RES2 was never used
             Resource LS:RES3 was never used
-            Whether a host is alive takes two looks at the disk, or what a daemon says: --hosts, --twice.
+            To see whether these hosts are alive, add --twice, which reads the disk itself twice. Or give the output of `sanlock client host_status -D`.
 
+            doctor checked the records on the disk.
+            Not tested. To rule out that two hosts write to one disk, this is missing: `sanlock client status -D` of each host, with `virsh list`, or with `lvmlockctl -i` and `dmsetup table`.
+
+            Words used here. A lockspace is the area of the shared storage where hosts show
+            that they are alive. A host id is the number of a host among those that share
+            the storage. The generation of a host rises each time it joins. The io_timeout
+            is how long sanlock waits for one read or write.
         "#]],
     );
 }
@@ -437,19 +449,24 @@ fn explain_a_result_code() {
         expect![[r#"
             status 0
             -243 SANLK_ACQUIRE_IDLIVE: Another host holds the lease and is alive.
-            Next: The process does not get the lease, so libvirt does not start the VM. The
-                  lease is free when the other host releases it, or 140 s after that host's
-                  last renewal if it dies.
-            Do:   This is the protection at work: the VM most likely runs on that host. Stop
-                  it there if you want it here. Right after a crash of the other host, wait
-                  and try again. Do not delete the lease.
-            See:  which host holds which lease:
-                  leaselab doctor DISK
-            See:  which host is silent, and when others may take its leases:
-                  sanlock client host_status -D > hosts; leaselab doctor --hosts hosts
+            The process does not get the lease, so libvirt does not start the VM. The lease
+            is free when the other host releases it, or 140 s after that host's last renewal
+            if it dies.
+            What to do. This is the protection at work: the VM most likely runs on that
+            host. Stop it there if you want it here. Right after a crash of the other host,
+            wait and try again. Do not delete the lease.
+            To see which host holds which lease:
+              leaselab doctor DISK
+            To see which host is silent, and when others may take its leases:
+              sanlock client host_status -D > hosts; leaselab doctor --hosts hosts
 
-            Times are for an io_timeout of 10 s, the default; --io-timeout N changes it.
-            Assumed are a watchdog of 60 s (see --watchdog), and leases that time out.
+            Times are for an io_timeout of 10 s, the default (--io-timeout changes it). The
+            times assume a watchdog of 60 s (--watchdog changes it), and leases that time
+            out.
+
+            Words used here. The io_timeout is how long sanlock waits for one read or write.
+            The watchdog is a timer that resets a host if it hangs or goes on using lost
+            leases.
         "#]],
     );
 }
@@ -462,20 +479,26 @@ fn explain_a_log_line() {
             status 0
             In 14 s this host loses its leases; its watchdog may fire in 64 to 74 s. It has
             not renewed its lease in lockspace s3 for 66 s.
-            Next: If a renewal succeeds before, nothing is lost. If not, sanlock sends
-                  SIGTERM to the processes that use leases there, SIGKILL 40 s later, and
-                  the watchdog resets the host if one of them is still there. After that,
-                  other hosts may take the leases.
-            Do:   Bring the storage back before then. If you cannot, shut down cleanly what
-                  runs on this storage, or move it away. Do not restart sanlock: that
-                  protects nothing.
-            See:  which host is silent, and when others may take its leases:
-                  sanlock client host_status -D > hosts; leaselab doctor --hosts hosts
-            See:  which io_timeout would have survived these outages:
-                  leaselab tune /var/log/sanlock.log*
+            If a renewal succeeds before, nothing is lost. If not, sanlock sends SIGTERM to
+            the processes that use leases there, SIGKILL 40 s later, and the watchdog resets
+            the host if one of them is still there. After that, other hosts may take the
+            leases.
+            What to do. Bring the storage back before then. If you cannot, shut down cleanly
+            what runs on this storage, or move it away. Do not restart sanlock: that
+            protects nothing.
+            To see which host is silent, and when others may take its leases:
+              sanlock client host_status -D > hosts; leaselab doctor --hosts hosts
+            To see which io_timeout would have survived these outages:
+              leaselab tune /var/log/sanlock.log*
 
-            Times are for an io_timeout of 10 s, the default; --io-timeout N changes it.
-            Assumed are a watchdog of 60 s (see --watchdog), and leases that time out.
+            Times are for an io_timeout of 10 s, the default (--io-timeout changes it). The
+            times assume a watchdog of 60 s (--watchdog changes it), and leases that time
+            out.
+
+            Words used here. A lockspace is the area of the shared storage where hosts show
+            that they are alive. The io_timeout is how long sanlock waits for one read or
+            write. The watchdog is a timer that resets a host if it hangs or goes on using
+            lost leases.
         "#]],
     );
 }
@@ -489,18 +512,23 @@ fn explain_a_question() {
             Why did sanlock kill my VM?
             sanlock ends a VM when its host has not renewed its lease for 80 s. Soon after,
             another host may start the VM (failover).
-            Next: SIGTERM comes 80 s after the last renewal, SIGKILL 120 s after it. Another
-                  host may take the lease after 140 s.
-            Do:   Look into /var/log/sanlock.log: renewal errors come first, then
-                  `check_our_lease failed`, then `kill` with the VM's process id. If they
-                  are not there, somebody else ended it.
-            See:  what happened, from the logs of all hosts:
-                  leaselab scenario import node1.* node2.* -o incident.toml
-            See:  which io_timeout would have survived these outages:
-                  leaselab tune /var/log/sanlock.log*
+            SIGTERM comes 80 s after the last renewal, SIGKILL 120 s after it. Another host
+            may take the lease after 140 s.
+            What to do. Look into /var/log/sanlock.log: renewal errors come first, then
+            `check_our_lease failed`, then `kill` with the VM's process id. If they are not
+            there, something other than sanlock ended it.
+            To see what happened, from the logs of all hosts:
+              leaselab scenario import node1.* node2.* -o incident.toml
+            To see which io_timeout would have survived these outages:
+              leaselab tune /var/log/sanlock.log*
 
-            Times are for an io_timeout of 10 s, the default; --io-timeout N changes it.
-            Assumed are a watchdog of 60 s (see --watchdog), and leases that time out.
+            Times are for an io_timeout of 10 s, the default (--io-timeout changes it). The
+            times assume a watchdog of 60 s (--watchdog changes it), and leases that time
+            out.
+
+            Words used here. The io_timeout is how long sanlock waits for one read or write.
+            The watchdog is a timer that resets a host if it hangs or goes on using lost
+            leases.
         "#]],
     );
 }

@@ -268,9 +268,10 @@ impl Explainer {
     fn finish_line(&mut self) {
         let Some(last) = self.last.take() else { return };
         if !last.hits.is_empty() && last.hits.iter().all(|hit| hit.is_bare_number) {
-            match self.bare_numbers.len() < LISTED_MAX {
-                true => self.bare_numbers.push(last),
-                false => self.count(MatchedLine { hits: Vec::new(), ..last }),
+            if self.bare_numbers.len() < LISTED_MAX {
+                self.bare_numbers.push(last);
+            } else {
+                self.count(MatchedLine { hits: Vec::new(), ..last });
             }
         } else {
             self.count(last);
@@ -437,13 +438,8 @@ impl Explainer {
         let fill_unless_empty = |text: &str| (!text.is_empty()).then(|| fill(text, &values));
 
         let earlier = mention::others(mentions, &mention::mentions(hit));
-        let also = if earlier.is_empty() {
-            String::new()
-        } else {
-            let more = if mentions.len() < LISTED_MAX { "" } else { "; further ones are not listed" };
-            format!(" Earlier lines say this of {}{more}.", earlier.join("; "))
-        };
         let is_for_one = !earlier.is_empty() && depends_on(advice, &["group", "volume"]);
+        let also = mention::sentence(&earlier, is_for_one, mentions.len() < LISTED_MAX);
         let likewise = if is_for_one { " Do the same for those of the earlier lines." } else { "" };
         let group = values.named.iter().find(|(name, _)| *name == "group").filter(|_| depends_on(advice, &["group"]));
         let names = group.and_then(|(_, group)| Names::default().group(group)).unwrap_or_default();
@@ -557,7 +553,7 @@ impl Texts {
                 if hit.has_lvm_code() { " lvmlockd's reason: {code}." } else { " sanlock's reason: {code}." };
         }
         if hit.is_open && hit.entry.severity == Severity::Routine && hit.entry.role == Role::Message {
-            texts.means += " The rest of the line is not read here.";
+            texts.means += " leaselab does not interpret the rest of the line.";
         }
         if hit.ending.is_some() {
             texts.means += " The ending `{ending}` is not known here, and may change the meaning.";

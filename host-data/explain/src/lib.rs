@@ -34,6 +34,8 @@ pub mod table;
 mod template;
 pub mod text;
 mod timing;
+#[doc(hidden)]
+pub mod vocabulary;
 pub mod weak_points;
 
 #[doc(hidden)]

@@ -70,10 +70,7 @@ impl Line {
 
     /// Returns the words with these indices as they were written, with the text between them.
     pub(crate) fn written(&self, words: Range<usize>) -> &str {
-        match words.is_empty() {
-            true => "",
-            false => &self.shown[self.words[words.start].start..self.words[words.end - 1].end],
-        }
+        if words.is_empty() { "" } else { &self.shown[self.words[words.start].start..self.words[words.end - 1].end] }
     }
 
     /// Returns the spaces and the punctuation before a word that is not the first.

@@ -57,6 +57,23 @@ pub(crate) fn others(all: &BTreeSet<Mentions>, last: &Mentions) -> Vec<String> {
     others
 }
 
+/// Returns a sentence about the mentions of `earlier` lines, with a space before it. Empty if there are none.
+/// `names_all`: whether the reader must act on each. `is_complete`: whether all lines have had their mentions kept.
+pub(crate) fn sentence(earlier: &[String], names_all: bool, is_complete: bool) -> String {
+    const NAMED_MAX: usize = 5;
+    if earlier.is_empty() {
+        return String::new();
+    }
+    let count = if names_all { earlier.len() } else { earlier.len().min(NAMED_MAX) };
+    let more = match (earlier.len() - count, is_complete) {
+        (0, true) => String::new(),
+        (0, false) => "; further ones are not listed".to_owned(),
+        (more, true) => format!("; and {more} more, which `leaselab explain --json` lists"),
+        (more, false) => format!("; and over {more} more"),
+    };
+    format!(" The same message came earlier for {}{more}.", earlier[..count].join("; "))
+}
+
 /// Returns the values that texts can contain apart from those of the line, or in place of them.
 /// `lockspaces`: those that the line may be about.
 pub(crate) fn described(hit: &Hit, lockspaces: &[&str]) -> NamedValues {

@@ -46,9 +46,10 @@ pub(crate) fn nearest(text: &str) -> Vec<String> {
     near.sort_by(|one, two| two.0.total_cmp(&one.0));
     near.dedup_by(|one, two| one.1 == two.1);
     let (similar, titles) = (near.into_iter().map(|(_, shown)| shown), nearest_titles(&line).map(str::to_owned));
-    match crate::question::is_asked(&line) {
-        true => titles.chain(similar).take(NAMED).collect(),
-        false => similar.chain(titles).take(NAMED).collect(),
+    if crate::question::is_asked(&line) {
+        titles.chain(similar).take(NAMED).collect()
+    } else {
+        similar.chain(titles).take(NAMED).collect()
     }
 }
 

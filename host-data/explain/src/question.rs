@@ -8,11 +8,11 @@ use crate::line::{Line, is_number};
 use crate::table::{Entry, Key, Role, entries};
 use std::collections::BTreeSet;
 
-const FILLERS: &str = " a about after all am an and any are aren as at be been before by can could couldn did didn do \
-    does doesn doing don for from get gets got had happen has have help how i if in into is isn it its just keep keeps \
-    know mean meaning means me my now of off on one or our please s safe safely should so some still suddenly tell that \
-    the their them then there these they this to us was wasn we were what when whether which who why will with won \
-    would you your ";
+const FILLERS: &str = " a about after all am an and any are aren as at be been before by can could couldn did didn \
+    do does doesn doing don for from get gets got had happen has have help how i if in into is isn it its just keep \
+    keeps know mean meaning means me my now of off on one or our please s safe safely should so some still suddenly \
+    tell that the their them then there these they this to us was wasn we were what when whether which who why will \
+    with won would you your ";
 /// Words that fit each topic.
 const NEUTRAL: &str =
     "sanlock|lvm|lvmlockd|ovirt|cluster|host|node|server|shared|other|another|really|currently|find|out|check|see";

@@ -1,5 +1,5 @@
-//! The settings of hosts that decide how long an outage of the storage may last. Each was followed to the code that
-//! reads it. Advice and manual take from here where a setting belongs, and how to see the value that is in effect.
+//! The settings of hosts that decide how long an outage of the storage may last. Each names its
+//! source. Advice and manual take from here where a setting belongs, and how to see the value that is in effect.
 
 mod table;
 

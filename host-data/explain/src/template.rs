@@ -104,9 +104,8 @@ fn expand(name: &str, values: &Values<'_>) -> Option<String> {
         ends.push(evaluate(sum, *values.io_timeout.end(), values)?);
     }
     let (least, most) = (*ends.iter().min()?, *ends.iter().max()?);
-    let range = |show: &dyn Fn(i64) -> String| match least == most {
-        true => show(least),
-        false => format!("{} to {}", show(least), show(most)),
+    let range = |show: &dyn Fn(i64) -> String| {
+        if least == most { show(least) } else { format!("{} to {}", show(least), show(most)) }
     };
     // `@` is a second of the host's clock, `~` a time of day, and `+` a duration that cannot be negative.
     Some(match prefix {

@@ -27,7 +27,7 @@ fn each_finding_shows_its_violation_and_its_conditions() {
             &format!("simulate {name} --profile {profile} --property {property}"),
             &format!("{property} is violated"),
         );
-        check(&format!("explain {name}"), &finding.conditions());
+        check(&format!("explain {name} --verbose"), &finding.conditions());
     }
 }
 

@@ -54,16 +54,19 @@ struct Host<'a> {
 
 impl<'a> Host<'a> {
     fn lockspaces(&self, witness: Witness) -> BTreeSet<&'a str> {
-        let joined = self.claims.iter().filter(|it| it.witness == witness && matches!(it.thing, Thing::Lockspace(_)));
+        let joined =
+            self.claims.iter().filter(|claim| claim.witness == witness && matches!(claim.thing, Thing::Lockspace(_)));
         joined.map(|claim| claim.lockspace).collect()
     }
 
     fn leases(&self, witness: Witness) -> impl Iterator<Item = (Key<'a>, Terms)> {
-        self.held.iter().filter(move |((it, _), _)| *it == witness).map(|((_, key), terms)| (*key, *terms))
+        self.held.iter().filter(move |((own, _), _)| *own == witness).map(|((_, key), terms)| (*key, *terms))
     }
 
     fn is(&self, seen: &Seen) -> bool {
-        self.claims.iter().any(|it| it.thing == Thing::Lockspace(Some(seen.host_id)) && it.lockspace == seen.lockspace)
+        self.claims
+            .iter()
+            .any(|claim| claim.thing == Thing::Lockspace(Some(seen.host_id)) && claim.lockspace == seen.lockspace)
     }
 
     /// Returns by how many seconds its outputs are later than those of `other`, at least. Zero: not known to be later.
@@ -86,9 +89,10 @@ impl<'a> Host<'a> {
     /// Reports a disagreement between outputs of this host.
     fn finding(&self, kind: &'static str, subject: &str, what: &str) -> Finding {
         let place = format!("{subject} on {}", self.label);
-        match self.has_several_moments() {
-            true => Finding::open(kind, place, format!("{what}. But the outputs are of different moments")),
-            false => Finding::wrong(kind, place, what),
+        if self.has_several_moments() {
+            Finding::open(kind, place, format!("{what}. But the outputs are of different moments"))
+        } else {
+            Finding::wrong(kind, place, what)
         }
     }
 }

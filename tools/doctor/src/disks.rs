@@ -120,12 +120,11 @@ fn read_folder(folder: &Path, others: &mut Others<'_>, news: &mut dyn FnMut(&str
             all.extend(read_disk(path, others, news)?);
         }
     }
-    match !others(folder, &[], news)? && all.volumes.is_empty() {
-        true => {
-            let why = format!("expected lease disks in this folder, found {} files without leases", paths.len());
-            Err(Unreadable { name: folder.display().to_string(), why })
-        }
-        false => Ok(all),
+    if !others(folder, &[], news)? && all.volumes.is_empty() {
+        let why = format!("expected lease disks in this folder, found {} files without leases", paths.len());
+        Err(Unreadable { name: folder.display().to_string(), why })
+    } else {
+        Ok(all)
     }
 }
 

@@ -108,17 +108,19 @@ impl Finding {
 }
 
 /// What the user must check before anything on a disk is overwritten.
-pub(crate) const UNUSED: &str = "make sure that no host uses it: `sanlock client status` names it on no host, and each host that does \
-                                 not answer is switched off";
+pub(crate) const UNUSED: &str = "make sure that no host uses it: `sanlock client status` names it on no host, and \
+    each host that does not answer is switched off";
 
 /// Returns the words with which findings name a resource: its names, or its place if it has no name.
 pub(crate) fn label(disk: &Disk, resource: &Resource) -> String {
     let leader = &resource.leader;
     let name = leader.resource_name.shown();
-    match leader.resource_name.is_empty() {
-        true => format!("the lease at {}", places::describe_place(disk, resource.place())),
-        false if is_indexed(disk, resource) => format!("VM lease {name}"),
-        false => lvm::label(leader).unwrap_or_else(|| format!("resource {name} of {}", leader.space_name.shown())),
+    if leader.resource_name.is_empty() {
+        format!("the lease at {}", places::describe_place(disk, resource.place()))
+    } else if is_indexed(disk, resource) {
+        format!("VM lease {name}")
+    } else {
+        lvm::label(leader).unwrap_or_else(|| format!("resource {name} of {}", leader.space_name.shown()))
     }
 }
 
@@ -180,13 +182,12 @@ fn check_damaged_host_ids(space: &Lockspace, found: &mut Vec<Finding>) {
     let setting =
         if lvm::group(&space.name).is_some() { ". LVM's host id is host_id in /etc/lvm/lvmlocal.conf" } else { "" };
     for (id, used) in &space.damaged {
-        let what = "the host id lease is damaged (wrong checksum, or not this lockspace's)";
-        let advice = match used {
-            true => {
-                "the host that uses it loses its leases with the next renewal, and no host can take this host id: give that host \
-                 another one. Formatting the lockspace would end the leases of all its hosts"
-            }
-            false => "no host uses it. A host that wants this host id is refused: give it another one",
+        let what = "the record of this host id is damaged: its checksum is wrong, or it belongs to another lockspace";
+        let advice = if *used {
+            "the host that uses it loses its leases with the next renewal, and no host can take this host id: give \
+             that host another one. Formatting the lockspace would end the leases of all its hosts"
+        } else {
+            "no host uses it. A host that wants this host id is refused: give it another one"
         };
         found.push(Finding::wrong("damaged-host-id-lease", place(id), what).advise(format!("{advice}{setting}")));
     }
@@ -202,9 +203,16 @@ fn check_host_names(space: &Lockspace, found: &mut Vec<Finding>) {
         let ids = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(" and ");
         let host = Name::from_raw(*host);
         found.push(
-            Finding::wrong("one-name-twice", lockspace_label(&space.name), format!("the host name {} has the host ids {ids}", host.shown()))
-                .advise("two hosts with one name can take each other's host id at once: give each a name of its own (our_host_name)")
-                .shown_by("leaselab simulate same-host-id-twice --profile sanlock_3_8_5"),
+            Finding::wrong(
+                "one-name-twice",
+                lockspace_label(&space.name),
+                format!("the host name {} has the host ids {ids}", host.shown()),
+            )
+            .advise(
+                "two hosts with one name can take each other's host id at once: give each a name of its own \
+                    (our_host_name)",
+            )
+            .shown_by("leaselab simulate same-host-id-twice --profile sanlock_3_8_5"),
         );
     }
 }
@@ -218,10 +226,11 @@ fn check_io_timeouts(space: &Lockspace, found: &mut Vec<Finding>) {
     timeouts.sort_unstable();
     timeouts.dedup();
     if timeouts.len() > 1 {
-        let list = timeouts.iter().map(|it| format!("{it} s")).collect::<Vec<_>>().join(", ");
+        let list = timeouts.iter().map(|seconds| format!("{seconds} s")).collect::<Vec<_>>().join(", ");
         let change = match lvm::group(&space.name) {
             Some(_) => {
-                "give lvmlockd the same --sanlock-timeout on all hosts. It counts from the next start of the group's locks"
+                "give lvmlockd the same --sanlock-timeout on all hosts. It counts from the next start of the \
+                 group's locks"
             }
             None => "change it with the storage domain in maintenance, on all hosts",
         };
@@ -231,7 +240,7 @@ fn check_io_timeouts(space: &Lockspace, found: &mut Vec<Finding>) {
                 lockspace_label(&space.name),
                 format!("hosts have different io_timeouts: {list}"),
             )
-            .advise(format!("two hosts can own one lease meanwhile: {change}"))
+            .advise(format!("while they differ, two hosts can own one lease: {change}"))
             .shown_by("leaselab simulate mixed-io-timeouts --profile sanlock_3_8_5"),
         );
     }
@@ -258,15 +267,16 @@ pub fn silent(before: &Disk, now: &Disk, seconds: u64) -> Vec<Finding> {
 fn takeover(id: HostId, lease: &DeltaLease) -> String {
     if format::never_expires(lease) {
         return format!(
-            "Its leases do not expire (NO_TIMEOUT), and it may still write. Only after it is switched off or fenced, declare it dead: \
-             sanlock client set_host -s LOCKSPACE -i {id} -g {} -F DEAD_EXT",
+            "Its leases do not expire (NO_TIMEOUT), and it may still write. Only after it is switched off or \
+             fenced, declare it dead: sanlock client set_host -s LOCKSPACE -i {id} -g {} -F DEAD_EXT",
             lease.owner_generation
         );
     }
     // A disk does not show the timeout of the watchdog.
     let failed = 8 * u64::from(lease.io_timeout);
     format!(
-        "Others can take what it holds at most {} s after its last renewal: {failed} s and the watchdog's timeout, by default 60 s",
+        "Other hosts can take its leases at most {} s after its last renewal: {failed} s and the watchdog's \
+         timeout, by default 60 s",
         failed + 60
     )
 }

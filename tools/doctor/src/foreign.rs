@@ -51,7 +51,7 @@ fn describe_text(start: &[u8]) -> Option<String> {
     let source = Source::text("", None, start);
     let hosts = read(&source, None, &mut |_| {}).ok()?.hosts;
     Some(if hosts.values().any(|records| !records.is_empty()) {
-        "a log or what a daemon told: `leaselab tune` and `leaselab scenario import` read it".to_owned()
+        "a log or the output of a daemon: `leaselab tune` and `leaselab scenario import` read it".to_owned()
     } else {
         let mut lines = source.lines().ok()?;
         let line = lines.next().ok()??;

@@ -40,7 +40,7 @@ pub struct Hosts {
 /// Returns what a file says by being empty, or by the shell's word that its command is not installed. `None`: it has
 /// other text, or its name does not tell the command.
 fn empty_output(source: &Source) -> Option<Outputs> {
-    let path = source.path().filter(|path| path.metadata().is_ok_and(|it| it.is_file() && it.len() < 256))?;
+    let path = source.path().filter(|path| path.metadata().is_ok_and(|file| file.is_file() && file.len() < 256))?;
     let is_missing = |line: &str| {
         line.ends_with("not found") || line.starts_with("timeout: ") && line.ends_with("No such file or directory")
     };
@@ -255,7 +255,7 @@ impl Hosts {
         let mut text = self.configurations.iter().map(line).collect::<String>();
         let unseen = self.only_in_files().join(", ");
         if !unseen.is_empty() {
-            text += &format!("Judged only by files, so other values may be in effect: {unseen}.\n");
+            text += &format!("These settings were read only from files, so other values may be in effect: {unseen}.\n");
         }
         text
     }
@@ -268,11 +268,15 @@ impl Hosts {
     /// Returns what these inputs and the disk allow to compare, and what is missing.
     pub fn scope(&self, disk: &Disk) -> Scope {
         let mut scope = Table::new(&self.files).scope();
-        scope.compared.extend(self.shows_liveness().then(|| "the renewals of the hosts".to_owned()));
-        scope.compared.extend((!disk.volumes.is_empty()).then(|| "the records on the disk".to_owned()));
-        scope.compared.extend((!self.configurations.is_empty()).then(|| "the settings".to_owned()));
-        if !self.reports.is_empty() {
-            scope.compared.push("the settings of the storage that are in effect".to_owned());
+        for (is_given, input) in [
+            (self.shows_liveness(), "the renewals of the hosts"),
+            (!disk.volumes.is_empty(), "the records on the disk"),
+            (!self.configurations.is_empty(), "the settings"),
+            (!self.reports.is_empty(), "the settings of the storage that are in effect"),
+        ] {
+            if is_given {
+                scope.compared.push(input.to_owned());
+            }
         }
         scope.only_in_files = self.only_in_files();
         scope.unread_logs = self.unread_logs.difference(&self.read_logs).map(|log| shown(log).to_string()).collect();
@@ -299,7 +303,8 @@ impl Hosts {
         let unknown = self.files.iter().flat_map(File::unknown).collect::<Vec<_>>();
         if !unknown.is_empty() {
             for finding in found.iter_mut().filter(|finding| WRITING.contains(&finding.kind)) {
-                finding.advice = Some("no remedy is given, because a part of the input is unknown".to_owned());
+                finding.advice =
+                    Some("no remedy is given, because leaselab does not understand a part of the input".to_owned());
             }
         }
         found.extend(unknown.into_iter().chain(logs::findings(&self.logs, &self.files)));

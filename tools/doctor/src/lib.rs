@@ -5,6 +5,8 @@
 //! This crate never writes to a disk, and it does not guess. A single read of a disk cannot show whether a host is
 //! alive.
 
+#[doc(hidden)]
+pub mod brief;
 mod claims;
 pub mod disks;
 pub mod findings;

@@ -111,7 +111,7 @@ pub(crate) fn read(source: &Source, news: &mut dyn FnMut(&str)) -> Result<Option
     while !is_over {
         match lines.next() {
             Err(error) if inputs::is_cut_off(&error) => {
-                let what = format!("{error}, so its later lines are not judged");
+                let what = format!("{error}, so its later lines were not checked");
                 (cut, is_over) = (Some(Finding::open("log-cut", shown(&source.name).to_string(), what)), true);
             }
             Err(error) => return Err(failed(error)),
@@ -126,8 +126,12 @@ pub(crate) fn read(source: &Source, news: &mut dyn FnMut(&str)) -> Result<Option
             news(&source.name);
         }
     }
-    let is_log =
-        has_heads || messages(explainer.clone()).0.explanations.iter().any(|it| is_trouble(it) || it.id == "lvm-steps");
+    let is_log = has_heads
+        || messages(explainer.clone())
+            .0
+            .explanations
+            .iter()
+            .any(|message| is_trouble(message) || message.id == "lvm-steps");
     let (name, origin) = (shown(&source.name).to_string(), Origin::of(source));
     Ok(is_log.then_some(Log { name, origin, explainer, cut, is_only_searched: false }))
 }
@@ -163,10 +167,10 @@ impl Log {
         let mut explainer = self.explainer.clone();
         if let Some(status) = status {
             for space in &status.lockspaces {
-                if let Some(seconds @ 1..) = space.keys.get("io_timeout").and_then(|it| it.parse::<u32>().ok()) {
+                if let Some(seconds @ 1..) = space.keys.get("io_timeout").and_then(|value| value.parse::<u32>().ok()) {
                     explainer.note_lockspace(&space.name, seconds);
                 }
-                if let Some(id) = space.keys.get("space_id").and_then(|it| it.parse().ok()) {
+                if let Some(id) = space.keys.get("space_id").and_then(|value| value.parse().ok()) {
                     explainer.note_space_id(&space.name, id);
                 }
             }
@@ -181,8 +185,12 @@ fn is_detailed(status: &Status) -> bool {
 
 /// Returns the hosts that the lines name, without their domains. Those of sanlock.log name none.
 fn hosts(answer: &Answer) -> BTreeSet<&str> {
-    let mut hosts =
-        answer.explanations.iter().filter_map(|it| it.host.as_deref()).map(first_label).collect::<BTreeSet<_>>();
+    let mut hosts = answer
+        .explanations
+        .iter()
+        .filter_map(|message| message.host.as_deref())
+        .map(first_label)
+        .collect::<BTreeSet<_>>();
     // Early in a boot, a host does not have its name yet.
     if hosts.len() > 1 {
         hosts.remove("localhost");
@@ -198,8 +206,9 @@ fn first_label(name: &str) -> &str {
 fn messages(explainer: Explainer) -> (Answer, Vec<Explanation>) {
     let mut answer = explainer.answer();
     // A question, a bare code and the beginning of a message show nothing about a host.
-    let is_no_message =
-        |it: &mut Explanation| it.source == Program::Question || it.name.is_some() || it.id == "unknown-ending";
+    let is_no_message = |message: &mut Explanation| {
+        message.source == Program::Question || message.name.is_some() || message.id == "unknown-ending"
+    };
     let removed = answer.explanations.extract_if(.., is_no_message).collect::<Vec<_>>();
     for explanation in &removed {
         answer.unknown.lines += explanation.count;
@@ -245,8 +254,9 @@ pub(crate) fn findings(logs: &[Log], files: &[File]) -> Vec<Finding> {
         }
         if !log.is_only_searched {
             found.extend(unknown(&log.name, answer).into_iter().chain(log.cut.clone()));
-            let fragments = removed[index].iter().filter(|it| it.source != Program::Question);
-            found.extend(fragments.map(|it| finding(&log.name, vec![it]).only_in_json(Some("unknown-lines"))));
+            let fragments = removed[index].iter().filter(|message| message.source != Program::Question);
+            found
+                .extend(fragments.map(|message| finding(&log.name, vec![message]).only_in_json(Some("unknown-lines"))));
         }
     }
     found
@@ -298,7 +308,7 @@ impl Reading<'_> {
                 let is_reset = event.iter().any(|message| message.id == "host-reset");
                 let lead = if is_reset || self.status.is_none() { ending(&event) } else { None };
                 let lead = lead.unwrap_or("That is over: the host's status is later, and shows no such trouble.");
-                Finding::note(kind, place, format!("{lead} Before that, the log said: {}", story(&event, false)))
+                Finding::note(kind, place, past_story(&event, lead))
             }
             Present::NotJoined => {
                 let lead = ending(&event).map_or(String::new(), |lead| format!("{lead} "));
@@ -315,7 +325,7 @@ impl Reading<'_> {
 
 /// Returns the notes that keep the kinds of 0.3.0, which had a finding for each message of an event.
 fn parts(name: &str, event: &[&Explanation]) -> Vec<Finding> {
-    let whole = event.iter().min_by_key(|it| rank(it)).expect("an event has a message").id;
+    let whole = event.iter().min_by_key(|message| rank(message)).expect("an event has a message").id;
     let mut notes = Vec::new();
     for message in event {
         let former = FORMER_IDS.iter().filter(|(id, _, part)| *id == message.id && message.line.contains(part));
@@ -358,38 +368,49 @@ fn ending<'a>(event: &[&'a Explanation]) -> Option<&'a str> {
     reset.or_else(|| Some(event.iter().filter_map(|message| message.sequel).max()?.sentence()))
 }
 
+/// Tells an event that is over, and then its `ending`.
+fn past_story(event: &[&Explanation], ending: &str) -> String {
+    if event.iter().all(|message| message.id == "host-reset") {
+        return ending.to_owned();
+    }
+    format!("The log reports earlier trouble. {} {ending}", story(event, false))
+}
+
 /// Tells what the messages of an event mean, the most telling first. `is_open`: whether it may still go on.
 /// If not, the text is brief.
 fn story(event: &[&Explanation], is_open: bool) -> String {
     let mut messages = event.iter().filter(|message| message.id != "host-reset");
-    let Some(first) = messages.next() else { return "nothing more.".to_owned() };
+    let Some(first) = messages.next() else { return "The log says nothing more.".to_owned() };
     let mut what = first.means.clone();
     if is_open {
         // The lines are history, so what followed then is not said as if it were still to come.
-        what.extend(first.next.iter().map(|next| format!(" When this was logged: {next}")));
+        if let Some(next) = &first.next {
+            what += &format!(" At the time of that line, this applied: {next}");
+        }
         if let Some(timeout) = first.io_timeout.filter(|timeout| timeout.assumed && is_trouble(first)) {
             what += &format!(" The times assume an io_timeout of {} s.", timeout.least);
         }
     }
-    let facts = messages.filter(|it| WITH_FACTS.contains(&it.id) || !OF_AN_OUTAGE.contains(&it.id));
-    let mut label = " Also logged: ";
+    let facts = messages.filter(|message| WITH_FACTS.contains(&message.id) || !OF_AN_OUTAGE.contains(&message.id));
+    let mut label = " The log also says: ";
     // sanlock and wdmd word one kind of message in several ways.
     let mut said = BTreeSet::from([first.id]);
-    for fact in facts.filter(|it| said.insert(it.id)).take(if is_open { usize::MAX } else { 1 }) {
-        what.extend([std::mem::replace(&mut label, " "), &fact.means]);
+    for fact in facts.filter(|message| said.insert(message.id)).take(if is_open { usize::MAX } else { 1 }) {
+        what += label;
+        what += &fact.means;
+        label = " ";
     }
     what
 }
 
 /// Returns the finding about the messages of one event, as far as the log tells.
 fn finding(name: &str, mut event: Vec<&Explanation>) -> Finding {
-    event.sort_by_key(|it| rank(it));
+    event.sort_by_key(|message| rank(message));
     let first = event[0];
-    let place = format!("{name} ({})", counted(event.iter().map(|it| it.count).sum::<u64>(), "line"));
+    let place = format!("{name} ({})", counted(event.iter().map(|message| message.count).sum::<u64>(), "line"));
     let ending = ending(&event).filter(|_| is_trouble(first));
     let what = match ending {
-        Some(ending) if event.iter().all(|message| message.id == "host-reset") => ending.to_owned(),
-        Some(ending) => format!("{ending} Before that, the log said: {}", story(&event, false)),
+        Some(ending) => past_story(&event, ending),
         None => story(&event, true),
     };
     let finding = match first.severity {
@@ -403,16 +424,20 @@ fn finding(name: &str, mut event: Vec<&Explanation>) -> Finding {
              from the same log whether a longer io_timeout would have helped",
         );
     }
-    let advice = event.iter().find_map(|it| {
-        let commands = it.procedures.iter().map(|it| format!(" `leaselab explain {}` has the commands.", it.name));
-        Some(it.advice.clone()? + &commands.collect::<String>())
+    let advice = event.iter().find_map(|message| {
+        let mut advice = message.advice.clone()?;
+        for procedure in &message.procedures {
+            advice += &format!(" `leaselab explain {}` has the commands.", procedure.name);
+        }
+        Some(advice)
     });
     Finding { advice: advice.map(|advice| advice.trim_end_matches('.').to_owned()), ..finding }
 }
 
 /// Returns the finding about the lines that were not recognised.
 fn unknown(name: &str, answer: &Answer) -> Option<Finding> {
-    let first = answer.unknown.first.as_ref().map_or(String::new(), |line| format!(", the first: {}", shown(line)));
-    let what = format!("unknown to this program, and not judged: {}{first}", counted(answer.unknown.lines, "line"));
+    let first = answer.unknown.first.as_ref().map_or(String::new(), |line| format!(". The first is: {}", shown(line)));
+    let what =
+        format!("leaselab does not know {}, which it has not checked{first}", counted(answer.unknown.lines, "line"));
     (answer.unknown.lines > 0 || answer.explanations.is_empty()).then(|| Finding::open("unknown-lines", name, what))
 }

@@ -97,7 +97,7 @@ impl Ovirt {
             let what = "its fields or its checksum are wrong";
             found.extend(engine.damaged.iter().map(|number| wrong("hosted-damaged", *number, what)));
             if engine.global_maintenance {
-                let what = "global maintenance is on, so no agent starts the manager after a failure";
+                let what = "global maintenance is on, so no agent starts the engine after a failure";
                 let finding = Finding::note("hosted-maintenance", shown(file).to_string(), what);
                 found.push(finding.shown_by("leaselab simulate hosted-maintenance-forgotten"));
             }

@@ -103,11 +103,11 @@ fn check_identities(peers: &[Peer]) -> Vec<Finding> {
     let is_anonymous = |label: &str| peers.iter().any(|peer| peer.label == label && peer.is_anonymous);
     for ((scope, id), hosts) in by_value(peers, |peer| &peer.host_ids) {
         let (anonymous, named) = hosts.into_iter().partition::<BTreeSet<_>, _>(|label| is_anonymous(label));
-        let advice = match scope.is_lvm() {
-            true => {
-                "give each host its own host_id in lvmlocal.conf. Only one of them can start the group, and at worst both activate one volume"
-            }
-            false => "give each host its own host id. Only one of them can join, and at worst both own the same leases",
+        let advice = if scope.is_lvm() {
+            "give each host its own host_id in lvmlocal.conf. Only one of them can start the group, and at worst \
+             both activate one volume"
+        } else {
+            "give each host its own host id. Only one of them can join, and at worst both own the same leases"
         };
         let finding = if named.len() > 1 {
             Finding::wrong("one-host-id-twice", scope.place(), format!("{} have the same host id {id}", both(&named)))
@@ -147,16 +147,16 @@ fn check_timeouts(peers: &[Peer]) -> Vec<Finding> {
     let mut found = Vec::new();
     let scopes = peers.iter().flat_map(|peer| &peer.io_timeouts).map(|(scope, _)| scope).collect::<BTreeSet<_>>();
     for scope in scopes {
-        let values = by_value(peers, |peer| peer.io_timeouts.iter().filter(|it| it.0 == *scope).map(|it| it.1));
+        let values = by_value(peers, |peer| {
+            peer.io_timeouts.iter().filter(|timeout| timeout.0 == *scope).map(|timeout| timeout.1)
+        });
         let Some(list) = differences(&values, seconds) else { continue };
-        let advice = match scope.is_lvm() {
-            true => {
-                "two hosts can own one lock meanwhile: give lvmlockd the same --sanlock-timeout on all hosts, in maintenance"
-            }
-            false => {
-                "two hosts can own one lease meanwhile (weak point owner_io_timeout): give all hosts the same io_timeout, \
+        let advice = if scope.is_lvm() {
+            "while they differ, two hosts can own one lock: give lvmlockd the same --sanlock-timeout on all hosts, \
+             in maintenance"
+        } else {
+            "while they differ, two hosts can own one lease: give all hosts the same io_timeout, \
                  in maintenance"
-            }
         };
         let finding =
             Finding::wrong("mixed-io-timeouts", scope.place(), format!("hosts have different io_timeouts: {list}"));
@@ -164,8 +164,8 @@ fn check_timeouts(peers: &[Peer]) -> Vec<Finding> {
         found.push(finding.advise(advice).shown_by("leaselab simulate mixed-io-timeouts --profile sanlock_3_8_5"));
     }
     if let Some(list) = differences(&by_value(peers, |peer| peer.watchdog), seconds) {
-        let advice = "a host counts with its own timeout, and can take a lease before the owner's watchdog has fired: give \
-                      all hosts the same watchdog_fire_timeout, in maintenance";
+        let advice = "a host assumes that the others have its own timeout, and so can take a lease before the \
+            owner's watchdog has fired: give all hosts the same watchdog_fire_timeout, in maintenance";
         let what = format!("their watchdogs have different timeouts: {list}");
         found.push(Finding::wrong("mixed-watchdog-timeouts", "the hosts", what).advise(advice));
     }
@@ -181,7 +181,7 @@ fn check_releases(peers: &[Peer]) -> Option<Finding> {
     if !formats_anew || !peers.iter().any(|peer| is_new(peer) == Some(false)) {
         return Some(Finding::note("mixed-releases", "the hosts", what));
     }
-    let what = format!("{what}. Release 5 formats new leases in a form that older ones refuse (-224)");
+    let what = format!("{what}. sanlock 5 writes new leases in a format that older releases refuse (-224)");
     let advice = "until all hosts are upgraded, set create_old_delta_disk_version = 3.4 and \
                   create_old_paxos_disk_version = 6.4 in sanlock.conf of the upgraded ones";
     Some(Finding::wrong("half-upgraded", "the hosts", what).advise(advice))
@@ -195,8 +195,8 @@ fn check_global_locks(peers: &[Peer]) -> Option<Finding> {
     }
     let list = groups.iter().map(|(group, hosts)| format!("{} (on {})", shown(group), both(hosts))).collect::<Vec<_>>();
     let what = format!("it is in the volume groups {}, so hosts may use different ones", list.join(" and "));
-    let advice = "`leaselab doctor /dev/mapper/*-lvmlock` shows in which groups it is enabled. If in several, keep it in \
-                  one that all hosts see, and take it out of each other one";
+    let advice = "`leaselab doctor /dev/mapper/*-lvmlock` shows in which groups it is enabled. If in several, keep \
+        it in one that all hosts see, and take it out of each other one";
     // lvmlockd goes on listing a global lock that was disabled, as unlocked beside the one that it uses.
     let used = by_value(peers, |peer| peer.global_locks.iter().filter(|lock| lock.is_used).map(|lock| &lock.group));
     let only_group = |peer: &Peer| {

@@ -13,6 +13,7 @@ pub(crate) fn check_grace(place: &str, grace: u64, watchdog: u64) -> Option<Find
         "sanlock waits {grace} s before it kills a process that does not end, and the watchdog resets the host after \
          {reset} s"
     );
-    let advice = format!("use -g {default}, which is the default with a watchdog of {watchdog} s");
+    let advice =
+        format!("start sanlock with the option -g {default}, which is the default with a watchdog of {watchdog} s");
     (grace > 0 && grace >= reset).then(|| Finding::wrong("kill-grace-too-long", place, what).advise(advice))
 }

@@ -69,8 +69,13 @@ pub fn look(address: &str, ca: Option<(&str, &str)>) -> Result<Chain, String> {
     }
     let mut findings = verify_chain(address, &certificates, &roots, &name, provider);
     if record.asked.load(Ordering::Relaxed) {
-        findings.push(finding(Weight::Note, "client-certificate", address, "the server asks for a certificate of the client")
-            .with_advice("that is usual between oVirt's hosts and its manager; a browser or a console without one is refused"));
+        findings.push(
+            finding(Weight::Note, "client-certificate", address, "the server asks for a certificate of the client")
+                .with_advice(
+                    "that is usual between oVirt's hosts and its manager; a browser or a console without one \
+                is refused",
+                ),
+        );
     }
     Ok(Chain { certificates: certificates.iter().map(|certificate| certificate.to_vec()).collect(), findings })
 }

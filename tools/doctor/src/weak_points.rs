@@ -26,7 +26,7 @@ pub fn findings(disk: &Disk, hosts: &Hosts, each: bool) -> Vec<Finding> {
     let (mut found, mut others) = (conditions::findings(disk, hosts), Vec::new());
     for point in weak_points::all().filter(|point| point.gives_two_owners() || !point.advice.is_empty()) {
         let (certain, possible) =
-            [Some(true), None].map(|it| places(&setups, |setup| point.applies_to(setup) == it)).into();
+            [Some(true), None].map(|applies| places(&setups, |setup| point.applies_to(setup) == applies)).into();
         // Leases of the new kinds are reason enough for a note, whichever release uses them.
         let has_its_leases = |setup: Setup| {
             point.applies_to(Setup::new(Some(Release::Sanlock5), setup.caw, setup.timeout)) == Some(true)
@@ -38,7 +38,7 @@ pub fn findings(disk: &Disk, hosts: &Hosts, each: bool) -> Vec<Finding> {
             (Some(place), _) => found.push(note(point, place, "sanlock")),
             (None, Some(place)) => {
                 let place = places(&setups, has_its_leases).unwrap_or(place);
-                found.push(note(point, place, &format!("may apply: sanlock {}", point.release())));
+                found.push(note(point, place, &format!("this may apply: sanlock {}", point.release())));
             }
         }
     }
@@ -50,7 +50,7 @@ pub fn findings(disk: &Disk, hosts: &Hosts, each: bool) -> Vec<Finding> {
 
 /// Describes one weak point. `sanlock` is the subject of the sentence.
 fn note(point: WeakPoint, place: String, sanlock: &str) -> Finding {
-    let harm = if point.gives_two_owners() { "; that can give two owners" } else { "" };
+    let harm = if point.gives_two_owners() { ". That can give a lease two owners" } else { "" };
     let advice = if point.advice.is_empty() { "No setting avoids it." } else { point.advice };
     Finding::note(point.behaviour, place, format!("{}{harm}", point.sentence_about(sanlock)))
         .advise(format!("{advice} More: `leaselab explain {}`", point.behaviour))
@@ -60,12 +60,13 @@ fn note(point: WeakPoint, place: String, sanlock: &str) -> Finding {
 /// there is nothing to say.
 fn summary(setups: &Setups, others: &[WeakPoint], place: String) -> Option<Finding> {
     let lacks = |is_unknown: fn(&Setup) -> bool| setups.keys().any(is_unknown);
-    let unknown = match (lacks(|it| it.release.is_none()), lacks(|it| it.caw.is_none() || it.timeout.is_none())) {
-        (true, true) => Some("the release of sanlock and the kind of lease are unknown"),
-        (true, false) => Some("the release of sanlock is unknown"),
-        (false, true) => Some("the kind of lease is unknown"),
-        (false, false) => None,
-    };
+    let unknown =
+        match (lacks(|setup| setup.release.is_none()), lacks(|setup| setup.caw.is_none() || setup.timeout.is_none())) {
+            (true, true) => Some("the release of sanlock and the kind of lease are unknown"),
+            (true, false) => Some("the release of sanlock is unknown"),
+            (false, true) => Some("the kind of lease is unknown"),
+            (false, false) => None,
+        };
     let names = others.iter().map(|point| point.behaviour).collect::<Vec<_>>().join(", ");
     let each = "--weak-points describes each, with its advice";
     let (kind, what, advice) = match (unknown, others.len()) {
@@ -106,7 +107,7 @@ fn setups(disk: &Disk, hosts: &Hosts) -> Setups {
     let detailed = hosts.statuses().filter(|status| !status.daemon.is_empty()).collect::<Vec<_>>();
     let is_repeated = |status: &Status| {
         status.daemon.is_empty()
-            && detailed.iter().any(|it| status.host_name.is_empty() || it.host_name == status.host_name)
+            && detailed.iter().any(|other| status.host_name.is_empty() || other.host_name == status.host_name)
     };
     let mut joined_by_daemons = BTreeMap::<String, BTreeSet<Option<Release>>>::new();
     for status in hosts.statuses().filter(|status| !is_repeated(status)) {
@@ -114,9 +115,15 @@ fn setups(disk: &Disk, hosts: &Hosts) -> Setups {
         if status.lockspaces.is_empty() {
             add(Setup::new(release, None, None), "the daemon".to_owned());
         }
-        let with_keys =
-            status.lockspaces.iter().filter(|it| !it.keys.is_empty()).map(|it| &it.name).collect::<BTreeSet<_>>();
-        for joined in status.lockspaces.iter().filter(|it| !it.keys.is_empty() || !with_keys.contains(&it.name)) {
+        let with_keys = status
+            .lockspaces
+            .iter()
+            .filter(|joined| !joined.keys.is_empty())
+            .map(|joined| &joined.name)
+            .collect::<BTreeSet<_>>();
+        for joined in
+            status.lockspaces.iter().filter(|joined| !joined.keys.is_empty() || !with_keys.contains(&joined.name))
+        {
             let place = names::lockspace(&joined.name);
             let timeout = number(&joined.keys, "no_timeout").map(|flag| flag == 0);
             // Each resource has a kind of its own.

@@ -164,8 +164,8 @@ fn live_holders(disk: &Disk, resource: &Resource) -> Holders {
 }
 
 /// The sentence that says what a single read of a disk cannot show.
-pub const AFTER_ONE_LOOK: &str =
-    "Whether a host is alive takes two looks at the disk, or what a daemon says: --hosts, --twice.\n";
+pub const AFTER_ONE_LOOK: &str = "To see whether these hosts are alive, add --twice, which reads the disk itself \
+    twice. Or give the output of `sanlock client host_status -D`.\n";
 
 /// Describes a disk for people: its lockspaces with their hosts, its VM leases, and its other resources with their
 /// holders.
@@ -175,13 +175,13 @@ pub fn leases(disk: &Disk) -> String {
         let (sector, align) = (space.geometry.sector(), space.geometry.align() >> 20);
         // A dump does not show the sizes.
         let is_dump = disk.volumes.get(space.volume).is_some_and(|volume| volume.unread_lines.is_some());
-        let sizes = if is_dump { String::new() } else { format!(" (sectors of {sector}, areas of {align} MiB)") };
+        let sizes = if is_dump { String::new() } else { format!(" (sectors of {sector} bytes, areas of {align} MiB)") };
         let _ = writeln!(text, "Lockspace {}{sizes}", space.name.shown());
         for (id, lease) in &space.hosts {
             let state = match (lease.timestamp.is_free(), is_declared_dead(lease)) {
                 (true, _) => "has left",
                 (false, true) => "was declared dead",
-                (false, false) => "is in it",
+                (false, false) => "has joined",
             };
             let (name, generation) = (lease.owner_name.shown(), lease.owner_generation);
             // Zero means unknown.
@@ -277,38 +277,53 @@ pub fn list_or(findings: &[Finding], all_clear: &str) -> String {
         (1, _) => "1 thing is wrong:\n".to_owned(),
         (wrong, _) => format!("{wrong} things are wrong:\n"),
     };
-    let (mut weight, mut kind, mut same_kind_count) = (Weight::Wrong, "", 0);
-    for (number, finding) in (1..).zip(&findings) {
-        if finding.weight != weight {
-            text += match finding.weight {
-                Weight::Open => "It cannot be told whether all is well:\n",
-                _ => "Worth knowing:\n",
-            };
-        }
-        same_kind_count = if finding.kind == kind && finding.weight == weight { same_kind_count + 1 } else { 1 };
-        (weight, kind) = (finding.weight, finding.kind);
-        if same_kind_count > ALIKE {
-            // `number` counts from 1, so this slice begins with the next finding. Write the count after the last one.
-            let more = findings[number..].iter().take_while(|next| next.kind == kind && next.weight == weight).count();
-            if more == 0 {
-                let _ = writeln!(text, "     and {} more of this kind (all: --json)", same_kind_count - ALIKE);
+    let mut number = 1;
+    for of_one_weight in findings.chunk_by(|one, next| one.weight == next.weight) {
+        text += match of_one_weight[0].weight {
+            Weight::Wrong => "",
+            Weight::Open => "doctor cannot tell whether all is well, for these reasons:\n",
+            Weight::Note => "This is worth knowing:\n",
+        };
+        for alike in of_one_weight.chunk_by(|one, next| one.kind == next.kind) {
+            for (index, finding) in alike.iter().take(ALIKE).enumerate() {
+                write_finding(&mut text, number + index, finding);
             }
-            continue;
-        }
-        let _ = writeln!(text, "{number:>3}. {}: {}", finding.place, finding.what);
-        if let Some(advice) = &finding.advice {
-            let _ = writeln!(text, "     {advice}.");
-        }
-        if !finding.procedures.is_empty() {
-            let _ = writeln!(text, "     The steps are below: {}", finding.procedures.join(" or "));
-        }
-        if let Some(command) = finding.simulate {
-            let _ = writeln!(text, "     What can come of it: {command}");
+            if alike.len() > ALIKE {
+                let _ = writeln!(text, "     and {} more of this kind, which --json lists", alike.len() - ALIKE);
+            }
+            number += alike.len();
         }
     }
-    let is_advised = |name| findings.iter().any(|finding| finding.procedures.contains(name));
-    for procedure in procedures::ALL.iter().filter(|procedure| is_advised(&procedure.name)) {
-        text.extend(["\n", &procedure.instructions(&Names::default()).text()]);
+    for procedure in procedures::ALL {
+        if findings.iter().any(|finding| finding.procedures.contains(&procedure.name)) {
+            text.push('\n');
+            text += &procedure.instructions(&Names::default()).text();
+        }
     }
     text
+}
+
+fn write_finding(text: &mut String, number: usize, finding: &Finding) {
+    let end = if finding.what.ends_with(['.', '?']) { "" } else { "." };
+    let _ = writeln!(text, "{number:>3}. {}: {}{end}", finding.place, finding.what);
+    if let Some(advice) = &finding.advice {
+        let _ = writeln!(text, "     {}.", capitalised(advice));
+    }
+    if !finding.procedures.is_empty() {
+        let _ = writeln!(text, "     Follow the steps of {} below.", finding.procedures.join(" or "));
+    }
+    if let Some(command) = finding.simulate {
+        let _ = writeln!(text, "     To see in a simulation what can happen: {command}");
+    }
+}
+
+/// Gives a sentence its capital, unless it begins with the name of a program, a file or a setting.
+fn capitalised(sentence: &str) -> String {
+    const PROGRAMS: [&str; 5] = ["sanlock", "vdsm", "lvmlockd", "libvirt", "multipath"];
+    let word = sentence.split([' ', ',', ':', ';']).next().unwrap_or_default();
+    let mut sentence = sentence.to_owned();
+    if !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_lowercase()) && !PROGRAMS.contains(&word) {
+        sentence[..1].make_ascii_uppercase();
+    }
+    sentence
 }

@@ -72,7 +72,10 @@ fn files_without_settings_say_nothing() {
         assert!(why.contains("expected the settings of a host, found none in multipath.conf"), "{why}");
     }
     let one = read(&[("multipath.conf", ""), ("sanlock.conf", "use_watchdog = 1\n")]);
-    assert_eq!(one.extent(), "Read 2 files: multipath.conf (empty), sanlock.conf; not there: vdsm.conf, qemu.conf.");
+    assert_eq!(
+        one.extent(),
+        "doctor read 2 files: multipath.conf (empty), sanlock.conf. It did not find vdsm.conf, qemu.conf."
+    );
 }
 
 #[test]
@@ -80,7 +83,7 @@ fn a_file_that_cannot_be_read_leaves_it_open() {
     let multipath = ("multipath.conf", &b"overrides {\n no_path_retry 16\n}\n"[..]);
     let found = Configuration::read(&folder(&[multipath, ("sanlock/sanlock.conf", &[1; 64])]));
     let found = found.expect("there are settings");
-    assert_eq!(found.extent(), "Read 1 file: multipath.conf; not there: vdsm.conf, qemu.conf.");
+    assert_eq!(found.extent(), "doctor read 1 file: multipath.conf. It did not find vdsm.conf, qemu.conf.");
     let open = of(&found, Weight::Open);
     assert!(open.len() == 1 && open[0].starts_with("unreadable-file sanlock/sanlock.conf: "), "{open:?}");
     assert_eq!(found.findings.len(), 1);
@@ -101,6 +104,6 @@ fn a_managed_host_is_in_order() {
     assert_eq!(of(&configuration, Weight::Wrong), [""; 0]);
     assert_eq!(
         configuration.extent(),
-        "Read 4 files: multipath.conf, sanlock.conf, qemu.conf, qemu-sanlock.conf; not there: vdsm.conf."
+        "doctor read 4 files: multipath.conf, sanlock.conf, qemu.conf, qemu-sanlock.conf. It did not find vdsm.conf."
     );
 }

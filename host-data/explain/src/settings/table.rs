@@ -3,7 +3,7 @@
 use super::Setting;
 
 /// All settings, in the order of the manual.
-pub static ALL: [&Setting; 17] = [
+pub static ALL: [&Setting; 22] = [
     &VDSM_IO_TIMEOUT,
     &VDSM_WATCHDOG_INTERVAL,
     &HOSTED_ENGINE_IO_TIMEOUT,
@@ -21,19 +21,15 @@ pub static ALL: [&Setting; 17] = [
     &BOOT_DISK_RETRY,
     &POLLING_INTERVAL,
     &ISCSI_RECOVERY,
+    &ENGINE_VDS_TIMEOUT,
+    &ENGINE_DOMAIN_FAILURE,
+    &WATCHDOG_TIMEOUT,
+    &KILL_GRACE,
+    &LVM_KILL_COMMAND,
 ];
 
 const IN_STATUS: &str = "`sanlock client status -D` has `io_timeout=` below the lockspace.";
 const IN_MOUNTS: &str = "`/proc/mounts` has the options of each mount.";
-const IN_MULTIPATHD: &str = "`multipathd show config local` prints it.";
-const AT_MOUNT: &str = "It counts from the next mount. A remount does not change it.";
-const AT_ACTIVATION: &str = "It counts when a host next mounts the domain. vdsm does not mount again what is mounted.";
-const AT_RELOAD: &str = "It counts after `multipathd reconfigure`.";
-const IN_MOUNT_OPTIONS: &str = "It is a mount option, in `/etc/fstab` or a mount unit. With oVirt it is set elsewhere.";
-const BY_FIRST_MOUNT: &str = "A later option in the list wins. Mounts of one server can share the options of the first, \
-    unless they have `nosharecache`.";
-const OF_LINUX: &str = "Linux, `nfs_init_timeout_values` and `xprt_calc_majortimeo`; nfs(5).";
-const OF_OVIRT: &str = "oVirt's manager, `NFS_MANAGED_OPTIONS`; vdsm, `NFSConnection` and `tryDeprecatedNfsParams`.";
 
 /// The io_timeout of oVirt's storage domains.
 pub static VDSM_IO_TIMEOUT: Setting = Setting {
@@ -43,10 +39,11 @@ pub static VDSM_IO_TIMEOUT: Setting = Setting {
     program: "oVirt",
     place: "[sanlock] in vdsm.conf",
     before_value: "io_timeout = ",
-    means: "The io_timeout of all storage domains of a host, and so of the leases of all VMs; 10 by default.",
+    means: "This sets the io_timeout of all storage domains of a host, and so of the leases of all VMs; 10 by default.",
     set_in: "It is set in the section `[sanlock]` of `/etc/vdsm/vdsm.conf`, from vdsm 4.40.39.",
-    overridden_by: "The files in `vdsm.conf.d` override it, the last by name most. sanlock.conf does not.",
-    takes_effect: "It counts when vdsm has restarted and then joins a domain. A domain that stays joined keeps its value.",
+    overridden_by: "The files in `vdsm.conf.d` override it, and of those the last by name wins. sanlock.conf does not.",
+    takes_effect: "It counts when vdsm has restarted and then joins a domain. A domain that stays joined keeps its \
+        value.",
     shown_by: IN_STATUS,
     source: "vdsm, `SANLock.acquireHostId`.",
 };
@@ -59,8 +56,8 @@ pub static VDSM_WATCHDOG_INTERVAL: Setting = Setting {
     program: "oVirt",
     place: "[spm] in vdsm.conf",
     before_value: "watchdog_interval = ",
-    means: "How often the pool manager asks sanlock whether it still has its lease; 20 s by default. vdsm recommends \
-        twice the io_timeout. The question needs no I/O, so no value costs a lease.",
+    means: "This sets how often the pool manager asks sanlock whether it still has its lease; 20 s by default. vdsm \
+        recommends twice the io_timeout. The question needs no I/O, so no value costs a lease.",
     set_in: "It is set in the section `[spm]` of `/etc/vdsm/vdsm.conf`, and may have decimals.",
     overridden_by: "The files in `vdsm.conf.d` override it. In another section, vdsm ignores it.",
     takes_effect: "It counts when vdsm has restarted and then becomes the pool manager.",
@@ -76,8 +73,8 @@ pub static HOSTED_ENGINE_IO_TIMEOUT: Setting = Setting {
     program: "sanlock",
     place: "sanlock.conf; sanlock after 3.8.5",
     before_value: "io_timeout = ",
-    means: "The io_timeout of the lockspace `hosted-engine`; 10 by default. That lockspace has only the host ids of the \
-        agents. Its loss ends no VM, so it can stay as it is.",
+    means: "This sets the io_timeout of the lockspace `hosted-engine`; 10 by default. That lockspace has only the \
+        host ids of the agents. Its loss ends no VM, so it can stay as it is.",
     set_in: "The broker passes none, so sanlock's own counts: `io_timeout` in `/etc/sanlock/sanlock.conf`.",
     overridden_by: "sanlock up to 3.8.5 ignores the line, and always uses 10. vdsm.conf does not count.",
     takes_effect: "It counts when sanlock has started again, and the broker joins.",
@@ -93,11 +90,11 @@ pub static LIBVIRT_IO_TIMEOUT: Setting = Setting {
     program: "libvirt",
     place: "qemu-sanlock.conf, with auto_disk_leases",
     before_value: "io_timeout = ",
-    means: "The io_timeout of libvirt's own lockspace, `__LIBVIRT__DISKS__`; by default sanlock's own.",
+    means: "This sets the io_timeout of libvirt's own lockspace, `__LIBVIRT__DISKS__`; by default sanlock's own.",
     set_in: "It is set in `/etc/libvirt/qemu-sanlock.conf`.",
     overridden_by: "Without `auto_disk_leases = 1`, libvirt ignores it. It never counts for a `<lease>` element.",
-    takes_effect: "It counts when libvirt's daemon starts while the host is not in the lockspace. Otherwise the old value \
-        stays, without a message.",
+    takes_effect: "It counts when libvirt's daemon starts while the host is not in the lockspace. Otherwise the old \
+        value stays, without a message.",
     shown_by: IN_STATUS,
     source: "libvirt, `virLockManagerSanlockInit` and `virLockManagerSanlockSetupLockspace`.",
 };
@@ -110,7 +107,8 @@ pub static LIBVIRT_AUTO_DISK_LEASES: Setting = Setting {
     program: "libvirt",
     place: "qemu-sanlock.conf",
     before_value: "auto_disk_leases = ",
-    means: "Whether libvirt joins a lockspace of its own, and takes a lease there for each disk; off by default.",
+    means: "This sets whether libvirt joins a lockspace of its own, and takes a lease there for each disk; off by \
+        default.",
     set_in: "It is set in `/etc/libvirt/qemu-sanlock.conf`, together with a `host_id`.",
     overridden_by: "Without `lock_manager = \"sanlock\"` in qemu.conf, libvirt does not read that file.",
     takes_effect: "It counts when libvirt's daemon starts.",
@@ -126,7 +124,7 @@ pub static ADD_LOCKSPACE_IO_TIMEOUT: Setting = Setting {
     program: "sanlock",
     place: "sanlock client, for <lease> elements",
     before_value: "add_lockspace -o ",
-    means: "The io_timeout of a lockspace that you join yourself, as for libvirt's `<lease>` elements.",
+    means: "This sets the io_timeout of a lockspace that you join yourself, as for libvirt's `<lease>` elements.",
     set_in: "It is the option `-o` of `sanlock client add_lockspace`, in the script or unit that joins.",
     overridden_by: "Without it, sanlock's own counts: 10, or after 3.8.5 the `io_timeout` of sanlock.conf.",
     takes_effect: "It counts from the join. If the host is in the lockspace already, the command fails with -17.",
@@ -142,7 +140,7 @@ pub static LVMLOCKD_IO_TIMEOUT: Setting = Setting {
     program: "lvmlockd",
     place: "option of lvmlockd",
     before_value: "--sanlock-timeout ",
-    means: "The io_timeout of all shared volume groups of a host; by default sanlock's own.",
+    means: "This sets the io_timeout of all shared volume groups of a host; by default sanlock's own.",
     set_in: "It is the option `--sanlock-timeout` of lvmlockd, in a drop-in of its unit.",
     overridden_by: "A later drop-in with its own `ExecStart` overrides it. lvm.conf has no such setting.",
     takes_effect: "It counts when lvmlockd has restarted and then starts a group: see the procedure `new-timeout`.",
@@ -158,31 +156,27 @@ pub static OVIRT_TIMEO: Setting = Setting {
     program: "oVirt",
     place: "the domain's Custom Connection Parameters",
     before_value: "Timeout ",
-    means: "NFS's `timeo` for a storage domain of oVirt, in tenths of a second; 100 by default.",
+    means: "This sets NFS's `timeo` for a storage domain of oVirt, in tenths of a second; 100 by default.",
     set_in: "It is the field Timeout in the domain's Custom Connection Parameters, with the domain in maintenance. The \
-        manager refuses `timeo` as a mount option.",
-    overridden_by: "`nfs_mount_options` of vdsm.conf counts only if the manager sends no version, timeout or \
+        engine refuses `timeo` as a mount option.",
+    overridden_by: "`nfs_mount_options` of vdsm.conf counts only if the engine sends no version, timeout or \
         retransmissions, and by default it sends a version. For the hosted engine's domain, `mnt_options` counts.",
-    takes_effect: AT_ACTIVATION,
+    takes_effect: "It counts when a host next mounts the domain. vdsm does not mount again what is mounted.",
     shown_by: IN_MOUNTS,
-    source: OF_OVIRT,
+    source: "oVirt's engine, `NFS_MANAGED_OPTIONS`; vdsm, `NFSConnection` and `tryDeprecatedNfsParams`.",
 };
 
 /// NFS's `retrans` for a storage domain of oVirt.
 pub static OVIRT_RETRANS: Setting = Setting {
     name: "ovirt-retrans",
     key: "retrans",
-    synonyms: &[],
-    program: "oVirt",
-    place: "the domain's Custom Connection Parameters",
+    synonyms: &["Retransmissions"],
     before_value: "Retransmissions ",
-    means: "NFS's `retrans` for a storage domain of oVirt; 3 by default. vdsm mounts `soft`.",
+    means: "This sets NFS's `retrans` for a storage domain of oVirt; 3 by default. vdsm mounts `soft`.",
     set_in: "It is the field Retransmissions in the domain's Custom Connection Parameters, with the domain in \
-        maintenance. The manager refuses `retrans` as a mount option.",
+        maintenance. The engine refuses `retrans` as a mount option.",
     overridden_by: "The same settings override it as override the field Timeout.",
-    takes_effect: AT_ACTIVATION,
-    shown_by: IN_MOUNTS,
-    source: OF_OVIRT,
+    ..OVIRT_TIMEO
 };
 
 /// The mount options of the hosted engine's storage domain.
@@ -193,10 +187,10 @@ pub static HOSTED_ENGINE_MOUNT_OPTIONS: Setting = Setting {
     program: "oVirt",
     place: "hosted-engine.conf",
     before_value: "mnt_options=",
-    means: "The mount options of the hosted engine's domain. vdsm appends them to its own, so here `timeo` and `retrans` \
-        count.",
+    means: "This sets the mount options of the hosted engine's domain. vdsm appends them to its own, so here \
+        `timeo` and `retrans` count.",
     set_in: "It is set in `/etc/ovirt-hosted-engine/hosted-engine.conf` of each host that has an agent.",
-    overridden_by: "A host without an agent mounts the domain with the manager's values. A host that is deployed again \
+    overridden_by: "A host without an agent mounts the domain with the engine's values. A host that is deployed again \
         gets the copy on the shared storage.",
     takes_effect: "It counts when the agent next mounts the domain, as after a reboot.",
     shown_by: IN_MOUNTS,
@@ -211,30 +205,25 @@ pub static NFS_TIMEO: Setting = Setting {
     program: "NFS",
     place: "mount option, in 0.1 s",
     before_value: "timeo=",
-    means: "How long NFS waits for an answer, in tenths of a second; 600 by default. It should be no shorter than the \
-        io_timeout.",
-    set_in: IN_MOUNT_OPTIONS,
-    overridden_by: BY_FIRST_MOUNT,
-    takes_effect: AT_MOUNT,
+    means: "This sets how long NFS waits for an answer, in tenths of a second; 600 by default. It should be no \
+        shorter than the io_timeout.",
+    set_in: "It is a mount option, in `/etc/fstab` or a mount unit. With oVirt it is set elsewhere.",
+    overridden_by: "A later option in the list wins. Mounts of one server can share the options of the first, \
+        unless they have `nosharecache`.",
+    takes_effect: "It counts from the next mount. A remount does not change it.",
     shown_by: IN_MOUNTS,
-    source: OF_LINUX,
+    source: "Linux, `nfs_init_timeout_values` and `xprt_calc_majortimeo`; nfs(5).",
 };
 
 /// How often NFS waits.
 pub static NFS_RETRANS: Setting = Setting {
     name: "nfs-retrans",
     key: "retrans",
-    synonyms: &[],
-    program: "NFS",
     place: "mount option",
     before_value: "retrans=",
-    means: "How often NFS waits again; 2 by default. A `soft` mount can fail an I/O after `timeo` × (`retrans` + 1). \
-        NFS 4 waits for a multiple of that, and at least for the server's lease time, such as 90 s.",
-    set_in: IN_MOUNT_OPTIONS,
-    overridden_by: BY_FIRST_MOUNT,
-    takes_effect: AT_MOUNT,
-    shown_by: IN_MOUNTS,
-    source: OF_LINUX,
+    means: "This sets how often NFS waits again; 2 by default. A `soft` mount can fail an I/O after `timeo` × \
+        (`retrans` + 1). NFS 4 waits for a multiple of that, and at least for the server's lease time, such as 90 s.",
+    ..NFS_TIMEO
 };
 
 /// Whether NFS ever gives up.
@@ -242,17 +231,14 @@ pub static NFS_SOFT: Setting = Setting {
     name: "nfs-soft-or-hard",
     key: "soft",
     synonyms: &["hard"],
-    program: "NFS",
     place: "mount option",
     before_value: "",
     means: "A `soft` mount fails an I/O in the end, and a `hard` one waits for ever. Linux's default is `hard`, and \
         vdsm's is `soft`. A VM that waits for its I/O may not end in time, and the watchdog then resets the host.",
-    set_in: "It is a mount option, in `/etc/fstab` or a mount unit. With oVirt, it is an additional mount option of the \
-        domain.",
-    overridden_by: BY_FIRST_MOUNT,
-    takes_effect: AT_MOUNT,
-    shown_by: IN_MOUNTS,
+    set_in: "It is a mount option, in `/etc/fstab` or a mount unit. With oVirt, it is an additional mount option of \
+        the domain.",
     source: "nfs(5); vdsm, `NFSConnection`.",
+    ..NFS_TIMEO
 };
 
 /// How long multipath queues I/O.
@@ -263,47 +249,43 @@ pub static NO_PATH_RETRY: Setting = Setting {
     program: "multipath",
     place: "section overrides",
     before_value: "no_path_retry ",
-    means: "For how many checks of the paths multipath queues I/O while all paths are down.",
+    means: "This sets for how many checks of the paths multipath queues I/O while all paths are down.",
     set_in: "It is set in the section `overrides`, in a file `/etc/multipath/conf.d/*.conf`.",
-    overridden_by: "A map's own value in `multipaths` overrides it. It overrides `devices`, multipath's built-in values \
-        for arrays, and `defaults`.",
-    takes_effect: AT_RELOAD,
-    shown_by: IN_MULTIPATHD,
+    overridden_by: "A map's own value in `multipaths` overrides it. It overrides `devices`, multipath's built-in \
+        values for arrays, and `defaults`.",
+    takes_effect: "It counts after `multipathd reconfigure`.",
+    shown_by: "`multipathd show config local` prints it.",
     source: "multipath-tools, `select_no_path_retry`.",
 };
 
 /// The queueing of the disk from which a host boots.
 pub static BOOT_DISK_RETRY: Setting = Setting {
     name: "boot-disk-no-path-retry",
-    key: "no_path_retry",
     synonyms: &["boot disk", "boot from SAN"],
-    program: "multipath",
     place: "section multipaths, for a boot disk",
-    before_value: "no_path_retry ",
-    means: "A host that boots from the SAN must queue the I/O of its own disk for ever, or an outage breaks its root file \
-        system. No lease or disk of a VM may be on that disk.",
-    set_in: "It is `no_path_retry queue` with the disk's `wwid`, in the section `multipaths`. With oVirt, also list the \
-        `wwid` as `blacklist` in the section `[multipath]` of vdsm.conf.",
+    means: "A host that boots from the SAN must queue the I/O of its own disk for ever, or an outage breaks its \
+        root file system. No lease or disk of a VM may be on that disk.",
+    set_in: "It is `no_path_retry queue` with the disk's `wwid`, in the section `multipaths`. With oVirt, also list \
+        the `wwid` as `blacklist` in the section `[multipath]` of vdsm.conf.",
     overridden_by: "Nothing overrides it. Without it, the value in `overrides` counts for this disk, too.",
-    takes_effect: "It counts after `multipathd reconfigure`, and during the boot when the initramfs has been built again.",
-    shown_by: IN_MULTIPATHD,
+    takes_effect: "It counts after `multipathd reconfigure`, and during the boot when the initramfs has been built \
+        again.",
     source: "vdsm, `[multipath] blacklist` in `config.py.in`; multipath-tools, `select_no_path_retry`.",
+    ..NO_PATH_RETRY
 };
 
 /// The time between two checks of a path.
 pub static POLLING_INTERVAL: Setting = Setting {
     name: "multipath-polling-interval",
     key: "polling_interval",
-    synonyms: &[],
-    program: "multipath",
     place: "section defaults",
     before_value: "polling_interval ",
-    means: "The seconds between two checks of a failed path; 5 by default. I/O is queued for `no_path_retry` times as long.",
+    means: "This sets the seconds between two checks of a failed path; 5 by default. I/O is queued for \
+        `no_path_retry` times as long.",
     set_in: "It is set in the section `defaults`, in a file `/etc/multipath/conf.d/*.conf`.",
     overridden_by: "A lower `max_polling_interval` overrides it. In other sections, multipath ignores it.",
-    takes_effect: AT_RELOAD,
-    shown_by: IN_MULTIPATHD,
     source: "multipath-tools 0.9.4, as `multipath -t` prints it.",
+    ..NO_PATH_RETRY
 };
 
 /// How long iSCSI waits for a lost session.
@@ -314,11 +296,84 @@ pub static ISCSI_RECOVERY: Setting = Setting {
     program: "iSCSI",
     place: "section defaults",
     before_value: "fast_io_fail_tmo ",
-    means: "How long iSCSI holds I/O back for a lost session, before the path fails and multipath begins to count. \
-        leaselab advises no value, and counts with a few seconds, as vdsm's 5.",
+    means: "This sets how long iSCSI holds I/O back for a lost session, before the path fails and multipath begins \
+        to count. leaselab advises no value, and counts with a few seconds, as vdsm's 5.",
     set_in: "It is `fast_io_fail_tmo` in multipath's section `defaults`.",
     overridden_by: "It overrides `replacement_timeout` of iscsid.conf, which is 120 s, and counts without multipath.",
     takes_effect: "It counts when multipathd sets up or reloads the map.",
     shown_by: "`/sys/class/iscsi_session/session*/recovery_tmo` has it.",
     source: "vdsm, `storage/mpathconf.py`.",
+};
+
+/// How long oVirt's engine waits for vdsm.
+pub static ENGINE_VDS_TIMEOUT: Setting = Setting {
+    name: "engine-vds-timeout",
+    key: "vdsTimeout",
+    synonyms: &[],
+    program: "oVirt",
+    place: "engine-config, on the engine's machine",
+    before_value: "vdsTimeout=",
+    means: "This sets how many seconds oVirt's engine waits for an answer from vdsm on a host; 180 by default. With \
+        a longer io_timeout, it may have to be longer, too. leaselab has not tested that, and advises no value.",
+    set_in: "It is set with `engine-config -s` on the machine of the engine.",
+    overridden_by: "No setting of a host overrides it.",
+    takes_effect: "It counts when the service ovirt-engine has restarted.",
+    shown_by: "`engine-config -g` prints the stored value.",
+    source: "oVirt's engine, `ConfigValues`.",
+};
+
+/// How long oVirt's engine waits for a host that cannot reach a storage domain.
+pub static ENGINE_DOMAIN_FAILURE: Setting = Setting {
+    name: "engine-domain-failure-timeout",
+    key: "StorageDomainFailureTimeoutInMinutes",
+    before_value: "StorageDomainFailureTimeoutInMinutes=",
+    means: "This sets how many minutes oVirt's engine waits for a host that cannot reach a storage domain; 5 by \
+        default. If other hosts reach the domain, the engine then moves the VMs off that host.",
+
+    ..ENGINE_VDS_TIMEOUT
+};
+
+/// The timeout of the watchdog.
+pub static WATCHDOG_TIMEOUT: Setting = Setting {
+    name: "watchdog-fire-timeout",
+    key: "watchdog_fire_timeout",
+    synonyms: &[],
+    program: "sanlock",
+    place: "sanlock.conf; sanlock after 3.8.5",
+    before_value: "watchdog_fire_timeout = ",
+    means: "This sets how many seconds the watchdog waits before it resets a host; 60 by default. All hosts need \
+        the same value, or one can take a lease that another still uses. The watchdog device must support the value.",
+    set_in: "It is set in `/etc/sanlock/sanlock.conf`.",
+    overridden_by: "sanlock up to 3.8.5 ignores the line, and always uses 60.",
+    takes_effect: "It counts when sanlock next starts.",
+    shown_by: "`sanlock client status -D` prints it below the daemon.",
+    source: "sanlock(8), and its sanlock.conf.",
+};
+
+/// How long a process may take to end.
+pub static KILL_GRACE: Setting = Setting {
+    name: "kill-grace-seconds",
+    key: "kill_grace_seconds",
+    before_value: "kill_grace_seconds = ",
+    means: "This sets how many seconds a process gets to end after its host has lost its leases; 40 by default. \
+        Then sanlock kills it. That must happen before the watchdog resets the host.",
+    overridden_by: "The daemon's option `-g` overrides it. sanlock up to 3.8.5 reads only that option.",
+    ..WATCHDOG_TIMEOUT
+};
+
+/// What LVM runs when a host has lost its locks.
+pub static LVM_KILL_COMMAND: Setting = Setting {
+    name: "lvmlockctl-kill-command",
+    key: "lvmlockctl_kill_command",
+    synonyms: &[],
+    program: "LVM",
+    place: "section global of LVM's configuration",
+    before_value: "lvmlockctl_kill_command=",
+    means: "This names a program that makes the volumes of a group unwritable when the host has lost the group's \
+        locks. By default there is none, and the watchdog then resets the host unless an operator is quick enough.",
+    set_in: "It is set in the section `global` of LVM's configuration: `leaselab explain kill-command` has the steps.",
+    overridden_by: "A value in lvmlocal.conf overrides one in lvm.conf.",
+    takes_effect: "It counts from the next loss of the locks.",
+    shown_by: "`lvm config global/lvmlockctl_kill_command` prints it.",
+    source: "LVM, lvmlockd(8).",
 };

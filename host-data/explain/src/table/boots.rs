@@ -36,8 +36,8 @@ pub(crate) static HOST_RESET: Entry = Entry::message(
     "host-reset",
     System,
     &[],
-    "The host was reset, and has booted again. Its log breaks off without a shutdown while the watchdog was due to \
-     fire, so the watchdog has done it, unless somebody cut the power first.",
+    "The host was reset, and has booted again. Most likely the watchdog did it: the log breaks off without a \
+     shutdown just when the watchdog was due to fire. A power cut at that moment would look the same.",
 )
 .loss()
 .advice("`sanlock client status` shows whether the host has joined its lockspaces again.")

@@ -10,10 +10,10 @@ const fn code(number: i32, name: &'static str, text: &'static str, brief: &'stat
 
 const NO_LEASE: &str = "The process does not get the lease.";
 const REFUSED: &str = "The command fails. Nothing is written.";
-const STORAGE: &str = "Look at the storage and the way to it: dmesg, multipath -ll, the NFS or iSCSI server. Then \
+const STORAGE: &str = "Check the storage and the connection to it: dmesg, multipath -ll, the NFS or iSCSI server. Then \
     try again.";
-const PLACE: &str = "Check path and offset, and that the right storage is mounted there. Do not format the place \
-    before you know that no lease in use lies there.";
+const PLACE: &str = "Check path and offset, and that the right storage is mounted there. Do not format that area \
+    before you know that it has no lease that is in use.";
 const RECREATE: &str = "Find out what wrote there. Have the program that manages the lease create it again, but \
     only when no host uses it any more.";
 pub(super) const NEWER_FORMAT: &str = "Do not format it: other hosts may use it. Compare `sanlock version` on all \
@@ -32,18 +32,18 @@ pub(super) static CODES: &[Entry] = &[
         .means("`sanlock client status -D` shows 1 as the result of renewals that went well; programs get 0."),
     code(-201, "SANLK_ERROR", "General error", "the command was given up")
         .means(
-            "Joining a lockspace ends so if the lockspace is removed or the daemon stops meanwhile; releasing a \
-         lease ends so if another process of this host still uses it.",
+            "A join gets this code if the lockspace is removed or the daemon stops meanwhile. A release gets it if \
+             another process of this host still uses the lease.",
         )
         .advice("The lines before it in /var/log/sanlock.log name the reason."),
     code(-202, "SANLK_AIO_TIMEOUT", "IO timeout", "the storage did not answer in time")
         .means("sanlock waits for an I/O as long as the io_timeout, {1N}. The I/O may still take effect later.")
         .next(
-            "sanlock tries again. A host that cannot renew its host id lease for {8N} loses all leases of that \
-         storage: sanlock ends the processes that use them, and resets the host {8N+W-T..8N+W} after the last \
-         renewal if one is still there.",
+            "sanlock tries again. A host that cannot renew its leases for {8N} loses all leases on that storage, \
+             and sanlock ends the processes that use them. If one of them does not end, the watchdog resets the \
+             host {8N+W-T..8N+W} after the last renewal.",
         )
-        .advice("Look at the storage and the way to it: dmesg, multipath -ll, the NFS or iSCSI server.")
+        .advice("Check the storage and the connection to it: dmesg, multipath -ll, the NFS or iSCSI server.")
         .with_links(&[See::Tune]),
     code(-203, "SANLK_WD_ERROR", "Watchdog device error", "sanlock cannot use the watchdog")
         .means("wdmd does not run, or its device does not take the timeout of {W} that sanlock needs.")
@@ -64,27 +64,33 @@ pub(super) static CODES: &[Entry] = &[
         .next(NO_LEASE)
         .advice(STORAGE),
     code(-212, "SANLK_DBLOCK_LVER", "Lease was acquired by another host in new ballot", "another host was faster")
-        .means("Another host competes for a later version of the lease. This code stays inside sanlock.")
+        .means(
+            "Another host competes for a later version of the lease. sanlock logs this code, but does not return \
+            it to a program.",
+        )
         .next("sanlock waits up to 1 s and tries again, as often as it takes.")
-        .advice("Nothing, if it happens now and then. If one lease repeats it without end, look at the disk.")
+        .advice("Do nothing if it happens now and then. If one lease repeats it without end, look at the disk.")
         .with_links(&[See::Disk]),
     code(-213, "SANLK_DBLOCK_MBAL", "Lease was acquired by another host in current ballot", "another host outbid it")
-        .means("Two hosts want the same lease at the same time. This code stays inside sanlock.")
+        .means(
+            "Two hosts want the same lease at the same time. sanlock logs this code, but does not return it to a \
+            program.",
+        )
         .next("sanlock waits up to 1 s and tries again."),
     code(-214, "SANLK_DBLOCK_CHECKSUM", "Lease checksum error in dblock", "the vote of a host is damaged")
-        .next("No host can acquire this lease any more. Whoever holds it keeps it.")
+        .next("No host can acquire this lease any more. Its holder keeps it.")
         .drastic(RECREATE)
         .with_links(&[See::Disk]),
     code(-220, "SANLK_LEADER_READ", "Lease read error in leader", "the lease could not be read")
-        .means("Only leases that lie on several disks answer so.")
+        .means("Only a lease that is stored on several disks gives this code.")
         .next(NO_LEASE)
         .advice(STORAGE),
     code(-221, "SANLK_LEADER_WRITE", "Lease write error in leader", "the lease could not be written")
-        .means("Only leases that lie on several disks answer so.")
+        .means("Only a lease that is stored on several disks gives this code.")
         .next(NO_LEASE)
         .advice(STORAGE),
     code(-222, "SANLK_LEADER_DIFF", "Lease read inconsistent", "the disks of the lease disagree")
-        .means("Only leases that lie on several disks answer so.")
+        .means("Only a lease that is stored on several disks gives this code.")
         .next(NO_LEASE)
         .advice("Find out which disk was away before any host uses the lease again.")
         .with_links(&[See::Disk]),
@@ -106,14 +112,24 @@ pub(super) static CODES: &[Entry] = &[
         .means("It is neither 512 nor 4096 bytes, or not the one that was stated.")
         .next(REFUSED)
         .advice("Check that the storage was not copied to disks with other sectors."),
-    code(-226, "SANLK_LEADER_LOCKSPACE", "Lease lockspace name is incorrect", "another lockspace lies at this place")
-        .next(REFUSED)
-        .advice("Check path and offset. A copy of a storage still has the old names.")
-        .with_links(&[See::Disk]),
-    code(-227, "SANLK_LEADER_RESOURCE", "Lease resource name is incorrect", "another lease lies at this place")
-        .next(REFUSED)
-        .advice("Check the offset: the lease may have been deleted and its place given to another one.")
-        .with_links(&[See::Disk]),
+    code(
+        -226,
+        "SANLK_LEADER_LOCKSPACE",
+        "Lease lockspace name is incorrect",
+        "the disk has another lockspace at this offset",
+    )
+    .next(REFUSED)
+    .advice("Check path and offset. A copy of a storage still has the old names.")
+    .with_links(&[See::Disk]),
+    code(
+        -227,
+        "SANLK_LEADER_RESOURCE",
+        "Lease resource name is incorrect",
+        "the disk has another lease at this offset",
+    )
+    .next(REFUSED)
+    .advice("Check the offset: the lease may have been deleted and its place given to another one.")
+    .with_links(&[See::Disk]),
     code(-228, "SANLK_LEADER_NUMHOSTS", "Lease num_hosts is incorrect", "the lease has no place for this host id")
         .next("This host cannot acquire the lease; hosts with lower ids can.")
         .drastic("Give the host a lower id, or have the lease created again for more hosts when no host uses it.")
@@ -124,7 +140,7 @@ pub(super) static CODES: &[Entry] = &[
         .with_links(&[See::Disk]),
     code(-230, "SANLK_ADDLS_SIZES", "", "sector size and area size do not fit")
         .next("The host does not join the lockspace.")
-        .advice("Valid are sectors of 512 bytes with areas of 1 MiB, and of 4096 bytes with 1, 2, 4 or 8 MiB.")
+        .advice("sanlock accepts sectors of 512 bytes with areas of 1 MiB, and of 4096 bytes with 1, 2, 4 or 8 MiB.")
         .with_links(&[See::Disk]),
     code(-231, "SANLK_ADDLS_INVALID_HOSTID", "", "the host id is too high for the lockspace")
         .next("The host does not join the lockspace.")
@@ -143,7 +159,7 @@ pub(super) static CODES: &[Entry] = &[
         "Lease lockspace disk cannot be opened",
         "the lockspace's disk cannot be opened",
     )
-    .means("So sanlock cannot see whether the owner of the lease is alive.")
+    .means("sanlock therefore cannot see whether the owner of the lease is alive.")
     .next(NO_LEASE)
     .advice(STORAGE),
     code(-243, "SANLK_ACQUIRE_IDLIVE", "Lease is held by another host", "another host holds the lease and is alive")
@@ -164,7 +180,10 @@ pub(super) static CODES: &[Entry] = &[
     )
     .means("Several hosts wanted it at the same time.")
     .next(NO_LEASE)
-    .advice("Nothing, if it runs there. Find out why two hosts wanted it: two managers, or a person and a manager.")
+    .advice(
+        "If the VM or service runs on that host, nothing needs repair. Find out why two hosts wanted it: two \
+        programs may have started it, or a person and a program.",
+    )
     .with_links(&[See::Disk]),
     code(
         -245,
@@ -174,7 +193,7 @@ pub(super) static CODES: &[Entry] = &[
     )
     .means("Several hosts wanted it at the same time; this one only wrote down who won.")
     .next(NO_LEASE)
-    .advice("Nothing, if it runs there. If no process uses the lease there, try again.")
+    .advice("If the VM or service runs on that host, do nothing. If no process uses the lease there, try again.")
     .with_links(&[See::Disk]),
     code(
         -246,
@@ -198,7 +217,10 @@ pub(super) static CODES: &[Entry] = &[
     code(-248, "SANLK_ACQUIRE_OWNER_GEN_REVERTED", "", "the owner's generation went back")
         .means("The owner's host id lease is older than the lease says, so sanlock cannot see whether it is alive.")
         .next(NO_LEASE)
-        .advice("Find out whether that host id was formatted or the storage rolled back, and what the owner still runs.")
+        .advice(
+            "Find out whether that host id was formatted or the storage rolled back, and what the owner still \
+            runs.",
+        )
         .with_links(&[See::Disk]),
     code(-249, "SANLK_ACQUIRE_OWNED_NO_TIMEOUT", "Lease is owned by another notimeout host", "the owner is silent")
         .means("Its lease does not time out (NO_TIMEOUT), and it may still write.")
@@ -206,7 +228,7 @@ pub(super) static CODES: &[Entry] = &[
         .drastic(DECLARE_DEAD)
         .with_links(&[See::Hosts]),
     code(-250, "SANLK_RELEASE_LVER", "Lease release version is incorrect", "another host has had the lease meanwhile")
-        .means("The host wanted to release a version that is over.")
+        .means("The lease was acquired again after this host had got it.")
         .next("Nothing is written: the lease belongs to the other host.")
         .advice(TWO_USERS)
         .with_links(&[See::Disk, See::Import]),
@@ -216,18 +238,24 @@ pub(super) static CODES: &[Entry] = &[
         .advice(TWO_USERS)
         .with_links(&[See::Disk, See::Import]),
     // sanlock 5 has new numbers for these two names.
-    Entry { id: "SANLK_RELEASE_LVER-252", ..code(-252, "SANLK_RELEASE_LVER", "", "another host has had the lease meanwhile") }
-        .means("Older versions of sanlock answer -250.")
-        .next("Nothing is written: the lease belongs to the other host.")
-        .advice(TWO_USERS)
-        .with_links(&[See::Disk, See::Import]),
-    Entry { id: "SANLK_RELEASE_OWNER-253", ..code(-253, "SANLK_RELEASE_OWNER", "", "the lease is not this host's to release") }
-        .means("Older versions of sanlock answer -251.")
-        .next("Nothing is written.")
-        .advice(TWO_USERS)
-        .with_links(&[See::Disk, See::Import]),
+    Entry {
+        id: "SANLK_RELEASE_LVER-252",
+        ..code(-252, "SANLK_RELEASE_LVER", "", "another host has had the lease meanwhile")
+    }
+    .means("Older versions of sanlock answer -250.")
+    .next("Nothing is written: the lease belongs to the other host.")
+    .advice(TWO_USERS)
+    .with_links(&[See::Disk, See::Import]),
+    Entry {
+        id: "SANLK_RELEASE_OWNER-253",
+        ..code(-253, "SANLK_RELEASE_OWNER", "", "the lease is not this host's to release")
+    }
+    .means("Older versions of sanlock answer -251.")
+    .next("Nothing is written.")
+    .advice(TWO_USERS)
+    .with_links(&[See::Disk, See::Import]),
     code(-260, "SANLK_RENEW_OWNER", "Lease renew owner is incorrect", "another host has taken this host id")
-        .means("Or the lockspace was formatted while it was in use.")
+        .means("The code also appears if the lockspace was formatted while it was in use.")
         .next(
             "The host has lost all leases there: sanlock ends the processes that use them, and others may take \
          them at once.",
@@ -237,7 +265,7 @@ pub(super) static CODES: &[Entry] = &[
          time.",
         )
         .with_links(&[See::Disk, See::Import]),
-    code(-261, "SANLK_RENEW_DIFF", "Lease renew data has changed", "somebody changed this host's own lease")
+    code(-261, "SANLK_RENEW_DIFF", "Lease renew data has changed", "something else has changed this host's own lease")
         .means("No other host should write there.")
         .next("The host has lost all leases in the lockspace. sanlock ends the processes that use them.")
         .advice(
@@ -247,10 +275,16 @@ pub(super) static CODES: &[Entry] = &[
         .with_links(&[See::Disk, See::Import]),
     code(-262, "SANLK_HOSTID_BUSY", "Lease host ID is being used by another host", "another host uses this host id")
         .next("The host does not join the lockspace, so nothing that needs a lease there starts on it.")
-        .advice("Give each host an id of its own. On a host of the lockspace, `sanlock client host_status -D` names the other one.")
+        .advice(
+            "Give each host an id of its own. On a host of the lockspace, `sanlock client host_status -D` names \
+            the other one.",
+        )
         .with_links(&[See::Disk]),
     code(-263, "SANLK_RENEW_DEAD_EXT", "", "another host has declared this one dead")
-        .next("The host has lost all leases there: sanlock ends the processes that use them, and others may have them already.")
+        .next(
+            "The host has lost all leases there: sanlock ends the processes that use them, and others may have \
+            them already.",
+        )
         .advice("Find out who declared it dead, and whether it was fenced. If not, check what its leases protect.")
         .with_links(&[See::Disk, See::Import]),
     code(-270, "SANLK_REQUEST_MAGIC", "Lease request block has invalid data", "the lease has no place for requests")
@@ -263,7 +297,7 @@ pub(super) static CODES: &[Entry] = &[
         -272,
         "SANLK_REQUEST_OLD",
         "Lease request has newer lease version",
-        "the request is for a version that is over",
+        "the request is for an old version of the lease",
     )
     .next("The owner is not asked to release the lease.")
     .advice("Read the version of the lease again and ask for a later one."),
@@ -286,10 +320,12 @@ pub(super) static CODES: &[Entry] = &[
         .advice("Check path and offset.")
         .with_links(&[See::Disk]),
     code(-277, "SANLK_RINDEX_OFFSET", "", "no lease can begin at this offset")
-        .means("Or the index was copied to another place and still names the old one.")
+        .means("The code also appears if the index was copied to another place and still names the old one.")
         .next(REFUSED)
         .drastic("Check the offset. An index that was copied must be created again there."),
-    code(-278, "SANLK_RINDEX_DIFF", "", "the index has another name at this offset").next(REFUSED).with_links(&[See::Disk]),
+    code(-278, "SANLK_RINDEX_DIFF", "", "the index has another name at this offset")
+        .next(REFUSED)
+        .with_links(&[See::Disk]),
     code(-280, "SANLK_WRONG_GENERATION", "", "the host id has another generation than was stated")
         .next(REFUSED)
         .advice("Look at that host again: it may have joined since.")
@@ -298,7 +334,9 @@ pub(super) static CODES: &[Entry] = &[
         .means("A lease uses either ballots or the SCSI command COMPARE AND WRITE (CAW).")
         .next(REFUSED)
         .advice(NO_CAW),
-    code(-282, "SANLK_CAW_CONFIG", "", "the settings of this host forbid compare and write").next(REFUSED).advice(NO_CAW),
+    code(-282, "SANLK_CAW_CONFIG", "", "the settings of this host forbid compare and write")
+        .next(REFUSED)
+        .advice(NO_CAW),
     code(-283, "SANLK_CAW_OPEN", "", "the disk cannot be opened for compare and write").next(REFUSED).advice(NO_CAW),
     code(-284, "SANLK_CAW_IOCTL", "", "the kernel refused the compare and write").next(REFUSED).advice(NO_CAW),
     code(-285, "SANLK_CAW_MISCOMPARE", "", "another host has changed the lease first")
@@ -308,8 +346,10 @@ pub(super) static CODES: &[Entry] = &[
         .with_links(&[See::Disk]),
     code(-286, "SANLK_CAW_ERROR", "", "a compare and write failed")
         .means("The storage gave an error or no answer. The write may have taken effect.")
-        .advice("Look at the storage: dmesg, multipath -ll. After an acquire or a release, the lease may stay \
-         blocked: acquire and release it again on the same host.")
+        .advice(
+            "Look at the storage: dmesg, multipath -ll. After an acquire or a release, the lease may stay \
+         blocked: acquire and release it again on the same host.",
+        )
         .with_links(&[See::Disk]),
     code(-287, "SANLK_IOTYPE", "", "the type of I/O does not fit the lease").next(REFUSED).advice(NO_CAW),
     code(-288, "SANLK_CAW_ILLEGAL", "", "the storage rejects compare and write").next(REFUSED).advice(NO_CAW),

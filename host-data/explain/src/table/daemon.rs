@@ -12,7 +12,7 @@ const fn log(id: &'static str, patterns: &'static [&'static str], means: &'stati
     Entry::message(id, Sanlock, patterns, means)
 }
 
-const STORAGE: &str = "Look at the storage and the way to it: dmesg, multipath -ll, the NFS or iSCSI server. Once \
+const STORAGE: &str = "Check the storage and the connection to it: dmesg, multipath -ll, the NFS or iSCSI server. Once \
     it answers, sanlock goes on by itself.";
 const UNTIL_LOST: &str = "sanlock tries again at once. If no renewal succeeds, the host loses its leases {8N} after \
     the last one[: in {+8N+last-clock} ({~8N+last-clock})].";
@@ -27,7 +27,7 @@ const LATE_WITHOUT_TIMEOUT: Entry = log(
 .problem()
 .next(NO_EXPIRY)
 .advice(
-    "Look at the storage and the way to it: dmesg, multipath -ll, the NFS or iSCSI server. Lines of wdmd in the \
+    "Check the storage and the connection to it: dmesg, multipath -ll, the NFS or iSCSI server. Lines of wdmd in the \
      journal show whether a watchdog runs for this lockspace; with LVM's `nowatchdog` none does.",
 )
 .with_links(&[See::Hosts]);
@@ -127,7 +127,7 @@ pub(super) static DAEMON: &[Entry] = &[
         "Renewing the lease in {space} took {took} s.",
     )
     .problem()
-    .next("Nothing is lost. From {8N} without a renewal on, the host loses its leases.")
+    .next("Nothing is lost. The host loses its leases only after {8N} without a renewal.")
     .advice("The storage is slow at times. Give `leaselab tune` the logs of all hosts before it gets worse.")
     .with_links(&[See::Tune]),
     log(
@@ -146,7 +146,7 @@ pub(super) static DAEMON: &[Entry] = &[
     log(
         "renewal-history",
         &["timestamp={last#} read_ms={read#} write_ms={write#} next_timeouts={timeouts#} next_errors={errors#}"],
-        "A renewal: reading took {read} ms, writing {write} ms. Before the next one that succeeded, {timeouts} \
+        "In this renewal, reading took {read} ms, writing {write} ms. Before the next one that succeeded, {timeouts} \
          timed out and {errors} failed.",
     )
     .with_links(&[See::Tune]),
@@ -181,9 +181,9 @@ pub(super) static DAEMON: &[Entry] = &[
          other hosts may take the leases.",
     )
     .advice(
-        "Nothing stops this any more, not even storage that answers again. Bring the storage back. A manager \
-         then starts the VMs again, here or by failover on another host. If this happens often, the io_timeout is too \
-         short for your storage.",
+        "Bring the storage back, although that no longer saves these leases. oVirt or a similar program then starts \
+         the VMs again, here or by failover on another host. If this happens often, the io_timeout is too short for \
+         your storage.",
     )
     .with_links(&[See::Import, See::Tune]),
     LATE_WITHOUT_TIMEOUT,
@@ -202,7 +202,7 @@ pub(super) static DAEMON: &[Entry] = &[
     .loss()
     .next("One SIGTERM follows each second. {8N+G} after the host's last renewal the process gets SIGKILL.")
     .advice(
-        "Let it end. A manager starts its VMs again. You can start other VMs when the host has joined \
+        "Let it end. oVirt or a similar program starts its VMs again. You can start other VMs when the host has joined \
          again.",
     )
     .with_links(&[See::Import, See::Tune]),
@@ -210,7 +210,7 @@ pub(super) static DAEMON: &[Entry] = &[
         "kill-kill",
         &["kill {pid#} sig 9 count {count#}", "kill {pid#} sig 9"],
         "sanlock killed process {pid} (SIGKILL). It used a lease in {space} that the host has lost, and had \
-         not ended when asked; or somebody removed the lockspace while the process used it.",
+         not ended when asked; or a program removed the lockspace while the process used it.",
     )
     .loss()
     .next(
@@ -222,8 +222,8 @@ pub(super) static DAEMON: &[Entry] = &[
     log(
         "kill-program",
         &["kill {pid#} sig 100 count {count#}", "kill {pid#} sig 100"],
-        "sanlock ran the program that process {pid} has named for this case: the host has lost its leases in \
-         {space}. 100 is no signal.",
+        "sanlock ran the program that process {pid} has registered for a loss of its leases: the host has lost its \
+         leases in {space}. 100 is no signal.",
     )
     .loss()
     .next("If the process still uses a lease {8N+G} after the host's last renewal, it gets SIGKILL.")
@@ -304,7 +304,8 @@ pub(super) static DAEMON: &[Entry] = &[
             "delta_acquire begin {word}",
             "delta_acquire fast reacquire",
             "delta_acquire new owner {word} old owner | {word}",
-            "delta_acquire {word} owner {word} free {word} our_product_uuid {word} delay other_io_timeout {n#} | flag_nodelay {n#}",
+            "delta_acquire {word} owner {word} free {word} our_product_uuid {word} delay other_io_timeout {n#} | \
+             flag_nodelay {n#}",
             "delta_local_copy_read open error 2 {path}",
             "delta_acquire write {n#} {n#} {n#} {word}",
             "delta_acquire delta_short_delay {n#}",
@@ -435,7 +436,7 @@ pub(super) static DAEMON: &[Entry] = &[
     )
     .problem()
     .next("It may still run. Others may take its leases {8N+W} after its last renewal.")
-    .advice("Look at that host and its storage. Start nothing of it by force.")
+    .advice("Look at that host and its storage. Do not start its VMs elsewhere by force.")
     .with_links(&[See::Hosts]),
     log(
         "host-is-dead",
@@ -476,7 +477,7 @@ pub(super) static DAEMON: &[Entry] = &[
     )
     .next("The new daemon does not know earlier processes: VMs that ran before its start are not protected any more.")
     .drastic(
-        "After a boot that is as it should be. Otherwise shut down and start again each VM that ran \
+        "After a boot, this is normal. Otherwise shut down and start again each VM that ran \
          before.",
     )
     .with_links(&[See::Status]),

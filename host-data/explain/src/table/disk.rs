@@ -9,20 +9,20 @@ const fn log(id: &'static str, patterns: &'static [&'static str], means: &'stati
     Entry::message(id, Sanlock, patterns, means)
 }
 
-const STORAGE: &str = "Look at the storage and the way to it: dmesg, multipath -ll, the NFS or iSCSI server.";
+const STORAGE: &str = "Check the storage and the connection to it: dmesg, multipath -ll, the NFS or iSCSI server.";
 
 pub(super) static DISK: &[Entry] = &[
     // --- What is on disk ---
     log(
         "lease-damaged",
         &["verify_leader wrong {what} {found} {path*}", "verify_leader {id#} wrong {what} {path*}"],
-        "What lies on the disk is not the lease that was expected there: wrong {what}.",
+        "The disk does not have the lease that sanlock expected at this offset: wrong {what}.",
     )
     .problem()
     .next("The command fails; the next lines of the log show what was read.")
     .advice(
-        "Check path and offset before anything else. Do not format the place before you know that no lease in \
-         use lies there.",
+        "Check path and offset before anything else. Do not format that area before you know that it has no lease \
+         that is in use.",
     )
     .with_links(&[See::Disk]),
     log(
@@ -48,7 +48,7 @@ pub(super) static DISK: &[Entry] = &[
             "leader4 sn {what*}",
             "leader5 wi {what*}",
         ],
-        "sanlock shows a lease record that it has read; the line with the reason stands before it.",
+        "sanlock shows a lease record that it has read; the line before it has the reason.",
     )
     .problem(),
     log(
@@ -94,7 +94,7 @@ pub(super) static DISK: &[Entry] = &[
             "cmd_format_rindex {client} {ls} {path}:{offset}",
             "cmd_format_rindex {client} done 0",
         ],
-        "A program has sanlock write new leases onto a disk. What was there is gone.",
+        "A program has told sanlock to write new leases onto a disk. What was there is gone.",
     )
     .problem()
     .advice("Hosts that were in a lockspace at that place lose their leases with the next renewal."),

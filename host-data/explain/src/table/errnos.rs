@@ -9,11 +9,11 @@ const fn errno(number: i32, name: &'static str, text: &'static str, brief: &'sta
     Entry::new(name, Source::Sanlock, key).problem()
 }
 
-const STORAGE: &str = "Look at the storage and the way to it: dmesg, multipath -ll, the NFS or iSCSI server.";
+const STORAGE: &str = "Check the storage and the connection to it: dmesg, multipath -ll, the NFS or iSCSI server.";
 const NO_LEASE: &str = "The process does not get the lease.";
 const UNCHANGED: &str = "The command is refused. Nothing changes.";
-const FAILING: &str = "sanlock tries again. A host that cannot renew its host id lease for {8N} loses all leases of \
-    that storage.";
+const FAILING: &str =
+    "sanlock tries again. A host that cannot renew its leases for {8N} loses all leases on that storage.";
 
 pub(super) static ERRNOS: &[Entry] = &[
     errno(-1, "EPERM", "Operation not permitted", "the process does not hold the lease that it releases"),
@@ -57,7 +57,7 @@ pub(super) static ERRNOS: &[Entry] = &[
         .advice("Wait until the other command is over. A host leaves a lockspace when no process holds a lease in it."),
     errno(-17, "EEXIST", "File exists", "this host already has the lease or the lockspace")
         .means("Another process of this host got it before, or the same one.")
-        .next("The command is refused. Whoever has the lease keeps it.")
+        .next("The command is refused. The holder of the lease keeps it.")
         .advice("`sanlock client status` shows who has it: a lease line ends with the process id.")
         .with_links(&[See::Status]),
     errno(-19, "ENODEV", "No such device", "the lockspace's disk cannot be opened")
@@ -91,18 +91,18 @@ pub(super) static ERRNOS: &[Entry] = &[
     errno(-52, "EBADE", "Invalid exchange", "the storage keeps this host out")
         .means("Another host has reserved the disk (a SCSI reservation).")
         .next(FAILING)
-        .advice("Somebody fenced this host from the storage. Find out why before you let it in again."),
+        .advice("This host was fenced from the storage. Find out why before you let it in again."),
     errno(-90, "EMSGSIZE", "Message too long", "the file or device ends too early")
         .means("The storage read or wrote fewer bytes than sanlock asked for.")
         .advice("Check the offset, and whether the file or volume was cut."),
     errno(-107, "ENOTCONN", "Transport endpoint is not connected", "the connection is lost")
-        .means("To the sanlock daemon, or to a Gluster volume."),
+        .means("It is the connection to the sanlock daemon, or to a Gluster volume."),
     errno(-110, "ETIMEDOUT", "Connection timed out", "the storage or the network did not answer")
         .next(FAILING)
         .advice(STORAGE),
     errno(-111, "ECONNREFUSED", "Connection refused", "the sanlock daemon does not run")
         .drastic(
-            "`systemctl status sanlock wdmd`. If sanlock has crashed while VMs ran, do not just start it \
+            "Run `systemctl status sanlock wdmd`. If sanlock has crashed while VMs ran, do not just start it \
          again: shut them down or move them first, then restart the host.",
         )
         .with_links(&[See::Status]),

@@ -55,7 +55,7 @@ pub(super) static GRAVE: &[Entry] = &[
         "The lease could not be read: {code}.",
     )
     .problem()
-    .advice("Look at the storage and the way to it: dmesg, multipath -ll."),
+    .advice("Check the storage and the connection to it: dmesg, multipath -ll."),
     Entry::message(
         "orphans-block",
         Sanlock,
@@ -318,8 +318,9 @@ pub(super) static GRAVE: &[Entry] = &[
     .next("A command that changes something has failed.")
     .advice(
         "If a group has the global lock, start its locks, but only if none of its volumes is active here \
-         (start-locks). If that group's storage is lost, a start cannot help. Nor can it if no group has the \
-         global lock yet, as when the first group is changed to sanlock. Then see `--lockopt skipgl` and `leaselab explain enable-global-lock`.",
+         (start-locks). If that group's storage is lost, a start cannot help. Nor can it if no group has the global \
+         lock yet, as when the first group is changed to sanlock. Then see `--lockopt skipgl` and `leaselab explain \
+         enable-global-lock`.",
     )
     .by(&[&START_LOCKS]),
     Entry::message(
@@ -337,7 +338,7 @@ pub(super) static GRAVE: &[Entry] = &[
         "A disk of the lock volume of volume group {vg} is missing. Waiting does not help.",
     )
     .problem()
-    .advice("`pvs` names the disk. Look at the storage and the way to it: dmesg, multipath -ll."),
+    .advice("`pvs` names the disk. Check the storage and the connection to it: dmesg, multipath -ll."),
     Entry::message(
         "lvm-lock-skipped",
         Lvm,

@@ -16,24 +16,32 @@ const fn row(id: &'static str, patterns: &'static [&'static str], means: &'stati
 }
 
 const STORAGE: &str = "Look at the storage of the hosted engine on this host: vdsm.log, sanlock.log, multipath -ll.";
-const DOWN_HERE: Entry =
-    row("hosted-down-here", &[], "The manager's VM does not run[ on {host}]; another host has it.");
+const DOWN_HERE: Entry = row("hosted-down-here", &[], "The engine's VM does not run[ on {host}]; another host has it.");
 
 pub(super) static HOSTED: &[Entry] = &[
     // --- The state of hosts ---
     log(
         "hosted-global-maintenance",
-        &["Cluster is in GLOBAL MAINTENANCE mode", "Global maintenance detected", "Current state GlobalMaintenance | score {score#}", "state=GlobalMaintenance"],
-        "Global maintenance is on: no agent starts the manager while it is down, and none watches it.",
+        &[
+            "Cluster is in GLOBAL MAINTENANCE mode",
+            "Global maintenance detected",
+            "Current state GlobalMaintenance | score {score#}",
+            "state=GlobalMaintenance",
+        ],
+        "Global maintenance is on: no agent starts the engine while it is down, and none watches it.",
     )
     .problem()
-    .advice("When the work on the manager is done, run `hosted-engine --set-maintenance --mode=none`."),
-    log("hosted-host", &["Host {host} (id: {id#}) status", "Host {id#} status"], "The lines below it are about host id {id}[, {host}].")
-        .role(Role::Heading),
+    .advice("When the work on the engine is done, run `hosted-engine --set-maintenance --mode=none`."),
+    log(
+        "hosted-host",
+        &["Host {host} (id: {id#}) status", "Host {id#} status"],
+        "The lines below it are about host id {id}[, {host}].",
+    )
+    .role(Role::Heading),
     row(
         "hosted-down",
         &["Engine status vm down | {what*}", "Engine status {why*} vm down | {what*}"],
-        "The manager is down[ on {host}], and no line shows it up on another host.",
+        "The engine is down[ on {host}], and no line shows it up on another host.",
     )
     .problem()
     .next("The agent with the best score starts it, except during global maintenance.")
@@ -46,9 +54,9 @@ pub(super) static HOSTED: &[Entry] = &[
             "Engine vm running on localhost",
             "Engine vm is running on host {host} (id {id#})",
             "VM is up on this host with healthy engine",
-            "Current state EngineUp | score {score#}", 
+            "Current state EngineUp | score {score#}",
         ],
-        "The manager runs[ on {host}].",
+        "The engine runs[ on {host}].",
     ),
     row(
         "hosted-unhealthy",
@@ -57,9 +65,10 @@ pub(super) static HOSTED: &[Entry] = &[
             "Engine status {why*} health bad vm up | {what*}",
             "Engine VM has bad health status, timeout in {left#} seconds",
             "bad health status: {what*}",
-            "Current state EngineUpBadHealth | score {score#}", "state=EngineUpBadHealth",
+            "Current state EngineUpBadHealth | score {score#}",
+            "state=EngineUpBadHealth",
         ],
-        "The manager's VM exists[ on {host}], but the manager does not answer: it starts, hangs or is paused.",
+        "The engine's VM exists[ on {host}], but the engine does not answer: it starts, hangs or is paused.",
     )
     .problem()
     .next("If that lasts 300 s[ ({left} s are left)], the agent ends the VM. After a start it waits 600 s.")
@@ -72,31 +81,50 @@ pub(super) static HOSTED: &[Entry] = &[
             "Engine vm was unexpectedly shut down",
             "VM is unexpectedly down",
             "Score is 0 due to unexpected vm shutdown at {when*}",
-            "Current state EngineUnexpectedlyDown | score {score#}", "state=EngineUnexpectedlyDown",
+            "Current state EngineUnexpectedlyDown | score {score#}",
+            "state=EngineUnexpectedlyDown",
         ],
-        "The manager's VM has ended[ on {host}], and the agent did not ask for that.",
+        "The engine's VM has ended[ on {host}], and the agent did not ask for that.",
     )
     .problem()
-    .next("This host has a score of 0 for 560 s, so that another one starts the manager.")
-    .advice("/var/log/sanlock.log has `kill` if sanlock did it; /var/log/libvirt/qemu/HostedEngine.log has its last words.")
+    .next("This host has a score of 0 for 560 s, so that another one starts the engine.")
+    .advice(
+        "/var/log/sanlock.log has `kill` if sanlock did it; /var/log/libvirt/qemu/HostedEngine.log has its last \
+        messages.",
+    )
     .with_links(&[See::Import]),
     row(
         "hosted-stale",
-        &["Engine status unknown stale-data", "Status up-to-date: False", "stopped: True", "stopped=True", "Current state AgentStopped | score {score#}", "state=AgentStopped"],
-        "The agent[ of {host}] does not report any more, so its other lines are old. The manager may still run there.",
+        &[
+            "Engine status unknown stale-data",
+            "Status up-to-date: False",
+            "stopped: True",
+            "stopped=True",
+            "Current state AgentStopped | score {score#}",
+            "state=AgentStopped",
+        ],
+        "The agent[ of {host}] does not report any more, so its other lines are old. The engine may still run there.",
     )
     .problem()
     .advice("Look at that host: `systemctl status ovirt-ha-agent ovirt-ha-broker`, and its storage."),
     row(
         "hosted-local-maintenance",
-        &["Local maintenance: True", "maintenance=True", "Local maintenance detected", "Score is 0 due to local maintenance mode", "Current state LocalMaintenance | score {score#}", "state=LocalMaintenance"],
-        "The host[ {host}] is in local maintenance: its agent does not start the manager, and leaves a running one alone.",
+        &[
+            "Local maintenance: True",
+            "maintenance=True",
+            "Local maintenance detected",
+            "Score is 0 due to local maintenance mode",
+            "Current state LocalMaintenance | score {score#}",
+            "state=LocalMaintenance",
+        ],
+        "The host[ {host}] is in local maintenance: its agent does not start the engine, and leaves a running one \
+         alone.",
     )
     .problem(),
     row(
         "hosted-no-score",
         &["Score: 0", "score=0", "Score is 0 due to {tries#} engine vm retry attempts"],
-        "The host[ {host}] has a score of 0, so its agent does not start the manager. agent.log says why.",
+        "The host[ {host}] has a score of 0, so its agent does not start the engine. agent.log says why.",
     )
     .problem(),
     row(
@@ -107,15 +135,28 @@ pub(super) static HOSTED: &[Entry] = &[
     log(
         "hosted-details",
         &[
-            "Host ID: {value#}", "Host timestamp: {value#}", "Hostname: {value}", "Local maintenance: False", "stopped: False",
-            "Status up-to-date: True", "Extra metadata (valid at timestamp)", "crc32: {value}", "conf_on_shared_storage: {value}",
-            "local_conf_timestamp: {value#}", "host-id={value#}",
-// An agent that has fallen silent leaves this behind, so it does not show that the manager runs.
-"state=EngineUp", "maintenance=False", "stopped=False",
-            "conf_on_shared_storage={value}", "metadata_parse_version={value#}", "metadata_feature_version={value#}",
-            "timestamp={value#} {day} {month} {date#} {time} {year#}", "vm_conf_refresh_time={value#} | {when*}",
+            "Host ID: {value#}",
+            "Host timestamp: {value#}",
+            "Hostname: {value}",
+            "Local maintenance: False",
+            "stopped: False",
+            "Status up-to-date: True",
+            "Extra metadata (valid at timestamp)",
+            "crc32: {value}",
+            "conf_on_shared_storage: {value}",
+            "local_conf_timestamp: {value#}",
+            "host-id={value#}",
+            // An agent that has fallen silent leaves this behind, so it does not show that the manager runs.
+            "state=EngineUp",
+            "maintenance=False",
+            "stopped=False",
+            "conf_on_shared_storage={value}",
+            "metadata_parse_version={value#}",
+            "metadata_feature_version={value#}",
+            "timestamp={value#} {day} {month} {date#} {time} {year#}",
+            "vm_conf_refresh_time={value#} | {when*}",
         ],
-        "A detail of what an agent has reported, as `hosted-engine --vm-status` prints it.",
+        "This is a detail of what an agent has reported, as `hosted-engine --vm-status` prints it.",
     )
     .role(Role::Row),
     // --- agent.log ---
@@ -127,9 +168,14 @@ pub(super) static HOSTED: &[Entry] = &[
             "Engine vm may be running on another host",
             "Another host already took over",
             "Best remote host {other} (id: {number#}, score: {score#})",
-            "Current state EngineDown | score {score#}", "state=EngineDown", "Current state EngineMaybeAway | score {score#}", "state=EngineMaybeAway", "Current state ReinitializeFSM | score {score#}", "state=ReinitializeFSM",
+            "Current state EngineDown | score {score#}",
+            "state=EngineDown",
+            "Current state EngineMaybeAway | score {score#}",
+            "state=EngineMaybeAway",
+            "Current state ReinitializeFSM | score {score#}",
+            "state=ReinitializeFSM",
         ],
-        "The agent[ of {host}] watches the other hosts, and does not start the manager now.",
+        "The agent[ of {host}] watches the other hosts, and does not start the engine now.",
     ),
     row(
         "hosted-starts",
@@ -137,18 +183,21 @@ pub(super) static HOSTED: &[Entry] = &[
             "Engine down and local host has best score {score#} attempting to start engine VM",
             "Engine VM started on localhost",
             "VM is powering up",
-            "Current state EngineStart | score {score#}", "state=EngineStart", "Current state EngineStarting | score {score#}", "state=EngineStarting",
+            "Current state EngineStart | score {score#}",
+            "state=EngineStart",
+            "Current state EngineStarting | score {score#}",
+            "state=EngineStarting",
         ],
-        "The agent[ of {host}] starts the manager's VM. The manager does not answer yet.",
+        "The agent[ of {host}] starts the engine's VM. The engine does not answer yet.",
     )
     .next("If its former host fell silent, the lease is free only {8N+W} after that host's last renewal."),
     log(
         "hosted-better-score",
         &["Host {host} (id {id#}) score is significantly better than local score, shutting down VM on this host"],
-        "The agent stops the manager's VM, because {host} (host id {id}) has a score that is 800 or more better.",
+        "The agent stops the engine's VM, because {host} (host id {id}) has a score that is 800 or more better.",
     )
     .loss()
-    .next("The guest gets 300 s to shut down. Then the agent with the best score starts the manager. No lease is lost.")
+    .next("The guest gets 300 s to shut down. Then the agent with the best score starts the engine. No lease is lost.")
     .advice("The lines `Penalizing score` before it in agent.log say what this host lacks; most often the network."),
     log(
         "hosted-penalty",
@@ -156,7 +205,7 @@ pub(super) static HOSTED: &[Entry] = &[
         "The agent lowers the score of this host by {points}, because of: {why}.",
     )
     .problem()
-    .next("If another host's score is 800 or more better, the agent stops the manager's VM here."),
+    .next("If another host's score is 800 or more better, the agent stops the engine's VM here."),
     row(
         "hosted-stops",
         &[
@@ -164,15 +213,22 @@ pub(super) static HOSTED: &[Entry] = &[
             "Engine VM stopped on localhost",
             "Engine VM is paused, forcefully stopping",
             "Waiting on shutdown to complete {waited#} of {limit#} seconds",
-            "Current state EngineStop | score {score#}", "state=EngineStop", "Current state EngineForceStop | score {score#}", "state=EngineForceStop",
+            "Current state EngineStop | score {score#}",
+            "state=EngineStop",
+            "Current state EngineForceStop | score {score#}",
+            "state=EngineForceStop",
         ],
-        "The agent[ of {host}] stops the manager's VM. The lines before it in agent.log say why.",
+        "The agent[ of {host}] stops the engine's VM. The lines before it in agent.log say why.",
     )
     .problem(),
     log(
         "hosted-start-failed",
-        &["Failed to start engine VM | {why*}", "VM storage is already locked", "Engine status vm already_locked | {what*}"],
-        "This host did not start the manager's VM. Most often another host holds its lease.",
+        &[
+            "Failed to start engine VM | {why*}",
+            "VM storage is already locked",
+            "Engine status vm already_locked | {what*}",
+        ],
+        "This host did not start the engine's VM. Most often another host holds its lease.",
     )
     .problem()
     .advice("`hosted-engine --vm-status` shows whether it runs elsewhere. If not, vdsm.log has the reason.")
@@ -190,7 +246,7 @@ pub(super) static HOSTED: &[Entry] = &[
         "This host does not reach the storage of the hosted engine.",
     )
     .problem()
-    .next("Its agent cannot report. If sanlock cannot renew there for {8N} either, it ends the manager's VM here.")
+    .next("Its agent cannot report. If sanlock cannot renew there for {8N} either, it ends the engine's VM here.")
     .advice(STORAGE)
     .with_links(&[See::Tune]),
     log(
@@ -203,21 +259,30 @@ pub(super) static HOSTED: &[Entry] = &[
         "The broker has not joined the lockspace hosted-engine[ with host id {id}][: {why}].",
     )
     .problem()
-    .next("Until it has, this host does not report, and does not start the manager.")
+    .next("Until it has, this host does not report, and does not start the engine.")
     .advice("/var/log/sanlock.log has the reason. Each host needs a host_id of its own in hosted-engine.conf.")
     .with_links(&[See::Disk]),
-    log("hosted-joined", &["Acquired lock on host id {id#}"], "The broker has joined the lockspace hosted-engine with host id {id}."),
+    log(
+        "hosted-joined",
+        &["Acquired lock on host id {id#}"],
+        "The broker has joined the lockspace hosted-engine with host id {id}.",
+    ),
     log(
         "hosted-network",
         &["Failed to verify network status | {count#} out of {total#}"],
         "The broker's test of the network has failed.",
     )
     .problem()
-    .next("The score falls by up to 1600. If another host's is 800 or more better, the agent stops the manager here.")
+    .next("The score falls by up to 1600. If another host's is 800 or more better, the agent stops the engine here.")
     .advice("Check network_test in hosted-engine.conf, and the gateway or name server that it asks."),
     log(
         "hosted-service-failed",
-        &["Trying to restart agent", "Trying to restart the broker", "Failed to start necessary monitors", "Failed initializing the broker | {why*}"],
+        &[
+            "Trying to restart agent",
+            "Trying to restart the broker",
+            "Failed to start necessary monitors",
+            "Failed initializing the broker | {why*}",
+        ],
         "The agent or the broker of this host has failed, and starts again. A manager that runs is not affected.",
     )
     .problem()

@@ -10,7 +10,7 @@ const fn log(id: &'static str, patterns: &'static [&'static str], means: &'stati
     Entry::message(id, Sanlock, patterns, means)
 }
 
-const STORAGE: &str = "Look at the storage and the way to it: dmesg, multipath -ll, the NFS or iSCSI server.";
+const STORAGE: &str = "Check the storage and the connection to it: dmesg, multipath -ll, the NFS or iSCSI server.";
 
 pub(super) static LEASES: &[Entry] = &[
     // --- Acquiring ---

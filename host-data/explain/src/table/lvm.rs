@@ -59,8 +59,8 @@ const START: &str = "Start the locks of {group} on this host (start-locks), but 
 const STARTING: &str = "That takes {2N..5N}, and up to {14N+W} if this host went down without stopping them.";
 const LOST_NEXT: &str = "If logical volumes of the group stay active here, the watchdog resets the host within \
     {W}[: you have {G} to prevent that].";
-pub(super) const LOST_ADVICE: &str = "At once, end what uses the volumes of {group}, remove them, and only then drop the locks \
-    (remove-and-drop). `leaselab explain kill-command` shows how to have that done for you.";
+pub(super) const LOST_ADVICE: &str = "At once, end what uses the volumes of {group}, remove them, and only then \
+    drop the locks (remove-and-drop). `leaselab explain kill-command` shows how to have that done for you.";
 const MAY_PASS: &str = "Only this request is affected, and the error may pass. Volumes that are active go on.";
 const STORAGE: &str = "Look at the storage (dmesg, multipath -ll) and at /var/log/sanlock.log, then try again.";
 const NO_MANAGER: &str = "Most often sanlock does not run: `systemctl status sanlock wdmd`. If it does, \
@@ -71,8 +71,8 @@ const REASON: &str = "/var/log/sanlock.log and `lvmlockctl --dump` have the reas
     example, the user sanlock needs the group `disk`.";
 const REPAIR: &str = "Look before you repair: a healthy lease that a newer sanlock has formatted gets this answer, \
     too. Compare `sanlock version` on all hosts, and run `leaselab doctor` on the volume lvmlock of the group.";
-const ADOPT: &str = "An earlier lvmlockd of this host has left it behind. Let the new one adopt the locks of {group}, in \
-    the way that fits your release of LVM.";
+const ADOPT: &str = "An earlier lvmlockd of this host has left it behind. Let the new one adopt the locks of \
+    {group}, in the way that fits your release of LVM.";
 static ADOPTIONS: [&Procedure; 2] = [&ADOPT_BY_COMMAND, &ADOPT_BY_OPTION];
 const WHO_HAS_IT: &str = "`lvmlockctl --info` on each host shows who holds it.";
 
@@ -94,8 +94,13 @@ static STARTING_WITH_DLM: Entry = log("lvm-starting", &[], "The locks[ of volume
     .advice("Wait, then try again.");
 
 pub(super) static LVM: &[Entry] = &[
-    code(-210, "ENOLS", "the locks of the volume group are not started").next(READS_ONLY).advice(START).by(&[&START_LOCKS]),
-    code(-211, "ESTARTING", "the locks of the volume group are being started").next(STARTING).advice("Wait, then try again."),
+    code(-210, "ENOLS", "the locks of the volume group are not started")
+        .next(READS_ONLY)
+        .advice(START)
+        .by(&[&START_LOCKS]),
+    code(-211, "ESTARTING", "the locks of the volume group are being started")
+        .next(STARTING)
+        .advice("Wait, then try again."),
     code(-212, "EARGS", "lvmlockd cannot use the arguments or the lock volume").advice(REASON),
     code(-213, "EHOSTID", "the host id is missing or invalid").advice(HOST_ID).simulated(SAME_ID),
     code(-214, "EMANAGER", "lvmlockd cannot use the lock manager").advice(NO_MANAGER),
@@ -104,16 +109,19 @@ pub(super) static LVM: &[Entry] = &[
     code(-217, "EVGKILLED", "sanlock has lost the storage of the volume group")
         .loss()
         .next(LOST_NEXT)
-        .drastic(LOST_ADVICE).by(&[&REMOVE_AND_DROP])
-    .simulated(STORAGE_LOST),
+        .drastic(LOST_ADVICE)
+        .by(&[&REMOVE_AND_DROP])
+        .simulated(STORAGE_LOST),
     code(-218, "ELOCKIO", "one request for a lock met an I/O error").next(MAY_PASS).advice(STORAGE),
     code(-219, "EREMOVED", "the volume group was removed"),
     code(-220, "EDEVOPEN", "sanlock cannot open the lock volume")
         .advice("The user sanlock needs the group `disk`. /var/log/sanlock.log names the path and the error."),
     code(-221, "ELMERR", "sanlock refused the lock")
         .next("The command does nothing. Volumes that are active go on.")
-        .advice("`lvmlockctl --dump` has sanlock's own code; explain that one. Check that all disks of the group are \
-         there."),
+        .advice(
+            "`lvmlockctl --dump` has sanlock's own code; explain that one. Check that all disks of the group are \
+         there.",
+        ),
     code(-222, "EORPHAN", "the lock is an orphan").advice(ADOPT).by(&ADOPTIONS).simulated(ORPHANED),
     code(-223, "EADOPT_NONE", "there is no orphan to adopt").advice("Repeat the command without `--lockopt adopt`."),
     code(-224, "EADOPT_RETRY", "the orphan has another mode")
@@ -123,14 +131,22 @@ pub(super) static LVM: &[Entry] = &[
     // --- Result codes ---
     log(
         "lvm-lock-code",
-        failures!("error {lvm#}", "VG {vg} start failed: {lvm#}",
-            "VG {vg} lockstart failed: {lvm#}",  "VG {vg} stop failed: {lvm#}"),
+        failures!(
+            "error {lvm#}",
+            "VG {vg} start failed: {lvm#}",
+            "VG {vg} lockstart failed: {lvm#}",
+            "VG {vg} stop failed: {lvm#}"
+        ),
         "An LVM command has failed[ for volume group {vg}][ for volume {lv}]: {lvm}.",
     )
     .problem(),
     // LVM has words for lvmlockd's own codes here. A number is the one that sanlock has answered.
-    log("lvm-init-code", &["VG {vg} init failed: {code#}"], "lvmlockd could not format the lock volume of volume group {vg}: {code}.")
-        .problem(),
+    log(
+        "lvm-init-code",
+        &["VG {vg} init failed: {code#}"],
+        "lvmlockd could not format the lock volume of volume group {vg}: {code}.",
+    )
+    .problem(),
     log(
         "lvm-not-locked",
         &["Failed to lock logical volume {lv}", "Locking failed for LV {lv}", "Lock start failed"],
@@ -143,7 +159,11 @@ pub(super) static LVM: &[Entry] = &[
         "lvmlockd has refused a request[ of {command} ({op})]: {lvm}.",
     )
     .problem(),
-    log("lvm-lock-done", answers!("0 | vg_args {word} lv_args {word}"), "lvmlockd has done what an LVM command asked for[: {op}]."),
+    log(
+        "lvm-lock-done",
+        answers!("0 | vg_args {word} lv_args {word}"),
+        "lvmlockd has done what an LVM command asked for[: {op}].",
+    ),
     log(
         "lvm-answer-held",
         answers!("-11 | owner {id#} {generation#} {time#} {what*}"),
@@ -154,7 +174,8 @@ pub(super) static LVM: &[Entry] = &[
     .with_links(&[See::Disk, See::Hosts]),
     log(
         "lvm-sanlock-code",
-        &["{step}_san acquire error {code#}",
+        &[
+            "{step}_san acquire error {code#}",
             "{step}_san release error {code#}",
             "{step}_san convert error {code#}",
             "{step}_san add_lockspace error {code#}",
@@ -167,7 +188,10 @@ pub(super) static LVM: &[Entry] = &[
             "{step}_san write error {code#} offset {n#}",
             "{step}_san write_lockspace error {code#} | {path}",
             "{step}_san write_resource {lock} error {code#} | {path}",
-            "rem_lockspace_san error {code#}", "{step}_san acquire rv {code#}", "{step}_san cannot read lockspace info {code#}"],
+            "rem_lockspace_san error {code#}",
+            "{step}_san acquire rv {code#}",
+            "{step}_san cannot read lockspace info {code#}",
+        ],
         "sanlock refused something that lvmlockd wanted: {code}.",
     )
     .problem(),
@@ -175,7 +199,11 @@ pub(super) static LVM: &[Entry] = &[
     // --- Reasons in words ---
     log(
         "lvm-held-elsewhere",
-        failures!("held by other host | host_id {id#}", "Retrying global lock: held by other host | host_id {id#}", "Retrying lock on VG {vg}: held by other host | host_id {id#}"),
+        failures!(
+            "held by other host | host_id {id#}",
+            "Retrying global lock: held by other host | host_id {id#}",
+            "Retrying lock on VG {vg}: held by other host | host_id {id#}"
+        ),
         "An LVM command on another host[, host id {id},] holds the lock[ of volume group {vg}].",
     )
     .problem()
@@ -213,10 +241,15 @@ pub(super) static LVM: &[Entry] = &[
     )
     .problem()
     .next(READS_ONLY)
-    .advice(START).by(&[&START_LOCKS]),
+    .advice(START)
+    .by(&[&START_LOCKS]),
     log(
         "lvm-no-lock",
-        &["Reading VG {vg} without a lock", "Reading without shared global lock", "Cannot access VG {vg} due to failed lock"],
+        &[
+            "Reading VG {vg} without a lock",
+            "Reading without shared global lock",
+            "Cannot access VG {vg} due to failed lock",
+        ],
         "LVM has no lock[ for volume group {vg}]. The message before it says why.",
     )
     .problem()
@@ -228,12 +261,17 @@ pub(super) static LVM: &[Entry] = &[
     log(
         "lvm-dlm",
         &["VG {vg} starting dlm lockspace", "VG {vg} lock_type=dlm {uuid}", "LS dlm lvm_{vg}"],
-        "Volume group {vg} uses the lock manager dlm. What is said here of sanlock, its leases and times does not apply to it.",
+        "Volume group {vg} uses the lock manager dlm. What is said here of sanlock, its leases and times does not \
+         apply to it.",
     )
     .problem(),
     log(
         "lvm-starting",
-        failures!("lock start in progress", "Global lock failed: lockspace is starting", "Skipping global lock: lockspace is starting"),
+        failures!(
+            "lock start in progress",
+            "Global lock failed: lockspace is starting",
+            "Skipping global lock: lockspace is starting"
+        ),
         "The locks[ of volume group {vg}] are being started.",
     )
     .problem()
@@ -271,7 +309,8 @@ pub(super) static LVM: &[Entry] = &[
     )
     .loss()
     .next(LOST_NEXT)
-    .drastic(LOST_ADVICE).by(&[&REMOVE_AND_DROP])
+    .drastic(LOST_ADVICE)
+    .by(&[&REMOVE_AND_DROP])
     .simulated(STORAGE_LOST)
     .with_links(&[See::Tune]),
     log(
@@ -290,7 +329,8 @@ pub(super) static LVM: &[Entry] = &[
     )
     .loss()
     .next(LOST_NEXT)
-    .drastic(LOST_ADVICE).by(&[&REMOVE_AND_DROP])
+    .drastic(LOST_ADVICE)
+    .by(&[&REMOVE_AND_DROP])
     .simulated(STORAGE_LOST)
     .with_links(&[See::Tune]),
     log(
@@ -299,26 +339,40 @@ pub(super) static LVM: &[Entry] = &[
         "This host gives up the locks of volume group {vg}. Other hosts can then activate its volumes.",
     )
     .problem()
-    .advice("When the storage is back, start the locks of {group} again (start-locks). A volume that is still there has no lock.")
+    .advice(
+        "When the storage is back, start the locks of {group} again (start-locks). A volume that is still there \
+        has no lock.",
+    )
     .by(&[&START_LOCKS])
     .simulated(DROPPED),
     log(
         "lvm-needs-repair",
         failures!("sanlock lease needs repair"),
-        "sanlock refuses a lease on disk[ of volume group {vg}][ of volume {lv}]: it is damaged, or has a newer format.",
+        "sanlock refuses a lease on disk[ of volume group {vg}][ of volume {lv}]: it is damaged, or has a newer \
+         format.",
     )
     .problem()
     .advice(REPAIR)
     .with_links(&[See::Disk]),
-    log("lvm-orphan", failures!("orphan lock needs to be adopted"), "The lock[ of volume group {vg}][ of volume {lv}] is an orphan.")
-        .problem()
-        .advice(ADOPT).by(&ADOPTIONS).simulated(ORPHANED),
+    log(
+        "lvm-orphan",
+        failures!("orphan lock needs to be adopted"),
+        "The lock[ of volume group {vg}][ of volume {lv}] is an orphan.",
+    )
+    .problem()
+    .advice(ADOPT)
+    .by(&ADOPTIONS)
+    .simulated(ORPHANED),
     log("lvm-manager-error", failures!("lock manager error"), "sanlock refused the lock[ of volume group {vg}].")
         .problem()
         .advice(REASON),
     log(
         "lvm-init-failed",
-        &["VG {vg} init failed: invalid parameters for sanlock", "VG {vg} init failed: sanlock cannot open device {path}", "Check that sanlock has permission to access disks"],
+        &[
+            "VG {vg} init failed: invalid parameters for sanlock",
+            "VG {vg} init failed: sanlock cannot open device {path}",
+            "Check that sanlock has permission to access disks",
+        ],
         "lvmlockd could not format the lock volume of the new volume group[ {vg}].",
     )
     .problem()
@@ -326,26 +380,32 @@ pub(super) static LVM: &[Entry] = &[
     log(
         "lvm-not-created",
         &["Failed to initialize lock args for lock type sanlock", "Failed to create sanlock lv {lv} in vg {vg}"],
-        "LVM could not set up the locks of the new volume group[ {vg}]. The first error of the command says why; it need \
-         not be one of sanlock.",
+        "LVM could not set up the locks of the new volume group[ {vg}]. The first error of the command says why; it \
+         need not be one of sanlock.",
     )
     .problem(),
     log(
         "lvm-start-failed",
-        &["VG {vg} start failed: invalid parameters for sanlock",
-            "VG {vg} lockstart failed: invalid parameters for sanlock"],
+        &[
+            "VG {vg} start failed: invalid parameters for sanlock",
+            "VG {vg} lockstart failed: invalid parameters for sanlock",
+        ],
         "lvmlockd could not use the lock volume of volume group {vg}, so this host has not started its locks.",
     )
     .problem()
     .advice(REASON),
     log(
         "lvm-host-id",
-        &["VG {vg} start failed: invalid sanlock host_id, set in lvmlocal.conf",
-            "VG {vg} lockstart failed: invalid sanlock host_id, set in lvmlocal.conf", "Invalid host_id {id#} use {what*}"],
+        &[
+            "VG {vg} start failed: invalid sanlock host_id, set in lvmlocal.conf",
+            "VG {vg} lockstart failed: invalid sanlock host_id, set in lvmlocal.conf",
+            "Invalid host_id {id#} use {what*}",
+        ],
         "This host has no valid host id, so it cannot start the locks[ of volume group {vg}].",
     )
     .problem()
-    .advice(HOST_ID).simulated(SAME_ID),
+    .advice(HOST_ID)
+    .simulated(SAME_ID),
     log(
         "lvm-no-manager",
         failures!("lock manager sanlock is not running"),
@@ -362,19 +422,30 @@ pub(super) static LVM: &[Entry] = &[
     .advice("Install a build of LVM that supports sanlock."),
     log(
         "lvm-no-space",
-        &["VG {vg} init failed: no disk space for leases", "No space for sanlock lock, extend the internal lvmlock LV", "No sanlock space for lock for LV {lv}"],
+        &[
+            "VG {vg} init failed: no disk space for leases",
+            "No space for sanlock lock, extend the internal lvmlock LV",
+            "No sanlock space for lock for LV {lv}",
+        ],
         "The lock volume lvmlock has no room for another lease.",
     )
     .problem()
     .advice("Check that the volume group has free space: LVM extends the lock volume by itself."),
     log(
         "lvm-in-use",
-        &["VG {vg} stop failed: LVs must first be deactivated", "Lockspace for {vg} not stopped on other hosts", "Lockspace for {vg} has unknown host state (wait and retry)"],
+        &[
+            "VG {vg} stop failed: LVs must first be deactivated",
+            "Lockspace for {vg} not stopped on other hosts",
+            "Lockspace for {vg} has unknown host state (wait and retry)",
+        ],
         "Volume group {vg} may still be in use, here or on another host, so LVM refuses the command.",
     )
     .problem()
     .next("A host that died counts until {8N+W} after its last renewal.")
-    .advice("`sanlock client gets -h 1` shows the hosts that use the group, and `lvs {group}` the active volumes here."),
+    .advice(
+        "`sanlock client gets -h 1` shows the hosts that use the group, and `lvs {group}` the active volumes \
+        here.",
+    ),
     log(
         "lvmlockd-missing",
         failures!(
@@ -393,15 +464,19 @@ pub(super) static LVM: &[Entry] = &[
     .problem()
     .next(READS_ONLY)
     .advice(
-        "If sanlock has died while a volume is active here, start nothing: that can free its lock. If only lvmlockd has \
-         crashed, its locks are left behind: see `leaselab explain EORPHAN`. Otherwise start the services (start-locks).",
+        "If sanlock has died while a volume is active here, start nothing: that can free its lock. If only lvmlockd \
+         has crashed, its locks are left behind: see `leaselab explain EORPHAN`. Otherwise start the services \
+         (start-locks).",
     )
     .by(&[&START_LOCKS])
     .simulated(RESTARTED),
     log(
         "lvmlockd-off",
-        &["VG {vg} start failed: lvmlockd is not enabled",
-            "VG {vg} lockstart failed: lvmlockd is not enabled", "Cannot access VG {vg} with lock type sanlock that requires lvmlockd"],
+        &[
+            "VG {vg} start failed: lvmlockd is not enabled",
+            "VG {vg} lockstart failed: lvmlockd is not enabled",
+            "Cannot access VG {vg} with lock type sanlock that requires lvmlockd",
+        ],
         "Volume group {vg} needs lvmlockd, and LVM is set not to use it.",
     )
     .problem()
@@ -466,10 +541,14 @@ pub(super) static LVM: &[Entry] = &[
         "This host holds {lock} {held}[ for process {pid}][ ({command})].",
     )
     .role(Role::Row),
-    log("lvm-info-free", &["LK {lock} un ver {version#}", "LK {lock} un {uuid%}"], "This host does not hold {lock}.").role(Role::Row),
+    log("lvm-info-free", &["LK {lock} un ver {version#}", "LK {lock} un {uuid%}"], "This host does not hold {lock}.")
+        .role(Role::Row),
     log(
         "lvm-info-waits",
-        &["LW {lock} {held} ver {version#} pid {pid#} | {command} | fence_owner {owner}", "LW {lock} {held} {uuid%} | fence_owner {owner}"],
+        &[
+            "LW {lock} {held} ver {version#} pid {pid#} | {command} | fence_owner {owner}",
+            "LW {lock} {held} {uuid%} | fence_owner {owner}",
+        ],
         "A command[, {command} (process {pid}),] waits to get {lock} {held}.[ lvmlockd first fences its owner, whose \
          host id and generation are {owner}.]",
     )

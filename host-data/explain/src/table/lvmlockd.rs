@@ -140,7 +140,7 @@ pub(crate) static IN_WORDS_OF_LVM: &[Entry] = &[
         "The watchdog resets this host in {+rem}[ ({~rem})]: its leases are lost.",
     )
     .loss()
-    .next("Only if the locks are dropped before, the host is not reset.")
+    .next("The host escapes the reset only if the locks are dropped before then.")
     .drastic(LOST_ADVICE)
     .by(&[&REMOVE_AND_DROP])
     .with_links(&[See::Import, See::Tune]),

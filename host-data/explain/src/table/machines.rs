@@ -5,7 +5,7 @@ use super::{Entry, See};
 
 const RESTART: &str = "A VM with high availability starts again by itself, here or by failover on another host. \
     Start other VMs by hand, after making sure that they run nowhere.";
-const STORAGE: &str = "Look at the storage of this host and the way to it: dmesg, multipath -ll, the NFS or iSCSI \
+const STORAGE: &str = "Check the storage of this host and the connection to it: dmesg, multipath -ll, the NFS or iSCSI \
     server.";
 
 pub(super) static MACHINES: &[Entry] = &[
@@ -32,7 +32,7 @@ pub(super) static MACHINES: &[Entry] = &[
     .problem()
     .next("No VM starts on this host. Those that run go on.")
     .drastic(
-        "`systemctl status sanlock wdmd`. If sanlock has crashed while VMs ran, move or stop them first, \
+        "Run `systemctl status sanlock wdmd`. If sanlock has crashed while VMs ran, move or stop them first, \
          then restart the host.",
     )
     .with_links(&[See::Status]),
@@ -66,7 +66,7 @@ pub(super) static MACHINES: &[Entry] = &[
         "libvirt-host-id",
         Libvirt,
         &["Automatic disk lease mode enabled, but no host ID is set"],
-        "libvirt is to make leases for disks, and has no host id.",
+        "libvirt is set to create leases for disks, but has no host id.",
     )
     .problem()
     .next("No VM starts on this host.")
@@ -115,8 +115,8 @@ pub(super) static MACHINES: &[Entry] = &[
     )
     .problem()
     .advice(
-        "If the process is libvirtd, a person or a manager stopped the VM. If it is sanlock, the host had \
-         lost the VM's lease: /var/log/sanlock.log has `kill` with the VM's process id.",
+        "If the process is libvirtd, a person or a program such as oVirt stopped the VM. If it is sanlock, the host \
+         had lost the VM's lease: /var/log/sanlock.log has `kill` with the VM's process id.",
     )
     .with_links(&[See::Import]),
     // --- sanlock's Python module, as vdsm uses it ---
@@ -163,7 +163,7 @@ pub(super) static MACHINES: &[Entry] = &[
     .problem()
     .next(
         "VMs with disks there pause at their next I/O. If the host cannot renew its lease there for {8N} \
-         either, sanlock ends VMs that have leases. After 5 min the manager takes a host out of service \
+         either, sanlock ends VMs that have leases. After 5 min oVirt's engine takes a host out of service \
          that alone does not see the domain.",
     )
     .advice(STORAGE)
@@ -176,7 +176,7 @@ pub(super) static MACHINES: &[Entry] = &[
     )
     .next(
         "VMs that paused for this domain go on, except those that have a lease and were paused for more than {8N}: \
-         vdsm ends those, and the manager starts them again.",
+         vdsm ends those, and oVirt's engine starts them again.",
     ),
     Entry::message(
         "path-checker-blocked",
@@ -289,7 +289,7 @@ pub(super) static MACHINES: &[Entry] = &[
     .problem()
     .next(
         "The VM goes on when vdsm reads the storage domain again. A VM with a lease that is paused for more \
-         than {8N} is ended instead, and the manager starts it again.",
+         than {8N} is ended instead, and oVirt's engine starts it again.",
     )
     .advice(STORAGE)
     .with_links(&[See::Tune]),
@@ -297,13 +297,13 @@ pub(super) static MACHINES: &[Entry] = &[
         "machine-lost",
         Vdsm,
         &["Lost connection with qemu process", "Lost connection with domain"],
-        "The process of a VM ended: it crashed, or sanlock or somebody else killed it.",
+        "The process of a VM ended: it crashed, or sanlock or another program killed it.",
     )
     .loss()
-    .next("The manager starts a VM with high availability again.")
+    .next("oVirt's engine starts a VM with high availability again.")
     .advice(
         "/var/log/sanlock.log has `kill` with its process id if sanlock did it; /var/log/libvirt/qemu/NAME.log \
-         has its last words.",
+         has its last messages.",
     )
     .with_links(&[See::Import]),
     Entry::message(
@@ -314,7 +314,7 @@ pub(super) static MACHINES: &[Entry] = &[
          have taken its lease.",
     )
     .loss()
-    .next("The manager starts it again.")
+    .next("oVirt's engine starts it again.")
     .advice(STORAGE)
     .with_links(&[See::Tune]),
     Entry::message(
@@ -337,7 +337,7 @@ pub(super) static MACHINES: &[Entry] = &[
         "traceback-step",
         Vdsm,
         &["File {path*} line {line#} in {function}"],
-        "One step on the way to an error. The last line names the error; explain that one.",
+        "This is one step on the way to an error. The last line names the error; explain that one.",
     ),
     // --- oVirt's manager ---
     Entry::message(
@@ -349,23 +349,23 @@ pub(super) static MACHINES: &[Entry] = &[
             "VDS_HOST_NOT_RESPONDING",
             "VDS_FAILURE",
         ],
-        "The manager does not reach a host[, {host}]. That says nothing about its VMs: they may run.",
+        "oVirt's engine does not reach a host[, {host}]. That says nothing about its VMs: they may run.",
     )
     .problem()
     .next(
-        "The manager tries to fence the host. It tries a failover of the VMs that have a lease. The lease \
+        "oVirt's engine tries to fence the host. It tries a failover of the VMs that have a lease. The lease \
          prevents that while the host is alive.",
     )
     .advice(
-        "Say that the host has been rebooted only if you have seen that it is off: VMs without a lease \
-         would then run twice.",
+        "Confirm in oVirt that the host has been rebooted only if you have seen that it is off. Otherwise VMs \
+         without a lease can run twice.",
     )
     .with_links(&[See::Hosts]),
     Entry::message(
         "manager-machine-down",
         Vdsm,
         &["VM {vm} is down with error Exit message {text*}"],
-        "The manager reports that VM {vm} is down: {text}.",
+        "oVirt's engine reports that VM {vm} is down: {text}.",
     )
     .problem()
     .next("With high availability it starts again.")

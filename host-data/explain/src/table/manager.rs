@@ -17,9 +17,12 @@ pub(super) static MANAGER: &[Entry] = &[
     .problem()
     .next(
         "Its resume behaviour decides what happens when the storage is back. If its host cannot renew its leases \
-         for {8N}, sanlock ends a VM with a lease, and the manager starts the VM again.",
+         for {8N}, sanlock ends a VM with a lease, and oVirt's engine starts the VM again.",
     )
-    .advice("Look at the storage of its host: vdsm.log, sanlock.log, multipath -ll. Do not start the VM elsewhere by force.")
+    .advice(
+        "Look at the storage of its host: vdsm.log, sanlock.log, multipath -ll. Do not start the VM elsewhere \
+        by force.",
+    )
     .with_links(&[See::Import, See::Tune]),
     log(
         "manager-paused-full",
@@ -49,22 +52,25 @@ pub(super) static MANAGER: &[Entry] = &[
     log(
         "manager-machine-unknown",
         &["VM {vm} was set to the Unknown status"],
-        "The manager does not know whether VM {vm} runs: its host does not answer.",
+        "oVirt's engine does not know whether VM {vm} runs: its host does not answer.",
     )
     .problem()
-    .next("With high availability and a lease, it is started elsewhere. The lease refuses that while its host is alive.")
+    .next(
+        "With high availability and a lease, it is started elsewhere. The lease refuses that while its host is \
+        alive.",
+    )
     .with_links(&[See::Hosts]),
     log(
         "manager-restarts",
         &["Highly Available VM {vm} failed. It will be restarted automatically"],
-        "VM {vm} has ended unexpectedly, and the manager starts it again.",
+        "VM {vm} has ended unexpectedly, and oVirt's engine starts it again.",
     )
     .problem()
     .next("If its host fell silent, its lease is free only {8N+W} after that host's last renewal."),
     log(
         "manager-restart-failed",
         &["Restart of the Highly Available VM {vm} failed"],
-        "The manager could not start VM {vm} again.",
+        "oVirt's engine could not start VM {vm} again.",
     )
     .problem()
     .advice("The lines before it name the reason. `Failed to acquire lock` means that its lease is not free.")
@@ -83,7 +89,7 @@ pub(super) static MANAGER: &[Entry] = &[
     log(
         "manager-lease-stays",
         &["Failed to hot unplug lease to the VM {vm}", "Failure in hot unplugging a lease to VM {vm} | message {why*}"],
-        "The manager could not take the lease from the running VM {vm}, which may still hold it.",
+        "oVirt's engine could not take the lease from the running VM {vm}, which may still hold it.",
     )
     .problem()
     .with_links(&[See::Status]),

@@ -176,9 +176,10 @@ impl See {
                 "sanlock client host_status -D > hosts; leaselab doctor --hosts hosts",
                 "which host is silent, and when others may take its leases",
             ),
-            See::Status => {
-                ("sanlock client status -D > status; leaselab doctor --status status", "what this daemon protects")
-            }
+            See::Status => (
+                "sanlock client status -D > status; leaselab doctor --status status",
+                "which VMs and volumes have a lease on this host",
+            ),
             See::Settings => ("leaselab doctor --etc /etc", "whether the settings of this host fit together"),
             See::Tune => ("leaselab tune /var/log/sanlock.log*", "which io_timeout would have survived these outages"),
             See::Import => (

@@ -12,9 +12,10 @@ const FIND_KILL: &str = "/var/log/sanlock.log says whether it was sanlock: look 
     for renewal errors before it. People, systemd, libvirt and the kernel (out of memory) send signals, too.";
 
 pub(super) static SIGNALS: &[Entry] = &[
-    signal(1, "SIGHUP", "read your settings again, or: your terminal is gone").means("sanlock does not send it."),
-    signal(2, "SIGINT", "somebody pressed Ctrl-C").means("sanlock does not send it."),
-    signal(6, "SIGABRT", "the process found a mistake in itself and ended").means("sanlock does not send it."),
+    signal(1, "SIGHUP", "the process should reload its settings, or its terminal has closed")
+        .means("sanlock does not send it."),
+    signal(2, "SIGINT", "a user has pressed Ctrl-C").means("sanlock does not send it."),
+    signal(6, "SIGABRT", "the process has found an internal error, and has ended").means("sanlock does not send it."),
     signal(9, "SIGKILL", "the process is ended without being asked")
         .means(
             "sanlock sends it to processes that still use leases {8N+G} after the host's last renewal, when a \
@@ -50,7 +51,7 @@ pub(super) static SIGNALS: &[Entry] = &[
         .means("A daemon that stood still for {8N} has lost the host's leases."),
     signal(19, "SIGSTOP", "the process stands still until it gets SIGCONT")
         .means("A sanlock daemon that stands still for {8N} loses the host's leases."),
-    signal(100, "killpath", "sanlock ran the program that the process has named for this case")
+    signal(100, "killpath", "sanlock ran the program that a process has named for lost leases")
         .means("This is no signal: sanlock logs this number when it runs that program instead of sending SIGTERM.")
         .next("A process that still uses leases {8N+G} after the host's last renewal gets SIGKILL.")
         .with_links(&[See::Import, See::Tune])

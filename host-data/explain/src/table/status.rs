@@ -122,7 +122,7 @@ pub(crate) static STATUS: &[Entry] = &[
             "watchdog_fire_timeout={watchdog#}",
             "write_init_io_timeout={value}",
         ],
-        "A detail of what the sanlock daemon knows, as `sanlock client status -D` and `host_status -D` print \
+        "This is a detail of what the sanlock daemon knows, as `sanlock client status -D` and `host_status -D` print \
          it.",
     ),
     log(
@@ -136,8 +136,8 @@ pub(crate) static STATUS: &[Entry] = &[
     log(
         "timeout-setting",
         &["io_timeout = {io_timeout#}", "watchdog_fire_timeout = {watchdog#}", "kill_grace_seconds = {grace#}"],
-        "A timeout of sanlock. With it, a host loses its leases {8N} after its last renewal, and others can take \
-         them after {8N+W}.",
+        "This is a timeout of sanlock. With it, a host loses its leases {8N} after its last renewal, and others can \
+         take them after {8N+W}.",
     ),
     log(
         "status-names",
@@ -151,7 +151,7 @@ pub(crate) static STATUS: &[Entry] = &[
             "p {pid#} {name}",
             "p {pid#}",
         ],
-        "A line of `sanlock client status` or `host_status`: the daemon, a process that it knows, or a host.",
+        "This line of `sanlock client status` or `host_status` names the daemon, a process that it knows, or a host.",
     )
     .role(Role::Heading),
     log(
@@ -205,9 +205,9 @@ pub(crate) static STATUS: &[Entry] = &[
         &["h {id#} gen {generation#} timestamp {time#} UNKNOWN"],
         "Host id {id} may be alive or dead: this host has seen its lease only once.",
     )
-    .next("After {8N} at most it is known.")
+    .next("Ask again: after {8N} at most, sanlock knows.")
     .with_links(&[See::Hosts]),
     log("status-host-free", &["h {id#} gen {generation#} timestamp {time#} FREE"], "No host uses host id {id}."),
     log("hosts-not-ready", &["hosts not ready"], "This host has just joined and does not know the other hosts yet.")
-        .next("After its first renewal it does."),
+        .next("It knows them after its first renewal."),
 ];

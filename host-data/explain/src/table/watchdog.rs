@@ -5,7 +5,7 @@ use super::{Entry, See};
 
 const RESTORE: &str = "Bring the storage back, or shut down cleanly what runs on it. If a renewal succeeds in time, \
     or no process uses the leases any more, wdmd goes on and nothing is reset.";
-const SCRIPT: &str = "Run the script by hand, and mend what it tests.";
+const SCRIPT: &str = "Run the script by hand, and repair what it tests.";
 
 pub(super) static WATCHDOG: &[Entry] = &[
     Entry::message(
@@ -13,7 +13,7 @@ pub(super) static WATCHDOG: &[Entry] = &[
         Wdmd,
         &["test warning now {now#} ping {ping#} close {close#} renewal {last#} expire {expire#} client {pid#} \
          {client}"],
-        "In {+expire-now} this host loses its leases; wdmd feeds the watchdog no more. sanlock has not renewed \
+        "In {+expire-now} this host loses its leases; wdmd no longer feeds the watchdog. sanlock has not renewed \
          the lease of {client} for {+now-last}.",
     )
     .loss()
@@ -31,14 +31,14 @@ pub(super) static WATCHDOG: &[Entry] = &[
         "The watchdog resets this host in {+rem}[ ({~rem})]: its leases are lost.",
     )
     .loss()
-    .next("Only if all processes that use the leases end before, the host is not reset.")
+    .next("The host escapes the reset only if all processes that use the leases end before then.")
     .drastic("End the processes that sanlock could not end: `sanlock client status` lists them. Save what you can.")
     .with_links(&[See::Settings, See::Import]),
     Entry::message(
         "watchdog-unfed",
         Wdmd,
         &["test failed pid {pid#} renewal {last#} expire {expire#}"],
-        "A lease of this host is lost or about to be, so wdmd feeds the watchdog no more.",
+        "A lease of this host is lost or about to be, so wdmd no longer feeds the watchdog.",
     )
     .loss()
     .next(

@@ -45,12 +45,13 @@ fn evidence(key: Key<'_>, one: &Holder<'_>, other: &Holder<'_>) -> Option<&'stat
         Some("the earlier owner still had it after the later one had acquired it. Unless it is fenced, both may write")
     } else if one.host.lost.contains(key.0) && !one.host.is_apart_from(other.host) {
         Some(
-            "one of them has lost the lockspace, but still uses the lease. Unless it is fenced or was reset, both may write",
+            "one of them has lost the lockspace, but still uses the lease. Unless it is fenced or was reset, both \
+             may write",
         )
     } else if are_simultaneous(key.0, one.host, other.host) {
         Some(
-            "the outputs are of the same time, so it has two owners, and both may write to what it protects. Only a move \
-             in those very seconds would look the same: if you expect one, collect the outputs again",
+            "the outputs are of the same time, so it has two owners, and both may write to what it protects. Only a \
+             move in those very seconds would look the same: if you expect one, collect the outputs again",
         )
     } else if one.witness == Witness::Lvmlockd
         && (one.host.heard.contains(&Witness::Sanlock) || other.host.heard.contains(&Witness::Lvmlockd))
@@ -80,9 +81,14 @@ pub(super) fn owners<'a>(table: &'a Table<'a>) -> Vec<(Key<'a>, Finding)> {
         let pairs = all.iter().flat_map(|one| all.iter().map(move |other| (one, other)));
         let pairs = pairs.filter(|(one, other)| one.host.label != other.host.label && conflict(one.terms, other.terms));
         let evidence = pairs.map(|(one, other)| evidence(key, one, other)).max()?;
-        let what = format!("{} hold it, and not only shared", labels(all.iter().map(|holder| holder.host)));
+        let what = format!(
+            "{} hold it, although one of them should have it alone",
+            labels(all.iter().map(|holder| holder.host))
+        );
         let finding = match evidence {
-            Some(evidence) => Finding::wrong("two-owners", table.lease_name(key), what).advise(evidence),
+            Some(evidence) => Finding::wrong("two-owners", table.lease_name(key), what).advise(format!(
+                "{evidence}. Find out at once what uses it on each host, and check the data that it protects"
+            )),
             None => Finding::open("two-owners", table.lease_name(key), what).advise(
                 "that is wrong if the outputs are of the same moment: collect `sanlock client status -D` of both hosts \
                  again. If both still list it unchanged, it has two owners",
@@ -118,7 +124,7 @@ impl Table<'_> {
     /// Reports exclusive leases that a daemon holds, but that the disk shows as released or acquired again.
     pub(crate) fn against(&self, disk: &Disk) -> Vec<Finding> {
         let mut found = Vec::new();
-        for leader in disk.resources.iter().filter(|it| it.is_readable()).map(|resource| &resource.leader) {
+        for leader in disk.resources.iter().filter(|resource| resource.is_readable()).map(|resource| &resource.leader) {
             let (lockspace, name) = (leader.space_name.to_string(), leader.resource_name.to_string());
             let key = (lockspace.as_str(), name.as_str());
             for host in &self.hosts {

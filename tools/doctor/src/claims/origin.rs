@@ -67,8 +67,11 @@ fn daemons<'a>(files: &[&'a File]) -> BTreeSet<&'a str> {
 fn may_be_one_host(files: &[&File]) -> bool {
     let (mut heard, mut groups) = (BTreeSet::new(), BTreeSet::new());
     daemons(files).len() <= 1
-        && files.iter().flat_map(|it| it.outputs.witnesses().chain(it.outputs.silent)).all(|it| heard.insert(it))
-        && files.iter().flat_map(|it| &it.outputs.lvm.locks.groups).all(|group| groups.insert(&group.name))
+        && files
+            .iter()
+            .flat_map(|file| file.outputs.witnesses().chain(file.outputs.silent))
+            .all(|witness| heard.insert(witness))
+        && files.iter().flat_map(|file| &file.outputs.lvm.locks.groups).all(|group| groups.insert(&group.name))
 }
 
 impl<'a> Labels<'a> {
@@ -103,8 +106,8 @@ impl<'a> Labels<'a> {
             return Some(host);
         }
         let beside = &self.folders[folder.as_str()];
-        let tags = beside.iter().filter_map(|it| it.origin.tag.as_ref()).collect::<BTreeSet<_>>();
-        let explicit = beside.iter().filter(|it| it.origin.is_explicit).filter_map(|it| it.origin.tag.as_ref());
+        let tags = beside.iter().filter_map(|file| file.origin.tag.as_ref()).collect::<BTreeSet<_>>();
+        let explicit = beside.iter().filter(|file| file.origin.is_explicit).filter_map(|file| file.origin.tag.as_ref());
         let explicit = explicit.collect::<BTreeSet<_>>();
         let names_hosts = explicit.len() > 1 || tags.len() > 1 && tags.iter().any(is_daemon);
         if !names_hosts && may_be_one_host(beside) {
@@ -115,7 +118,7 @@ impl<'a> Labels<'a> {
             }
             return named.or_else(|| Some(if folder.is_empty() { "the host" } else { folder }.to_owned()));
         }
-        let alike = beside.iter().copied().filter(|it| it.origin.tag == *tag).collect::<Vec<_>>();
+        let alike = beside.iter().copied().filter(|file| file.origin.tag == *tag).collect::<Vec<_>>();
         match (may_be_one_host(&alike), tag) {
             // Nothing shows whether the tag names a host or a command.
             (true, _) if !file.origin.is_explicit && may_be_one_host(beside) => daemon(&alike),

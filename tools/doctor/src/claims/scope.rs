@@ -1,10 +1,13 @@
 //! Says what was compared, and what is missing for the question whether two hosts can write.
 
 use super::{Host, Table, is_group, labels};
+use crate::findings::Finding;
 use crate::status::names;
 use inputs::claims::{Claim, Witness};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
+
+const NO_ALL_CLEAR: &str = "these files cannot rule out that two hosts write to one disk";
 
 /// The limits of an answer.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
@@ -33,24 +36,43 @@ impl Scope {
         self.missing.is_empty() || self.is_static
     }
 
-    /// Returns the first line of an answer without a finding.
-    pub fn headline(&self) -> &'static str {
-        match self.can_clear() {
-            true => "Nothing is wrong in what was compared.\n",
-            false => "No finding, but these inputs cannot show whether two hosts can write.\n",
+    /// Returns the first line of an answer whose `findings` are only notes.
+    pub fn headline(&self, findings: &[Finding]) -> String {
+        let was_logged = |kinds: &[&str]| findings.iter().any(|finding| kinds.contains(&finding.kind));
+        let past = if was_logged(&["host-reset"]) {
+            "A host was reset earlier."
+        } else if was_logged(&explain::OF_A_LOSS) {
+            "A host lost its leases earlier."
+        } else if self.can_clear() {
+            return "Nothing is wrong in what was checked.\n".to_owned();
+        } else {
+            return format!("No problem was found, but {NO_ALL_CLEAR}.\n");
+        };
+        if self.can_clear() {
+            format!("{past} That is over, and nothing is wrong now in what was checked.\n")
+        } else {
+            format!("{past} No present problem was found, but {NO_ALL_CLEAR}.\n")
         }
     }
 
     /// Describes it for people.
     pub fn lines(&self) -> String {
         let parts = [
-            ("Compared", &self.compared),
-            ("Missing, to tell whether two hosts can write", &self.missing),
-            ("Searched only for lost leases and resets (name a log to have all of it judged)", &self.searched_logs),
-            ("Large logs, which are read only if you name them", &self.unread_logs),
+            ("doctor checked ", &self.compared),
+            ("Not tested. To rule out that two hosts write to one disk, this is missing: ", &self.missing),
+            (
+                "These logs were searched only for lost leases and resets (name a log to have all of it checked): ",
+                &self.searched_logs,
+            ),
+            ("These logs are large, and are read only if you name them: ", &self.unread_logs),
         ];
-        let parts = parts.into_iter().filter(|(_, items)| !items.is_empty());
-        parts.map(|(title, items)| [title, ": ", &items.join("; "), ".\n"].concat()).collect()
+        let mut text = String::new();
+        for (beginning, items) in parts {
+            if !items.is_empty() {
+                text += &format!("{beginning}{}.\n", items.join("; "));
+            }
+        }
+        text
     }
 }
 
@@ -59,7 +81,7 @@ impl Table<'_> {
     fn by_witnesses(&self, of: impl Fn(&Host<'_>) -> BTreeSet<Witness>) -> Vec<String> {
         let mut hosts = BTreeMap::<_, Vec<_>>::new();
         for host in &self.hosts {
-            let commands = of(host).iter().map(|it| format!("`{}`", it.command())).collect::<Vec<_>>();
+            let commands = of(host).iter().map(|witness| format!("`{}`", witness.command())).collect::<Vec<_>>();
             hosts.entry(commands.join(", ")).or_default().push(host);
         }
         hosts.remove("");
@@ -76,9 +98,14 @@ impl Table<'_> {
         if self.groups.is_empty() || !joined.iter().all(|lockspace| is_group(lockspace)) {
             needed.insert(Witness::Libvirt);
         }
-        let mut missing = match compared.is_empty() {
-            true => vec!["`sanlock client status -D` of each host, with `virsh list`, or with `lvmlockctl -i` and `dmsetup table`".to_owned()],
-            false => self.by_witnesses(|host| &(&needed - &host.heard) - &host.silent),
+        let mut missing = if compared.is_empty() {
+            vec![
+                "`sanlock client status -D` of each host, with `virsh list`, or with \
+                  `lvmlockctl -i` and `dmsetup table`"
+                    .to_owned(),
+            ]
+        } else {
+            self.by_witnesses(|host| &(&needed - &host.heard) - &host.silent)
         };
         let lacks_uuid = |group: &&str| {
             self.hosts
@@ -103,14 +130,19 @@ impl Table<'_> {
         if joined.is_empty() && !compared.is_empty() || !joined.iter().all(is_listed) {
             missing.push("`sanlock client host_status -D`, which lists the other hosts".to_owned());
         }
-        let mut absent = seen().filter(|it| it.timestamp != 0 && !self.hosts.iter().any(|host| host.is(it)));
+        let mut absent =
+            seen().filter(|listed| listed.timestamp != 0 && !self.hosts.iter().any(|host| host.is(listed)));
         if let Some(first) = absent.next().filter(|_| !compared.is_empty()) {
-            let others = absent.map(|it| it.host_id).filter(|id| *id != first.host_id).collect::<BTreeSet<_>>();
+            let others = absent.map(|listed| listed.host_id).filter(|id| *id != first.host_id).collect::<BTreeSet<_>>();
             let more = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
             missing.push(format!("the outputs of {}{more}", names::host(first)));
         }
-        if self.hosts.iter().any(|one| one.has_several_moments() || self.hosts.iter().any(|it| one.is_apart_from(it))) {
-            missing.push("outputs of one moment, for these are more than a minute apart".to_owned());
+        if self
+            .hosts
+            .iter()
+            .any(|one| one.has_several_moments() || self.hosts.iter().any(|other| one.is_apart_from(other)))
+        {
+            missing.push("outputs of one moment, because these are more than a minute apart".to_owned());
         }
         missing
             .extend(self.unassigned.iter().map(|file| format!("the host of {file} (give one folder for each host)")));

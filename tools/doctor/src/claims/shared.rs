@@ -9,9 +9,9 @@ use lease_core::printable::shown;
 use std::collections::BTreeMap;
 
 /// What to do about a volume that only one host may use.
-const KEEP_ONE: &str = "collect the outputs again. If it is still active on more than one host, and no live migration is under way, \
-    keep the host on which it belongs. If another host uses it, switch it off without a shutdown, which would write to \
-    the volume. Then check the volume's data";
+const KEEP_ONE: &str = "collect the outputs again. If it is still active on more than one host, and no live \
+    migration is under way, keep the host on which it belongs. If another host uses it, switch it off without a \
+    shutdown, which would write to the volume. Then check the volume's data";
 
 /// An active volume of one group.
 pub(super) struct Volume<'a> {
@@ -31,12 +31,13 @@ impl Volume<'_> {
     fn writers(&self) -> String {
         let (hosts, all) =
             (labels(self.hosts.iter().copied()), if self.hosts.len() == 2 { "Both" } else { "All of them" });
-        match self.is_of_one_moment() {
-            true => format!("it is active on {hosts}. {all} can write to it, and no lock prevents that"),
-            false => format!(
+        if self.is_of_one_moment() {
+            format!("it is active on {hosts}. {all} can write to it, and no lock prevents that")
+        } else {
+            format!(
                 "it is active on {hosts}, but the outputs are of different moments. If that is so at one moment, each \
                  can write to it, and no lock prevents that"
-            ),
+            )
         }
     }
 }
@@ -83,10 +84,8 @@ fn on_several_hosts(group: &str, volume: &Volume<'_>, purpose: &Purpose) -> Opti
     // Other programs name volumes by UUIDs, too.
     let is_certain = volume.is_of_one_moment() && *purpose != Purpose::CloudStackDisk;
     let what = format!("{writers}. {meaning}");
-    let finding = match is_certain {
-        true => Finding::wrong("two-writers", place, what),
-        false => Finding::open("two-writers", place, what),
-    };
+    let finding =
+        if is_certain { Finding::wrong("two-writers", place, what) } else { Finding::open("two-writers", place, what) };
     Some(finding.advise(KEEP_ONE))
 }
 
@@ -100,6 +99,6 @@ fn open_to_others(group: &str, volumes: &[Volume<'_>]) -> Option<Finding> {
         "Incus keeps the disks of VMs active in shared mode, here that of VM {vm}. So no lock keeps a second host from \
          writing to them"
     );
-    let advice = "`leaselab explain lvmcluster` says what follows from that";
+    let advice = "`leaselab explain lvmcluster` explains the risk, and how to avoid it";
     Some(Finding::note("vm-disks-shared", format!("volume group {group}"), what).advise(advice))
 }

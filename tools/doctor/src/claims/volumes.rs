@@ -10,8 +10,8 @@ use inputs::status::devices::Activity;
 use lease_core::printable::shown;
 use std::collections::BTreeMap;
 
-const AGAIN: &str = "collect `dmsetup table`, `lvmlockctl -i`, `sanlock client status -D` and `lvs -o +lv_uuid` of all hosts \
-                     again, at one moment";
+const AGAIN: &str = "collect `dmsetup table`, `lvmlockctl -i`, `sanlock client status -D` and `lvs -o +lv_uuid` of \
+    all hosts again, at one moment";
 
 /// Which lock a host has for a volume.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -27,7 +27,7 @@ impl<'a> Host<'a> {
     /// Returns its locks of volumes by UUID: those of sanlock, which are the ones that count, or else those of lvmlockd.
     /// `None`: neither has answered.
     fn volume_locks(&self, lockspace: &str) -> Option<BTreeMap<&'a str, Terms>> {
-        let witness = [Witness::Sanlock, Witness::Lvmlockd].into_iter().find(|it| self.heard.contains(it))?;
+        let witness = [Witness::Sanlock, Witness::Lvmlockd].into_iter().find(|witness| self.heard.contains(witness))?;
         let locks = self.leases(witness).filter(|(key, _)| key.0 == lockspace && is_volume_lock(*key));
         Some(locks.map(|((_, uuid), terms)| (uuid, terms)).collect())
     }
@@ -43,10 +43,11 @@ impl<'a> Host<'a> {
     pub(super) fn active(&self, table: &Table<'_>, lockspace: &str) -> BTreeMap<&'a str, bool> {
         // `lvs` calls a volume active even if its table fails all I/O.
         let best = if self.heard.contains(&Witness::Kernel) { Witness::Kernel } else { Witness::Lvs };
-        let usable =
-            self.devices(lockspace).filter(|it| it.0 == best && matches!(it.2, Activity::Active | Activity::Dependent));
+        let usable = self
+            .devices(lockspace)
+            .filter(|device| device.0 == best && matches!(device.2, Activity::Active | Activity::Dependent));
         let mut active = usable.map(|(_, name, _)| (name, true)).collect::<BTreeMap<_, _>>();
-        for (_, name, _) in self.devices(lockspace).filter(|it| it.2 == Activity::Dependent) {
+        for (_, name, _) in self.devices(lockspace).filter(|device| device.2 == Activity::Dependent) {
             active.entry(name).and_modify(|needs_lock| *needs_lock = false);
         }
         // The device of a partition has the name of its volume, and a number.
@@ -54,7 +55,7 @@ impl<'a> Host<'a> {
         for (name, needs_lock) in &mut active {
             let stem = name.trim_end_matches(|char: char| char.is_ascii_digit());
             let is_partition =
-                stem != *name && [stem, stem.trim_end_matches('p')].iter().any(|it| all.contains_key(it));
+                stem != *name && [stem, stem.trim_end_matches('p')].iter().any(|whole| all.contains_key(whole));
             *needs_lock &= !is_partition || table.uuid((lockspace, name)).is_some();
         }
         active
@@ -89,7 +90,8 @@ impl<'a> Table<'a> {
     /// Returns the UUID of a volume. `None`: `lvs` does not list it, or lists several with its name.
     pub(super) fn uuid(&self, (lockspace, name): Key<'_>) -> Option<&'a str> {
         let is_in_group = |of: Option<&str>| of.map_or(self.groups.len() == 1, |of| of == lockspace);
-        let mut named = self.volumes.iter().filter(|(_, it)| it.name == name && is_in_group(it.lockspace.as_deref()));
+        let mut named =
+            self.volumes.iter().filter(|(_, listed)| listed.name == name && is_in_group(listed.lockspace.as_deref()));
         named.next().filter(|_| named.next().is_none()).map(|(uuid, _)| *uuid)
     }
 }
@@ -109,7 +111,7 @@ pub(super) fn check(table: &Table<'_>, owned_twice: &[Key<'_>]) -> Vec<Finding> 
         });
         let members = members.collect::<Vec<_>>();
         let mut unreported = Vec::new();
-        for (name, needs_lock) in members.iter().flat_map(|it| &it.active).collect::<BTreeMap<_, _>>() {
+        for (name, needs_lock) in members.iter().flat_map(|member| &member.active).collect::<BTreeMap<_, _>>() {
             let key = (*lockspace, *name);
             let uuid = table.uuid(key).filter(|_| *needs_lock);
             let findings = check_volume(key, uuid, &members);
@@ -138,7 +140,8 @@ pub(super) fn check(table: &Table<'_>, owned_twice: &[Key<'_>]) -> Vec<Finding> 
 fn check_volume(key: Key<'_>, uuid: Option<&str>, members: &[Member<'_>]) -> Vec<Finding> {
     let is_active = |member: &&Member<'_>| member.active.contains_key(key.1);
     let has_lock = |member: &&Member<'_>| matches!(member.cover(uuid), Cover::MayBeShared | Cover::Exclusive);
-    let users = members.iter().filter(|it| is_active(it) || uuid.is_some() && has_lock(it)).collect::<Vec<_>>();
+    let users =
+        members.iter().filter(|member| is_active(member) || uuid.is_some() && has_lock(member)).collect::<Vec<_>>();
     let mut found = Vec::new();
     for Member { host, .. } in users.iter().filter(|member| member.cover(uuid) == Cover::Missing) {
         let mut what = "it is active without a lock, so nothing keeps another host from writing to it".to_owned();
@@ -188,7 +191,8 @@ fn check_locks(table: &Table<'_>, lockspace: &str, Member { host, active, locks 
     for uuid in locks.keys() {
         let name = table.volumes.get(uuid).map(|listed| listed.name.as_str());
         let may_be_it = |device: &str| name.map_or(device != "lvmlock", |name| name == device);
-        let states = host.devices(lockspace).filter(|it| may_be_it(it.1)).map(|it| it.2).collect::<Vec<_>>();
+        let states =
+            host.devices(lockspace).filter(|device| may_be_it(device.1)).map(|device| device.2).collect::<Vec<_>>();
         let is_shown = host.heard.contains(&Witness::Kernel) || name.is_some() && !states.is_empty();
         // A pool need not be listed as active while its volumes are.
         let may_be_pool = active.values().any(|needs_lock| !needs_lock);

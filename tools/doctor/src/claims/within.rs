@@ -5,8 +5,8 @@ use crate::findings::Finding;
 use crate::status::names;
 use inputs::claims::Witness::{Lvmlockd, Sanlock};
 
-const AGAIN: &str = "collect `lvmlockctl -i`, `sanlock client status -D` and `dmsetup table` of this host again, into one \
-                     folder, while no LVM command runs. If it stays so, activate none of these volumes on another host";
+const AGAIN: &str = "collect `lvmlockctl -i`, `sanlock client status -D` and `dmsetup table` of this host again, \
+    into one folder, while no LVM command runs. If it stays so, activate none of these volumes on another host";
 
 pub(super) fn check(table: &Table<'_>, host: &Host<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
@@ -24,16 +24,20 @@ pub(super) fn check(table: &Table<'_>, host: &Host<'_>) -> Vec<Finding> {
     let mut report = |kind, subject: String, what: &str| found.push(host.finding(kind, &subject, what).advise(AGAIN));
     let (joined, started) = (host.lockspaces(Sanlock), host.lockspaces(Lvmlockd));
     for lockspace in started.difference(&joined) {
-        let what = "lvmlockd has the group, but sanlock is not in its lockspace. No lock of the group is renewed, and a \
-                    lock start does nothing until the group is stopped";
+        let what = "lvmlockd has the group, but sanlock is not in its lockspace. No lock of the group is renewed, \
+            and a lock start does nothing until the group is stopped";
         report("group-without-lockspace", names::lockspace(lockspace), what);
     }
     for lockspace in joined.difference(&started).filter(|lockspace| is_group(lockspace)) {
-        let why = match host.silent.contains(&Lvmlockd) {
-            true if host.is_lvmlockd_down => "lvmlockd is dead: lvmlockctl cannot connect to it",
-            true => "`lvmlockctl -i` is empty: the group is not started, or lvmlockd hangs",
-            false if host.heard.contains(&Lvmlockd) => "the group is not started in lvmlockd",
-            false => continue,
+        let is_silent = host.silent.contains(&Lvmlockd);
+        let why = if is_silent && host.is_lvmlockd_down {
+            "lvmlockd is dead: lvmlockctl cannot connect to it"
+        } else if is_silent {
+            "`lvmlockctl -i` is empty: the group is not started, or lvmlockd hangs"
+        } else if host.heard.contains(&Lvmlockd) {
+            "the group is not started in lvmlockd"
+        } else {
+            continue;
         };
         report(
             "lockspace-without-group",
@@ -45,7 +49,8 @@ pub(super) fn check(table: &Table<'_>, host: &Host<'_>) -> Vec<Finding> {
         let (kind, what) = match host.held.get(&(Sanlock, key)) {
             None => (
                 "lock-without-lease",
-                "lvmlockd believes that it holds it, but sanlock has no such lease. Another host can activate the volume",
+                "lvmlockd believes that it holds it, but sanlock has no such lease. Another host can activate the \
+                 volume",
             ),
             Some(lease) if lease.shared != lock.shared => {
                 ("modes-differ", "lvmlockd and sanlock disagree on whether it is shared or exclusive")

@@ -13,12 +13,12 @@ use text::number::counted;
 
 /// What to do about anything that this program does not know.
 pub(super) const ASK_SANLOCK: &str =
-    "a newer sanlock may have written it. Leave it as it is, and ask that sanlock or a newer leaselab";
+    "a newer sanlock may have written it. Leave it as it is, and look at it with that sanlock or a newer leaselab";
 
 /// What to do if some hosts cannot read the leases that others create.
-pub(super) const UPGRADE: &str = "upgrade sanlock on all hosts. Until then, set `create_old_delta_disk_version = 3.4` and \
-                                  `create_old_paxos_disk_version = 6.4` in sanlock.conf of the upgraded hosts. That helps only leases \
-                                  that are created afterwards: use the others on upgraded hosts";
+pub(super) const UPGRADE: &str = "upgrade sanlock on all hosts. Until then, set `create_old_delta_disk_version = \
+    3.4` and `create_old_paxos_disk_version = 6.4` in sanlock.conf of the upgraded hosts. That helps only leases \
+    that are created afterwards: use the others on upgraded hosts";
 
 /// Reports unknown records. Those of one file that are unknown for the same reason become one finding.
 pub(super) fn check_unknown_records(disk: &Disk, found: &mut Vec<Finding>) {
@@ -81,11 +81,13 @@ pub(super) fn check_new_formats(disk: &Disk, found: &mut Vec<Finding>) {
             (Some(version), _) => note(format!("its host id leases have format {version}")),
             (None, Some(resources)) if host_ids.is_some() || old > 0 => {
                 let what = format!(
-                    "the cluster may be half upgraded: {resources}, which a host with sanlock 3 refuses (-224), beside records in \
-                     the old format"
+                    "the cluster may be half upgraded: {resources}, which a host with sanlock 3 refuses (-224), \
+                     beside records in the old format"
                 );
-                Finding::open("half-upgraded", place, what)
-                    .advise(format!("all is well if `sanlock version` says 5 or more on each host. Otherwise {UPGRADE}"))
+                Finding::open("half-upgraded", place, what).advise(format!(
+                    "all is well if `sanlock version` says 5 or more on each host. Otherwise \
+                        {UPGRADE}"
+                ))
             }
             (None, Some(resources)) => note(resources),
             (None, None) => continue,

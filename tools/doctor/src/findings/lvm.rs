@@ -29,8 +29,8 @@ pub(super) fn label(leader: &Leader) -> Option<String> {
 /// Returns the advice on how to repair a lock. `init` is the command of sanlock that does the same.
 pub(super) fn repair_advice(init: &str) -> String {
     format!(
-        "LVM 2.03.34 and newer write it anew if you repeat the failed command with `--lockopt repair`; with an older one: {init}. Before \
-         either, {UNUSED}"
+        "LVM 2.03.34 and newer write it anew if you repeat the failed command with `--lockopt repair`; with an \
+         older one: {init}. Before either, {UNUSED}"
     )
 }
 
@@ -42,7 +42,8 @@ pub(super) fn check_global_locks(disk: &Disk, found: &mut Vec<Finding>) {
     if groups.len() > 1 {
         let place = format!("volume groups {}", Vec::from_iter(groups).join(" and "));
         let what = "each has a global lock, so hosts may use different ones and not exclude each other";
-        let advice = "if the same hosts use these groups, keep the lock in one that all of them see, and disable it in each other one";
+        let advice = "if the same hosts use these groups, keep the lock in one that all of them see, and disable it \
+            in each other one";
         found.push(Finding::wrong("two-global-locks", place, what).advise(advice).by(&[&DISABLE_GLOBAL_LOCK]));
     }
 }

@@ -36,7 +36,7 @@ pub(super) fn check_volumes(disk: &Disk, found: &mut Vec<Finding>) {
                 let size =
                     if volume.length == u64::MAX { String::new() } else { format!(" in {} bytes", volume.length) };
                 Finding::open("no-lease", volume_name(volume), format!("expected leases, found only zeros{size}"))
-                    .advise("either no lease was ever here, or all are lost: ask what this volume is for")
+                    .advise("either no lease was ever here, or all are lost: find out what this volume is for")
             }
             Some(_) if is_blank && !volume.unknown_text.is_empty() => continue,
             Some(_) if is_blank => Finding::open(
@@ -45,7 +45,8 @@ pub(super) fn check_volumes(disk: &Disk, found: &mut Vec<Finding>) {
                 "expected leases, found the heading of `sanlock direct dump` alone",
             )
             .advise(
-                "it stops at the first area without a lease. With a size it goes on: sanlock direct dump PATH:0:SIZE",
+                "that command stops at the first area without a lease. Give it a size, so that it goes on: sanlock \
+                 direct dump PATH:0:SIZE",
             ),
             Some(unread) => {
                 let others = match unread {
@@ -54,7 +55,8 @@ pub(super) fn check_volumes(disk: &Disk, found: &mut Vec<Finding>) {
                     unread => format!(" ({unread} lines are something else)"),
                 };
                 let what = format!("it is the output of `sanlock direct dump`{others}, which shows no damage");
-                Finding::note("only-a-dump", volume_name(volume), what).advise("the disk itself tells more")
+                Finding::note("only-a-dump", volume_name(volume), what)
+                    .advise("give the disk itself to `leaselab doctor` for a full check")
             }
         });
     }
@@ -62,21 +64,23 @@ pub(super) fn check_volumes(disk: &Disk, found: &mut Vec<Finding>) {
 
 /// Reports what sanlock has said about the records in the output of `sanlock direct read_leader`.
 fn check_outcomes(volume: &Volume, found: &mut Vec<Finding>) {
-    const DISK: &str = "the disk itself tells more";
+    const DISK: &str = "give the disk itself to `leaselab doctor` for a full check";
     let place = volume_name(volume);
     for outcome in &volume.outcomes {
         let finding = match outcome {
             Outcome::Accepted => {
-                let what = "it is the output of `sanlock direct read_leader`, which shows no other sector, and no host that shares a lease";
+                let what = "it is the output of `sanlock direct read_leader`, which shows no other sector, and no \
+                    host that shares a lease";
                 Finding::note("only-a-leader", &place, what).advise(DISK)
             }
             Outcome::Damaged => {
                 Finding::wrong("damaged-record", &place, "the record is damaged: sanlock finds a wrong checksum (-229)")
-                    .advise("give the disk itself to the doctor before you change anything")
+                    .advise("give the disk itself to `leaselab doctor` before you change anything")
             }
             Outcome::TooNew(version) => {
                 let what = format!(
-                    "the cluster is half upgraded: the record has format {version}, and this host's sanlock is too old for it (-224)"
+                    "the cluster is half upgraded: the record has format {version}, and this host's sanlock is too \
+                     old for it (-224)"
                 );
                 Finding::wrong("half-upgraded", &place, what).advise(UPGRADE)
             }
@@ -123,18 +127,19 @@ pub(super) fn check_unknown_areas(disk: &Disk, found: &mut Vec<Finding>) {
         // Before version 3, oVirt kept the lease of its pool manager (SDM) at offset 0, in another format.
         let may_be_old_lease =
             first.offset == 0 && disk.resources.iter().any(|resource| resource.leader.resource_name.text() == b"SDM");
-        let what = format!("up to byte {end} there is no lockspace, no lease and no index, but something else");
-        let finding = match may_be_old_lease {
-            true => Finding::note("unknown-area", describe_place(disk, *first), what)
-                .advise("it may be the lease of an old oVirt version, which nothing uses today"),
+        let what = format!("the data up to byte {end} are no lockspace, no lease and no index");
+        let finding = if may_be_old_lease {
+            Finding::note("unknown-area", describe_place(disk, *first), what)
+                .advise("it may be the lease of an old oVirt version, which nothing uses today")
+        } else if disk.unknown_records().any(|(place, _)| place.volume == first.volume) {
             // An unknown format may have other kinds or sizes of areas.
-            false if disk.unknown_records().any(|(place, _)| place.volume == first.volume) => {
-                Finding::open("unknown-area", describe_place(disk, *first), what).advise(ASK_SANLOCK)
-            }
-            false => Finding::wrong("unknown-area", describe_place(disk, *first), what).advise(
-                "do not write to it: it may be a lease whose first records are damaged, or belong to something else. Find out what \
-                 uses these bytes, and keep a copy of them",
-            ),
+
+            Finding::open("unknown-area", describe_place(disk, *first), what).advise(ASK_SANLOCK)
+        } else {
+            Finding::wrong("unknown-area", describe_place(disk, *first), what).advise(
+                "do not write to it: it may be a lease whose first records are damaged, or belong to something \
+                 else. Find out what uses these bytes, and keep a copy of them",
+            )
         };
         found.push(finding);
         rest = &rest[count..];
@@ -161,7 +166,8 @@ pub(super) fn check_cut_areas(disk: &Disk, found: &mut Vec<Finding>) {
 }
 
 /// The advice for a file that ends too early.
-const COPY: &str = "what is before that was read. If this is a copy, copy the disk again. If it is the disk itself, no host can use what is cut";
+const COPY: &str = "leaselab checked the part before that. If this is a copy, copy the disk again. If it is the \
+    disk itself, no host can use the leases beyond its end";
 
 /// Describes where a file ends too early: inside which resource, index or lockspace, and how much of it is there.
 fn cut_finding(disk: &Disk, cut: &Cut) -> Finding {

@@ -19,10 +19,7 @@ pub(super) fn check_resource(disk: &Disk, resource: &Resource, found: &mut Vec<F
     }
     if !resource.intact {
         // The name in a damaged leader may be wrong, so add the offset. A label without a name already has it.
-        let place = match leader.resource_name.is_empty() {
-            true => place,
-            false => format!("{place} (byte {})", resource.offset),
-        };
+        let place = if leader.resource_name.is_empty() { place } else { format!("{place} (byte {})", resource.offset) };
         let newest = resource.blocks.iter().max_by_key(|(_, block)| block.lver);
         let last = newest.map_or(String::new(), |(id, block)| {
             format!("; the last version that a host began is {}, by host id {id}", block.lver)
@@ -58,7 +55,7 @@ pub(super) fn check_resource(disk: &Disk, resource: &Resource, found: &mut Vec<F
 fn recreate_advice(disk: &Disk, resource: &Resource) -> String {
     // A text shows neither the sizes of the area nor all of its users.
     if disk.volumes[resource.volume].unread_lines.is_some() {
-        return "Give the disk itself to the doctor before you change anything".to_owned();
+        return "Give the disk itself to `leaselab doctor` before you change anything".to_owned();
     }
     if is_indexed(disk, resource) {
         return "While its VM is shut down, take the lease away from the VM and give it a new one".to_owned();
@@ -77,13 +74,16 @@ fn recreate_advice(disk: &Disk, resource: &Resource) -> String {
 fn damaged_block(disk: &Disk, resource: &Resource, id: HostId, place: &str) -> Finding {
     if let Some(other) = disk.lvb_in_block(resource, id) {
         let what = format!("the data of {} lie in it, where the block of host id {id} belongs", label(disk, other));
-        let advice = "sanlock writes such data 2002 sectors after the start of a lease, which with these sizes is inside another one. No \
-                      host can acquire that one any more (-214)";
+        let advice = "sanlock writes such data 2002 sectors after the start of a lease, which with these sizes is \
+            inside another one. No host can acquire that one any more (-214)";
         return Finding::wrong("damaged-by-lvb", place, what)
             .advise(format!("{advice}. {}", recreate_advice(disk, resource)));
     }
     Finding::wrong("damaged-block", place, format!("the block of host id {id} is damaged"))
-        .advise("3.8.5 takes it for empty, and with it a vote that may have decided; an acquire may be refused (-214)")
+        .advise(
+            "sanlock 3.8.5 treats the block as empty, and so misses a vote in it that may have decided who owns \
+            the lease. A host that asks for the lease may be refused (-214)",
+        )
         .shown_by("leaselab simulate damaged-block --profile sanlock_3_8_5")
 }
 
@@ -104,13 +104,19 @@ fn check_block_version(resource: &Resource, id: HostId, block: &HostBlock, place
     }
     let what = format!("host id {id} began version {}, and the leader says version {version}", block.lver);
     // A ballot for the next version is normal. If a block is further ahead, the leader has fallen back.
-    found.push(match block.lver == version.next() {
-        true => Finding::note("block-ahead", place, what)
-            .advise("a host is acquiring it, or was cut short: the next acquire finishes that"),
-        false => Finding::wrong("block-ahead", place, what)
-            .advise("the leader is older than the blocks: a late write, or a disk that was rolled back. 3.8.5 believes the leader, \
-                     and two hosts can own the lease: stop what uses it before you let another host acquire it")
-            .shown_by("leaselab simulate late-leader-write --profile sanlock_3_8_5"),
+    found.push(if block.lver == version.next() {
+        Finding::note("block-ahead", place, what).advise(
+            "nothing needs to be done. A host is acquiring it, or was interrupted, and the next host that \
+                asks for it finishes that",
+        )
+    } else {
+        Finding::wrong("block-ahead", place, what)
+            .advise(
+                "the leader is older than the votes of the hosts, because a write came late or the disk was \
+                rolled back. sanlock 3.8.5 believes the leader, and two hosts can own the lease: stop what uses it \
+                before you let another host acquire it",
+            )
+            .shown_by("leaselab simulate late-leader-write --profile sanlock_3_8_5")
     });
 }
 
@@ -125,12 +131,12 @@ fn check_shared_mark(
 ) {
     if block.mode.shared() && disk.is_over(&resource.leader.space_name, id, block.mode.generation) {
         let what = format!(
-            "host id {id} shares it, but that instance of the host is gone (generation {})",
+            "host id {id} shares it, but that host has since left or joined again (it had generation {})",
             block.mode.generation
         );
         found.push(
             Finding::note("shared-mark-of-the-dead", place, what)
-                .advise("the next host that acquires it for itself takes the mark away; nothing is to be done"),
+                .advise("nothing needs to be done: the next host that acquires it exclusively clears this entry"),
         );
     }
 }
@@ -141,7 +147,9 @@ fn check_owner(disk: &Disk, resource: &Resource, place: &str, found: &mut Vec<Fi
     let space = &resource.leader.space_name;
     if let Holders::Released(id, _) = holders(disk, resource) {
         let what = format!("host id {id} has released it, and the leader does not say so yet");
-        found.push(Finding::note("released", place, what).advise("the next host that asks gets it"));
+        found.push(
+            Finding::note("released", place, what).advise("nothing needs to be done: the next host that asks gets it"),
+        );
         return;
     }
     let is_dumped =
@@ -167,7 +175,7 @@ fn check_owner(disk: &Disk, resource: &Resource, place: &str, found: &mut Vec<Fi
                 "its owner was host id {id} in generation {generation}, and that host is in generation {} now",
                 lease.owner_generation
             );
-            let advice = "the owner is gone for good: another host gets it at once";
+            let advice = "that host has joined again since, and no longer owns the lease: another host gets it at once";
             found.push(
                 Finding::note("owner-is-over", place, what)
                     .advise(advice)
@@ -180,12 +188,15 @@ fn check_owner(disk: &Disk, resource: &Resource, place: &str, found: &mut Vec<Fi
                 lease.owner_generation
             );
             found.push(Finding::open("generation-went-back", place, what).advise(
-                "the host id was formatted or restored since. An acquire may be refused (-248). Find out whether the owner still runs",
+                "the host id was formatted or restored since. An acquire may be refused (-248). Find out whether \
+                 the owner still runs",
             ));
         }
         Some(lease) if lease.timestamp.is_free() => {
             let what = format!("its owner, host id {id} ({}), has left the lockspace", lease.owner_name.shown());
-            found.push(Finding::note("owner-left", place, what).advise("another host gets it at once"));
+            found.push(
+                Finding::note("owner-left", place, what).advise("the lease is free: another host gets it at once"),
+            );
         }
         _ => {}
     }
@@ -220,14 +231,16 @@ pub(super) fn check_duplicates(disk: &Disk, found: &mut Vec<Finding>) {
         let finding = Finding::wrong("one-resource-twice", place.clone(), what.clone());
         found.push(match (of_volumes, resources.iter().filter(|resource| is_held(resource)).count()) {
             (true, ..=1) => Finding::note("old-volume-lease", place, what).advise(
-                "vdsm leaves the lease of a deleted volume behind, and uses only the slot of the volume's metadata. Nothing is to be done",
+                "vdsm leaves the lease of a deleted volume behind, and uses only the slot of the volume's metadata. \
+                 Nothing needs to be done",
             ),
             (true, _) => finding.advise(
-                "it is held at both, and these holders do not exclude each other. The volume's tag MD_n names the right slot, 100 + n",
+                "it is held at both, and these holders do not exclude each other. The volume's tag MD_n names the \
+                 right slot, 100 + n",
             ),
             (false, _) => finding.advise(format!(
-                "hosts that use different places do not exclude each other: find out which one the manager knows. Before you clear the other, \
-                 {UNUSED}"
+                "hosts that use different places do not exclude each other: find out which one the program that \
+                 manages the lease uses. Before you clear the other, {UNUSED}"
             )),
         });
     }

@@ -9,7 +9,8 @@ use lease_core::format::{Name, XleasesFault, XleasesRecord};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How to rebuild an index safely.
-const REBUILD: &str = "shut down the VMs that have a lease here, put the storage domain into maintenance, and run `vdsm-tool rebuild-xleases`";
+const REBUILD: &str = "shut down the VMs that have a lease here, put the storage domain into maintenance, and run \
+    `vdsm-tool rebuild-xleases`";
 
 /// The content of the slot that belongs to a record.
 #[derive(Clone, Copy)]
@@ -67,7 +68,7 @@ fn check_header(volume: &Xleases, records: &[(&XleasesRecord, Slot<'_>)], found:
         records.iter().filter(|(_, slot)| matches!(slot, Slot::Lease(_) | Slot::Damaged | Slot::Unknown)).count();
     match volume.index.header {
         Err(XleasesFault::Version) => {
-            let advice = "a newer vdsm may have written it. Leave it as it is, and ask that vdsm";
+            let advice = "a newer vdsm may have written it. Leave it as it is, and look at it with that vdsm";
             found.push(Finding::open("unknown-format", PLACE, "it has an unknown version").advise(advice));
             true
         }
@@ -79,29 +80,30 @@ fn check_header(volume: &Xleases, records: &[(&XleasesRecord, Slot<'_>)], found:
                 XleasesFault::Time => "time",
             };
             let what = format!(
-                "its first sector is damaged ({field}), so oVirt can neither start a VM with a lease here nor create or remove leases. \
-                 Its records name {named} leases"
+                "its first sector is damaged ({field}), so oVirt can neither start a VM with a lease here nor \
+                 create or remove leases. Its records name {named} leases"
             );
-            let advice = "VMs that run keep their leases. Do not format the index while one does: that forgets which VM has which lease. Keep \
-                          a copy of the volume. Once these VMs are shut down and the storage domain is in maintenance, run `vdsm-tool \
-                          format-xleases`, and give each VM its lease again";
+            let advice = "VMs that run keep their leases. Do not format the index while one does: that forgets \
+                which VM has which lease. Keep a copy of the volume. Once these VMs are shut down and the storage \
+                domain is in maintenance, run `vdsm-tool format-xleases`, and give each VM its lease again";
             found.push(Finding::wrong("xleases-unreadable", PLACE, what).advise(advice));
             false
         }
         // A format empties the records, but leaves the leases in their slots.
         Ok(header) if header.updating && named == 0 && left > 0 => {
             let what = format!(
-                "it is being formatted, or that was stopped half-way: its records are empty, and {left} leases are still in their slots"
+                "it is being formatted, or that was stopped half-way: its records are empty, and {left} leases are \
+                 still in their slots"
             );
-            let advice = "do not rebuild it while a VM uses one of these leases: a rebuild clears them all. Keep a copy of the volume. \
-                          Once these VMs are shut down and the storage domain is in maintenance, run `vdsm-tool rebuild-xleases`, and \
-                          give each VM its lease again";
+            let advice = "do not rebuild it while a VM uses one of these leases: a rebuild clears them all. Keep a \
+                copy of the volume. Once these VMs are shut down and the storage domain is in maintenance, run \
+                `vdsm-tool rebuild-xleases`, and give each VM its lease again";
             found.push(Finding::wrong("xleases-formatting", PLACE, what).advise(advice));
             true
         }
         Ok(header) if header.updating => {
-            let what = "it is being rebuilt, or that was stopped half-way. Until it is complete, oVirt can neither start a VM with a lease \
-                        here nor create or remove leases";
+            let what = "it is being rebuilt, or that was stopped half-way. Until it is complete, oVirt can neither \
+                start a VM with a lease here nor create or remove leases";
             found.push(
                 Finding::wrong("xleases-updating", PLACE, what)
                     .advise(format!("look again in a minute. If it stays so: {REBUILD}")),
@@ -147,7 +149,7 @@ fn check_record(
             Finding::wrong("xleases-damaged-record", place, what).advise(advice)
         }
         (XleasesRecord::Lease { name, updating: true, .. }, _) => {
-            let what = "an old vdsm was stopped while it created or removed it, so oVirt takes it for missing";
+            let what = "an old vdsm was stopped while it created or removed it, so oVirt treats it as missing";
             Finding::wrong("vm-lease-unfinished", format!("VM lease {}", name.shown()), what)
                 .advise("while its VM is shut down, take the lease away from the VM and give it a new one")
         }
@@ -181,8 +183,15 @@ fn unindexed_lease(disk: &Disk, resource: &Resource) -> Finding {
             place,
             format!("it was removed from the index while host id {id} holds it"),
         )
-        .advise("the next VM lease that oVirt creates in this storage domain takes its slot: shut its VM down before you create one"),
-        None => Finding::note("vm-lease-without-record", place, "it is left over: creating or removing it was stopped half-way")
-            .advise("nothing is to be done: the next VM lease that oVirt creates takes its slot"),
+        .advise(
+            "the next VM lease that oVirt creates in this storage domain takes its slot: shut its VM down \
+            before you create one",
+        ),
+        None => Finding::note(
+            "vm-lease-without-record",
+            place,
+            "it is left over: creating or removing it was stopped half-way",
+        )
+        .advise("nothing needs to be done: the next VM lease that oVirt creates takes its slot"),
     }
 }

@@ -51,9 +51,10 @@ impl Device {
 fn configured_devices(multipath: &Multipath) -> Vec<&Device> {
     let (table, other) = multipath.devices.iter().partition::<Vec<_>, _>(|device| device.is_of_table());
     let has_copy_of_table = 2 * table.len() >= ARRAYS.len();
-    match has_copy_of_table {
-        true => other.into_iter().filter(|device| device.values.retry.is_some()).collect(),
-        false => multipath.devices.iter().collect(),
+    if has_copy_of_table {
+        other.into_iter().filter(|device| device.values.retry.is_some()).collect()
+    } else {
+        multipath.devices.iter().collect()
     }
 }
 
@@ -106,7 +107,8 @@ impl QueueChecker<'_> {
     fn advice(&self) -> String {
         let most = self.most_retries();
         format!(
-            "set no_path_retry to at most {most} in \"overrides\", which counts for all arrays (leaselab tune says more)"
+            "set no_path_retry to at most {most} in \"overrides\", which counts for all arrays. `leaselab tune` \
+             finds the values for the outages that you expect"
         )
     }
 
@@ -124,9 +126,10 @@ impl QueueChecker<'_> {
             self.setting.survives(),
             self.setting.io_timeout
         );
-        let finding = match self.setting.io_timeout > USUAL_IO_TIMEOUT {
-            true => Finding::wrong("queue-too-short", located.place.clone(), what),
-            false => Finding::note("queue-too-short", located.place.clone(), what),
+        let finding = if self.setting.io_timeout > USUAL_IO_TIMEOUT {
+            Finding::wrong("queue-too-short", located.place.clone(), what)
+        } else {
+            Finding::note("queue-too-short", located.place.clone(), what)
         };
         self.found.push(finding.advise(format!(
             "no_path_retry {} fits this io_timeout and polling_interval {}. In \"overrides\" it counts for all arrays, \
@@ -144,9 +147,10 @@ impl QueueChecker<'_> {
         }
         let seconds = self.queued_seconds(located.value);
         // A year or more is as bad as for ever. `resets` is the probability that a long outage resets the host.
-        let (queued, resets) = match seconds < YEAR {
-            true => (format!("{seconds:.0} s"), self.setting.resets(seconds)),
-            false => ("ever".to_owned(), 1.0),
+        let (queued, resets) = if seconds < YEAR {
+            (format!("{seconds:.0} s"), self.setting.resets(seconds))
+        } else {
+            ("ever".to_owned(), 1.0)
         };
         let percent = (resets * 100.0) as u32;
         let makes = match percent {
@@ -155,8 +159,8 @@ impl QueueChecker<'_> {
             percent => format!("makes, {percent} times in 100,"),
         };
         let what = format!(
-            "{which}: when all paths are down, storage is queued for {queued}, and an outage of more than {:.0} s {makes} the \
-             watchdog reset the host (io_timeout {})",
+            "{which}: when all paths are down, I/O is queued for {queued}, and an outage of more than {:.0} s \
+             {makes} the watchdog reset the host (io_timeout {})",
             self.setting.longest_queue(),
             self.setting.io_timeout
         );
@@ -227,8 +231,8 @@ impl QueueChecker<'_> {
     fn check_map(&mut self, which: &str, located: &Located<Retry>) {
         self.check_retry(which, located);
         let advice = format!(
-            "set no_path_retry to at most {} in this section: \"overrides\" does not change it. But if the host boots from \
-             this disk, and no VM or lease is on it, keep \"queue\". More: `leaselab explain {}`",
+            "set no_path_retry to at most {} in this section: \"overrides\" does not change it. But if the host \
+             boots from this disk, and no VM or lease is on it, keep \"queue\". More: `leaselab explain {}`",
             self.most_retries(),
             BOOT_DISK_RETRY.name
         );
@@ -247,8 +251,8 @@ impl QueueChecker<'_> {
             let retry = effective_retry(sections.map(|map| &map.values).chain([&multipath.overrides]));
             if retry.is_some_and(|located| located.value != Retry::Queue) {
                 let what = format!(
-                    "vdsm leaves the disk {} to the host, but multipath does not queue its I/O for ever. If the host boots \
-                     from it, a long outage breaks its root file system",
+                    "vdsm leaves the disk {} to the host, but multipath does not queue its I/O for ever. If the \
+                     host boots from it, a long outage breaks its root file system",
                     shown(wwid)
                 );
                 let advice = format!(
@@ -275,8 +279,8 @@ impl QueueChecker<'_> {
         let well_known = for_ever.iter().find(|(vendor, _, _)| *vendor == "NETAPP");
         let Some((vendor, product, _)) = well_known.or(for_ever.first()) else { return };
         let what = format!(
-            "multipath has settings of its own for many arrays, which \"defaults\" do not change: {} kinds queue for ever, such \
-             as {} {}, and {} for too long",
+            "multipath has settings of its own for many arrays, which \"defaults\" do not change: {} kinds queue \
+             for ever, such as {} {}, and {} for too long",
             for_ever.len(),
             example(vendor),
             example(product),
@@ -300,7 +304,7 @@ fn own_retry_setting(own: &[&Values], before: &[&Values], after: &[&Values]) -> 
     own.iter().any(|values| is_its_source(&values)).then_some(located)
 }
 
-/// Returns a finding for each array whose storage is queued for longer than a client may take to die. Also reports
+/// Returns a finding for each array whose I/O is queued for longer than a client may take to die. Also reports
 /// settings that multipath ignores, and a line with which multipathd does not start.
 pub(super) fn check_queueing(multipath: &Multipath, setting: Setting, own_disks: &OwnDisks) -> Vec<Finding> {
     let (devices, interval) = (configured_devices(multipath), multipath.interval());

@@ -218,12 +218,11 @@ fn merged(mut in_effect: Vec<Finding>, of_files: Vec<Finding>, is_complete: bool
         if is_known || is_complete && finding.weight == Weight::Note && finding.kind != "setting-ignored" {
             continue;
         }
-        others.push(match is_complete && !["daemon-does-not-start", "setting-ignored"].contains(&finding.kind) {
-            true => {
-                let what = format!("not in effect now, but when the host next reads this file: {}", finding.what);
-                Finding { weight: Weight::Note, what, ..finding }
-            }
-            false => finding,
+        others.push(if is_complete && !["daemon-does-not-start", "setting-ignored"].contains(&finding.kind) {
+            let what = format!("not in effect now, but when the host next reads this file: {}", finding.what);
+            Finding { weight: Weight::Note, what, ..finding }
+        } else {
+            finding
         });
     }
     in_effect.extend(others);

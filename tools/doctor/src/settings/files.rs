@@ -192,7 +192,7 @@ impl Folder {
 
     /// Adds a finding that a file or folder exists, but was not checked.
     fn report_unreadable(&mut self, path: &Path, why: &str) {
-        let finding = Finding::open("unreadable-file", name_of(path), format!("this file is not judged: {why}"));
+        let finding = Finding::open("unreadable-file", name_of(path), format!("this file was not checked: {why}"));
         self.unreadable.push(finding.advise("read it as root, or from a copy"));
     }
 

@@ -72,10 +72,10 @@ impl<'a> Reader<'a> {
             let mut items = Vec::new();
             loop {
                 self.skip(&[' ', '\t', '\r', '\n', ',']);
-                match self.rest.starts_with(']') {
-                    true => break,
-                    false => items.push(self.parse_value()?),
+                if self.rest.starts_with(']') {
+                    break;
                 }
+                items.push(self.parse_value()?);
             }
             self.take(1);
             return Ok(items.join(", "));
@@ -194,9 +194,10 @@ impl Libvirt {
         let place = |name: &str| last_entry(entries, name).map(|entry| file.line(entry.line));
         let automatic = number("auto_disk_leases").is_some_and(|value| value != 0);
         if let Some((seconds, place)) = number("io_timeout").filter(|seconds| *seconds > 0).zip(place("io_timeout")) {
-            match automatic {
-                true => self.io_timeout = Some(Stated { setting: &LIBVIRT_IO_TIMEOUT, seconds: seconds.into(), place }),
-                false => self.found.push(ignored_io_timeout(seconds, place, managed)),
+            if automatic {
+                self.io_timeout = Some(Stated { setting: &LIBVIRT_IO_TIMEOUT, seconds: seconds.into(), place });
+            } else {
+                self.found.push(ignored_io_timeout(seconds, place, managed));
             }
         }
         // A missing host id counts as 0, which is invalid.
@@ -206,7 +207,9 @@ impl Libvirt {
             let place = place("host_id").or_else(|| place("auto_disk_leases")).unwrap_or_default();
             let what =
                 "auto_disk_leases needs a host_id from 1 to 2000, another one on each host: without it no VM starts";
-            self.found.push(Finding::wrong("no-host-id", place, what).advise("set host_id"));
+            self.found.push(
+                Finding::wrong("no-host-id", place, what).advise("set host_id to a number that no other host has"),
+            );
         }
         // By default, libvirt requires a lease unless it creates the leases itself.
         let required = number("require_lease_for_disks").map_or(!automatic, |value| value != 0);
@@ -228,13 +231,14 @@ fn ignored_io_timeout(seconds: u32, place: String, managed: bool) -> Finding {
         LIBVIRT_IO_TIMEOUT.line(seconds),
         LIBVIRT_AUTO_DISK_LEASES.line(1)
     );
-    let advice = match managed {
-        true => format!("with oVirt, the io_timeout belongs under {}", VDSM_IO_TIMEOUT.place),
-        false => format!(
+    let advice = if managed {
+        format!("with oVirt, the io_timeout belongs under {}", VDSM_IO_TIMEOUT.place)
+    } else {
+        format!(
             "join with `sanlock client {}`. Without the output of `sanlock client status -D`, sanlock's own io_timeout \
              is assumed",
             ADD_LOCKSPACE_IO_TIMEOUT.line(seconds)
-        ),
+        )
     };
     Finding::note("setting-ignored", place, what).advise(advice)
 }

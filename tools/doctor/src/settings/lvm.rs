@@ -47,7 +47,9 @@ impl Lvm {
             lvm.host_id = u64::try_from(atoi(&value)).ok().filter(|id| (1..=2_000).contains(id));
             if lvm.host_id.is_none() {
                 let what = "lvmlockd needs a host_id from 1 to 2000: without it no shared volume group starts";
-                lvm.found.push(Finding::wrong("no-host-id", place, what).advise("set another one on each host"));
+                lvm.found.push(
+                    Finding::wrong("no-host-id", place, what).advise("give each host its own host_id in that range"),
+                );
             }
         }
         files.extend(service.files);

@@ -161,8 +161,8 @@ impl Configuration {
         // Each Linux host has an fstab. So an fstab alone does not show that the host uses leases.
         let has_lease_files = all.files > 0 || !files.unreadable.is_empty();
         if !has_lease_files && !has_problem {
-            let expected = "expected the configuration of a host (multipath.conf, sanlock/sanlock.conf, default/sanlock, \
-                            vdsm/vdsm.conf or libvirt/qemu.conf)";
+            let expected = "expected the configuration of a host (multipath.conf, sanlock/sanlock.conf, \
+                default/sanlock, vdsm/vdsm.conf or libvirt/qemu.conf)";
             return Err(NoSettings(format!("{}: {expected}, found none of these files", name_of(folder))));
         }
         all.read = [multipath_files, sanlock_files, vdsm_files, libvirt_files, lvm_files, hosted_files].concat();
@@ -202,12 +202,12 @@ impl Configuration {
     /// States in one line what was read, and what was not.
     pub fn extent(&self) -> String {
         let mut extent = match self.files {
-            0 => "Read no file".to_owned(),
-            1 => format!("Read 1 file: {}", self.read.concat()),
-            files => format!("Read {files} files: {}", self.read.join(", ")),
+            0 => "doctor read no file".to_owned(),
+            1 => format!("doctor read 1 file: {}", self.read.concat()),
+            files => format!("doctor read {files} files: {}", self.read.join(", ")),
         };
         if !self.missing.is_empty() {
-            extent = format!("{extent}; not there: {}", self.missing.join(", "));
+            extent = format!("{extent}. It did not find {}", self.missing.join(", "));
         }
         extent + "."
     }
@@ -234,7 +234,7 @@ impl Configuration {
             // multipath skips bytes that are not ASCII, so a byte-order mark does not matter.
             if let Some(how) = file.oddity.filter(|how| program != "multipath" || !how.contains("mark")) {
                 let what = format!(
-                    "this file {how}, and {program} does not read it so. It was judged as if it were plain text"
+                    "this file {how}, and {program} does not read it so. leaselab checked it as if it were plain text"
                 );
                 let advice = "if this is no copy, save it as UTF-8 without a byte-order mark";
                 self.of_lines.push(Finding::note("other-encoding", name_of(&file.path), what).advise(advice));
@@ -269,11 +269,12 @@ impl Configuration {
             let more = folder.read_all(&[other], ".conf");
             self.storage.multipaths.push(merged_with(&more));
             let what = format!(
-                "config_dir: multipath before version 0.9 reads drop-in files from {} only, later versions from {DROP_INS} only",
+                "config_dir: multipath before version 0.9 reads drop-in files from {} only, later versions from \
+                 {DROP_INS} only",
                 shown(other)
             );
             let place = main.as_ref().map_or_else(String::new, |file| name_of(&file.path));
-            let advice = "both were judged; keep the files in /etc/multipath/conf.d";
+            let advice = "leaselab checked both folders. Keep the files in /etc/multipath/conf.d";
             self.of_lines.push(Finding::note("config-dir", place, what).advise(advice));
             drop_ins.extend(more);
         }

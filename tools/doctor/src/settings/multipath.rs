@@ -276,7 +276,8 @@ impl Multipath {
             } else if let (Some((_, inside)), Some(_)) = (open_sections.last(), section(None, name)) {
                 // This section can only begin at the top level, but another one is still open.
                 let why = format!(
-                    "it begins inside \"{inside}\", and its settings count there; a line with \"}}\" is missing before it"
+                    "it begins inside \"{inside}\", and its settings count there; a line with \"}}\" is missing \
+                     before it"
                 );
                 self.ignored.push(Ignored { place, setting: name.clone(), why });
             } else {
@@ -379,9 +380,10 @@ impl Multipath {
             }
         };
         if let Some(device) = self.devices.pop_if(|device| device.vendor.is_none() || device.product.is_none()) {
-            match device.is_for_all {
-                true => self.all_devices = device.values.retry.or(self.all_devices.take()),
-                false => note_dropped(device.values, "vendor or no product"),
+            if device.is_for_all {
+                self.all_devices = device.values.retry.or(self.all_devices.take());
+            } else {
+                note_dropped(device.values, "vendor or no product");
             }
         }
         if let Some(map) = self.maps.pop_if(|map| map.wwid.is_none()) {

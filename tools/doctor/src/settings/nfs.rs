@@ -107,15 +107,16 @@ impl Mount {
     /// defeats the purpose of a raised one.
     fn fails_early(&self, seconds: f64, setting: Setting) -> Finding {
         let what = format!(
-            "{}: the mount is soft, so I/O can fail after {seconds} s, although the leases survive {:.0} s (io_timeout {}). \
-             VMs then pause",
+            "{}: the mount is soft, so I/O can fail after {seconds} s, although the leases survive {:.0} s \
+             (io_timeout {}). VMs then pause",
             shown(&self.point),
             setting.survives(),
             setting.io_timeout
         );
-        match setting.io_timeout > USUAL_IO_TIMEOUT {
-            true => Finding::wrong("nfs-fails-early", &self.place, what),
-            false => Finding::note("nfs-fails-early", &self.place, what),
+        if setting.io_timeout > USUAL_IO_TIMEOUT {
+            Finding::wrong("nfs-fails-early", &self.place, what)
+        } else {
+            Finding::note("nfs-fails-early", &self.place, what)
         }
     }
 
@@ -124,8 +125,8 @@ impl Mount {
     fn waits_long(&self, seconds: Option<f64>, setting: Setting) -> Finding {
         let waits = seconds.map_or("for ever".to_owned(), |seconds| format!("for {seconds} s"));
         let what = format!(
-            "{}: I/O waits {waits}. If a VM with a lease has its disk there, an outage of more than {:.0} s can make the \
-             watchdog reset the host (io_timeout {})",
+            "{}: I/O waits {waits}. If a VM with a lease has its disk there, an outage of more than {:.0} s can \
+             make the watchdog reset the host (io_timeout {})",
             shown(&self.point),
             setting.longest_queue(),
             setting.io_timeout

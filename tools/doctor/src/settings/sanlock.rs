@@ -109,9 +109,10 @@ impl Sanlock {
                     self.found.push(Finding::open("unknown-setting", file.line(number), what).advise(advice));
                 }
                 // Other lines only show whether this is a sanlock.conf at all.
-                match bare.contains('=') {
-                    true => setting_lines += 1,
-                    false => first_bad_line = first_bad_line.or(Some((number, bare))),
+                if bare.contains('=') {
+                    setting_lines += 1;
+                } else {
+                    first_bad_line = first_bad_line.or(Some((number, bare)));
                 }
                 continue;
             };
@@ -166,8 +167,8 @@ impl Sanlock {
                     _ => "",
                 };
                 let what = format!(
-                    "sanlock does not start with the option \"{}\": it expects options of one letter, each with a value \
-                     after a space{hint}",
+                    "sanlock does not start with the option \"{}\": it expects options of one letter, each with a \
+                     value after a space{hint}",
                     shown(option)
                 );
                 let finding = Finding::wrong("daemon-does-not-start", place.clone(), what);
@@ -245,16 +246,14 @@ impl Sanlock {
         let watchdog_off = self.last_setting("use_watchdog").filter(|setting| atoi(&setting.value) == 0);
         if let Some(setting) = watchdog_off {
             let is_number = setting.value.starts_with(|char: char| char.is_ascii_digit() || "\"'+-".contains(char));
-            let read_as = match is_number {
-                true => String::new(),
-                false => format!(" (it reads \"{}\" as 0)", shown(&setting.value)),
-            };
+            let read_as =
+                if is_number { String::new() } else { format!(" (it reads \"{}\" as 0)", shown(&setting.value)) };
             let what = format!(
-                "sanlock runs without a watchdog{read_as}: no host that hangs is ever reset, and two hosts can own one lease \
-                 when it goes on"
+                "sanlock runs without a watchdog{read_as}: no host that hangs is ever reset, and two hosts can own \
+                 one lease when it goes on"
             );
-            let advice = "let wdmd run, with the module softdog if there is no watchdog device; then take away \"-w 0\" or \
-                          use_watchdog = 0, and restart sanlock while the host is in maintenance";
+            let advice = "let wdmd run, with the module softdog if there is no watchdog device; then take away \
+                \"-w 0\" or use_watchdog = 0, and restart sanlock while the host is in maintenance";
             found.push(
                 Finding::wrong("no-watchdog", setting.place.clone(), what)
                     .advise(advice)

@@ -134,7 +134,7 @@ impl Vdsm {
     pub(super) fn findings(self) -> Vec<Finding> {
         let mut found = Vec::from_iter(self.check_interval());
         if let Some((_, place)) = self.own_nfs_timeouts() {
-            let what = "vdsm ignores nfs_mount_options if the manager sends a version of NFS, as it does by default";
+            let what = "vdsm ignores nfs_mount_options if the engine sends a version of NFS, as it does by default";
             let advice = format!("set the timeouts in {}. {}", OVIRT_TIMEO.place, OVIRT_TIMEO.shown_by);
             found.push(Finding::note("setting-ignored", place, what).advise(advice.trim_end_matches('.')));
         }

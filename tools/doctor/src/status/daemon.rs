@@ -9,6 +9,9 @@ use lease_core::printable::shown;
 /// The newest release of sanlock whose output this program knows, as major and minor version.
 const NEWEST: (u64, u64) = (5, 1);
 
+/// The kind of the warning about a restart, which each daemon gets.
+pub(crate) const RESTART_NOTE: &str = "daemon-restart";
+
 /// Returns the value of a key. `None`: the key is missing, or is no number.
 pub(crate) fn number(keys: &Keys, key: &str) -> Option<u64> {
     keys.get(key)?.parse().ok()
@@ -33,7 +36,10 @@ pub(super) fn check_settings(place: &str, status: &Status) -> Vec<Finding> {
     if number(daemon, "use_watchdog") == Some(0) {
         found.push(
             Finding::wrong("no-watchdog", place, "it runs without a watchdog (use_watchdog = 0)")
-                .advise("a host that hangs is not reset, and two hosts can own one lease when it goes on")
+                .advise(
+                    "a host that hangs is not reset, and two hosts can own one lease when it goes on. `leaselab \
+                    doctor --etc /etc` on that host shows which setting to change",
+                )
                 .shown_by("leaselab simulate no-watchdog --profile sanlock_3_8_5"),
         );
     } else if let Some((grace, watchdog)) = number(daemon, "kill_grace_seconds").zip(watchdog(daemon)) {
@@ -42,18 +48,21 @@ pub(super) fn check_settings(place: &str, status: &Status) -> Vec<Finding> {
     let Some(version) = daemon.get("version_str") else { return found };
     if release(daemon).is_none_or(|release| release > NEWEST) {
         let (major, minor) = NEWEST;
-        let what =
-            format!("sanlock {} is unknown: this program knows the releases up to {major}.{minor}", shown(version));
+        let what = format!("sanlock {} is unknown: leaselab knows the releases up to {major}.{minor}", shown(version));
         found.push(Finding::open("untested-version", place, what));
     }
     // Each release that was tried has this weakness. A newer one is not taken to be free of it.
-    let mut what = "a daemon that is killed and started again lets others take what its clients still use".to_owned();
+    let mut what =
+        "if sanlock is ever killed and started again, it lets other hosts take leases that programs here still use"
+            .to_owned();
     if let Some(fixed) = fixed_name(status) {
-        what.extend([". ", fixed]);
+        what += &format!(". {fixed}");
     }
     found.push(
-        Finding::note("daemon-restart", place, what)
-            .advise("after a crash of sanlock, reset the host before you start sanlock again")
+        Finding::note(RESTART_NOTE, place, what)
+            .advise(
+                "this needs no action now. But after a crash of sanlock, reset the host before you start sanlock again",
+            )
             .shown_by("leaselab simulate daemon-crash --profile sanlock_3_8_5"),
     );
     found

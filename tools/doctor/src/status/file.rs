@@ -90,7 +90,7 @@ impl File {
                     && *other != status
             };
             if !status.host_name.is_empty() && context.statuses.iter().any(is_twin) {
-                let what = "several statuses have it, and were taken to be of one host";
+                let what = "several status outputs have this name, so leaselab took them to be of one host";
                 let advice = "if they are of different hosts, give each its own name (our_host_name) and host id";
                 found.push(
                     Finding::open("one-name-twice", format!("the host name {}", self.host(status)), what)
@@ -100,8 +100,10 @@ impl File {
             if !is_gets && !context.statuses.iter().any(has_settings) {
                 let what =
                     "its settings are not known, such as whether it has a watchdog, nor whether it renews in time";
-                found
-                    .push(Finding::open("settings-unknown", place, what).advise("`sanlock client status -D` has them"));
+                found.push(
+                    Finding::open("settings-unknown", place, what)
+                        .advise("give the output of `sanlock client status -D`, which has them"),
+                );
             }
         }
         found.extend(self.check_hosts(context));
@@ -173,10 +175,11 @@ impl File {
         let mut found = without.map(|(name, _)| leases::no_lease(place(name), what)).collect::<Vec<_>>();
         let clients = || context.statuses.iter().flat_map(|status| status.processes.values());
         for name in self.outputs.running.iter().filter(|name| !clients().any(|client| client == *name)) {
-            found.push(match context.statuses.is_empty() {
-                true => Finding::open("lease-unknown", place(name), "it is not known whether it holds a lease")
-                    .advise("give the output of `sanlock client status`, too"),
-                false => leases::no_lease(place(name), "it runs, but is no client of sanlock and holds no lease"),
+            found.push(if context.statuses.is_empty() {
+                Finding::open("lease-unknown", place(name), "it is not known whether it holds a lease")
+                    .advise("give the output of `sanlock client status`, too")
+            } else {
+                leases::no_lease(place(name), "it runs, but is no client of sanlock and holds no lease")
             });
         }
         found
@@ -198,7 +201,7 @@ impl File {
             return Vec::new();
         }
         let more = if more == 0 { String::new() } else { format!(" and {more} more") };
-        let what = format!("unknown to this program, and not judged: {}{more}", parts.join(", "));
+        let what = format!("leaselab does not know, and has not checked, {}{more}", parts.join(", "));
         vec![Finding::open("unknown-output", &self.name, what).advise("a newer release may have printed this")]
     }
 

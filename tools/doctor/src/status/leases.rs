@@ -62,7 +62,8 @@ pub(super) fn lines(status: &Status) -> Vec<String> {
         let verb = if lease.shared { "shares" } else { "holds" };
         format!("{} {verb} {}", label(status, lease.pid), names::lease(lease))
     });
-    let version = status.daemon.get("version_str").map_or(String::new(), |it| format!(", sanlock {}", shown(it)));
+    let version =
+        status.daemon.get("version_str").map_or(String::new(), |version| format!(", sanlock {}", shown(version)));
     let daemon = (!status.host_name.is_empty()).then(|| format!("daemon {}{version}", shown(&status.host_name)));
     daemon.into_iter().chain(joined).chain(held).collect()
 }

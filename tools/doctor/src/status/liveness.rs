@@ -36,7 +36,8 @@ fn check_host(host: &Seen, watchdog: u64) -> Option<Finding> {
     let is_given_up = matches!(host.state, Some(HostState::Fail | HostState::Dead));
     if !is_late && !is_given_up && !host.declared_dead {
         let what = "the daemon has not yet seen it renew its lease, so it may be alive or dead";
-        let finding = Finding::open("host-undecided", place, what).advise("ask again after eight io_timeouts");
+        let finding = Finding::open("host-undecided", place, what)
+            .advise(format!("collect the output again in {} s", 8 * timeout));
         return (host.state == Some(HostState::Undecided)).then_some(finding);
     }
     let what = match silent {
@@ -44,13 +45,15 @@ fn check_host(host: &Seen, watchdog: u64) -> Option<Finding> {
         None => "it has stopped renewing its lease".to_owned(),
     };
     if host.is_unfamiliar {
-        let advice = "when others can take what it holds cannot be told, because a part of its entry is unknown";
+        let advice =
+            "leaselab cannot tell when other hosts can take its leases, because a part of its entry is unknown";
         return Some(Finding::wrong("host-late", place, what).advise(advice));
     }
     let is_lvm = names::group(&host.lockspace).is_some();
-    let freed = match is_lvm {
-        true => "other hosts can take what it held now, and activate its logical volumes",
-        false => "other hosts can take what it held now",
+    let freed = if is_lvm {
+        "other hosts can now take its leases, and activate its logical volumes"
+    } else {
+        "other hosts can now take its leases"
     };
     if host.declared_dead {
         return Some(Finding::note("host-dead", place, "it is dead: another host has declared it so").advise(freed));
@@ -64,10 +67,15 @@ fn check_host(host: &Seen, watchdog: u64) -> Option<Finding> {
         (Some(HostState::Dead), _) | (None, Some(0)) => {
             return Some(Finding::note("host-dead", place, format!("{what}: it is dead")).advise(freed));
         }
-        (_, Some(left @ 1..)) => format!("others can take what it holds in {left} s, if it does not come back"),
-        _ => "it may still write. Others can take what it holds only when the daemon calls it DEAD: after the timeout \
+        (_, Some(left @ 1..)) => format!(
+            "other hosts can take its leases in {left} s, if it does not come back. Wait that long, and find out \
+             why it is silent"
+        ),
+        _ => {
+            "it may still write. Other hosts can take its leases only when the daemon calls it DEAD: after the timeout \
               of the watchdog or, in a lockspace without a timeout, after it is fenced and declared dead"
-            .to_owned(),
+                .to_owned()
+        }
     };
     Some(Finding::wrong("host-late", place, what).advise(advice))
 }
@@ -75,12 +83,13 @@ fn check_host(host: &Seen, watchdog: u64) -> Option<Finding> {
 /// Reports a silent host in a lockspace whose leases do not time out. `silent` says how long it has been silent.
 fn never_expires(host: &Seen, silent: &str, is_lvm: bool) -> Finding {
     let what = format!(
-        "{silent}, but its leases do not time out (no_timeout=1): silence frees nothing, and it may still write. An \
-         acquire is refused (-249) until the host is declared dead"
+        "{silent}, but its leases do not time out (no_timeout=1): waiting does not free them, and it may still \
+         write. An acquire is refused (-249) until the host is declared dead"
     );
-    let by_lvm = match is_lvm {
-        true => "with the lock argument \"persist\", lvmlockd fences it and takes its locks by itself. Otherwise, ",
-        false => "",
+    let by_lvm = if is_lvm {
+        "with the lock argument \"persist\", lvmlockd fences it and takes its locks by itself. Otherwise, "
+    } else {
+        ""
     };
     let generation = if host.generation == 0 { "GENERATION".to_owned() } else { host.generation.to_string() };
     let advice = format!(

@@ -14,8 +14,9 @@ use text::number::counted;
 /// The advice for a volume group whose locks are lost.
 pub(super) const GIVE_UP: &str = "make the volumes unwritable, and then give up the locks. Start them again only after \
     that, when the storage is back";
-const LET_THEM_END: &str = "let these processes finish, and find out why they have not: most often they wait for the \
-    storage. Do not restart sanlock, which would free leases that are still in use. Afterwards the host must join again";
+const LET_THEM_END: &str = "let these processes finish, and find out why they have not: most often they wait for \
+    the storage. Do not restart sanlock, which would free leases that are still in use. Afterwards the host must \
+    join again";
 
 /// The state of a host in a lockspace.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -100,7 +101,8 @@ fn check_protection(place: &str, joined: &Joined) -> Option<Finding> {
         return Some(Finding::note("no-timeout", place, what));
     }
     let what = "the host has joined it without a watchdog, although its leases time out";
-    let advice = "a host that hangs is not reset, and two hosts can own one lease when it goes on";
+    let advice = "a host that hangs is not reset, and two hosts can own one lease when it goes on. Find out which \
+        program has joined without a watchdog, and why";
     (number(&joined.keys, "no_watchdog") == Some(1)).then(|| Finding::wrong("no-watchdog", place, what).advise(advice))
 }
 
@@ -143,7 +145,7 @@ fn check_health(place: &str, status: &Status, joined: &Joined) -> Vec<Finding> {
 fn late(place: &str, joined: &Joined, age: u64, io_timeout: u64) -> Finding {
     let next = match (8 * io_timeout).saturating_sub(age) {
         _ if has_no_timeout(joined) => "it keeps its leases, because they do not time out".to_owned(),
-        0 => "it has lost its leases, and the watchdog resets it unless their users end".to_owned(),
+        0 => "it has lost its leases, and the watchdog resets it unless the programs that use them end".to_owned(),
         left => format!("it loses its leases in {left} s"),
     };
     let late =
@@ -158,9 +160,10 @@ fn late(place: &str, joined: &Joined, age: u64, io_timeout: u64) -> Finding {
 
 fn lost(place: &str, status: &Status, joined: &Joined) -> Finding {
     let is_corrupt = joined.keys.get("corrupt_result").is_some_and(|result| result != "0");
-    let why = match is_corrupt {
-        true => "its host id was overwritten or marked dead, so other hosts can take them at once",
-        false => "it could not renew them in time",
+    let why = if is_corrupt {
+        "its host id was overwritten or marked dead, so other hosts can take them at once"
+    } else {
+        "it could not renew them in time"
     };
     let mut what = format!("this host has lost its leases there: {why}");
     if renews(status, joined) && !is_corrupt {

@@ -52,8 +52,8 @@ pub(super) fn given_up(on: &str, locks: &Locks) -> Vec<Finding> {
     let is_giving_up = |group: &&Group| group.operations.iter().any(|(name, _)| name == "kill_vg" || name == "drop_vg");
     let marked = locks.given_up.iter().filter(|(_, is_given_up)| **is_given_up).map(|(name, _)| name);
     let names = marked.chain(locks.groups.iter().filter(is_giving_up).map(|group| &group.name));
-    let what = "this host has lost its locks: lvmlockd has given the group up (kill_vg or drop_vg), and grants no lock there. \
-                A volume that is still active can be written to while another host has it";
+    let what = "this host has lost its locks: lvmlockd has given the group up (kill_vg or drop_vg), and grants no \
+        lock there. A volume that is still active can be written to while another host has it";
     let finding = |name: &String| Finding::wrong("group-killed", format!("volume group {}{on}", shown(name)), what);
     names.map(|name| finding(name).advise(GIVE_UP).by(&[&REMOVE_AND_DROP])).collect()
 }

@@ -16,7 +16,7 @@ use inputs::status::Status;
 use std::collections::BTreeMap;
 
 /// The weak point by which a host that has just joined waits too briefly for an owner.
-const NEWCOMER: &str = "owner_io_timeout";
+pub(crate) const NEWCOMER: &str = "owner_io_timeout";
 /// The default timeout of the watchdog, in seconds.
 const WATCHDOG: u64 = 60;
 
@@ -47,7 +47,9 @@ pub(super) fn findings(disk: &Disk, hosts: &Hosts) -> Vec<Finding> {
                 with_slow_storage.push(place);
             }
         } else if !explain::weak_points::newcomer_needs_no_fault(io_timeout, wait) {
-            with_fault.extend(settings.wait.map(|_| place));
+            if settings.wait.is_some() {
+                with_fault.push(place);
+            }
         } else if settings.wait.is_some() {
             found.push(without_fault(Finding::wrong(NEWCOMER, place, "with sanlock 5.1.1"), io_timeout, wait));
         } else if !settings.has_other_release {
@@ -57,13 +59,18 @@ pub(super) fn findings(disk: &Disk, hosts: &Hosts) -> Vec<Finding> {
     if let Some(place) = super::summed_up(with_fault.iter().collect()) {
         let what = "with sanlock 5.1.1, a host that has just joined can take a lease too early from an owner whose \
                     storage pauses";
-        found.push(Finding::note(NEWCOMER, place, what).advise(format!("More: `leaselab explain {NEWCOMER}`")));
+        found.push(
+            Finding::note(NEWCOMER, place, what)
+                .advise(format!("`leaselab explain {NEWCOMER}` says how to avoid that")),
+        );
     }
     if let Some(place) = super::summed_up(with_slow_storage.iter().collect()) {
-        let what = "if a host has sanlock 5.1.1, it can take a lock too early just after it has started the group. With so \
-                    long an io_timeout, very slow storage is enough for that";
-        let advice =
-            format!("after a start, wait until all hosts list each other. More: `leaselab explain {NEWCOMER}`");
+        let what = "if a host has sanlock 5.1.1, it can take a lock too early just after it has started the group. \
+            With so long an io_timeout, very slow storage is enough for that";
+        let advice = format!(
+            "after a host has started the group, wait until `sanlock client host_status` lists it on all hosts, and \
+             all hosts on it. More: `leaselab explain {NEWCOMER}`"
+        );
         found.push(Finding::note(NEWCOMER, place, what).advise(advice));
     }
     found
@@ -72,8 +79,8 @@ pub(super) fn findings(disk: &Disk, hosts: &Hosts) -> Vec<Finding> {
 /// Completes a finding that so far only names the release.
 fn without_fault(finding: Finding, io_timeout: u64, wait: u64) -> Finding {
     let what = format!(
-        "{}, its io_timeout of {io_timeout} s can give a lease two owners without any fault. A host that has just joined \
-         waits only {wait} s for an owner, but a healthy owner renews every {} s. Both then keep the lease",
+        "{}, its io_timeout of {io_timeout} s can give a lease two owners without any fault. A host that has just \
+         joined waits only {wait} s for an owner, but a healthy owner renews every {} s. Both then keep the lease",
         finding.what,
         2 * io_timeout
     );
@@ -109,8 +116,10 @@ fn settings(disk: &Disk, hosts: &Hosts) -> BTreeMap<String, Settings> {
     // Where no lockspace is joined yet, the configuration says what will be.
     let mut by_place = BTreeMap::new();
     for (is_of_lvm, place) in [(false, "the configuration"), (true, "the configuration of lvmlockd")] {
-        if !by_name.values().any(|settings| settings.is_of_lvm == is_of_lvm) {
-            by_place.extend(configured(hosts, is_of_lvm).map(|settings| (place.to_owned(), settings)));
+        if !by_name.values().any(|settings| settings.is_of_lvm == is_of_lvm)
+            && let Some(settings) = configured(hosts, is_of_lvm)
+        {
+            by_place.insert(place.to_owned(), settings);
         }
     }
     by_place.extend(by_name.into_iter().map(|(name, settings)| (names::lockspace(&name), settings)));
@@ -156,9 +165,8 @@ pub(crate) fn fixed_name(status: &Status) -> Option<&'static str> {
     // Up to 3.8, a daemon without `our_host_name` takes a new UUID at each start. Later ones prefer the computer's own.
     let is_made_up = status.host_name.split_once('.').is_some_and(|(uuid, _)| uuid.len() == 36);
     if !is_made_up && !status.host_name.is_empty() {
-        return Some("Its host name is fixed, so it rejoins at once (weak point rejoin)");
+        return Some("That happens at once, because its host name is fixed");
     }
     let prefers_own = release(&status.daemon).is_some_and(|release| release >= (3, 9));
-    prefers_own
-        .then_some("If the computer has a product UUID, its name is fixed, and it rejoins at once (weak point rejoin)")
+    prefers_own.then_some("That happens at once if the computer has a product UUID")
 }

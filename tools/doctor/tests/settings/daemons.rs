@@ -29,7 +29,7 @@ fn debians_own_settings_leave_hosts_without_a_watchdog() {
     wrong(&all, &["no-watchdog default/sanlock:7: sanlock runs without a watchdog: no host that hangs is ever reset"]);
     assert_eq!(
         read(&all).extent(),
-        "Read 2 files: default/sanlock, default/wdmd; not there: multipath.conf, sanlock.conf, vdsm.conf, qemu.conf."
+        "doctor read 2 files: default/sanlock, default/wdmd. It did not find multipath.conf, sanlock.conf, vdsm.conf, qemu.conf."
     );
 }
 
@@ -48,7 +48,11 @@ fn the_units_of_the_system_are_read_beside_etc() {
         host.expect("there are settings")
     };
     let usual = text("enabled=0", "-w 0");
-    assert!(usual.extent().starts_with("Read 4 files: sanlock.service, default/sanlock, wdmd.service, default/wdmd;"));
+    assert!(
+        usual
+            .extent()
+            .starts_with("doctor read 4 files: sanlock.service, default/sanlock, wdmd.service, default/wdmd.")
+    );
     assert!(of(&usual, Weight::Wrong)[0].starts_with("no-watchdog etc/default/sanlock:7: "));
     assert_eq!(of(&text("enabled=0", ""), Weight::Wrong), [""; 0]);
     // The comment in Debian's file recommends this. wdmd then does not start, because its unit calls a script with an

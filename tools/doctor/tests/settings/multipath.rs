@@ -10,7 +10,7 @@ fn multipath(text: &str, expected: &[&str]) {
     wrong(&[("multipath.conf", text)], expected);
 }
 
-const FOR_EVER: &str = "when all paths are down, storage is queued for ever";
+const FOR_EVER: &str = "when all paths are down, I/O is queued for ever";
 
 #[test]
 fn multipath_sections_come_in_its_own_order() {
@@ -128,11 +128,11 @@ fn retries_are_counted_in_polling_intervals() {
     }
     multipath(
         &retry("64 # was 16", ""),
-        &["queue-too-long multipath.conf:2: all arrays: when all paths are down, storage is queued for 330 s"],
+        &["queue-too-long multipath.conf:2: all arrays: when all paths are down, I/O is queued for 330 s"],
     );
     multipath(
         &retry("16", " polling_interval 10\n"),
-        &["queue-too-long multipath.conf:2: all arrays: when all paths are down, storage is queued for 170 s"],
+        &["queue-too-long multipath.conf:2: all arrays: when all paths are down, I/O is queued for 170 s"],
     );
     multipath(&retry("64", " polling_interval 10\n polling_interval 1\n"), &[]);
     multipath(&retry("16", " polling_interval 10\n max_polling_interval 4\n"), &[]);
