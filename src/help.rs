@@ -10,7 +10,7 @@ use clap::{Arg, Command};
 use std::fmt::Write as _;
 use text::wrap::labelled;
 
-/// What `leaselab` alone and `leaselab -h` print. With the next prompt, it fits a terminal of 80 by 24.
+/// What `leaselab` prints alone, and for `-h` and `--help`. With the next prompt, it fits a terminal of 80 by 24.
 const FIRST_SCREEN: &str = include_str!("help/first-screen.txt");
 
 /// The commands in groups, the most used first.
@@ -19,7 +19,7 @@ const COMMANDS: [(&str, &[&str]); 6] = [
     ("Commands for a recorded run", &["replay", "shrink", "report", "status", "confirm"]),
     ("Commands for your cluster", &["tune", "what-if", "doctor", "image"]),
     ("Commands that look things up", &["list", "explain", "completions", "man", "help"]),
-    ("Commands for long searches", &["check", "merge"]),
+    ("Commands for proofs and long searches", &["check", "merge"]),
     ("Commands for developers of sanlock and leaselab", &["compare-daemon", "mutants"]),
 ];
 
@@ -94,11 +94,16 @@ pub(crate) fn arranged(program: Command) -> Command {
     arrange(program, "leaselab").help_template(template)
 }
 
-/// Returns the command line with the help for `-h`.
-pub(crate) fn brief(program: Command) -> Command {
+/// Replaces the list of all commands by the first screen. The help of each command stays.
+pub(crate) fn with_first_screen(program: Command) -> Command {
     let line = |line: &str| line.strip_suffix(':').map_or(line.to_owned(), |title| heading(&program, title)) + "\n";
     let first_screen = FIRST_SCREEN.lines().map(line).collect::<String>();
-    program.override_help(first_screen).mut_subcommands(|command| {
+    program.override_help(first_screen)
+}
+
+/// Returns the command line with the help for `-h`.
+pub(crate) fn brief(program: Command) -> Command {
+    with_first_screen(program).mut_subcommands(|command| {
         let path = format!("leaselab {}", command.get_name());
         match BRIEF.iter().find(|(name, _)| *name == command.get_name()) {
             Some((_, kept)) => shorten(command, &path, kept),
@@ -109,7 +114,7 @@ pub(crate) fn brief(program: Command) -> Command {
 
 /// Hides all options but the `kept` ones, and the examples that need a hidden one.
 fn shorten(command: Command, path: &str, kept: &str) -> Command {
-    let is_kept = |long: &str| kept.split(' ').any(|it| it == long);
+    let is_kept = |long: &str| kept.split(' ').any(|name| name == long);
     let is_comment = |line: &str| line.starts_with('#');
     let all = examples(path).collect::<Vec<_>>();
     let blocks = all.chunk_by(|line, next| is_comment(line) || !is_comment(next)).filter(|block| {

@@ -81,7 +81,7 @@ fn the_manual_names_every_command_field_and_property() {
     let parsed = |text: &str| serde_json::from_str::<Value>(text).expect("it is JSON");
     let page = |name: &str| std::fs::read_to_string(Path::new("docs").join(name)).expect("it is there");
 
-    let (commands, help) = (page("reference/commands.md"), leaselab("--help"));
+    let (commands, help) = (page("reference/commands.md"), leaselab("help"));
     let listed = help.lines().skip_while(|line| !line.starts_with("Commands ")).take_while(|line| *line != "Options:");
     // The rest of a long description is indented further.
     let listed = listed.filter_map(|line| line.strip_prefix("  ").filter(|line| !line.starts_with(' ')));

@@ -9,9 +9,11 @@ use std::process::{Command, Stdio};
 fn without_arguments_it_says_what_it_can_do() {
     let output = leaselab(&[]);
     assert_eq!(output.status.code(), Some(0));
-    for verb in ["gate", "simulate", "check", "replay", "image", "status", "list"] {
-        assert!(stdout(&output).contains(verb), "{verb}");
+    for words in ["gate", "simulate", "check", "replay", "list", "leaselab help"] {
+        assert!(stdout(&output).contains(words), "{words}");
     }
+    let all = stdout(&leaselab(&["help"]));
+    assert!(all.contains("\n  image ") && all.contains("\n  status "), "{all}");
 }
 
 #[test]

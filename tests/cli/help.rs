@@ -44,7 +44,7 @@ fn commands_and_options_are_in_groups() {
         let headings = text.lines().filter(|line| line.ends_with(':') && !line.starts_with(' '));
         headings.map(|line| line.split([' ', ':']).next().unwrap_or(line).to_owned()).collect::<Vec<_>>().join(" ")
     };
-    let (all, simulate) = (stdout(&leaselab("--help")), stdout(&leaselab("simulate --help")));
+    let (all, simulate) = (stdout(&leaselab("help")), stdout(&leaselab("simulate --help")));
     assert_eq!(headings(&all), "Commands ".repeat(6) + "Options Examples");
     assert!(all.find("\n  check ") < all.find("\n  merge "), "{all}");
     assert_eq!(headings(&simulate), "Arguments Options Search Limits Output Files The Rare Root For Examples");
@@ -64,16 +64,19 @@ fn the_short_help_leaves_out_the_options_of_specialists() {
 fn the_first_screen_fits_a_terminal_and_its_commands_work() {
     let (text, folder) = (stdout(&leaselab("")), folder("first-screen"));
     assert!(text.lines().count() < 24 && text.lines().all(|line| line.len() <= 80), "{text}");
-    assert_eq!(stdout(&leaselab("-h")), text);
+    assert_eq!([stdout(&leaselab("-h")), stdout(&leaselab("--help"))], [&*text; 2]);
+    assert!(text.contains("Paxos") && text.contains("stateright") && !text.contains("mutants"), "{text}");
     let indented = text.lines().filter_map(|line| line.strip_prefix("  "));
     let (uses, commands): (Vec<_>, Vec<_>) = indented.partition(|line| line.starts_with("leaselab "));
-    assert_eq!(uses.len(), 3, "{text}");
+    assert_eq!(uses.len(), 4, "{text}");
     // The test of README's commands runs a new scenario through the gate, too.
     for call in uses.into_iter().filter(|call| is_deep() || !call.contains("leaselab gate ")) {
         let done = shell(&folder, call);
         assert!(done.status.success(), "{call}:\n{}{}", stdout(&done), stderr(&done));
     }
-    for command in commands.iter().filter_map(|line| line.split(' ').next()) {
+    for command in
+        commands.iter().filter_map(|line| line.split(' ').next()).chain(["replay", "shrink", "report", "what-if"])
+    {
         let options =
             |help: &str| help.lines().filter(|it| it.starts_with("  -") || it.starts_with("      --")).count();
         let [short, long] = ["-h", "--help"].map(|flag| stdout(&leaselab(&[command, flag])));
@@ -138,6 +141,7 @@ fn help_lists_and_snapshots_have_no_retired_words() {
     let examples = read(&root().join("src/examples.txt"));
     let commands = examples.lines().filter_map(|line| line.strip_prefix("[leaselab")?.strip_suffix(']'));
     let others = [
+        "help",
         "scenario new vm",
         "scenario new cluster",
         "list scenarios",

@@ -11,7 +11,7 @@ const OF_DEVELOPERS: [&str; 9] =
 /// Each command, with its exit status.
 const WALK: [(&str, i32); 21] = [
     ("", 0),
-    ("--help", 0),
+    ("help", 0),
     ("list recipes", 0),
     ("list rules", 0),
     ("scenario new vm", 0),
