@@ -59,6 +59,10 @@ pub(super) fn add_faults(finding: &mut Finding, facts: &[Fact], at: Instant, pro
     let kills = added.iter().filter(|fault| fault.kind == Kind::DaemonKilled && is_concerned(fault));
     finding.steps.extend(kills.filter_map(restart).filter(|start| start.at <= at).cloned());
     finding.steps.extend(added);
+    if let Some(start) = first_start_of_hosted_engine(facts) {
+        finding.steps.retain(|step| step.order() != start.order());
+        faults.retain(|fault| fault.order() != start.order());
+    }
     finding.steps.sort_by_key(Fact::order);
     finding.steps.dedup_by_key(|step| step.order());
 
@@ -108,6 +112,15 @@ pub(super) fn causes(facts: &[Fact], focus: &Focus<'_>, most: usize) -> Vec<Fact
     }
     chosen.sort_unstable();
     chosen.into_iter().map(|index| facts[index].clone()).collect()
+}
+
+/// Returns the fact with which a hosted engine has come up before any fault. The manager reports that as a restart, but
+/// it is part of the set-up, and explains nothing.
+fn first_start_of_hosted_engine(facts: &[Fact]) -> Option<&Fact> {
+    let first_fault = facts.iter().position(|fact| fact.role == Role::Fault)?;
+    let is_brought_up = facts[..first_fault].iter().any(|fact| fact.kind == Kind::Manager && fact.report.is_none());
+    let fact = &facts[first_fault];
+    (is_brought_up && fact.report == Some(model::action::HostReport::Restarted)).then_some(fact)
 }
 
 /// Rates how well a fact explains a finding. It gets points for its kind, and loses some if it is old, or about another
