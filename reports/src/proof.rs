@@ -1,10 +1,17 @@
 //! What a search of the model checker has covered: who has searched, for which rules, in which world, and what that
 //! world leaves out. The terminal, the page and JSON all take it from here.
 
+mod cluster;
+mod words;
+
+pub use cluster::describe_cluster;
+
 use crate::account::rule;
-use crate::results::CheckResult;
+use crate::results::{CampaignVerdict, CheckResult};
 use model::history::Property;
-use serde::Serialize;
+use scenarios::ProfileName;
+use serde::{Serialize, Serializer};
+use text::number::grouped;
 
 /// The program that has searched a world.
 #[doc(hidden)]
@@ -35,12 +42,21 @@ pub struct Proof {
     /// The other checker, if it has come to the same result.
     pub confirmed_by: Option<Checker>,
     /// The ids of the properties that the search has tested.
-    rules: Vec<&'static str>,
+    pub rules: Vec<&'static str>,
     /// The hosts and faults of the world, and the limits that keep it finite.
     pub bounds: Vec<String>,
     pub left_out: Vec<&'static str>,
-    /// Sentences about the releases of sanlock, if `hardened` holds and they do not.
-    pub releases: Vec<String>,
+    /// The releases of sanlock for which the proof does not hold, if it is one about `hardened`.
+    pub releases: Vec<OtherRelease>,
+    /// Whether the search has seen all states, and none has broken a rule.
+    #[serde(skip)]
+    is_proved: bool,
+    /// What [`describe_cluster`] says about the world.
+    #[serde(skip)]
+    pub cluster: String,
+    /// Further sentences about what was not tested.
+    #[serde(skip)]
+    pub untested: Vec<String>,
 }
 
 impl Proof {
@@ -54,26 +70,45 @@ impl Proof {
             bounds: Vec::new(),
             left_out: Vec::new(),
             releases: Vec::new(),
+            is_proved: judged.verdict == CampaignVerdict::Holds,
+            cluster: String::new(),
+            untested: Vec::new(),
         }
     }
 
-    pub fn checker_line(&self) -> String {
-        let other = self.confirmed_by.map(|other| format!(", and {} agrees", other.words()));
-        format!("Searched by {}{}.\n", self.checker.words(), other.unwrap_or_default())
+    fn properties(&self) -> Vec<Property> {
+        self.rules.iter().filter_map(|id| Property::from_id(id)).collect()
     }
+}
 
-    /// Returns the lines that qualify a search without a violation.
-    pub fn lines(&self) -> String {
-        let mut text = self.checker_line();
-        let rules = self.rules.iter().filter_map(|id| Property::from_id(id));
-        let rules: Vec<String> = rules.map(|property| format!("{} ({property})", rule(property).short)).collect();
-        match rules.is_empty() {
-            true => text += "It has looked only for failed assertions of the engine.\n",
-            false => text += &format!("It has looked for: {}.\n", rules.join(", ")),
-        }
-        text.extend(self.bounds.iter().map(|line| format!("{line}\n")));
-        text += &format!("This world leaves out: {}.\n", self.left_out.join("; "));
-        text.extend(self.releases.iter().map(|line| format!("{line}\n")));
-        text
+/// A release of sanlock that breaks a rule in a world in which `hardened` holds, or for which that is not known.
+#[doc(hidden)]
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct OtherRelease {
+    version: &'static str,
+    /// The rule that the release breaks. `None`: its search has stopped after [`OtherRelease::STATES`].
+    broken: Option<Property>,
+    /// The command that searches the world with this release.
+    command: String,
+}
+
+impl OtherRelease {
+    /// How many states are searched under a release for which the catalogue states no result.
+    pub const STATES: u64 = 50_000;
+
+    pub fn new(profile: ProfileName, broken: Option<Property>, command: String) -> OtherRelease {
+        OtherRelease { version: profile.release().unwrap_or_default(), broken, command }
+    }
+}
+
+/// JSON has one line of text for each release.
+impl Serialize for OtherRelease {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let result = match self.broken {
+            Some(property) => format!("breaks a rule here ({})", rule(property).short),
+            None => format!("is not decided within {} states", grouped(OtherRelease::STATES)),
+        };
+        serializer.serialize_str(&format!("sanlock {} {result}: {}", self.version, self.command))
     }
 }

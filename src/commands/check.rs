@@ -45,12 +45,12 @@ const STATERIGHT_MEMORY: u64 = 1 << 30;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// Scenario files with a `[check]` part, folders or names of the catalogue; by default those of the catalogue that
-    /// are not marked as long
+    /// Scenario files with a `[check]` part, folders, or built-in ones (leaselab list worlds); by default the built-in
+    /// ones that are not marked as long
     #[arg(value_name = "SCENARIO")]
     scenarios: Vec<String>,
-    /// The simulated sanlock: sanlock_3_8_5, sanlock_5_1 or hardened; without_leases for scenarios without leases. By default hardened,
-    /// wherever a scenario has leases
+    /// The simulated sanlock: sanlock_3_8_5, sanlock_5_1, or by default hardened, which is sanlock with leaselab's
+    /// fixes. Scenarios without leases take without_leases
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
     /// Look only for violations of this rule, such as I-EX for two owners, and search on past all others
@@ -75,10 +75,10 @@ pub(crate) struct Arguments {
     /// Search without one reduction of states, to compare the results: completion, partial_order, symmetry or memory
     #[arg(long, value_name = "REDUCTION")]
     no_reduction: Vec<String>,
-    /// Give sanlock_3_8_5 a safe behaviour of hardened (leaselab list behaviours)
+    /// Give sanlock_3_8_5 one of leaselab's fixes (leaselab list behaviours)
     #[arg(long, value_name = "BEHAVIOUR")]
     with: Vec<String>,
-    /// Take a safe behaviour away from hardened, which then acts as sanlock 3.8.5 in this point
+    /// Take one fix away from hardened, which then acts as sanlock 3.8.5 in this point
     #[arg(long, value_name = "BEHAVIOUR")]
     without: Vec<String>,
     /// The earlier name of `--without`. As an alias, it would appear as `--without` in errors.
@@ -95,12 +95,12 @@ pub(crate) struct Arguments {
     /// Open stateright's Explorer for one scenario, to explore its states by hand
     #[arg(long, value_name = "ADDR", conflicts_with_all = ["budget", "trace", "json", "junit", "stuck_states"])]
     serve: Option<SocketAddr>,
-    /// Write the trace of a violation to a file, or to SCENARIO-0.trace in a folder. Without FILE, in the current
+    /// Record the run that breaks a rule in a file, or as SCENARIO-0.trace in a folder. Without FILE, in the current
     /// folder
     #[arg(long, value_name = "FILE", num_args = 0..=1, default_missing_value = ".")]
     trace: Option<PathBuf>,
-    /// Write a page about a violation, or else the verdict, to a file, or to SCENARIO-0.html in a folder. A new name
-    /// without an extension becomes a folder
+    /// Write a page about the broken rule, or else about the proof, to a file, or to SCENARIO-0.html in a folder. A new
+    /// name without an extension becomes a folder
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     #[command(flatten)]
@@ -174,10 +174,10 @@ impl Changes {
                     if flag == "--without" { format!("; --no-reduction takes {reductions}") } else { String::new() };
                 return Err(Misuse::new(format_args!("{flag}: {error}{hint}")));
             };
-            match crate::behaviours::fits(profile, wanted) {
-                true => Ok(name.to_owned()),
-                false => Err(Misuse::new(format_args!("{flag}: expected --profile {wanted}, found {profile}"))),
+            if !crate::behaviours::fits(profile, wanted) {
+                return Err(Misuse::new(format_args!("{flag}: expected --profile {wanted}, found {profile}")));
             }
+            Ok(name.to_owned())
         };
         let mut changes = Changes::default();
         for word in &arguments.no_reduction {
@@ -210,23 +210,12 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if let Some(address) = arguments.serve {
         return serve(&selected, arguments, address, screen);
     }
-    let watch = Stopwatch::start();
-    let search_options = SearchOptions {
-        threads: arguments.jobs.number(),
-        order: if arguments.bfs { Order::BreadthFirst } else { Order::DepthFirst },
-        nearest_first: !arguments.bfs && !arguments.stateright,
-        checker: CheckerChoice::Own,
-        max_bytes: arguments.max_memory,
-        budget: arguments.budget.map(|budget| (watch, budget)),
-        tested_states: search::TESTED_STATES,
-        stuck: arguments.stuck_states,
-        // With any change of the state space, the file's number of states no longer applies.
-        as_written: changes == Changes::default(),
-        shows_progress: !screen.is_quiet,
-    };
+    let search_options = search_options(arguments, &changes, screen.is_quiet);
     if arguments.root_causes.root_causes {
         // The report is a file, also on standard output.
-        scope::count_of_skipped(&skipped).iter().for_each(|count| screen.warn(count));
+        if let Some(count) = scope::count_of_skipped(&skipped) {
+            screen.warn(&count);
+        }
         return root_causes::run(&selected, arguments, &search_options, screen);
     }
 
@@ -234,6 +223,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let run_files =
         RunFiles::new(arguments.trace.as_deref(), arguments.report.as_deref(), selected.len(), arguments.files.force)?;
     let outputs = Outputs::new(&arguments.files, None)?;
+    let is_alone = selected.len() == 1;
     // `--quiet` allows one headline, which must speak of all searches.
     let only_sums_up = screen.is_quiet && selected.len() > 1;
     let (mut judged, mut steps, mut scope) = (Vec::new(), Vec::new(), Scope::default());
@@ -245,43 +235,28 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             search(&subject, &SearchOptions { checker: arguments.checker(plan), ..search_options.clone() })?;
         let is_plain_hardened = profile == ProfileName::Hardened && mutant.is_none() && changes == Changes::default();
         if is_plain_hardened && answer.judged.verdict == CampaignVerdict::Holds {
-            answer.proof.releases = releases::sentences(&subject, &search_options, selected.len() == 1)?;
+            answer.proof.releases = releases::not_proved(&subject, &search_options, is_alone)?;
         }
         let again = reproducing_command(scenario, arguments, &changes);
         if !only_sums_up {
-            print_answer(&answer, &again, arguments, screen)?;
+            print_answer(&answer, &subject, &again, arguments.detail, screen)?;
         }
         if let Some(trace) = answer.trace().cloned() {
             write_run_files(&mut answer.judged, &trace, &again, &Invocation::default(), &run_files, screen)?;
         }
-        screen.say(if selected.len() > 1 && !only_sums_up { "\n" } else { "" })?;
+        screen.say(if is_alone || only_sums_up { "" } else { "\n" })?;
         steps.push(answer.complete_up_to_steps);
         scope.searches.push(answer.proof.clone());
-        scope.stuck.extend(answer.stuck.iter().flat_map(|stuck| stuck.for_json(&answer.judged)));
-        ways_to_repeat.push((subject.profile, answer.trace().cloned(), again));
+        if let Some(stuck) = &answer.stuck {
+            scope.stuck.extend(stuck.for_json(&answer.judged));
+        }
+        ways_to_repeat.push((profile, answer.trace().cloned(), again));
         judged.push(answer.judged);
     }
 
-    // Sum up all searches.
-    if only_sums_up {
-        screen
-            .with_headline(colour::severity(&judged))
-            .prose(&format!("{}.", outcome::headline_of_all(&judged, arguments.property)))?;
-    }
-    if judged.len() > 1 && arguments.detail.verbose {
-        screen.table(&table::worlds(&judged))?;
-    }
-    run_files.write_verdicts(
-        &scope,
-        &judged,
-        &selected.into_iter().map(|(scenario, _)| scenario).collect::<Vec<_>>(),
-        arguments.property,
-        screen,
-    )?;
-    explain_missing_files(&judged, arguments, screen)?;
-    scope::print_skipped(&skipped, arguments.detail.verbose, screen)?;
-    screen.prose(&table::verdict_line(&judged))?;
     scope.skipped = skipped;
+    let scenarios: Vec<Scenario> = selected.into_iter().map(|(scenario, _)| scenario).collect();
+    sum_up(&judged, &scenarios, &scope, &run_files, arguments, screen)?;
     let outputs = outputs.describing(&judged, |index| {
         let (profile, trace, again) = &ways_to_repeat[index];
         let account = trace.as_ref().and_then(|trace| Account::of_run(trace, &crate::interrupt::may_go_on).ok());
@@ -291,6 +266,51 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         screen.report_write_error(&error);
     }
     Ok(screen.status(worst(&judged).exit_status()))
+}
+
+/// Returns the options that all searches share. Their budget begins now.
+fn search_options(arguments: &Arguments, changes: &Changes, is_quiet: bool) -> SearchOptions {
+    SearchOptions {
+        threads: arguments.jobs.number(),
+        order: if arguments.bfs { Order::BreadthFirst } else { Order::DepthFirst },
+        nearest_first: !arguments.bfs && !arguments.stateright,
+        checker: CheckerChoice::Own,
+        max_bytes: arguments.max_memory,
+        budget: arguments.budget.map(|budget| (Stopwatch::start(), budget)),
+        tested_states: search::TESTED_STATES,
+        stuck: arguments.stuck_states,
+        // With any change of the state space, the file's number of states no longer applies.
+        as_written: *changes == Changes::default(),
+        shows_progress: !is_quiet,
+    }
+}
+
+/// Prints what concerns all searches, and writes the page about them.
+fn sum_up(
+    judged: &[CheckResult],
+    scenarios: &[Scenario],
+    scope: &Scope,
+    run_files: &RunFiles,
+    arguments: &Arguments,
+    screen: &mut Screen,
+) -> Result<(), Misuse> {
+    let (are_several, is_verbose) = (judged.len() > 1, arguments.detail.verbose);
+    if are_several && screen.is_quiet {
+        let headline = outcome::headline_of_all(judged, arguments.property);
+        screen.with_headline(colour::severity(judged)).prose(&format!("{headline}."))?;
+    }
+    if are_several && is_verbose {
+        screen.table(&table::worlds(judged))?;
+    }
+    run_files.write_verdicts(scope, judged, scenarios, arguments.property, screen)?;
+    explain_missing_files(judged, arguments, screen)?;
+    scope::print_skipped(&scope.skipped, is_verbose, screen)?;
+    if is_verbose {
+        screen.prose(&table::verdict_line(judged))?;
+    } else if are_several {
+        screen.prose(&output::tally(judged))?;
+    }
+    Ok(())
 }
 
 /// Says why `--trace` has written nothing about a search, and why `--report` shows no run.
@@ -314,15 +334,19 @@ fn explain_missing_files(judged: &[CheckResult], arguments: &Arguments, screen: 
 }
 
 /// Prints the result of one search. `again` is the command that reproduces its violation.
-fn print_answer(answer: &Answer, again: &str, arguments: &Arguments, screen: &mut Screen) -> Result<(), Misuse> {
-    let is_violated = answer.judged.property.is_some();
-    screen
-        .with_headline(colour::severity(std::slice::from_ref(&answer.judged)))
-        .prose(&brief_text(answer, arguments.property))?;
-    if arguments.detail.verbose {
+fn print_answer(
+    answer: &Answer,
+    subject: &Subject<'_>,
+    again: &str,
+    detail: Detail,
+    screen: &mut Screen,
+) -> Result<(), Misuse> {
+    let severity = colour::severity(std::slice::from_ref(&answer.judged));
+    screen.with_headline(severity).prose(&brief_text(answer, subject, again))?;
+    if detail.verbose {
         screen.lines(&format!("\n{}", verbose_text(answer)))?;
     }
-    if is_violated { screen.say(&format!("Again: {again}\n")) } else { Ok(()) }
+    Ok(())
 }
 
 /// Returns the scenarios to search, and those that are skipped because they do not fit the profile.
@@ -330,9 +354,10 @@ fn select_worlds(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<Skipped>),
     selection::runnable(&arguments.scenarios, Kind::Worlds, |world| {
         let profile = arguments.profile_of(world);
         // Of the catalogue, a world must also say what it expects under the profile.
-        let fits = match arguments.scenarios.is_empty() {
-            true => world.profiles().any(|possible| possible == profile),
-            false => world.can_run_under(profile),
+        let fits = if arguments.scenarios.is_empty() {
+            world.profiles().any(|possible| possible == profile)
+        } else {
+            world.can_run_under(profile)
         };
         let possible = || world.profiles().map(ProfileName::id).collect::<Vec<_>>().join(" or ");
         (!fits).then(|| Skipped::new(world, profile, format!("the world is for {}", possible())))
@@ -380,12 +405,12 @@ fn serve(
 fn reproducing_command(scenario: &Scenario, arguments: &Arguments, changes: &Changes) -> String {
     // Options such as `--with` change the text of the scenario. So compare the file names to recognise a scenario of
     // the catalogue.
-    let word = match Scenario::named(&scenario.name).is_some_and(|known| known.file == scenario.file) {
-        true => scenario.name.clone(),
-        false => lease_core::printable::quoted(&scenario.file),
-    };
+    let is_built_in = Scenario::named(&scenario.name).is_some_and(|known| known.file == scenario.file);
+    let word = if is_built_in { scenario.name.clone() } else { lease_core::printable::quoted(&scenario.file) };
     let mut command = format!("leaselab check {word} --profile {}", arguments.profile_of(scenario));
-    command.extend(arguments.property.map(|property| format!(" --property {property}")));
+    if let Some(property) = arguments.property {
+        command += &format!(" --property {property}");
+    }
     let Changes { behaviours: Behaviours { with, without }, reductions } = changes;
     for (flag, names) in [("--with", with), ("--without", without), ("--no-reduction", reductions)] {
         for name in names {

@@ -109,6 +109,6 @@ fn late_writes_that_never_land_are_named() {
     let here = &folder("missing-faults-landing");
     for (leases, is_named) in [("[[lockspace]]\nleases = \"caw\"\n", true), ("", false)] {
         let (_, text, _) = search(here, &format!("{leases}{BALLOTS}late_writes = 1"), "");
-        assert_eq!(text.contains("Not tested: writes timed out, but none landed"), is_named, "{text}");
+        assert_eq!(text.contains("Writes timed out, but none of them reached the disk"), is_named, "{text}");
     }
 }

@@ -14,11 +14,13 @@ fn answer_page_and_json_have_the_rules_the_bounds_and_what_is_left_out() {
     assert_eq!(output.status.code(), Some(0), "{}", transcript(&output));
     let (answer, page) = (unwrapped(&stdout(&output)), read(&folder.join("page.html")));
     for words in [
-        "Searched by the model checker stateright.",
-        "It has looked for: two owners (I-EX)",
-        "each host asks once; no crash; 1 late write",
-        "This world leaves out: time, renewals and watchdogs",
-        "sanlock 3.8.5 breaks a rule here",
+        "The model checker stateright has tried every possible order of events",
+        "That proves these rules for this cluster",
+        "Two hosts never hold the lease at once",
+        "2 hosts ask for one lease, once each. They choose its owner by Disk Paxos",
+        "reaches the disk later or never (once)",
+        "The search leaves out time, renewals and watchdogs",
+        "sanlock 3.8.5 breaks rule 2 in the same cluster",
     ] {
         assert!(answer.contains(words), "{words} in {answer}");
         assert!(page.contains(words), "{words} on the page");
@@ -49,6 +51,7 @@ fn a_property_is_searched_past_the_violations_of_others() {
         let output = leaselab_in(folder, &format!("{command} --trace found.trace --force"));
         assert!(stdout(&output).starts_with("Two hosts owned the same lease at once."), "{}", transcript(&output));
         assert!(stdout(&output).contains(&format!("Again: leaselab {command}")), "{}", transcript(&output));
+        assert!(stdout(&output).contains("What to do. "), "{}", transcript(&output));
         assert_eq!(leaselab_in(folder, "replay found.trace --strict").status.code(), Some(0));
     }
     let only = stdout(&leaselab("check check-host-ids-equal --property I-GEN"));

@@ -207,21 +207,30 @@ fn check_counts_the_states_of_a_world_that_holds() {
         expect![[r#"
             status 0
             No rule is broken in any of 28,868 states.
+            Simulated: hardened, sanlock without its weak points (only in leaselab).
+
+            The model checker stateright has tried every possible order of events in a small
+            cluster. A state is one situation that the cluster can reach. Here, 2 hosts ask
+            for one lease, any number of times. They choose its owner by Disk Paxos, a vote
+            on the shared disk. Each read or write may take any time.
+
+            That proves these rules for this cluster:
+              1.  Two hosts never hold the lease at once, unless both share it on purpose.
+              2.  The vote on disk gives each version of the lease to only one owner.
+              3.  When a host gets the lease, the disk names that host as its owner.
+
+            Not tested. The search leaves out time, renewals and watchdogs (each host is
+            told who is alive); crashes; writes that land after their timeout; I/O errors; a
+            read that sees the blocks at different moments; shared leases; a third host; a
+            second process on a host.
+
+            The proof is about sanlock with leaselab's fixes, and not about a release.
+            The simulated sanlock 3.8.5 breaks rule 2 in the same cluster. To see how:
+              leaselab check check-ballots-2 --profile sanlock_3_8_5
+            The simulated sanlock 5.1.1 breaks rule 2 in the same cluster. To see how:
+              leaselab check check-ballots-2 --profile sanlock_5_1
+
             check-ballots-2 (hardened): complete: no violation in any of 28868 states
-            Searched by the model checker stateright.
-            It has looked for: two owners (I-EX), ballot broken (I-AGREE), owner not on disk
-            (I-DUR).
-            world: ballots; hosts A, B; acquires without limit; no crash; no late write
-            tick: none, there is no time
-            This world leaves out: time, renewals and watchdogs (each host is told who is
-            alive); crashes; writes that land after their timeout; I/O errors; a read that
-            sees the blocks at different moments; shared leases; a third host; a second
-            process on a host.
-            sanlock 3.8.5 breaks a rule here (ballot broken):
-            leaselab check check-ballots-2 --profile sanlock_3_8_5
-            sanlock 5.1.1 breaks a rule here (ballot broken):
-            leaselab check check-ballots-2 --profile sanlock_5_1
-            1 of 1 verdicts as expected
         "#]],
     );
 }
@@ -233,6 +242,7 @@ fn check_explains_a_violation() {
         expect![[r#"
             status 1
             The disk named two owners for lease R1.
+            Simulated: hardened, sanlock without its weak points (only in leaselab).
             At 3:18, version 1 of R1 is committed twice: for host id 1 generation 1 by host
             A, for host id 1 generation 2 by host A. The ballot on disk must choose one
             owner for each version of a lease.
@@ -247,11 +257,17 @@ fn check_explains_a_violation() {
 
             check-ballots-2-crashes (hardened): I-AGREE is violated, but no violation was
             expected
-            Searched by the model checker stateright, and leaselab's own model checker
-            agrees.
-            The shortest path has 12 steps; --verbose shows more of it.
             Again: leaselab check check-ballots-2-crashes --profile hardened --without own_vote
-            0 of 1 verdicts as expected, 1 UNEXPECTED
+
+            Of leaselab's fixes, this search has switched off own_vote.
+            The model checker stateright has found this by trying the possible orders of
+            events. A second search, by leaselab's own model checker, agrees.
+            The shortest way there has 12 small steps, and --verbose shows more of them.
+
+            What to do. Without a fix, the lease code acts as sanlock 3.8.5 does in that
+            point. Search again with all fixes, to see whether they prevent this.
+            To follow the steps in a browser:
+              leaselab check check-ballots-2-crashes --profile hardened --without own_vote --report violation.html
         "#]],
     );
 }

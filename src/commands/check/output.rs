@@ -3,62 +3,186 @@
 //!
 //! The simulator tries to follow that path, which gives a trace.
 
-use super::search::{Answer, Counterexample, PathForm};
+use super::search::{Answer, Counterexample, PathForm, Subject};
 use super::stuck::StuckStates;
-use model::checker::search::Order;
+use crate::described;
+use crate::selection::word;
+use model::checker::search::{Order, Stop};
 use model::history::Property;
 use reports::account::Account;
 use reports::outcome;
+use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use reports::searched::Searched;
 use reports::table::short;
+use scenarios::ProfileName;
 use std::fmt::Write as _;
-use text::number::counted;
+use text::number::{counted, grouped};
 
 /// How many first and last steps are shown of a path that is described in words.
 const FIRST_STEPS: usize = 8;
 const LAST_STEPS: usize = 30;
 
-/// Returns the text that `check` always prints about a search: the answer and its cause. If nothing was found, it also
-/// says what that proves. `only` is the property that was searched for, if all others were ignored.
-pub(crate) fn brief_text(answer: &Answer, only: Option<Property>) -> String {
+/// Returns the text that `check` always prints about a search. `again` is the command that repeats it.
+pub(super) fn brief_text(answer: &Answer, subject: &Subject<'_>, again: &str) -> String {
+    if answer.judged.property.is_some() { violation_text(answer, subject, again) } else { proof_text(answer, subject) }
+}
+
+/// Describes a search that has found no violation: what it proves, and what it does not.
+fn proof_text(answer: &Answer, subject: &Subject<'_>) -> String {
+    let judged = &answer.judged;
+    let mut text = format!("{}.\n", outcome::headline_about(judged, subject.only));
+    if let Some(sentence) = outcome::never_happened(judged) {
+        let _ = writeln!(text, "{sentence}");
+    }
+    text += &outcome::engine_line(subject.profile, None);
+    text += &changes_text(subject);
+    let _ = write!(text, "\n{}", answer.proof.lines());
+    if let Some(stuck) = &answer.stuck {
+        let _ = write!(text, "\n{}", stuck_text(stuck));
+    }
+    if let Some(advice) = advice_without_violation(answer) {
+        let _ = writeln!(text, "\nWhat to do. {advice}");
+    }
+    text + "\n" + &outcome::line(judged)
+}
+
+/// Says how the engine differs from its profile. Empty: it does not.
+fn changes_text(subject: &Subject<'_>) -> String {
+    let (behaviours, mut text) = (&subject.scenario.behaviours, String::new());
+    if subject.profile == ProfileName::Hardened && !behaviours.without.is_empty() {
+        let _ = writeln!(text, "Of leaselab's fixes, this search has switched off {}.", behaviours.without.join(", "));
+    }
+    if subject.profile.is_sanlock() && !behaviours.with.is_empty() {
+        let _ = writeln!(text, "Of leaselab's fixes, this search has switched on {}.", behaviours.with.join(", "));
+    }
+    if let Some(mutant) = subject.mutant {
+        let _ = writeln!(text, "The lease code has the deliberate bug {}.", mutant.name());
+    }
+    text
+}
+
+/// Says what to do after a search without a violation. `None`: the paragraphs before it have the next steps.
+fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
+    let judged = &answer.judged;
+    Some(match (&answer.stopped, judged.verdict) {
+        (Some(Stop::Memory), _) => "To search further, allow more memory with --max-memory.",
+        (Some(Stop::States), _) => "To search further, raise or remove `states` under [check] in the scenario file.",
+        (Some(_), _) => "To search further, run it again with more time: no --budget, or a longer one.",
+        (None, CampaignVerdict::Holds) if judged.standing == Expectation::Expected => {
+            if !answer.proof.releases.is_empty() || answer.stuck.is_some() {
+                return None;
+            }
+            if judged.not_exercised.is_empty() {
+                "Nothing needs doing about this result."
+            } else {
+                "The proof does not cover a fault that never happened. Check what rules it out under [check] in the \
+                 file."
+            }
+        }
+        (None, CampaignVerdict::Holds) if judged.expected == CampaignVerdict::Violated => {
+            "The scenario expects a broken rule. If you have fixed that problem, remove it from [expect] in the file."
+        }
+        (None, CampaignVerdict::Holds) => {
+            "The scenario file states another number of states. If you have changed the file or the lease code on \
+             purpose, update that number as the next line says."
+        }
+        (None, _) => "Do not rely on this search. The next line says why.",
+    })
+}
+
+/// Describes a violation: what happened, who has found it, and what to do.
+fn violation_text(answer: &Answer, subject: &Subject<'_>, again: &str) -> String {
     let judged = &answer.judged;
     let account = answer.trace().and_then(|trace| Account::of_run(trace, &|| true).ok());
-    let mut text = account
-        .map_or_else(|| format!("{}.\n", outcome::headline_about(judged, only)), |account| account.text() + "\n");
-    text += &outcome::never_happened(judged).map_or(String::new(), |sentence| sentence + "\n");
-    text += &outcome::line(judged);
-    text.extend(answer.found.as_ref().map(|_| answer.proof.checker_line()));
-    match &answer.found {
-        Some(Counterexample { steps, shortest, form: PathForm::Trace(_) }) => {
-            let _ = writeln!(
-                text,
-                "The {}path has {steps} steps; --verbose shows more of it.",
-                if *shortest { "shortest " } else { "" }
-            );
-        }
-        // The simulator cannot follow the path, so there is no account, and the steps take its place.
-        Some(found) => {
+    let mut text = described::failure(judged, subject.profile, account.as_ref(), again) + "\n";
+    text += &changes_text(subject);
+    if let Some(found) = &answer.found {
+        text += &answer.proof.finder_line();
+        if let PathForm::Trace(_) = found.form {
+            let way = if found.shortest { "The shortest way there" } else { "The way there" };
+            let _ = writeln!(text, "{way} has {} small steps, and --verbose shows more of them.", found.steps);
+        } else {
+            // The simulator cannot follow the path, so there is no account, and the steps take its place.
             let _ = writeln!(text, "{}", judged.why);
             write_path(&mut text, found);
         }
-        None => text += &answer.proof.lines(),
     }
-    text + &answer.stuck.as_ref().map_or(String::new(), stuck_text)
+    let _ = write!(text, "\nWhat to do. {}", advice_about_violation(judged, subject));
+    if answer.trace().is_some() {
+        let _ = writeln!(text, "To follow the steps in a browser:\n  {again} --report violation.html");
+    }
+    text
 }
 
-/// Returns how many states are stuck. For each reason, says whether it is expected, and shows the nearest such state.
+fn advice_about_violation(judged: &CheckResult, subject: &Subject<'_>) -> String {
+    let Subject { scenario, profile, mutant, .. } = *subject;
+    let with_all_fixes = format!("leaselab check {} --profile hardened", word(scenario));
+    let advice = if mutant.is_some() {
+        "Nothing needs doing if the deliberate bug has caused this. Search without it to see."
+    } else if judged.property.as_deref().and_then(Property::from_id).is_none() {
+        "This is a bug of leaselab. Please report it, with the command after \"Again:\"."
+    } else if scenario.beyond {
+        "This scenario has a fault that sanlock is not built to survive. Make sure that it cannot happen on your hosts."
+    } else if profile == ProfileName::WithoutLeases {
+        "This cluster runs without leases, which are meant to prevent this. Use them on your hosts."
+    } else if profile == ProfileName::Hardened && !scenario.behaviours.without.is_empty() {
+        "Without a fix, the lease code acts as sanlock 3.8.5 does in that point. Search again with all fixes, to see \
+         whether they prevent this."
+    } else if profile == ProfileName::Hardened {
+        "If you have changed the lease code, look for the bug there. Otherwise, keep these steps from happening on \
+         your hosts, because leaselab's fixes to sanlock do not prevent them."
+    } else {
+        return format!(
+            "The search shows that this can happen, and not how often. To see whether leaselab's fixes to sanlock \
+             prevent it:\n  {with_all_fixes}\n"
+        );
+    };
+    format!("{advice}\n")
+}
+
+/// Counts the results of several searches, in sentences.
+pub(super) fn tally(judged: &[CheckResult]) -> String {
+    let count = |standing| judged.iter().filter(|search| search.standing == standing).count();
+    let mut text =
+        format!("{} of {} searches ended as their scenarios expect.", count(Expectation::Expected), judged.len());
+    for (standing, words) in [(Expectation::Unexpected, "ended otherwise"), (Expectation::Undecided, "gave no answer")]
+    {
+        if count(standing) > 0 {
+            let _ = write!(text, " {} {words}.", count(standing));
+        }
+    }
+    text + "\n"
+}
+
+/// Says how many states are stuck.
+fn stuck_line(stuck: &StuckStates) -> String {
+    if let StuckStates::Stopped { why, states } = stuck {
+        return format!("It is not known whether the lease can get stuck: {why} after {} states.", grouped(*states));
+    }
+    let Some((states, nearest)) = stuck.total().zip(stuck.groups().first()) else {
+        return "The lease never gets stuck: from every state, a program can still get it without a crash.".to_owned();
+    };
+    format!(
+        "In {} the lease is stuck: no program can get it any more unless a host crashes. The nearest is {} from the \
+         start.",
+        counted(states, "state"),
+        counted(nearest.steps.len() as u64, "step")
+    )
+}
+
+/// Says how many states are stuck. For each reason, says whether it is known, and shows the nearest such state.
 fn stuck_text(stuck: &StuckStates) -> String {
-    let mut text = format!("{}\n", stuck.line());
+    let mut text = format!("{}\n", stuck_line(stuck));
     for group in stuck.groups() {
+        let states = grouped(group.states);
         let judgement = match group.reason {
-            Some(reason) => format!("Expected in {}: {}", counted(group.states, "stuck state"), reason.words()),
+            Some(reason) => format!("For {states} of them the reason is known: {}", reason.words()),
             None => format!(
-                "Not expected in {}: leaselab knows no reason. This may be a defect of the engine or of the world.",
-                counted(group.states, "stuck state")
+                "For {states} of them leaselab knows no reason. This may be a bug of the lease code or of the scenario."
             ),
         };
-        let _ =
-            writeln!(text, "\n{judgement}\nThe way to the nearest has {}:", counted(group.steps.len() as u64, "step"));
+        let steps = counted(group.steps.len() as u64, "step");
+        let _ = writeln!(text, "\n{judgement}\nThe way to the nearest has {steps}:");
         write_steps(&mut text, &group.steps, &group.end);
     }
     text
@@ -72,13 +196,14 @@ pub(crate) fn verbose_text(answer: &Answer) -> String {
     let _ = writeln!(text, "{} ({}): {}{property}", judged.scenario, judged.profile, judged.verdict);
     let _ = writeln!(text, "  {}", judged.why);
     let _ = write!(text, "  {}", answer.proof.checker_line());
+    let _ = writeln!(text, "  rules: {}", answer.proof.rules.join(", "));
     if let Some(searched) = &judged.searched {
         for line in statistics_lines(searched, judged.seconds, answer.order) {
             let _ = writeln!(text, "  {line}");
         }
     }
     if let Some(stuck) = &answer.stuck {
-        let _ = writeln!(text, "  {}", stuck.line());
+        let _ = writeln!(text, "  {}", stuck_line(stuck));
     }
     if let Some(found) = &answer.found {
         write_path(&mut text, found);

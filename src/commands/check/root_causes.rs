@@ -99,11 +99,10 @@ pub(super) fn run(
     };
     let is_undecided =
         |analysis: &Analysis| [&analysis.end, &analysis.hardened].iter().any(|end| matches!(end, End::Cut { .. }));
-    Ok(match () {
-        () if analyses.iter().any(is_wrong) => 1,
-        () if analyses.len() < selected.len() || analyses.iter().any(is_undecided) => 3,
-        () => 0,
-    })
+    if analyses.iter().any(is_wrong) {
+        return Ok(1);
+    }
+    Ok(if analyses.len() < selected.len() || analyses.iter().any(is_undecided) { 3 } else { 0 })
 }
 
 fn or_nothing_found(found: &str) -> &str {

@@ -21,7 +21,7 @@ use model::checker::search::{OnProgress, Options, Order, Outcome, Path, Progress
 use model::checker::timed::Timed;
 use model::checker::{Finding, FollowError, Searched as Whole, Space, stateright};
 use model::history::Property;
-use reports::proof::{Checker, Proof};
+use reports::proof::{Checker, Proof, describe_cluster};
 use reports::results::CheckResult;
 use reports::searched::{Owners, Search, SearchExtent, Searched};
 use reports::story::Story;
@@ -130,6 +130,8 @@ pub(crate) struct Answer {
     /// The path to a violation, if one was found.
     pub(crate) found: Option<Counterexample>,
     pub(crate) proof: Proof,
+    /// Why the search ended before it had seen all states. `None`: it did not.
+    pub(super) stopped: Option<Stop>,
     /// Whether the engine uses a value that the search has erased, so that the search proves nothing.
     uses_erased_value: bool,
     /// The stuck states, if the user has asked for them and the search was complete.
@@ -320,9 +322,12 @@ fn visit<S: Whole>(
         || search_options.budget.is_some();
     let nearest_first = search_options.nearest_first && may_not_end && !expects_violation && decided.is_none();
     let outcome = decided.unwrap_or_else(|| {
-        with_stop_flag(search_options, &title, |stop, progress| match nearest_first {
-            true => space.explore_nearest_first(&options, progress, stop),
-            false => space.explore(&options, progress, stop),
+        with_stop_flag(search_options, &title, |stop, progress| {
+            if nearest_first {
+                space.explore_nearest_first(&options, progress, stop)
+            } else {
+                space.explore(&options, progress, stop)
+            }
         })
     });
     let order = (!nearest_first).then_some(options.order);
@@ -333,11 +338,11 @@ fn visit<S: Whole>(
     }
     let options = Options { threads: 1, order: Order::BreadthFirst, ..first.options.clone() };
     let outcome = with_stop_flag(search_options, &title, |stop, progress| space.explore(&options, progress, stop));
-    match outcome.findings.is_empty() {
+    if outcome.findings.is_empty() {
         // If memory or time were not enough for the shortest path, the path that was found first has to do.
-        true => Visit { is_contradicted: outcome.is_complete(), ..first },
-        false => Visit { outcome, order: Some(options.order), options, is_shortest: true, ..first },
+        return Visit { is_contradicted: outcome.is_complete(), ..first };
     }
+    Visit { outcome, order: Some(options.order), options, is_shortest: true, ..first }
 }
 
 /// Searches one state space and judges the result. Follows the path to a violation in the simulator. Without a
@@ -357,8 +362,8 @@ fn search_space<S: Whole>(
     };
     let expects_violation = matches!(expected, Expected::Violated(_));
     let watch = Stopwatch::start();
-    let Visit { outcome, options, order, checker, is_shortest: shortest, is_contradicted } =
-        visit(&space, under_stateright, subject, search_options);
+    let visited = visit(&space, under_stateright, subject, search_options);
+    let outcome = &visited.outcome;
     let seconds = watch.elapsed().as_secs_f64();
     let missing_faults = PlannedFault::all_of(&plan.plan).into_iter().filter(|fault| !space.has_happened(*fault));
     let missing_faults = missing_faults.map(|fault| fault.name().to_owned()).collect();
@@ -366,70 +371,30 @@ fn search_space<S: Whole>(
     let tested_states = if expects_violation { TESTED_STATES } else { search_options.tested_states };
     let erased = if has_seen_all { space.test_canonical_states(tested_states).err() } else { None };
     let counts_stuck = search_options.stuck && has_seen_all;
-    let stuck = counts_stuck.then(|| StuckStates::count(&*space, &options, search_options, &subject.title()));
+    let stuck = counts_stuck.then(|| StuckStates::count(&*space, &visited.options, search_options, &subject.title()));
 
     // Follow the path to the violation in the simulator.
-    let found = first_path(&*space, &outcome).map(|path| counterexample(&*space, &path, case, shortest));
-    let breach = match &found {
-        _ if is_contradicted => {
-            let what = format!("{} has found a violation, and a second search has not", checker.words());
-            Some((scenarios::Verdict::CHECKER.to_owned(), what))
-        }
-        // The scenario says that the simulator can follow the path to its expected violation. If it cannot, the search
-        // and the simulator disagree about what can happen, so one of them has a bug.
-        Some(Counterexample { form: PathForm::Words { why, .. }, steps, .. })
-            if expects_violation && plan.followed && mutant.is_none() =>
-        {
-            let what = format!("the simulator does not follow the path to a violation ({steps} steps): {why}");
-            Some((scenarios::Verdict::CHECKER.to_owned(), what))
-        }
-        found => describe_violation(&*space, &outcome, found.as_ref()),
+    let found = first_path(&*space, outcome).map(|path| counterexample(&*space, &path, case, visited.is_shortest));
+    // The scenario says whether the simulator can follow the path to its expected violation.
+    let must_be_followed = expects_violation && plan.followed && mutant.is_none();
+    let breach = match own_failure(&visited, found.as_ref(), must_be_followed) {
+        Some(what) => Some((scenarios::Verdict::CHECKER.to_owned(), what)),
+        None => describe_violation(&*space, outcome, found.as_ref()),
     };
 
-    // Collect the counts, and judge them.
-    let extent = match (&outcome.stopped, &erased) {
-        // A tick that is long beside its timeouts lets each of its joins fail.
-        (None, None) if has_seen_all && scenario.contender().is_some() && outcome.owning.hosts[1] == 0 => {
-            SearchExtent::Cut("the contender never gets the lease, so try a shorter tick: the search ended".to_owned())
-        }
-        (None, None) => SearchExtent::ToItsEnd,
-        (None, Some(step)) => SearchExtent::Cut(format!(
-            "the engine uses a value that this world erases (in the step \"{step}\"), so it proves nothing: the search ended"
-        )),
-        (Some(Stop::States), _) => SearchExtent::ToItsBound(plan.states.unwrap_or(outcome.unique)),
-        (Some(stop), _) => SearchExtent::Cut(stop_reason(stop, search_options)),
-    };
     let complete_up_to_steps = outcome.deepest.filter(|_| !outcome.is_complete() && breach.is_none());
-    let bytes = outcome.bytes() + space.bytes();
-    let labels = case.setup.hosts.iter().map(|host| host.label.clone());
-    let mut world = scenario.world_words(plan, &case.setup);
-    world.extend(space.bounds().iter().map(|bound| bound.describe(outcome.is_complete())));
-    // A compare-and-write is aborted at its timeout, so `late_writes` can happen without its worst effect.
-    let lands_none =
-        space.has_happened(PlannedFault::LateWrite) && space.reached().contains(&("late write lands", false));
-    let untested = lands_none.then(|| "Not tested: writes timed out, but none landed after its timeout.".to_owned());
-    let bounds = world.iter().cloned().chain(untested).collect();
     let searched = Searched {
         complete: outcome.is_complete() && erased.is_none(),
-        unique_states: outcome.unique,
-        generated_states: outcome.generated,
-        bytes_per_state: bytes as f64 / outcome.unique.max(1) as f64,
-        threads: options.threads,
-        seconds,
         expected_states: subject.expected_states(search_options),
-        // `with_odds` computes this below.
-        collision_odds: 0.0,
-        owning: Owners::new(&outcome.owning, labels),
         stuck_states: stuck.as_ref().and_then(StuckStates::total),
-        reached: space.reached().into_iter().collect(),
-        world,
+        ..counts(&*space, &visited, subject, case, seconds)
     };
     let mut judged = Search {
         scenario: &scenario.name,
         profile: profile.id(),
         expected,
         breach,
-        went: extent,
+        went: extent(outcome, erased.as_deref(), subject, search_options),
         limits: plan.limits(scenario.beyond),
         searched: searched.with_odds(),
     }
@@ -441,12 +406,97 @@ fn search_space<S: Whole>(
     if let Some(Counterexample { form: PathForm::Trace(trace), .. }) = &found {
         judged.digest = Some(trace.digest);
     }
-    let mut proof = Proof::new(&judged, checker, only.as_ref().map_or(space.watched(), std::slice::from_ref));
-    (proof.bounds, proof.left_out) = (bounds, scenario.left_out_of_world(&case.setup));
-    if checker == Checker::Stateright && found.is_some() && shortest {
+    let mut proof = proof_of(&*space, &judged, visited.checker, subject, case);
+    if visited.checker == Checker::Stateright && found.is_some() && visited.is_shortest {
         proof.confirmed_by = Some(Checker::Leaselab);
     }
-    Answer { judged, order, complete_up_to_steps, found, proof, uses_erased_value: erased.is_some(), stuck }
+    let (order, stopped, uses_erased_value) = (visited.order, outcome.stopped.clone(), erased.is_some());
+    Answer { judged, order, complete_up_to_steps, found, proof, stopped, uses_erased_value, stuck }
+}
+
+/// Describes a contradiction between the two checkers, or between the search and the simulator. One of them then has a
+/// bug. `None`: they agree.
+fn own_failure<S: Space>(visited: &Visit<S>, found: Option<&Counterexample>, must_be_followed: bool) -> Option<String> {
+    if visited.is_contradicted {
+        return Some(format!("{} has found a violation, and a second search has not", visited.checker.words()));
+    }
+    match found {
+        Some(Counterexample { form: PathForm::Words { why, .. }, steps, .. }) if must_be_followed => {
+            Some(format!("the simulator does not follow the path to a violation ({steps} steps): {why}"))
+        }
+        _ => None,
+    }
+}
+
+/// Says why a search has ended. `erased` is the step in which the engine uses a value that the search erases, if any.
+fn extent<S: Space>(
+    outcome: &Outcome<S>,
+    erased: Option<&str>,
+    subject: &Subject<'_>,
+    search_options: &SearchOptions,
+) -> SearchExtent {
+    let has_seen_all = outcome.is_complete() && outcome.findings.is_empty();
+    match (&outcome.stopped, erased) {
+        // A tick that is long beside its timeouts lets each of its joins fail.
+        (None, None) if has_seen_all && subject.scenario.contender().is_some() && outcome.owning.hosts[1] == 0 => {
+            SearchExtent::Cut("the contender never gets the lease, so try a shorter tick: the search ended".to_owned())
+        }
+        (None, None) => SearchExtent::ToItsEnd,
+        (None, Some(step)) => SearchExtent::Cut(format!(
+            "the engine uses a value that this world erases (in the step \"{step}\"), so it proves nothing: the search \
+             ended"
+        )),
+        (Some(Stop::States), _) => SearchExtent::ToItsBound(subject.plan.states.unwrap_or(outcome.unique)),
+        (Some(stop), _) => SearchExtent::Cut(stop_reason(stop, search_options)),
+    }
+}
+
+/// Returns the counts that a visit itself gives.
+fn counts<S: Whole>(space: &S, visited: &Visit<S>, subject: &Subject<'_>, case: &Case<'_>, seconds: f64) -> Searched {
+    let outcome = &visited.outcome;
+    let mut world = subject.scenario.world_words(subject.plan, &case.setup);
+    world.extend(space.bounds().iter().map(|bound| bound.describe(outcome.is_complete())));
+    Searched {
+        complete: outcome.is_complete(),
+        unique_states: outcome.unique,
+        generated_states: outcome.generated,
+        bytes_per_state: (outcome.bytes() + space.bytes()) as f64 / outcome.unique.max(1) as f64,
+        threads: visited.options.threads,
+        seconds,
+        expected_states: None,
+        // `Searched::with_odds` computes this.
+        collision_odds: 0.0,
+        owning: Owners::new(&outcome.owning, case.setup.hosts.iter().map(|host| host.label.clone())),
+        stuck_states: None,
+        reached: space.reached().into_iter().collect(),
+        world,
+    }
+}
+
+/// Collects what a search has covered, and what it has left out.
+fn proof_of<S: Whole>(
+    space: &S,
+    judged: &CheckResult,
+    checker: Checker,
+    subject: &Subject<'_>,
+    case: &Case<'_>,
+) -> Proof {
+    let rules = subject.only.as_ref().map_or(space.watched(), std::slice::from_ref);
+    let mut proof = Proof::new(judged, checker, rules);
+    proof.cluster = describe_cluster(subject.scenario, subject.plan, &case.setup);
+    proof.left_out = subject.scenario.left_out_of_world(&case.setup);
+    if let Some(searched) = &judged.searched {
+        proof.bounds.clone_from(&searched.world);
+    }
+    for bound in space.bounds().iter().filter(|bound| bound.reached) {
+        proof.untested.push(format!("The search also assumes this: {}.", bound.what));
+    }
+    // A compare-and-write is aborted at its timeout, so `late_writes` can happen without its worst effect.
+    if space.has_happened(PlannedFault::LateWrite) && space.reached().contains(&("late write lands", false)) {
+        proof.bounds.push("Not tested: writes timed out, but none landed after its timeout.".to_owned());
+        proof.untested.push("Writes timed out, but none of them reached the disk after its timeout.".to_owned());
+    }
+    proof
 }
 
 /// Runs `work`, and passes it a stop flag and a callback for its progress, which is shown with `title`. Another thread

@@ -5,7 +5,6 @@ use model::checker::search::Options;
 use model::checker::{Searched, StuckReason};
 use reports::results::CheckResult;
 use reports::scope::Stuck;
-use text::number::counted;
 
 /// The result of the count.
 pub(super) enum StuckStates {
@@ -55,20 +54,6 @@ impl StuckStates {
         match self {
             StuckStates::Counted(groups) => groups,
             StuckStates::Stopped { .. } => &[],
-        }
-    }
-
-    /// Describes the result in one line.
-    pub(super) fn line(&self) -> String {
-        match (self, self.total().zip(self.groups().first())) {
-            (StuckStates::Stopped { why, states }, _) => {
-                format!("not known whether a grant can always be reached: {why} after {states} states")
-            }
-            (_, None) => "from every state a grant can be reached without a crash".to_owned(),
-            (_, Some((states, nearest))) => {
-                let steps = counted(nearest.steps.len() as u64, "step");
-                format!("from {states} states no grant can be reached without a crash; the nearest is {steps} away")
-            }
         }
     }
 

@@ -1,0 +1,120 @@
+//! Describes the world of a search in whole sentences: its subject, its faults and its limits.
+
+use model::checker::faults::PlannedFault;
+use model::checker::plan::{BallotPlan, BrokenDisk, Plan};
+use model::setup::Setup;
+use scenarios::{CheckPlan, Scenario};
+use text::number::counted;
+
+/// Says what the hosts of a world do, and which faults may happen. `check` is the scenario's plan, or a changed copy.
+#[doc(hidden)]
+pub fn describe_cluster(scenario: &Scenario, check: &CheckPlan, setup: &Setup) -> String {
+    if let Some(plan) = scenario.contender() {
+        return format!(
+            "One host owns a lease, and renews it at any time or never. A second host wants the lease, and must tell \
+             from slow reads whether the owner is alive. {}",
+            passing_of_time(plan.tick)
+        );
+    }
+    let hosts = counted(setup.hosts.len() as u64, "host");
+    let subject = match &check.plan {
+        Plan::Ballots(plan) => election(plan, &hosts, setup.lockspaces[0].format.is_caw()),
+        Plan::HostIds(_) => format!(
+            "The cluster has {hosts}. Each takes a host id (a slot on the lease disk) and renews it. {}",
+            passing_of_time(check.tick)
+        ),
+        Plan::Leases(_) => format!("The cluster has {hosts} and one lease. {}", passing_of_time(check.tick)),
+        Plan::Machines(_) => format!(
+            "The cluster has {hosts} and one VM with a lease. The VM can stop and move. {}",
+            passing_of_time(check.tick)
+        ),
+        Plan::Cluster(_) => format!("The cluster has {hosts} and one VM without a lease, which oVirt starts."),
+        Plan::Pool(_) => {
+            format!("The cluster has {hosts}. oVirt makes one its pool manager (SPM), which adds and removes leases.")
+        }
+        Plan::Lvm(plan) => format!(
+            "The cluster has {hosts} and a shared LVM volume group, with at most {} in all.",
+            counted(u64::from(plan.faults), "fault")
+        ),
+    };
+    let faults: Vec<String> =
+        PlannedFault::all_of(&check.plan).into_iter().map(|fault| fault_words(fault, &check.plan)).collect();
+    if faults.is_empty() {
+        return subject;
+    }
+    format!("{subject} These faults may happen: {}.", faults.join("; "))
+}
+
+fn passing_of_time(tick: impl std::fmt::Display) -> String {
+    format!("Time passes in steps of {tick} s, and the timeouts are those of the scenario.")
+}
+
+fn election(plan: &BallotPlan, hosts: &str, is_compare_and_write: bool) -> String {
+    let how_often = match plan.acquires {
+        None => "any number of times".to_owned(),
+        Some(1) => "once each".to_owned(),
+        Some(times) => format!("up to {times} times each"),
+    };
+    let method = if is_compare_and_write {
+        "The disk's compare-and-write command decides who gets it."
+    } else {
+        "They choose its owner by Disk Paxos, a vote on the shared disk."
+    };
+    format!("Here, {hosts} ask for one lease, {how_often}. {method} Each read or write may take any time.")
+}
+
+/// Names a fault as an item of a list. In a world of ballots, that includes how often it may happen.
+fn fault_words(fault: PlannedFault, plan: &Plan) -> String {
+    let limited = |most: Option<u8>, words: &str| match most {
+        None => format!("{words} (any number of times)"),
+        Some(1) => format!("{words} (once)"),
+        Some(times) => format!("{words} (up to {times} times)"),
+    };
+    match (fault, plan) {
+        (PlannedFault::Crash, Plan::Ballots(plan)) => limited(plan.crashes, "a host crashes and comes back"),
+        (PlannedFault::LateWrite, Plan::Ballots(plan)) => {
+            limited(plan.late_writes, "one write at a time times out, and reaches the disk later or never")
+        }
+        (PlannedFault::Error, Plan::Ballots(plan)) => limited(plan.errors, "a read or write fails"),
+        (PlannedFault::BrokenDisk, Plan::Ballots(BallotPlan { broken: Some(broken), .. })) => {
+            broken_disk_words(*broken).to_owned()
+        }
+        _ => uncounted_fault_words(fault).to_owned(),
+    }
+}
+
+fn broken_disk_words(broken: BrokenDisk) -> &'static str {
+    match broken {
+        BrokenDisk::LosesWrites => "the disk loses a write that it has confirmed",
+        BrokenDisk::GhostsForEver => "a write of a crashed host reaches the disk after its reboot",
+        BrokenDisk::ErasedBlocks => "another program erases a vote on the disk",
+        BrokenDisk::Initialised => "an administrator formats the lease while it is in use",
+    }
+}
+
+fn uncounted_fault_words(fault: PlannedFault) -> &'static str {
+    match fault {
+        PlannedFault::TornBlock => "only a part of a late write reaches the disk",
+        PlannedFault::SilentHost => "sanlock stops while its program goes on",
+        PlannedFault::Jitter => "the clocks of the hosts tick in any order",
+        PlannedFault::SlowIo => "a read or write takes longer than its timeout",
+        PlannedFault::Stall => "sanlock or its watchdog daemon hangs",
+        PlannedFault::DaemonKill => "sanlock is killed and started again",
+        PlannedFault::LateRenewal => "a renewal reaches the disk late",
+        PlannedFault::PauseWithClock => "a host pauses together with its clock",
+        PlannedFault::LateForEver => "a write of a crashed host reaches the disk at any later time",
+        PlannedFault::LostTick => "a clock runs slow",
+        PlannedFault::FalseConfirmation => "an administrator wrongly confirms that a host was rebooted",
+        PlannedFault::OldDatabase => "oVirt's database is restored from an old copy",
+        PlannedFault::FailedMigration => "the last answer of a migration is lost",
+        PlannedFault::LyingPowerManagement => "power management reports that a running host is off",
+        PlannedFault::StartTakenForFailed => "oVirt takes an unanswered start of the VM for failed",
+        PlannedFault::FailedRequest => "a request for a lock fails with an I/O error",
+        PlannedFault::PowerLoss => "a host loses power",
+        PlannedFault::Cut => "a host loses its storage",
+        PlannedFault::LvmlockdKill => "lvmlockd is killed",
+        PlannedFault::CarelessStart => "an administrator starts the volume group on a host that still uses it",
+        PlannedFault::ForgottenKeys => "the disks forget their persistent reservations",
+        other => other.name(),
+    }
+}

@@ -1,0 +1,107 @@
+//! Puts a [`Proof`] into words for a reader who knows neither model checking nor leaselab.
+
+use super::{Checker, OtherRelease, Proof};
+use crate::account::rule;
+use model::history::Property;
+use std::fmt::Write as _;
+use text::number::grouped;
+
+impl Proof {
+    /// Names the checkers in one line, for the statistics of a search.
+    pub fn checker_line(&self) -> String {
+        let other = self.confirmed_by.map(|other| format!(", and {} agrees", other.words()));
+        format!("Searched by {}{}.\n", self.checker.words(), other.unwrap_or_default())
+    }
+
+    /// Says who has found a violation, and how.
+    pub fn finder_line(&self) -> String {
+        let mut text = format!("{} has found this by trying the possible orders of events.", self.checker_as_subject());
+        if let Some(other) = self.confirmed_by {
+            let _ = write!(text, " A second search, by {}, agrees.", other.words());
+        }
+        text + "\n"
+    }
+
+    /// Returns the paragraphs about a search without a violation: how it went, what it proves, and what it does not.
+    pub fn lines(&self) -> String {
+        [self.method(), self.rules_text(), self.untested_text(), self.releases_text()].concat()
+    }
+
+    fn checker_as_subject(&self) -> &'static str {
+        match self.checker {
+            Checker::Stateright => "The model checker stateright",
+            Checker::Leaselab => "leaselab's own model checker",
+        }
+    }
+
+    fn method(&self) -> String {
+        let extent = if self.is_proved { "every possible order" } else { "many orders" };
+        format!(
+            "{} has tried {extent} of events in a small cluster. A state is one situation that the cluster can reach. \
+             {}\n\n",
+            self.checker_as_subject(),
+            self.cluster
+        )
+    }
+
+    fn rules_text(&self) -> String {
+        let properties = self.properties();
+        if properties.is_empty() {
+            return "The search has looked only for internal errors of the lease code.\n\n".to_owned();
+        }
+        let mut text = if self.is_proved {
+            "That proves these rules for this cluster:\n".to_owned()
+        } else {
+            "That is no proof. It has only found no case that breaks one of these rules:\n".to_owned()
+        };
+        for (number, property) in (1..).zip(properties) {
+            let _ = writeln!(text, "  {number}.  {}", promise(property));
+        }
+        text + "\n"
+    }
+
+    fn untested_text(&self) -> String {
+        let mut text = format!("Not tested. The search leaves out {}.\n", self.left_out.join("; "));
+        for sentence in &self.untested {
+            let _ = writeln!(text, "{sentence}");
+        }
+        text
+    }
+
+    fn releases_text(&self) -> String {
+        if self.releases.is_empty() {
+            return String::new();
+        }
+        let mut text = "\nThe proof is about sanlock with leaselab's fixes, and not about a release.\n".to_owned();
+        for OtherRelease { version, broken, command } in &self.releases {
+            let result = match broken {
+                Some(property) => format!("breaks {} in the same cluster. To see how", self.name_of(*property)),
+                None => format!("was searched only for {} states. To search on", grouped(OtherRelease::STATES)),
+            };
+            let _ = writeln!(text, "The simulated sanlock {version} {result}:\n  {command}");
+        }
+        text
+    }
+
+    /// Names a rule by its number in [`Proof::rules_text`].
+    fn name_of(&self, property: Property) -> String {
+        match self.properties().iter().position(|listed| *listed == property) {
+            Some(index) => format!("rule {}", index + 1),
+            None => format!("a rule ({})", rule(property).short),
+        }
+    }
+}
+
+/// Says what a search without a violation shows about a property. The titles of some properties have terms of sanlock's
+/// inner workings, or promise steps that only the simulator tests.
+fn promise(property: Property) -> &'static str {
+    match property {
+        Property::Exclusion => "Two hosts never hold the lease at once, unless both share it on purpose.",
+        Property::Agreement => "The vote on disk gives each version of the lease to only one owner.",
+        Property::Durable => "When a host gets the lease, the disk names that host as its owner.",
+        Property::HostId => "Two hosts never own the same host id (a slot on the lease disk) at once.",
+        Property::Deadline => "A host that no longer renews its leases stops using them before others may take them.",
+        Property::Generations => "Each time a host joins, the others can tell it from its earlier runs.",
+        other => other.title(),
+    }
+}
