@@ -242,9 +242,9 @@ impl CheckResult {
 /// first, and a failed assertion of the engine last. An expected property that was violated after an unexpected one
 /// comes between the unexpected and the expected violations.
 fn described<'a>(violations: &'a [ViolatedProperty], expected: &Expected) -> Option<&'a ViolatedProperty> {
-    violations.iter().min_by_key(|it| {
-        let is_expected = expected.names(it.first_property());
-        (!it.is_own_failure(), is_expected, is_expected || expected.names(&it.property), it.rank())
+    violations.iter().min_by_key(|found| {
+        let is_expected = expected.names(found.first_property());
+        (!found.is_own_failure(), is_expected, is_expected || expected.names(&found.property), found.rank())
     })
 }
 

@@ -25,10 +25,10 @@ const SHOWN: usize = 3;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// The seeds of the conversations. B is excluded; a single number N means 0..N
+    /// The seeds (numbers) of the tests. B is excluded; a single number N means 0..N
     #[arg(long, value_name = "A..B", value_parser = seeds, default_value = "0..200")]
     seeds: Range<u64>,
-    /// The kind of lease. All but sanlock-3 need sanlock 5, and their conversations also have dead marks
+    /// The kind of lease. All but sanlock-3 need sanlock 5, and their tests also mark hosts as dead
     #[arg(long, value_name = "KIND", value_parser = LEASES.map(|(name, _)| name), default_value = LEASES[0].0)]
     leases: String,
     #[command(flatten)]
@@ -67,50 +67,80 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         });
     drop(progress);
 
-    // Print the answer.
+    let (all, is_interrupted) = (results.len() as u64, interrupt::interrupted());
     let mut disagreements: Vec<&Disagreement> = results.iter().flatten().collect();
     // Differences without a known reason come first, and among them the shortest.
     disagreements.sort_by_key(|difference| (difference.reason.is_some(), difference.lines.len()));
     let unexplained = disagreements.iter().filter(|difference| difference.reason.is_none()).count();
-    let (name, all) = (sanlock::title(&real), counted(results.len() as u64, "conversation"));
-    screen.say(if interrupt::interrupted() { "Up to the interrupt:\n" } else { "" })?;
-    let severity = severity_if(unexplained > 0, interrupt::interrupted());
-    screen.with_headline(severity).prose(&match (unexplained, disagreements.len()) {
-        (0, 0) => format!("The engine and {name} agree in {all}: same answers, same disk.\n"),
-        (0, known) => format!("The engine and {name} agree in {all}, except for {known} with a known reason.\n"),
-        _ => format!("The engine and {name} differ in {unexplained} of {all} without a known reason.\n"),
-    })?;
+    screen.say(if is_interrupted { "Up to the interrupt:\n" } else { "" })?;
+    let opening = opening(&sanlock::title(&real), all, unexplained, disagreements.len());
+    screen.with_headline(severity_if(unexplained > 0, is_interrupted)).prose(&opening)?;
+    screen.prose(&known_reasons(&disagreements))?;
 
-    // Count the differences for each known reason, with one seed as an example.
-    let mut reasons = BTreeMap::new();
-    for (reason, seed) in disagreements.iter().filter_map(|difference| Some((difference.reason?, difference.seed))) {
-        reasons.entry(reason).or_insert((0, seed)).0 += 1;
-    }
-    for (reason, (count, seed)) in reasons {
-        screen.prose(&format!("{count:>5}  {reason} (seed {seed})\n"))?;
-    }
-
-    // Show the shortest differences without a reason, or all with `--verbose`.
     let shown = if arguments.detail.verbose { disagreements.len() } else { unexplained.min(SHOWN) };
     let leases = if format == LeaseFormat::Sanlock3 { String::new() } else { format!(" --leases {kind}") };
     for difference in disagreements.iter().take(shown) {
-        let Disagreement { seed, lines, engine, real, .. } = difference;
-        screen.lines(&format!("\n  {}\n    engine:  {engine}\n    sanlock: {real}\n", lines.join("\n  ")))?;
-        screen.lines(&format!(
-            "Again: leaselab compare-daemon --seeds {seed}..{}{leases}{} -v\n",
-            seed + 1,
-            arguments.real.given_or_installed()
-        ))?;
+        screen.lines(&transcript(difference, &format!("{leases}{}", arguments.real.given_or_installed())))?;
+    }
+    if unexplained > 0 {
+        screen.prose(ADVICE)?;
     }
     if let Some(file) = file {
-        let as_json = |difference: &Disagreement| {
-            let Disagreement { seed, lines, engine, real, reason, .. } = difference;
-            json!({"seed": seed, "lines": lines, "engine": engine, "sanlock": real, "reason": reason})
-        };
-        let differences: Vec<_> = results.iter().flatten().map(as_json).collect();
-        let all = json!({"format": "leaselab-compare", "version": 1, "sanlock": real.0.name(),
-            "conversations": results.len(), "differences": differences});
-        file.write_text(&format!("{all:#}\n"))?;
+        let document = json!({"format": "leaselab-compare", "version": 1, "sanlock": real.0.name(),
+            "conversations": all, "differences": results.iter().flatten().map(as_json).collect::<Vec<_>>()});
+        file.write_text(&format!("{document:#}\n"))?;
     }
-    Ok(if unexplained > 0 { 1 } else { 3 * u8::from(interrupt::interrupted()) })
+    Ok(if unexplained > 0 { 1 } else { 3 * u8::from(is_interrupted) })
+}
+
+const ADVICE: &str = "\nWhat to do. If you have changed sanlock, check whether you intended the difference. Otherwise \
+    leaselab simulates this sanlock wrongly: please report that, with the command after \"Again:\".\n";
+
+/// Says how many of `all` conversations are `different`, of which some are `unexplained`. `real` names the sanlock.
+fn opening(real: &str, all: u64, unexplained: usize, different: usize) -> String {
+    let all = counted(all, "test");
+    let result = match (unexplained, different) {
+        (0, 0) => format!("agree in {all}"),
+        (0, known) => format!("agree in {all}, except for {known} with a known reason"),
+        _ => format!("differ in {unexplained} of {all} without a known reason"),
+    };
+    let ending = if unexplained == 0 { " Nothing needs doing." } else { "" };
+    format!(
+        "The simulated sanlock and {real} {result}.\nEach test gives both the same random commands and faults, and \
+         compares their answers and what they write to the disk.{ending}\n"
+    )
+}
+
+/// Counts the differences for each known reason, with one seed as an example. Empty: no reason is known.
+fn known_reasons(disagreements: &[&Disagreement]) -> String {
+    let mut reasons = BTreeMap::new();
+    for difference in disagreements {
+        if let Some(reason) = difference.reason {
+            reasons.entry(reason).or_insert((0, difference.seed)).0 += 1;
+        }
+    }
+    if reasons.is_empty() {
+        return String::new();
+    }
+    let mut text = "This is how often each known reason applies, and the number (seed) of one such test:\n".to_owned();
+    for (reason, (count, seed)) in reasons {
+        text += &format!("{count:>5}  {reason} (seed {seed})\n");
+    }
+    text
+}
+
+/// Shows the commands up to a difference, both answers, and the command that repeats it with these `options`.
+fn transcript(difference: &Disagreement, options: &str) -> String {
+    let Disagreement { seed, lines, engine, real, .. } = difference;
+    format!(
+        "\nThe two differ after these commands:\n  {}\n    simulated: {engine}\n    real:      {real}\n\
+         Again: leaselab compare-daemon --seeds {seed}..{}{options} -v\n",
+        lines.join("\n  "),
+        seed + 1
+    )
+}
+
+fn as_json(difference: &Disagreement) -> serde_json::Value {
+    let Disagreement { seed, lines, engine, real, reason, .. } = difference;
+    json!({"seed": seed, "lines": lines, "engine": engine, "sanlock": real, "reason": reason})
 }

@@ -4,7 +4,7 @@
 use crate::answers;
 use crate::arguments::{Detail, ResultFiles};
 use crate::colour;
-use crate::described::violating_case;
+use crate::described::{self, violating_case};
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
@@ -20,10 +20,12 @@ use reports::harm::HarmIn;
 use reports::merged::Merged;
 use reports::outcome;
 use reports::results::{CampaignVerdict, CheckResult, Expectation, worst};
-use reports::scope::PartOptions;
+use reports::scope::{PartOptions, Scope};
 use scenarios::{Case, ProfileName, Scenario, generated_like, seed_of_generated};
 use std::path::PathBuf;
 use text::number::counted;
+
+const USE_OF_AGAIN: &str = "Run that command to see the failure step by step.\n";
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
@@ -58,21 +60,14 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     let mut sorted = judged.iter().zip(&subjects).collect::<Vec<_>>();
     sorted.sort_by_key(|(judged, _)| outcome::worst_first(judged));
-    let answers = sorted.into_iter().map(|(judged, (scenario, profile))| {
-        let (headline, harm) = HarmIn::find(&scope.harm, judged).opening(judged, options.wanted());
-        let headline = match (judged.verdict, judged.standing) {
-            (CampaignVerdict::Holds, Expectation::Expected) if scope.options_unknown => {
-                format!("The rules that these parts checked were not broken in {}", counted(judged.runs(), "run"))
-            }
-            _ => headline,
-        };
-        let again = again(judged, scenario, *profile, &options).map_or(String::new(), |it| format!("Again: {it}\n"));
-        let excused = scope.excused.iter().filter(|it| it.scenario == judged.scenario && judged.property.is_none());
-        let not_judged = excuses::sentence(&ExcusedIn::sum(excused), options.wanted(), judged.runs());
-        let not_judged = not_judged.map_or(String::new(), |text| text + "\n");
-        format!("{headline}.\n{harm}{not_judged}{}{again}", outcome::line(judged))
-    });
+    let answers =
+        sorted.into_iter().map(|(result, (scenario, profile))| match again(result, scenario, *profile, &options) {
+            Some(again) => described::failure(result, *profile, None, &again) + USE_OF_AGAIN,
+            None => text_without_run(result, *profile, &scope, &options),
+        });
     screen.prose(&answers.collect::<Vec<_>>().join("\n"))?;
+    let parts = counted(files.len() as u64, "result file");
+    screen.prose(&format!("This answer sums up the runs in {parts}.\n"))?;
     screen.prose(&reports::tested::lines(&scope.tested))?;
     if scope.options_unknown {
         screen.prose(
@@ -80,15 +75,29 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
              rule was checked.\n",
         )?;
     }
-    scope::print_finished(&scope.finished, judged.iter().any(|it| it.guided.is_some()), screen)?;
+    scope::print_finished(&scope.finished, judged.iter().any(|result| result.guided.is_some()), screen)?;
     scope::print_skipped(&scope.skipped, arguments.detail.verbose, screen)?;
     answers::print_conclusion(&judged, &scope.excused, arguments.detail, screen)?;
     let outputs = outputs.describing(&judged, |index| {
         let (judged, (scenario, profile)) = (&judged[index], &subjects[index]);
-        Some(crate::described::failure(judged, *profile, None, &again(judged, scenario, *profile, &options)?))
+        Some(described::failure(judged, *profile, None, &again(judged, scenario, *profile, &options)?))
     });
     outputs.write(&judged, &scope)?;
     Ok(screen.status(worst(&judged).exit_status()))
+}
+
+/// Describes a result that has no violating run.
+fn text_without_run(judged: &CheckResult, profile: ProfileName, scope: &Scope, options: &PartOptions) -> String {
+    let (mut headline, harm) = HarmIn::find(&scope.harm, judged).opening(judged, options.wanted());
+    if scope.options_unknown && (judged.verdict, judged.standing) == (CampaignVerdict::Holds, Expectation::Expected) {
+        headline = format!("The rules that these parts checked were not broken in {}", counted(judged.runs(), "run"));
+    }
+    let mut text = format!("{headline}.\n{}{harm}", outcome::engine_line(profile, judged.sanlock.as_deref()));
+    let excused = scope.excused.iter().filter(|excused| excused.scenario == judged.scenario);
+    if let Some(sentence) = excuses::sentence(&ExcusedIn::sum(excused), options.wanted(), judged.runs()) {
+        text += &format!("{sentence}\n");
+    }
+    text + &outcome::line(judged)
 }
 
 /// Returns the command that repeats the violating run of a result. `None`: there is no violation.

@@ -191,13 +191,14 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
     // Print the results, and write the files.
     let table = rows.iter().map(table_cells).collect::<Vec<_>>();
+    screen.prose(LEGEND)?;
     screen.table(&reports::table::columns(&HEADING, &table))?;
     let (summary, status) = summary_and_status(&rows, interrupt::interrupted());
     let seconds_spent = |of: fn(&CampaignResult) -> f64| rows.iter().flat_map(|row| &row.results).map(of).sum::<f64>();
     let (total, of_worlds) = (seconds_spent(|result| result.seconds), seconds_spent(|result| result.seconds_in_worlds));
     let time = format!("after {:.0} s", watch.elapsed().as_secs_f64());
     screen.lines(&format!(
-        "\n{summary} {time}\ntime of the hunts: {:.0} s in simulation, {of_worlds:.0} s in model checking\n",
+        "\n{summary} {time}\nSimulation took {:.0} s, and model checking took {of_worlds:.0} s.\n",
         total - of_worlds
     ))?;
     let built = rows.iter().filter(|row| row.built).count();
@@ -405,6 +406,11 @@ impl Hunt<'_> {
         Ok((path.display().to_string(), small.actions))
     }
 }
+
+const LEGEND: &str = "\
+    A mutant is a deliberate bug in the lease code. Each row names the rule that caught it, the search \
+    in which that happened, and how many runs (seeds) and seconds were enough in 50% and in 90% of the attempts. If a \
+    mutant survives without a reason, leaselab would miss such a bug, and needs a further scenario or rule.\n\n";
 
 const HEADING: [&str; 8] = [
     "MUTANT ",

@@ -1,4 +1,4 @@
-//! `witnesses`: for each property that a scenario violates, finds a seed that shows the violation. Writes the witnesses
+//! `expect`: for each property that a scenario violates, finds a seed that shows the violation. Writes the witnesses
 //! into the `[expect]` part of the scenario's file.
 
 use crate::answers::{CATALOGUE, catalogue_file};
@@ -9,16 +9,17 @@ use crate::misuse::Misuse;
 use crate::screen::Screen;
 use crate::selection::{self, Kind};
 use clap::Args;
+use reports::account::rule;
 use scenarios::{Expected, Found, ProfileName, SEARCHED, Scenario, find_witnesses};
 use std::ops::Range;
 use std::path::Path;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// Scenario files, folders or names of the catalogue; by default all of scenarios/catalog
+    /// Scenario files, folders or names of built-in scenarios; by default all of scenarios/catalog
     #[arg(value_name = "SCENARIO")]
     scenarios: Vec<String>,
-    /// The seeds to run, by default 0..400. B is excluded; a single number N means 0..N
+    /// The seeds (numbers of the runs) to try, by default 0..400. B is excluded; a single number N means 0..N
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     seeds: Option<Range<u64>>,
     #[command(flatten)]
@@ -29,18 +30,9 @@ pub(crate) struct Arguments {
 /// if that differs. Returns the exit status: 1 if an assertion has failed, 3 after an interrupt, otherwise 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     interrupt::listen();
-    let file_of = |word: &String| match Scenario::named(word) {
-        // Read the file and not the copy in the program, because the file may have changed since the program was built.
-        Some(_) => catalogue_file(word),
-        None => word.clone(),
-    };
-    let mut words = arguments.scenarios.iter().map(file_of).collect::<Vec<_>>();
-    if words.is_empty() {
-        words.push(CATALOGUE.to_owned());
-    }
     let seeds = arguments.seeds.clone().unwrap_or(SEARCHED);
-    let (mut has_asserted, mut has_written) = (false, false);
-    for mut scenario in selection::scenarios(&words, Kind::Stories)? {
+    let (mut has_asserted, mut has_differed, mut has_accepted) = (false, false, false);
+    for mut scenario in selection::scenarios(&files_of(&arguments.scenarios), Kind::Stories)? {
         for profile in scenario.judged_profiles() {
             // Within the fault model, `hardened` must not violate anything, so a scenario may not expect that. `beyond`
             // marks scenarios outside that model.
@@ -50,7 +42,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             let go_on = || !interrupt::interrupted();
             let found = find_witnesses(&scenario, profile, seeds.clone(), arguments.jobs.number(), &go_on);
             if !found.complete {
-                screen.lines("interrupted\n")?;
+                screen.prose("The search was interrupted, and has changed no further file.\n")?;
                 return Ok(3);
             }
             let title = format!("{} ({profile})", scenario.name);
@@ -59,34 +51,65 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
                 screen.lines(&format!("{title}: seed {seed}: {what}; no file can expect that\n"))?;
             }
             let expected = expectation(&found);
-            if *scenario.expected(profile) != expected {
-                if !Path::new(&scenario.file).is_file() {
-                    screen.lines(&format!("{title}: {expected}, not written: {} is no file\n", scenario.file))?;
-                    continue;
-                }
-                let text = scenario.text_expecting(profile, &expected)?;
-                Destination::replacing(Path::new(&scenario.file))?.write_text(&text)?;
-                has_written |= !found.witnesses.is_empty();
-                // The next profile must change the new text, not the old one.
-                scenario = Scenario::parse(&scenario.name, &scenario.file, &text)?;
-                screen.lines(&format!("{title}: {expected}, written to {}\n", scenario.file))?;
+            if *scenario.expected(profile) == expected {
+                continue;
             }
+            has_differed = true;
+            if !Path::new(&scenario.file).is_file() {
+                screen.lines(&format!("{title}: {expected}, not written: {} is no file\n", scenario.file))?;
+                continue;
+            }
+            let text = scenario.text_expecting(profile, &expected)?;
+            Destination::replacing(Path::new(&scenario.file))?.write_text(&text)?;
+            has_accepted |= !found.witnesses.is_empty();
+            // The next profile must change the new text, not the old one.
+            scenario = Scenario::parse(&scenario.name, &scenario.file, &text)?;
+            screen.prose(&change_text(&scenario.file, profile, &found))?;
         }
     }
-    if has_written {
-        screen.prose(
-            "Each rule has the shortest seed that violates it first. Later violations of a run count as \
-             consequences, and are accepted with the first one.\n",
-        )?;
+    if has_accepted {
+        screen.prose(MEANING_OF_ACCEPTING)?;
+    } else if !has_differed && !has_asserted {
+        screen.prose(NOTHING_CHANGED)?;
     }
     Ok(u8::from(has_asserted))
+}
+
+const MEANING_OF_ACCEPTING: &str = "\n\
+    This fixes nothing. It only lets `leaselab gate` pass with these known problems, so \
+    read the change under [expect] before you commit it. A seed is the number that repeats a run. Whatever else goes \
+    wrong later in such a run counts as a consequence, and is accepted with it.\n";
+
+const NOTHING_CHANGED: &str = "\
+    No file was changed, because the runs showed no problem to add under [expect], and none to \
+    remove. This command never accepts a problem of hardened (sanlock with leaselab's fixes) under faults that it must \
+    survive.\n";
+
+/// Returns the files and folders that the `words` of the command line name. Without words, that is the catalogue.
+fn files_of(words: &[String]) -> Vec<String> {
+    if words.is_empty() {
+        return vec![CATALOGUE.to_owned()];
+    }
+    // Read the file and not the copy in the program, because the file may have changed since the program was built.
+    let file_of = |word: &String| if Scenario::named(word).is_some() { catalogue_file(word) } else { word.clone() };
+    words.iter().map(file_of).collect()
+}
+
+/// Says what a file expects of a profile, after the result of a search was written into it.
+fn change_text(file: &str, profile: ProfileName, found: &Found) -> String {
+    if found.witnesses.is_empty() {
+        return format!("{file} now expects that {profile} breaks no rule, because these runs showed none broken.\n");
+    }
+    let mut text = format!("{file} now accepts these problems of {profile} as known:\n");
+    for witness in &found.witnesses {
+        let (property, seed) = (witness.property, witness.seed.unwrap_or_default());
+        text += &format!("  {}. The file calls this {property}, and seed {seed} shows it.\n", rule(property).can);
+    }
+    text
 }
 
 /// Returns what a scenario must expect after this search: the violations that were found with their witnesses, or that
 /// everything holds.
 fn expectation(found: &Found) -> Expected {
-    match found.witnesses.is_empty() {
-        true => Expected::Holds,
-        false => Expected::Violated(found.witnesses.clone()),
-    }
+    if found.witnesses.is_empty() { Expected::Holds } else { Expected::Violated(found.witnesses.clone()) }
 }

@@ -40,7 +40,7 @@ fn gate(folder: &Path, options: &str, status: i32, parts: &[&str]) -> String {
 fn the_same_events_are_no_difference_and_the_cache_spares_the_runs() {
     let here = &desk("baseline-same");
     baseline(here, "", "");
-    gate(here, "", 0, &["of them aimed; none differs", "Never compared"]);
+    gate(here, "", 0, &["of them aimed at changes; none differs", "are never compared"]);
     std::fs::remove_file(here.join("asked")).unwrap();
     gate(here, "", 0, &["none differs"]);
     assert_eq!(read(&here.join("asked")), "\"Identity\"\n");
@@ -96,7 +96,7 @@ fn aimed_runs_are_compared_and_judged_but_not_blamed_for_what_the_baseline_does(
     let text = SHORT_SPLIT_BRAIN.replace("hosts = 2\n", "").replace("starts = \"0s\"", hosts).replace("30s", "35s");
     std::fs::write(here.join("own.toml"), text).unwrap();
     baseline(here, "", "");
-    gate(here, "", 1, &["1 of 1 verdict", "the baseline does the same", "that the baseline has, too"]);
+    gate(here, "", 1, &["1 of 1 verdict", "the baseline fails in the same way", "that the baseline has, too"]);
     baseline(here, r#"s/"profile":"sanlock_3_8_5"/"profile":"hardened"/"#, "");
     gate(here, "--accepted known --accept --reason intended", 1, &["2 of 2 verdicts"]);
 }

@@ -29,7 +29,8 @@ fn the_self_test_is_one_line_and_no_verdict() {
     let folder = desk("own-gate-self-test");
     let text = run(&folder, "gate calm.toml --quick --report pages --junit gate.xml --json gate.json", 0);
     assert!(text.contains("the verdict is as expected") && !text.contains("conversation"), "{text}");
-    assert_eq!(text.matches("Self-test passed").count(), 1, "{text}");
+    assert!(text.contains("The test has passed") && !text.contains("Self-test"), "{text}");
+    assert_eq!(run(&folder, "gate calm.toml --quick --verbose", 0).matches("Self-test passed").count(), 1);
     let (page, junit) = (read(&folder.join("pages/index.html")), read(&folder.join("gate.xml")));
     assert!(page.contains("Self-test passed") && !page.contains("canary") && !page.contains(">hardened</t"));
     assert_eq!(junit.matches("<testcase").count(), 1, "{junit}");
@@ -46,12 +47,13 @@ fn a_trace_makes_the_gate_red_while_its_violation_happens() {
     assert_misuse(&leaselab_in(&folder, "gate traces"), &["traces", "found none"]);
     run(&folder, "simulate crash.toml --seed 0 --trace traces/open.trace", 1);
     let red = run(&folder, "gate calm.toml traces --quick", 1);
+    assert!(red.contains("What to do. The recorded run still fails"), "{red}");
     assert!(red.contains("1 of 2 verdicts") && red.contains("replay traces/open.trace --expect holds"), "{red}");
 
     // With the name of the hardened engine, the trace is that of a fixed bug.
     let fixed = read(&folder.join("traces/open.trace")).replace("\nprofile sanlock_3_8_5", "\nprofile hardened");
     std::fs::write(folder.join("fixed"), fixed).unwrap();
-    assert!(run(&folder, "gate fixed --report pages", 0).contains("1 trace passed"));
+    assert!(run(&folder, "gate fixed --report pages", 0).contains("1 recorded run passed"));
     assert!(read(&folder.join("pages/index.html")).contains("The rule I-EX was not broken"));
 
     std::fs::write(folder.join("traces/calm.toml"), CALM).unwrap();

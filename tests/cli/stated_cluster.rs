@@ -70,7 +70,11 @@ fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
     if is_deep() {
         let gates = text.lines().filter_map(|line| line.strip_prefix("leaselab ")).collect::<Vec<_>>();
         run(&folder, &format!("{} --quick --fail-fast", gates[0]), 1);
-        check(&run(&folder, &format!("{} --quick", gates[1]), 0), &["only on the hosts of kills_allowed_on"], &[]);
+        check(
+            &run(&folder, &format!("{} --quick", gates[1]), 0),
+            &["only on the hosts that the file does not expect"],
+            &[],
+        );
     }
 }
 

@@ -140,7 +140,7 @@ fn engine_and_daemon_agree_in_a_sample() {
     if sanlock_is_installed() {
         let count = depth(20, 100);
         let compare = format!("compare --seeds 10000..{}", 10_000 + count);
-        says(&folder("real-compare"), &compare, 0, &format!("agree in {count} conversations"));
+        says(&folder("real-compare"), &compare, 0, &format!("agree in {count} tests"));
     }
 }
 

@@ -94,30 +94,12 @@ impl ChecksPage<'_> {
         wrong.sort_by_key(|judged| outcome::worst_first(judged));
         let (severity, status, headline) = self.top_verdict(&wrong);
         let headline = red_headline.map_or(headline, str::to_owned);
-        // The lead explains the only check, or else names the worst one.
-        let mut lead = match (self.judged, wrong.first()) {
-            ([one], _) => {
-                let (_, harm) = HarmIn::find(self.harm, one).opening(one, self.only);
-                harm.lines().map(str::to_owned).chain([self.scenario_title(one), outcome::line(one)]).collect()
-            }
-            (_, Some(worst)) => {
-                let (scenario, engine) = (shown(&worst.scenario), worst.engine());
-                vec![format!("The worst is in the scenario \"{scenario}\", with {engine}: {}.", title_of(worst))]
-            }
-            (_, None) => Vec::new(),
-        };
-        match self.judged {
-            [one] => lead.extend(outcome::never_happened(one)),
-            several => {
-                lead.extend(reports::harm::lines(self.harm, several));
-                lead.extend(outcome::never_happened_in_each(several));
-            }
-        }
+        let mut lead = self.lead(&wrong, title_of);
         // Without the caller's words, the headline of a red gate only counts.
         if let (Purpose::Gate, None, [_], [worst]) = (self.purpose, red_headline, self.judged, &wrong[..]) {
             lead.insert(0, format!("{}.", title_of(worst)));
         }
-        lead.extend(notes.lines().map(str::to_owned));
+        lead.extend(notes.lines().filter(|line| !line.is_empty()).map(|line| line.trim().to_owned()));
         let worst = self
             .worst
             .map(|account| html!("<p class=small>Times are from the start of the run.</p>{}", steps_list(account)));
@@ -127,25 +109,58 @@ impl ChecksPage<'_> {
             "<div class=two>{}{}</div>\n<div class=two>{}{}</div>\n{}{}{}",
             section("What went wrong", self.wrong_list(&wrong, title_of)),
             section("The worst, step by step", worst.unwrap_or_default()),
-            section("Verdicts in all", self.totals_table()),
+            section("Results in all", self.totals_table()),
             section("See it yourself", self.commands(&wrong, command_of)),
             more.clone(),
             self.all_checks_section(&wrong),
             engines::section(version, &self.profiles().iter().filter_map(|id| id.parse().ok()).collect::<Vec<_>>())
         );
-        // The first line of the page says what has run, and how much.
-        let origin = format!(
-            "{}, version {}",
-            if self.purpose == Purpose::Campaign { "Campaign" } else { "Gate" },
-            self.version
-        );
-        let origin = real.map_or(origin.clone(), |check| format!("{origin}, with the {}", check.engine()));
+        let (origin, extent) = (self.origin(), self.extent());
+        Document { tone: tone(severity), about: [&origin, &extent], status, headline: &headline, lead: &lead, body }
+            .text()
+    }
+
+    /// Returns the paragraphs below the headline. They explain the only check, or else name the worst one.
+    fn lead(&self, wrong: &[&CheckResult], title_of: &dyn Fn(&CheckResult) -> String) -> Vec<String> {
+        let mut lead = Vec::new();
+        if let [one] = self.judged {
+            let (_, harm) = HarmIn::find(self.harm, one).opening(one, self.only);
+            lead.extend(harm.lines().map(str::to_owned));
+            lead.extend([self.scenario_title(one), outcome::line(one)]);
+            if let Some(sentence) = outcome::never_happened(one) {
+                lead.push(sentence);
+            }
+            return lead;
+        }
+        if let Some(worst) = wrong.first() {
+            let (scenario, engine) = (shown(&worst.scenario), worst.engine());
+            lead.push(format!("The worst is in the scenario \"{scenario}\", with {engine}: {}.", title_of(worst)));
+        }
+        lead.extend(reports::harm::lines(self.harm, self.judged));
+        lead.extend(outcome::never_happened_in_each(self.judged));
+        lead.push("A verdict is the result of one scenario with one version of sanlock.".to_owned());
+        lead
+    }
+
+    /// Says what has run, for the first line of the page.
+    fn origin(&self) -> String {
+        let work = match self.purpose {
+            Purpose::Gate | Purpose::InterruptedGate => "CI test",
+            Purpose::Campaign if self.judged.iter().any(|check| check.searched.is_some()) => "Model checking",
+            Purpose::Campaign => "Simulation",
+        };
+        match self.judged.iter().find(|check| check.sanlock.is_some()) {
+            Some(check) => format!("{work}, version {}, with the {}", self.version, check.engine()),
+            None => format!("{work}, version {}", self.version),
+        }
+    }
+
+    /// Says how much has run, for the first line of the page.
+    fn extent(&self) -> String {
         let runs = self.judged.iter().map(|check| check.counts.seeds).sum();
         let states = self.judged.iter().filter_map(|check| Some(check.searched.as_ref()?.unique_states)).sum();
         let work = if runs == 0 && states > 0 { counted(states, "state") } else { counted(runs, "run") };
-        let extent = format!("{}, {work}", counted(self.judged.len() as u64, "verdict"));
-        Document { tone: tone(severity), about: [&origin, &extent], status, headline: &headline, lead: &lead, body }
-            .text()
+        format!("{}, {work}", counted(self.judged.len() as u64, "result"))
     }
 
     /// Returns what the top of the page says: the severity, the status in a few words, and the headline. `wrong` has
@@ -165,7 +180,7 @@ impl ChecksPage<'_> {
                 (Severity::Bad, "Red: do not merge", outcome::headline_of_red_gate(wrong.len(), self.judged.len()))
             }
             (Purpose::Campaign, Some(Severity::Bad)) => (Severity::Bad, "Not as expected", headline),
-            (Purpose::Campaign, Some(_)) => (Severity::Warning, "No verdict", headline),
+            (Purpose::Campaign, Some(_)) => (Severity::Warning, "Not decided", headline),
             (Purpose::Campaign, None) => match self.judged {
                 // An expected violation or an undecided search should not look like a success.
                 [one] if one.verdict != CampaignVerdict::Holds => (Severity::Warning, "As expected", headline),
@@ -256,15 +271,16 @@ impl ChecksPage<'_> {
                 cells: [html!("{}", profile)].into_iter().chain(counts.map(|count| html!("{}", count))).collect(),
             }
         });
-        let has_known = self.judged.iter().any(|it| it.standing == Expectation::Expected && it.property.is_some());
+        let has_known =
+            self.judged.iter().any(|check| check.standing == Expectation::Expected && check.property.is_some());
         let note = html!(
-            "<p class=small>Some scenarios are known to break a rule: by a weak point of sanlock, or by more damage \
+            "<p class=small>Some scenarios are known to break a rule: by a known flaw of sanlock, or by more damage \
              than any lease survives.</p>"
         );
         html!(
             "{}{}",
             if has_known { note } else { Html::default() },
-            table("sum", &["Simulated", "No violation", "Violated, as known", "Not as expected"], rows)
+            table("sum", &["Simulated", "No rule broken", "Known problem", "Not as expected"], rows)
         )
     }
 
@@ -296,7 +312,7 @@ impl ChecksPage<'_> {
             }
         });
         html!(
-            "<section class='long noprint'><h2>All verdicts</h2><p class=find><label for=find>Find a scenario</label> \
+            "<section class='long noprint'><h2>All results</h2><p class=find><label for=find>Find a scenario</label> \
              <input id=find type=search autocomplete=off> <span id=found class=small role=status></span></p>\n{}{}</section>\n",
             table("checks", &[&["Scenario"], &profiles[..]].concat(), rows),
             self.glossary()

@@ -185,15 +185,14 @@ impl Sink for Survey<'_> {
         if self.conflicts.under_way() == before {
             return;
         }
-        match self.first.len() < CONFLICTS {
-            true => self.first.push(self.steps),
-            false => {
-                if self.last.len() == CONFLICTS {
-                    self.last.remove(0);
-                }
-                self.last.push(self.steps);
-            }
+        if self.first.len() < CONFLICTS {
+            self.first.push(self.steps);
+            return;
         }
+        if self.last.len() == CONFLICTS {
+            self.last.remove(0);
+        }
+        self.last.push(self.steps);
     }
 }
 

@@ -260,7 +260,7 @@ impl<'a> Gate<'a> {
         checked.search_on(self.options, &self.progress);
         if checked.is_wrong() {
             let (name, what) = (&checked.scenario.name, checked.title());
-            let text = format!("first failure: {name} ({}): {what}\n  again: {}", checked.profile, checked.again());
+            let text = format!("A first failure is in the scenario {name}: {what}.\n  again: {}", checked.again());
             self.progress.add_failure(wrap::lines(&text, WIDTH).trim_end());
         }
         self.findings.checked.push(checked);

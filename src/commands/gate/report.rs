@@ -1,4 +1,4 @@
-//! The output of a gate: about one screen of text for a person, and a file with all details.
+//! The text of a red gate, the sentences that it shares with a green one, and the file with all details.
 
 use super::checked::{GateCheck, own_harm};
 use super::plan::Depth;
@@ -9,137 +9,56 @@ use crate::commands::check;
 use crate::selection::is_own;
 use crate::selection::{command_line, is_generated};
 use lease_core::printable::shown;
-use reports::proof::Checker;
-use reports::results::CheckResult;
+use model::history::Property;
+use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use reports::{outcome, table};
-use scenarios::conversations::{Conversation, Different, conversations, conversations_of_sanlock_5};
+use scenarios::conversations::Different;
 use scenarios::seed_of_generated;
 use std::fmt::Write as _;
 use std::path::Path;
-use text::number::{counted, grouped};
+use text::number::counted;
 
 /// How many kinds of wrong verdicts are listed.
 const KINDS_MAX: usize = 6;
 
-/// Returns the text for a gate in which everything is as expected. `extra_runs` is the number of runs that have no
-/// verdict: the guided ones, those of variants, and those of `--budget`. `sequences` has the number of the sequences
-/// with each number of steps.
-pub(super) fn green(
-    checked: &[GateCheck<'_>],
-    bounded_searches: u64,
-    depth: Depth,
-    (extra_runs, sequences): (u64, &[u64]),
-    seconds: u64,
-) -> String {
-    let runs = counted(checked.iter().map(|checked| checked.judged.counts.seeds).sum(), "run");
-    let verdicts = match checked.len() {
-        0 => "no violation was found".to_owned(),
-        1 => "the verdict is as expected".to_owned(),
-        all => format!("all {all} verdicts are as expected"),
-    };
-    let mut text = format!("GREEN after {seconds} s: {verdicts}.\n");
-    text += &allowed_harm(checked);
-    let _ = writeln!(text, "That took {runs}{}.", searches_text(checked));
-    let limited = checked.iter().filter(|check| check.scenario.limits_harm()).map(|check| &check.judged);
-    if let Some(rarity) = limited.min_by_key(|judged| judged.counts.seeds).and_then(outcome::rarity) {
-        let _ = writeln!(text, "{rarity}");
-    }
-    text += &accepted_violations(checked).unwrap_or_default();
-    match &outcome::never_happened_in_each(checked.iter().map(|checked| &checked.judged))[..] {
-        [] => {}
-        [line] => text += &format!("{line}\n"),
-        all => {
-            text += &format!("Not tested: in {} searches, a fault never happened; --verbose names them.\n", all.len())
-        }
-    }
-    text += &stale::replaced(checked);
-    if extra_runs > 0 {
-        let _ = writeln!(text, "A further search found no violation in {}.", counted(extra_runs, "run"));
-    }
-    if let [_, with_steps @ ..] = sequences {
-        let by_steps =
-            (1..).zip(with_steps).map(|(steps, runs)| format!("{} of {}", grouped(*runs), counted(steps, "step")));
-        let _ = writeln!(text, "No short sequence broke a rule: {}.", by_steps.collect::<Vec<_>>().join(", "));
-    }
-    if bounded_searches > 0 {
-        let searches =
-            if bounded_searches == 1 { "1 search".to_owned() } else { format!("{bounded_searches} searches") };
-        let states = grouped(depth.probed_states());
-        let _ = writeln!(text, "In {searches} of larger worlds, the gate has stopped after {states} states or more.");
-    }
-    if depth == Depth::Quick {
-        text += "This was the quick gate. Run it without --quick before you merge.\n";
-    }
-    text
-}
-
-/// Says which checker has decided how many worlds, as the end of a sentence. Empty if the gate has searched none.
-fn searches_text(checked: &[GateCheck<'_>]) -> String {
-    let mut parts = Vec::new();
-    for checker in [Checker::Stateright, Checker::Leaselab] {
-        let answers = checked.iter().filter_map(|check| check.answer.as_ref());
-        let worlds = answers.filter(|answer| answer.proof.checker == checker).count() as u64;
-        if worlds > 0 {
-            parts.push(format!("{} by {}", counted(worlds, "world"), checker.words()));
-        }
-    }
-    if parts.is_empty() { String::new() } else { format!(", and model checking of {}", parts.join(" and of ")) }
-}
-
-/// Names the harm in the user's scenarios that broke no rule. Empty: there is none.
+/// Describes the harm in the user's scenarios that broke no rule, and how to forbid it. Empty: there is none.
 pub(super) fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
-    match reports::harm::lines(&own_harm(checked), checked.iter().map(|check| &check.judged)).join("\n") {
-        harm if harm.is_empty() => harm,
-        harm => {
-            harm + "\nThese are sums over all runs, and waiting for storage counts as down. The scenarios allow \
-                 this harm. To fail on it, set never or max_downtime under [expect].\n"
-                + kills_only_where_allowed(checked)
-        }
+    let harm = reports::harm::lines(&own_harm(checked), checked.iter().map(|check| &check.judged));
+    if harm.is_empty() {
+        return String::new();
     }
+    let mut text =
+        "\nThe simulated faults did some harm, which does not fail the test. sanlock kills VMs and resets hosts \
+        on purpose when that prevents a split brain. These are sums over all runs, and waiting for storage counts as \
+        downtime:\n"
+            .to_owned();
+    for line in harm {
+        let _ = writeln!(text, "  {line}");
+    }
+    if kills_only_where_allowed(checked) {
+        text += "Kills happened only on the hosts that the file does not expect to survive (kills_allowed_on).\n";
+    }
+    text + "If you accept this harm, nothing needs doing about it. To make it fail the test, set limits under \
+            [expect] in the scenario file, such as never = [\"kill\"] or max_downtime = \"60s\".\n\n"
 }
 
-/// Says where the kills were, if each scenario allows them only on some hosts. Otherwise empty.
-fn kills_only_where_allowed(checked: &[GateCheck<'_>]) -> &'static str {
+/// Whether each scenario allows kills only on some hosts.
+fn kills_only_where_allowed(checked: &[GateCheck<'_>]) -> bool {
     let mut limits = checked.iter().filter(|check| check.harm.has_runs()).map(|check| check.scenario.forbidden());
-    match limits.all(|limits| limits.kill && !limits.kills_allowed_on.is_empty()) {
-        true => "Kills happened only on the hosts of kills_allowed_on, which the file does not expect to survive.\n",
-        false => "",
-    }
+    limits.all(|limits| limits.kill && !limits.kills_allowed_on.is_empty())
 }
 
 /// Says how many traces have passed. Empty: none has.
 pub(super) fn passed_traces(checked: &[GateCheck<'_>]) -> String {
     match checked.iter().filter(|check| check.retested.is_some() && !check.is_wrong()).count() as u64 {
         0 => String::new(),
-        count => format!("{} passed the regression test.\n", counted(count, "trace")),
+        1 => "1 recorded run passed: leaselab repeated it, and the failure that it tests for did not happen.\n"
+            .to_owned(),
+        count => format!(
+            "{count} recorded runs passed: leaselab repeated them, and the failures that they test for did not \
+             happen.\n"
+        ),
     }
-}
-
-/// Says how far the engine agrees with the recorded conversations, after all have been played to it.
-pub(super) fn agreement() -> String {
-    let all = conversations();
-    let (all, partly) = (all.len(), all.into_iter().filter(Conversation::has_known_difference).count());
-    format!(
-        "Of {all} conversations with sanlock 3.8.5, {} agree in full and {partly} in part.\n\
-         All {} conversations with sanlock 5.1.1 agree.\n",
-        all - partly,
-        conversations_of_sanlock_5().len()
-    )
-}
-
-/// Says that a green gate has seen violations which their scenarios expect, and names the worst. `None` if there is no
-/// such violation.
-fn accepted_violations(checked: &[GateCheck<'_>]) -> Option<String> {
-    let is_known = |check: &&GateCheck<'_>| check.judged.property.is_some();
-    let known = checked.iter().filter(is_known).map(|check| &check.judged);
-    let worst = known.clone().min_by_key(|judged| outcome::worst_first(judged))?;
-    Some(format!(
-        "In {}, a rule is broken as [expect] says. The worst is in {} ({}): {}.\n",
-        counted(known.count() as u64, "verdict"),
-        shown(&worst.scenario),
-        worst.engine(),
-        outcome::headline(worst)
-    ))
 }
 
 /// Returns the wrong verdicts, the worst first. A stale one accuses the engine of nothing, and comes last.
@@ -167,24 +86,62 @@ pub(super) fn red_headline(checked: &[GateCheck<'_>], different: &[Different], o
 /// Returns the text below the headline of a red gate: the account of the worst verdict, and how many verdicts there
 /// are of each kind.
 pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different]) -> String {
-    let (wrong, mut text) = (wrong_ones(checked), String::new());
+    let wrong = wrong_ones(checked);
+    let mut text = "The test has failed.".to_owned();
     if let Some(worst) = wrong.first() {
-        let to_expect = if worst.is_stale() {
-            String::new()
-        } else {
-            witness_command(worst.scenario, &worst.judged, &worst.invocation)
-        };
-        let _ = writeln!(text, "\n{}{to_expect}{}{}", worst.failure(), stale::pinned(worst), stale::renewal(&wrong));
+        let which = if wrong.len() > 1 { "the worst failure" } else { "the failure" };
+        let _ = writeln!(text, " A verdict is the result of one scenario. This is {which}:\n\n{}", worst.failure());
+        text += &what_to_do(worst, &wrong);
     }
-    // The advice is about seeds of the engine.
-    if wrong.iter().all(|checked| checked.judged.sanlock.is_none() && checked.retested.is_none()) {
-        text += &advice_to_keep(&wrong).or_else(|| advice_to_pin(&wrong)).unwrap_or_default();
-    }
+    text.push('\n');
     text += &kinds(&wrong);
     if let Some(first) = different.first() {
-        let _ = writeln!(text, "{:>5}  answers or timelines differ, the first: {first}", different.len());
+        let count = counted(different.len() as u64, "case");
+        let _ = writeln!(text, "In {count}, leaselab does not do what a recording says. The first is: {first}");
     }
-    text + &allowed_harm(checked)
+    text + allowed_harm(checked).trim_start()
+}
+
+/// Says what to do about the `wrong` verdicts, of which `worst` is described above this paragraph.
+fn what_to_do(worst: &GateCheck<'_>, wrong: &[&GateCheck<'_>]) -> String {
+    let mut text = format!("What to do. {}\n", first_step(worst));
+    if !worst.is_stale() {
+        text += &witness_command(worst.scenario, &worst.judged, &worst.invocation);
+    }
+    text += &stale::pinned(worst);
+    text += &stale::renewal(wrong);
+    // The advice is about seeds of the engine.
+    if wrong.iter().all(|check| check.judged.sanlock.is_none() && check.retested.is_none()) {
+        text += &advice_to_keep(wrong).or_else(|| advice_to_pin(wrong)).unwrap_or_default();
+    }
+    text
+}
+
+fn first_step(worst: &GateCheck<'_>) -> &'static str {
+    let judged = &worst.judged;
+    if worst.is_stale() {
+        "Let leaselab search for another run that shows the known problem."
+    } else if judged.has_own_failure() || judged.unrepeatable.is_some() && judged.sanlock.is_none() {
+        "This is a bug of leaselab. Please report it, with the command after \"Again:\"."
+    } else if worst.retested.is_some() && judged.property.is_some() {
+        "The recorded run still fails, and this test fails with it until its cause is fixed. The command after \
+         \"Again:\" tests only that run."
+    } else if judged.verdict == CampaignVerdict::NotExercised {
+        "The runs say nothing about what did not happen in them. The command after \"Again:\" shows what they did. \
+         Check the events, their times and the duration in the scenario."
+    } else if judged.standing != Expectation::Unexpected || judged.property.is_none() || worst.answer.is_some() {
+        "Run the command after \"Again:\". It repeats only this part of the test, and says more about it."
+    } else if judged.sanlock.is_some() {
+        "Look for the cause in this build of sanlock. The command after \"Again:\" repeats the run."
+    } else if !is_own(worst.scenario) {
+        "If you have changed leaselab's code or a setting, look for the cause there. The command after \"Again:\" \
+         repeats the run."
+    } else if judged.property.as_deref().and_then(Property::from_id).is_some() {
+        "Run the command after \"Again:\". It repeats this run, and looks for the cause and for settings that help. \
+         Then change your settings or the limits in the scenario file, and test again."
+    } else {
+        "The command after \"Again:\" repeats this run, and shows its steps."
+    }
 }
 
 /// Counts the `wrong` verdicts by their headlines. Empty for a single one, which is described already.
@@ -195,7 +152,7 @@ fn kinds(wrong: &[&GateCheck<'_>]) -> String {
     let mut kinds = Vec::<(String, &str, u64)>::new();
     for check in wrong {
         let kind = match &check.judged.property {
-            _ if check.is_stale() => format!("A {}", check.stale_noun()),
+            _ if check.is_stale() => "A known problem no longer shows".to_owned(),
             Some(code) if !outcome::lacks_expected_violation(&check.judged) => {
                 format!("{} ({code})", check.title())
             }
@@ -206,7 +163,7 @@ fn kinds(wrong: &[&GateCheck<'_>]) -> String {
             None => kinds.push((kind, &check.judged.scenario, 1)),
         }
     }
-    let mut text = "The wrong verdicts, by kind:\n".to_owned();
+    let mut text = "This is how often each kind of failure happened:\n".to_owned();
     for (kind, scenario, count) in kinds.iter().take(KINDS_MAX) {
         let such_as = if *count > 1 { "first " } else { "" };
         let _ = writeln!(text, "{count:>5}  {kind}, {such_as}in the scenario {}", shown(*scenario));
@@ -219,8 +176,10 @@ fn kinds(wrong: &[&GateCheck<'_>]) -> String {
 
 /// Says where the details are. `file` is the detailed report, if it was written.
 pub(super) fn details(file: Option<&Path>) -> String {
-    let details = file.map_or_else(|| format!("{} --report pages", command_line()), |file| file.display().to_string());
-    format!("Details: {details}\n")
+    match file {
+        Some(file) => format!("Details: {}\n", file.display()),
+        None => format!("To get all details as pages for a browser:\n  {} --report pages\n", command_line()),
+    }
 }
 
 /// Says how to get a small scenario file from a generated scenario with a violation. `None`: there is none.
@@ -229,7 +188,10 @@ fn advice_to_keep(wrong: &[&GateCheck<'_>]) -> Option<String> {
     let (name, seed) = (&check.scenario.name, seed_of_generated(&check.scenario.name)?);
     let mutant = check.mutant.map_or(String::new(), |mutant| format!(" --mutant {}", mutant.name()));
     let options = crate::selection::generated_options(check.scenario);
-    Some(format!("To shrink {name} to a scenario to keep: leaselab simulate {options} --seed {seed}{mutant}\n\n"))
+    Some(format!(
+        "{name} is a random scenario. To reduce it to a small file that you can keep:\n  \
+         leaselab simulate {options} --seed {seed}{mutant}\n"
+    ))
 }
 
 /// Proposes to pin the seed of the worst violation, if the quick gate would find none of the wrong verdicts. `wrong`
@@ -250,7 +212,7 @@ fn advice_to_pin(wrong: &[&GateCheck<'_>]) -> Option<String> {
     // If the quick gate would find even one wrong verdict, there is no advice.
     let seeds = wrong.iter().map(|check| seed_beyond_quick(check)).collect::<Option<Vec<_>>>()?;
     let (seed, file) = (seeds.first()?, shown(&wrong[0].scenario.file));
-    Some(format!("To let the quick gate find this, too, add {seed} to `pinned` under [expect] in {file}.\n\n"))
+    Some(format!("--quick does not make this run. To include it, add {seed} to `pinned` under [expect] in {file}.\n"))
 }
 
 /// Returns the summary of a run, or of the path that a search has found. If there is neither, returns the reason for

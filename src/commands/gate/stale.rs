@@ -4,6 +4,7 @@
 use super::checked::GateCheck;
 use crate::selection::{is_own, word};
 use lease_core::printable::shown;
+use reports::account::rule;
 use reports::results::{CampaignVerdict, Expectation, WitnessAdvice};
 use scenarios::SEARCHED;
 use std::collections::BTreeSet;
@@ -40,35 +41,45 @@ pub(super) fn failure(check: &GateCheck<'_>) -> Option<String> {
     let Some(WitnessAdvice::Stale(stale)) = check.judged.advice.as_ref().filter(|_| check.is_stale()) else {
         return None;
     };
-    let lost = stale.iter().filter(|it| check.judged.violations.iter().all(|found| found.property != it.property.id()));
-    let lost = lost.map(|it| format!("{} with seed {}", it.property, it.seed.unwrap_or_default()));
+    let mut lost = Vec::new();
+    for witness in stale {
+        if check.judged.violations.iter().all(|found| found.property != witness.property.id()) {
+            let (property, seed) = (witness.property, witness.seed.unwrap_or_default());
+            lost.push(format!("{property} with seed {seed} (\"{}\")", rule(property).can));
+        }
+    }
     Some(format!(
-        "{} ({}) has a {}. It expects {}, which neither that seed nor the first {} show. A change of timing does that \
-         to a rare violation. If the renewal drops it from the file, then it is fixed, or no longer noticed.\n",
+        "{} ({}) has a {}: its file names a known problem, and the number of a run that showed it. It expects {}, \
+         which neither that run nor the first {} show. A change of timing does that to a rare problem.\n",
         shown(&check.scenario.name),
         check.profile,
         check.stale_noun(),
-        lost.collect::<Vec<_>>().join(" and "),
+        lost.join(" and "),
         SEARCHED.end
     ))
 }
 
 /// Returns the command that renews all stale ones of the `wrong` verdicts. Empty: there are none.
 pub(super) fn renewal(wrong: &[&GateCheck<'_>]) -> String {
-    match words(wrong.iter().copied()).join(" ") {
-        words if words.is_empty() => words,
-        words => format!("To renew what is stale:\n  leaselab expect {words} --seeds 0..{RENEWAL_SEEDS}\n"),
+    let words = words(wrong.iter().copied()).join(" ");
+    if words.is_empty() {
+        return words;
     }
+    format!(
+        "This command writes new runs for the known problems into the files. If it removes a problem, then that is \
+         fixed, or no longer noticed:\n  leaselab expect {words} --seeds 0..{RENEWAL_SEEDS}\n"
+    )
 }
 
 /// Says, for a green gate, that other seeds have stood in for stale witnesses. Empty: none is stale.
 pub(super) fn replaced(checked: &[GateCheck<'_>]) -> String {
-    let Some(first) = checked.iter().find(|check| check.is_stale()) else { return String::new() };
     let words = words(checked.iter());
+    if words.is_empty() {
+        return String::new();
+    }
     let is_short = words.len() <= NAMED_MAX || checked.iter().any(|check| is_own(check.scenario));
     format!(
-        "Other seeds stood in for a {} in {}. To renew:\n  leaselab expect {}\n",
-        first.stale_noun(),
+        "In {}, a known problem now shows in another run than the file names. To update that:\n  leaselab expect {}\n",
         counted(words.len() as u64, "scenario"),
         if is_short { words.join(" ") } else { crate::answers::CATALOGUE.to_owned() }
     )
@@ -81,7 +92,7 @@ pub(super) fn pinned(check: &GateCheck<'_>) -> String {
         return String::new();
     }
     format!(
-        "A seed under `pinned` may be stale. To see whether other seeds get there:\n  \
+        "The runs listed under `pinned` may no longer get that far. To see whether other runs do:\n  \
          leaselab simulate {} --profile {} --seeds 0..{RENEWAL_SEEDS}\n",
         check.invocation.words(check.scenario),
         check.profile

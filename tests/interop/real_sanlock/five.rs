@@ -178,7 +178,7 @@ fn the_gate_judges_sanlock_5_by_its_own_release() {
                 generated5-114:114 generated5-331:331 generated5-387:387 generated-758:758";
     let only = runs.replace(' ', " --only ");
     let command = format!("gate --only conversation-a-host-joins-34e9 --only {only} --sanlock {program}");
-    says(here, &command, 0, "1 conversation as 5.1.1 did");
+    says(here, &command, 0, "1 recorded test as 5.1.1 did");
 }
 
 #[test]

@@ -37,24 +37,25 @@ impl Comparison {
     /// Says what was compared, and what was not.
     pub(in crate::commands::gate) fn extent(&self, checked: &[GateCheck<'_>], invocation: &Invocation) -> String {
         let aimed = self.count(|run| run.is_aimed && run.baseline.is_ok());
-        let aimed = if aimed > 0 { format!(", {} of them aimed", grouped(aimed)) } else { String::new() };
+        let aimed = if aimed > 0 { format!(", {} of them aimed at changes", grouped(aimed)) } else { String::new() };
         let differing = match self.count(|run| run.difference.is_some()) {
             0 => "none differs".to_owned(),
             1 => "1 differs".to_owned(),
             count => format!("{} differ", grouped(count)),
         };
         let mut text = match self.count(|run| run.baseline.is_ok()) {
-            0 => "No run was compared with the baseline.\n".to_owned(),
-            all => format!("Compared with the baseline: {}{aimed}; {differing}.\n", counted(all, "run")),
+            0 => "No run was compared with the program of --baseline.\n".to_owned(),
+            all => {
+                format!("This leaselab and that of --baseline both made {}{aimed}; {differing}.\n", counted(all, "run"))
+            }
         };
         if let accepted @ 1.. = self.findings.len() - self.open().len() {
-            let _ = writeln!(text, "Accepted: {}.", counted(accepted as u64, "group"));
+            let _ = writeln!(text, "Accepted: {} of differences, as the file says.", counted(accepted as u64, "group"));
         }
         if let refused @ 1.. = self.count(|run| run.baseline.is_err()) {
-            let _ =
-                writeln!(text, "Not compared: {} whose scenario the baseline cannot read.", counted(refused, "run"));
+            let _ = writeln!(text, "The baseline cannot read the scenarios of {}.", counted(refused, "run"));
         }
-        text += "Never compared: model checking, guided runs, traces, and the runs of --budget.\n";
+        text += "Model checking, recorded runs and searches for rare bugs are never compared.\n";
         let is_inherited = |check: &&GateCheck<'_>| {
             self.compared.iter().filter(|run| run.fails_as_baseline()).map(|run| &run.made.planned).any(|run| {
                 (Some(run.seed), run.profile) == (check.judged.seed, check.profile)
@@ -64,13 +65,13 @@ impl Comparison {
         let is_plain = |check: &&GateCheck<'_>| check.judged.guided.is_none() && check.retested.is_none();
         let wrong = checked.iter().filter(|check| check.judged.standing == Expectation::Unexpected).filter(is_plain);
         if let count @ 1.. = wrong.filter(is_inherited).count() as u64 {
-            let _ = writeln!(text, "In {}, the baseline does the same in that run.", counted(count, "wrong verdict"));
+            let _ = writeln!(text, "In {}, the baseline fails in the same way.", counted(count, "failed scenario"));
         }
         if let Some(first) = self.inherited.first() {
-            let count = counted(self.inherited.len() as u64, "violation");
+            let count = counted(self.inherited.len() as u64, "problem");
             let _ = writeln!(
                 text,
-                "Aimed runs found {count} that the baseline has, too:\n  {}",
+                "The runs aimed at changes found {count} that the baseline has, too. To see one:\n  {}",
                 again(&first.case(), invocation)
             );
         }
@@ -81,23 +82,25 @@ impl Comparison {
     pub(in crate::commands::gate) fn findings_text(&self, is_verbose: bool) -> String {
         let (mut text, most, open) = (String::new(), if is_verbose { usize::MAX } else { SHOWN }, self.open());
         if !self.changed.is_empty() {
-            text += "\nCode that differs from the baseline's:\n";
+            text += "\nThis code differs from the baseline's:\n";
             text.extend(self.changed.iter().take(most).map(|place| format!("  {}\n", shown(place))));
             if let more @ 1.. = self.changed.len().saturating_sub(most) {
                 let _ = writeln!(text, "  and {more} more; --verbose names them");
             }
         }
         if open.iter().any(|finding| !finding.transcript.is_empty()) {
-            text += "\nLines with - are the baseline's, and lines with + are this program's.\n";
+            text += "\nRuns that first differ in the same way form a group. Lines with - are the baseline's, and \
+                     lines with + are this program's.\n";
         }
         text.extend(open.iter().take(most).map(|finding| format!("\n{}", finding.text(None))));
         if open.len() > most {
-            text += "\nSmaller groups, whose runs --verbose shows:\n";
-            text.extend(open[most..].iter().map(|it| format!("{}.\n  {}\n", shown(&it.headline), it.command)));
+            text += "\nThese groups are smaller, and --verbose shows their runs:\n";
+            text.extend(open[most..].iter().map(|group| format!("{}.\n  {}\n", shown(&group.headline), group.command)));
         }
         if !open.is_empty() {
-            text += "\nIf all of this is intended, run the whole gate again with\n\
-                     --accepted FILE --accept --reason TEXT, and commit that file.\n";
+            text += "\nWhat to do. If all of this is intended, run the whole test again with\n\
+                     --accepted FILE --accept --reason TEXT, and commit that file. Otherwise, look for the cause in \
+                     your change.\n";
         }
         text
     }

@@ -5,7 +5,6 @@ use crate::commands::gate::checked::GateCheck;
 use crate::commands::gate::plan::Depth;
 use crate::commands::gate::review::finding::{Finding, Standing, listed};
 use crate::sanlock;
-use crate::selection::is_own;
 use lease_core::printable::shown;
 use reports::results::Counts;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,23 +26,25 @@ impl RealGate {
             let scenarios = results.runs.iter().map(|run| &run.scenario.name).collect::<BTreeSet<_>>().len();
             let known = results.runs.iter().filter(|run| !run.outcome.verdict.holds()).count();
             let (runs, scenarios) = (counted(results.runs.len() as u64, "run"), counted(scenarios as u64, "scenario"));
-            let _ =
-                writeln!(text, "It made {runs} of {scenarios}, and showed known weak points in {known} of the runs.");
+            let _ = writeln!(text, "The test has passed. This sanlock made {runs} of {scenarios} on simulated hosts.");
+            if known > 0 {
+                let _ = writeln!(text, "In {known} of the runs it showed a flaw that is already known.");
+            }
         }
         if results.conversations > 0 {
             let reference = self.reference();
-            let is_own = self.plan.scenarios.iter().any(|scenario| is_own(scenario));
-            let conversations = counted(results.conversations, if is_own { "recorded test" } else { "conversation" });
+            let conversations = counted(results.conversations, "recorded test");
             let _ = writeln!(text, "It answered {conversations} as {reference} did.");
         }
         if results.drills > 0 {
-            let drills = counted(results.drills, "drill");
+            let drills = counted(results.drills, "test");
             let _ = writeln!(text, "It passed {drills} of its command line, its library, signals and failing calls.");
         }
-        let known = results.findings.iter().filter(|it| it.standing == Standing::Known).collect::<Vec<_>>();
+        let known = results.findings.iter().filter(|finding| finding.standing == Standing::Known).collect::<Vec<_>>();
         if let Some(first) = known.first() {
             let (count, reference) = (known.len(), self.reference());
-            let _ = writeln!(text, "In {count} of them it has known flaws of {reference}; see --only {}.", first.name);
+            let name = &first.name;
+            let _ = writeln!(text, "In {count} of them it has known flaws of {reference}. --only {name} shows one.");
         }
         if self.baseline.is_some() && listed(&results.findings).is_empty() {
             text += "No answer, write, kill or reset differs from the baseline's.\n";
@@ -56,26 +57,32 @@ impl RealGate {
         if !self.only.is_empty() {
             return results.findings.iter().map(|finding| format!("\n{}", finding.text(None))).collect();
         }
-        let (accepted, open) =
-            listed(&results.findings).into_iter().partition::<Vec<_>, _>(|it| it.standing == Standing::Accepted);
+        let (accepted, open) = listed(&results.findings)
+            .into_iter()
+            .partition::<Vec<_>, _>(|finding| finding.standing == Standing::Accepted);
         let mut text = String::new();
         if let Some(worst) = open.first().filter(|worst| worst.is_red() || is_verbose) {
             let _ = write!(text, "\n{}", worst.text(Some(LINES_SHOWN)));
         }
         let (red, for_review) = open.iter().partition::<Vec<&Finding>, _>(|finding| finding.is_red());
-        text += &grouped("Findings that make the gate red", &red, LISTED);
-        text +=
-            &grouped("Differences for review", &for_review, if is_verbose { usize::MAX } else { LISTED_FOR_REVIEW });
-        text.extend(
-            for_review.first().filter(|_| red.is_empty() && !is_verbose).map(|it| format!("Again: {}\n", it.command)),
+        text += &grouped("These findings fail the test", &red, LISTED);
+        text += &grouped(
+            "These differences do not fail the test, but look at them",
+            &for_review,
+            if is_verbose { usize::MAX } else { LISTED_FOR_REVIEW },
         );
+        if let Some(first) = for_review.first().filter(|_| red.is_empty() && !is_verbose) {
+            let _ = writeln!(text, "Again: {}", first.command);
+        }
         if open.iter().any(|finding| finding.standing != Standing::Broken) {
-            text += "If a difference is intended, run the gate with --accepted FILE --accept, and\ncommit that file.\n";
+            text +=
+                "If a difference is intended, add --accepted FILE --accept to this command,\nand commit that file.\n";
         }
         if self.baseline.is_none() && !red.is_empty() {
             let _ = writeln!(
                 text,
-                "Only the flaws of {} are known. To judge one change, add --baseline.",
+                "leaselab knows only the flaws of {}. To judge one change,\n\
+                 name the build from before it after --baseline.",
                 self.reference()
             );
         }
@@ -101,14 +108,14 @@ impl RealGate {
             let more = gaps.len().saturating_sub(LISTED);
             let more = if more > 0 { format!(", and {more} more (see --json)") } else { String::new() };
             gaps.truncate(LISTED);
-            let _ = writeln!(text, "Not exercised, because it happened in no run: {}{more}.", gaps.join(", "));
+            let _ = writeln!(text, "Not tested. This happened in no run: {}{more}.", gaps.join(", "));
         }
         if self.options.depth == Depth::Quick {
             let has_run = |name: &String| results.runs.iter().any(|run| run.scenario.name == *name);
             let left_out = self.plan.scenarios.iter().filter(|scenario| !has_run(&scenario.name)).count() as u64;
             let left_out =
                 if left_out > 0 { format!(", without {}", counted(left_out, "scenario")) } else { String::new() };
-            let _ = writeln!(text, "This was the quick gate{left_out}. Run it without --quick before you merge.");
+            let _ = writeln!(text, "This was the quick test{left_out}. Run it without --quick before you rely on it.");
         }
         text
     }
@@ -117,7 +124,9 @@ impl RealGate {
 /// Counts findings by their headlines, the most frequent first. Empty without findings.
 fn grouped(title: &str, findings: &[&Finding], most: usize) -> String {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
-    findings.iter().for_each(|finding| groups.entry(&finding.headline).or_default().push(&finding.name));
+    for finding in findings {
+        groups.entry(&finding.headline).or_default().push(&finding.name);
+    }
     let mut groups = groups.into_iter().collect::<Vec<_>>();
     groups.sort_by_key(|(_, names)| std::cmp::Reverse(names.len()));
     let mut text = if groups.is_empty() { String::new() } else { format!("\n{title}:\n") };

@@ -108,7 +108,7 @@ impl Finding {
             section("What led to it", block(&self.transcript)),
             section("What followed", block(&self.aftermath))
         );
-        let about = ["Gate", &self.name];
+        let about = ["CI test", &self.name];
         Document { tone, about, status, headline: &self.headline, lead: &lead, body }.text()
     }
 }

@@ -1,0 +1,194 @@
+//! Puts the answer of a gate together: its pages, its report, the text for the terminal, and the result files.
+
+use super::baseline::Comparison;
+use super::checked::{own_harm, own_tested};
+use super::minimum::Findings;
+use super::real::Results;
+use super::review::finding::{self, Finding};
+use super::work::Work;
+use super::{green, pages, report};
+use crate::destination::{Destination, is_folder};
+use crate::misuse::Misuse;
+use crate::result_files::Outputs;
+use crate::screen::Screen;
+use crate::{canary, colour, scope};
+use lease_core::printable::shown;
+use model::excuse::Excused;
+use reports::excuses::{self, ExcusedIn};
+use reports::results::CheckResult;
+use reports::scope::Scope;
+use reports::table;
+use std::path::Path;
+use text::number::counted;
+
+/// Up to this many skipped scenarios are named without `--verbose`.
+const SKIPPED_MAX: usize = 3;
+
+/// A gate that has done its work.
+pub(super) struct Answer<'a> {
+    pub(super) work: &'a Work<'a>,
+    pub(super) findings: &'a Findings<'a>,
+    pub(super) self_tests: &'a [CheckResult],
+    /// What a real sanlock has done. Empty for the engine.
+    pub(super) results: &'a Results,
+    pub(super) comparison: Option<&'a Comparison>,
+    pub(super) seconds: u64,
+}
+
+impl Answer<'_> {
+    pub(super) fn is_red(&self) -> bool {
+        self.findings.is_red() || self.listed().iter().any(|finding| finding.is_red())
+    }
+
+    /// Returns what the gate has found apart from its verdicts, the worst first.
+    fn listed(&self) -> Vec<&Finding> {
+        finding::listed(self.comparison.map_or(&self.results.findings, |comparison| &comparison.findings))
+    }
+
+    fn red_findings(&self) -> Vec<&Finding> {
+        self.listed().into_iter().filter(|finding| finding.is_red()).collect()
+    }
+
+    /// Returns the headline without its last full stop. `None`: the gate is not red.
+    fn red_headline(&self) -> Option<String> {
+        if !self.is_red() {
+            return None;
+        }
+        let of_findings = self.comparison.and_then(Comparison::headline).or_else(|| {
+            let red = self.red_findings();
+            Some(format!("{}. {} of this build went wrong", red.first()?.headline, counted(red.len() as u64, "check")))
+        });
+        Some(report::red_headline(&self.findings.checked, &self.findings.different, of_findings))
+    }
+
+    /// Returns the lines that say what was tested and what was not, for a green and for a red gate.
+    fn notes(&self, with_self_test: bool) -> String {
+        let (checked, invocation) = (&self.findings.checked, &self.work.invocation);
+        let mut notes = reports::tested::lines(&own_tested(checked));
+        notes += &report::passed_traces(checked);
+        notes += &invocation.settings_line();
+        let has_fixed_settings = checked.iter().any(|check| check.answer.is_some() || check.retested.is_some());
+        if invocation.settings.is_some() && has_fixed_settings {
+            notes += "--set does not change recorded runs and model checking, which keep their own settings.\n";
+        }
+        if with_self_test && !self.self_tests.is_empty() {
+            notes += &format!("{}\n", canary::PASSED);
+        }
+        if let Some(comparison) = self.comparison {
+            notes += &comparison.extent(checked, invocation);
+        } else if self.work.baseline.is_some() {
+            notes += "Nothing was compared with the program of --baseline, because the test has ended early.\n";
+        }
+        notes
+    }
+
+    /// Returns the table of what the checks have not judged.
+    fn excuses_table(&self) -> String {
+        let mut excused = Excused::default();
+        excused.add(&self.findings.further_excused);
+        for check in &self.findings.checked {
+            excused.add(&check.excused);
+        }
+        excuses::table(&excused)
+    }
+
+    /// Writes the pages if `--report` names a folder, and notes their paths in `judged`, the copies of the verdicts.
+    pub(super) fn write_pages(&self, judged: &mut [CheckResult]) -> Result<(), Misuse> {
+        let arguments = self.work.arguments;
+        let Some(folder) = arguments.report.as_deref().filter(|path| is_folder(path)) else { return Ok(()) };
+        let mut other_answers: Vec<String> = self.findings.different.iter().map(ToString::to_string).collect();
+        for finding in self.red_findings() {
+            other_answers.push(format!("{} ({})", finding.headline, finding.name));
+        }
+        let (headline, notes) = (self.red_headline(), self.notes(true));
+        let top = (headline.as_deref(), notes.as_str());
+        pages::write(folder, &self.findings.checked, &other_answers, &self.listed(), top, judged, arguments.files.force)
+    }
+
+    pub(super) fn write_report(&self, file: &Destination) -> Result<(), Misuse> {
+        let Findings { checked, different, .. } = self.findings;
+        let verdicts = report::in_full(self.self_tests, checked, different, &self.excuses_table());
+        file.write_text(&(verdicts + &finding::in_full(&self.listed())))
+    }
+
+    /// Prints the answer. `file` is the detailed report, if it was written.
+    pub(super) fn print(
+        &self,
+        judged: &[CheckResult],
+        file: Option<&Path>,
+        is_interrupted: bool,
+        screen: &mut Screen,
+    ) -> Result<(), Misuse> {
+        let (work, checked, is_red) = (self.work, &self.findings.checked, self.is_red());
+        let (is_catalogue, is_verbose) = (work.arguments.is_catalogue(), work.arguments.detail.verbose);
+        self.print_verdict(is_interrupted, screen)?;
+        screen.prose(&self.notes(is_verbose))?;
+        let is_whole = work.arguments.comparison.only.is_empty() && !is_red && !is_interrupted;
+        if work.selection.is_about_leaselab() && is_whole && (is_catalogue || is_verbose) {
+            screen.prose(&green::agreement())?;
+        }
+        if let Some(real) = &work.real {
+            screen.lines(&real.findings_text(self.results, is_verbose))?;
+        }
+        if let Some(comparison) = self.comparison.filter(|_| is_red || is_verbose) {
+            screen.prose(&comparison.findings_text(is_verbose))?;
+        }
+        if is_red || !self.listed().is_empty() {
+            screen.prose(&report::details(file))?;
+        }
+        if let Some(real) = work.real.as_ref().filter(|real| real.is_complete(is_red)) {
+            screen.prose(&real.not_exercised(self.results, checked))?;
+            let are_few_named = !is_catalogue && work.impossible.len() <= SKIPPED_MAX;
+            scope::print_skipped(&work.impossible, is_verbose || are_few_named, screen)?;
+        }
+        if is_verbose {
+            screen.table(&table::campaigns(judged))?;
+            screen.table(&table::worlds(judged))?;
+            screen.lines(&self.excuses_table())?;
+            screen.lines(&report::reasons(checked, judged))?;
+        }
+        Ok(())
+    }
+
+    /// Prints the first line, and the text that explains it.
+    fn print_verdict(&self, is_interrupted: bool, screen: &mut Screen) -> Result<(), Misuse> {
+        let (work, checked, seconds) = (self.work, &self.findings.checked, self.seconds);
+        screen.with_headline(colour::severity_if(self.is_red(), is_interrupted));
+        if let Some(headline) = self.red_headline() {
+            // Scripts and `--quiet` take only the first line, so it is never broken.
+            screen.say(&format!("RED after {seconds} s: {}.\n", shown(&headline)))?;
+            return screen.prose(&report::red(checked, &self.findings.different));
+        }
+        let text = if is_interrupted {
+            format!(
+                "UNDECIDED: interrupted after {seconds} s, nothing wrong until then\n\
+                 The test has neither passed nor failed. Run it again, and let it finish.\n"
+            )
+        } else if let Some(real) = &work.real {
+            real.green(self.results, seconds) + &report::allowed_harm(checked)
+        } else if !work.arguments.comparison.only.is_empty() {
+            format!("GREEN after {seconds} s: no difference from the baseline.\n")
+        } else {
+            green::text(self.findings, work.options.depth, seconds, work.arguments.detail.verbose)
+        };
+        screen.prose(&text)
+    }
+
+    /// Writes JSON and JUnit, as far as the user has requested them.
+    pub(super) fn write_results(&self, judged: &[CheckResult], outputs: Outputs) -> Result<(), Misuse> {
+        let checked = &self.findings.checked;
+        let mut scope = Scope::without(self.work.impossible.clone());
+        scope.findings = self.listed().iter().map(|finding| finding.for_json()).collect();
+        (scope.harm, scope.tested) = (own_harm(checked), own_tested(checked));
+        for check in checked {
+            if let Some(search) = &check.answer {
+                scope.searches.push(search.proof.clone());
+            }
+            if check.excused.answers > 0 {
+                scope.excused.push(ExcusedIn::new(&check.judged.scenario, check.judged.profile, &check.excused));
+            }
+        }
+        let outputs = outputs.describing(judged, |index| Some(checked[index].failure()));
+        outputs.write_gate(self.self_tests, judged, scope)
+    }
+}

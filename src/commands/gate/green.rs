@@ -1,0 +1,130 @@
+//! The text of a green gate of the engine.
+
+use super::checked::GateCheck;
+use super::minimum::Findings;
+use super::plan::Depth;
+use super::{report, stale};
+use lease_core::printable::shown;
+use reports::outcome;
+use reports::proof::Checker;
+use scenarios::conversations::{Conversation, conversations, conversations_of_sanlock_5};
+use std::fmt::Write as _;
+use text::number::{counted, grouped};
+
+/// Returns the text for a gate in which everything is as expected.
+pub(super) fn text(findings: &Findings<'_>, depth: Depth, seconds: u64, is_verbose: bool) -> String {
+    let checked = &findings.checked;
+    let verdicts = match checked.len() {
+        0 => "no violation was found".to_owned(),
+        1 => "the verdict is as expected".to_owned(),
+        all => format!("all {all} verdicts are as expected"),
+    };
+    let mut text = format!("GREEN after {seconds} s: {verdicts}.\n");
+    let _ = writeln!(text, "The test has passed: {}{}", work_done(checked), accepted_violations(checked));
+    if let [one] = &checked[..] {
+        text += &outcome::engine_line(one.profile, None);
+    }
+    text += &report::allowed_harm(checked);
+    text += &stale::replaced(checked);
+    if is_verbose {
+        text += &further_work(findings);
+    }
+    text + &limits(findings, depth)
+}
+
+/// Says how many runs and searches have found nothing unexpected, as the end of a sentence.
+fn work_done(checked: &[GateCheck<'_>]) -> String {
+    let mut parts = Vec::new();
+    let runs: u64 = checked.iter().map(|check| check.judged.counts.seeds).sum();
+    if runs > 0 {
+        parts.push(counted(runs, "simulated run"));
+    }
+    for checker in [Checker::Stateright, Checker::Leaselab] {
+        let searches = checked.iter().filter_map(|check| check.answer.as_ref());
+        let count = searches.filter(|search| search.proof.checker == checker).count() as u64;
+        if count > 0 {
+            parts.push(format!("{} searched by {}", counted(count, "small cluster"), checker.words()));
+        }
+    }
+    let extent = if parts.is_empty() { String::new() } else { format!("in {}, ", parts.join(" and ")) };
+    let scenarios = if checked.len() == 1 { "the scenario forbids" } else { "the scenarios forbid" };
+    format!("{extent}leaselab found nothing that {scenarios}.")
+}
+
+/// Says whether the gate has seen violations that their scenarios expect, and names the worst. Begins with a blank.
+fn accepted_violations(checked: &[GateCheck<'_>]) -> String {
+    let known: Vec<_> = checked.iter().map(|check| &check.judged).filter(|judged| judged.property.is_some()).collect();
+    let Some(worst) = known.iter().min_by_key(|judged| outcome::worst_first(judged)) else {
+        // A trace tests only its own rule, and a search only those of its world.
+        let may_hide_one = |check: &GateCheck<'_>| {
+            check.retested.is_some() || check.answer.is_some() || check.harm.has_shared_writers()
+        };
+        if checked.is_empty() || checked.iter().any(may_hide_one) {
+            return String::new();
+        }
+        return " It saw no split brain (two hosts that own one lease).".to_owned();
+    };
+    format!(
+        " In {} it saw a known problem, which the scenario accepts under [expect]. The worst is in {} ({}): {}.",
+        counted(known.len() as u64, "case"),
+        shown(&worst.scenario),
+        worst.engine(),
+        outcome::headline(worst)
+    )
+}
+
+/// Counts the runs that have no verdict: the guided ones, those of variants and of `--budget`, and the sequences.
+fn further_work(findings: &Findings<'_>) -> String {
+    let mut text = String::new();
+    if findings.further_runs > 0 {
+        let _ = writeln!(text, "A further search found no violation in {}.", counted(findings.further_runs, "run"));
+    }
+    if let [_, with_steps @ ..] = &findings.sequences[..] {
+        let by_steps =
+            (1..).zip(with_steps).map(|(steps, runs)| format!("{} of {}", grouped(*runs), counted(steps, "step")));
+        let _ = writeln!(text, "No short sequence broke a rule: {}.", by_steps.collect::<Vec<_>>().join(", "));
+    }
+    text
+}
+
+/// Says what a green gate does not show.
+fn limits(findings: &Findings<'_>, depth: Depth) -> String {
+    let mut text = String::new();
+    let limited = findings.checked.iter().filter(|check| check.scenario.limits_harm()).map(|check| &check.judged);
+    if let Some(rarity) = limited.min_by_key(|judged| judged.counts.seeds).and_then(outcome::rarity) {
+        let _ = writeln!(text, "{rarity}");
+    }
+    match &outcome::never_happened_in_each(findings.checked.iter().map(|check| &check.judged))[..] {
+        [] => {}
+        [line] => text += &format!("{line}\n"),
+        all => {
+            let count = all.len();
+            let _ = writeln!(text, "In {count} small clusters, a planned fault never happened; --verbose names them.");
+        }
+    }
+    if findings.bounded_searches > 0 {
+        let _ = writeln!(
+            text,
+            "In {}, model checking has tried only {} situations or more, and not all.",
+            counted(findings.bounded_searches, "larger cluster"),
+            grouped(depth.probed_states())
+        );
+    }
+    if depth == Depth::Quick {
+        text += "This was the quick test. Run it without --quick before you rely on it.\n";
+    }
+    text
+}
+
+/// Says how far the engine agrees with the recorded conversations, after all have been played to it.
+pub(super) fn agreement() -> String {
+    let all = conversations();
+    let (all, partly) = (all.len(), all.into_iter().filter(Conversation::has_known_difference).count());
+    format!(
+        "The simulated sanlock was also compared with recordings of the real one.\n\
+         Of {all} recordings of sanlock 3.8.5, {} agree in full and {partly} in part.\n\
+         All {} recordings of sanlock 5.1.1 agree.\n",
+        all - partly,
+        conversations_of_sanlock_5().len()
+    )
+}

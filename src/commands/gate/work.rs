@@ -1,0 +1,142 @@
+//! Selects the work of a gate from its arguments, and does it. [`super::answer`] describes the result.
+
+use super::Arguments;
+use super::baseline::{Comparison, EngineBaseline};
+use super::guided;
+use super::minimum::{self, Findings, GateOptions};
+use super::plan::Selection;
+use super::real::{RealGate, Results};
+use super::regressions::{Inputs, Regression};
+use crate::invocation::Invocation;
+use crate::misuse::Misuse;
+use crate::screen::Screen;
+use crate::selection::{self, Kind};
+use crate::{canary, interrupt, sanlock};
+use reports::results::CheckResult;
+use reports::scope::Skipped;
+use scenarios::Scenario;
+
+/// All that a gate is to test.
+pub(super) struct Work<'a> {
+    pub(super) arguments: &'a Arguments,
+    pub(super) options: GateOptions,
+    pub(super) invocation: Invocation,
+    /// The scenarios for the engine. Empty for a real sanlock.
+    pub(super) selection: Selection,
+    pub(super) real: Option<RealGate>,
+    /// The scenarios that the real sanlock cannot run.
+    pub(super) impossible: Vec<Skipped>,
+    /// The other leaselab of `--baseline`. A real sanlock has its own baseline.
+    pub(super) baseline: Option<EngineBaseline>,
+    traces: Vec<Regression>,
+    warnings: Vec<String>,
+    canary: Scenario,
+}
+
+impl<'a> Work<'a> {
+    /// Checks the arguments, and reads the scenarios and traces.
+    pub(super) fn select(arguments: &'a Arguments, is_quiet: bool) -> Result<Work<'a>, Misuse> {
+        arguments.real.expect_one("to test")?;
+        let programs = arguments.real.open()?;
+        let (options, given) = (arguments.options(is_quiet), &arguments.comparison);
+        let settings = arguments.settings.value();
+        let invocation = Invocation { settings, programs: arguments.real.given(), ..Invocation::default() };
+        let inputs = Inputs::sort(&arguments.scenarios, &arguments.add_traces)?;
+        let traces = inputs.traces.iter().map(|file| Regression::read(file, programs.as_ref()));
+        let traces = traces.collect::<Result<Vec<_>, _>>()?;
+        let is_catalogue = arguments.is_catalogue();
+        let select = |kind| {
+            let has_scenarios = is_catalogue || !inputs.scenarios.is_empty();
+            let scenarios = if has_scenarios { selection::scenarios(&inputs.scenarios, kind)? } else { Vec::new() };
+            arguments.settings.apply(scenarios)
+        };
+        let (selection, real, impossible) = match programs {
+            None if is_catalogue => (Selection::catalogue(options.depth), None, Vec::new()),
+            None => {
+                let named = Selection::named(select(Kind::Any)?, options.depth);
+                (Selection { has_settings: invocation.settings.is_some(), ..named }, None, Vec::new())
+            }
+            Some(programs) => {
+                let (possible, impossible) = sanlock::attach(select(Kind::Stories)?, &programs)?;
+                let real = RealGate::new(programs, (possible, is_catalogue), given, options, &invocation)?;
+                (Selection::named(Vec::new(), options.depth), Some(real), impossible)
+            }
+        };
+        let baseline = match &given.baseline {
+            Some(path) if real.is_none() => {
+                Some(EngineBaseline::open(path, given, &selection.scenarios, options, &invocation)?)
+            }
+            _ => None,
+        };
+        let (warnings, canary) = (inputs.warnings, canary::scenario());
+        Ok(Work { arguments, options, invocation, selection, real, impossible, baseline, traces, warnings, canary })
+    }
+
+    /// Runs the real sanlock, if there is one. It spends its budget here, too.
+    pub(super) fn run_real(&self) -> Results {
+        self.real.as_ref().map_or_else(Results::default, |real| real.run(self.arguments.budget))
+    }
+
+    /// Runs the fixed minimum, or judges the `results` of a real sanlock, and then tests the traces. Returns the
+    /// findings, and the self-tests if they have passed.
+    pub(super) fn run_minimum<'b>(
+        &'b self,
+        results: &'b Results,
+        screen: &mut Screen,
+    ) -> Result<(Findings<'b>, Vec<CheckResult>), Misuse> {
+        let mut findings = match &self.real {
+            Some(real) => Findings { checked: real.verdicts(results), ..Findings::default() },
+            None if !self.arguments.comparison.only.is_empty() => Findings::default(),
+            None => {
+                let options = GateOptions { notes_runs: self.baseline.is_some(), ..self.options };
+                minimum::run(&self.selection, &self.canary, options, &self.invocation)?
+            }
+        };
+        for warning in self.warnings.iter().chain(&findings.warning) {
+            screen.warn(warning);
+        }
+        let self_tests = findings.take_self_tests(self.real.as_ref().map_or(&self.canary, RealGate::canary));
+        for trace in &self.traces {
+            if interrupt::interrupted() || self.has_failed_fast(&findings) {
+                break;
+            }
+            if let Some(check) = trace.check() {
+                findings.checked.push(check);
+            }
+        }
+        Ok((findings, self_tests))
+    }
+
+    fn has_failed_fast(&self, findings: &Findings<'_>) -> bool {
+        self.options.fail_fast && findings.is_red()
+    }
+
+    /// Compares the runs with those of the baseline. `None`: there is none, or the gate has ended early.
+    pub(super) fn compare(&self, findings: &Findings<'_>) -> Result<Option<Comparison>, Misuse> {
+        match &self.baseline {
+            Some(baseline) if !self.has_failed_fast(findings) => baseline.compare(),
+            _ => Ok(None),
+        }
+    }
+
+    /// Spends the budget of a gate that is green so far. Of its verdicts, only wrong violations count.
+    pub(super) fn spend_budget<'b>(&'b self, findings: &mut Findings<'b>) {
+        let Some(budget) = self.arguments.budget else { return };
+        if self.real.is_some() || findings.is_red() || interrupt::interrupted() {
+            return;
+        }
+        let searched = guided::spend(&self.selection, self.options, budget);
+        findings.further_runs += searched.runs;
+        findings.further_excused.add(&searched.excused);
+        findings.checked.extend(searched.wrong);
+    }
+
+    /// With `--accept`, writes the differences to the file of `--accepted`.
+    pub(super) fn write_accepted(&self, results: &Results, comparison: Option<&Comparison>) -> Result<(), Misuse> {
+        match (&self.real, &self.baseline, comparison) {
+            (Some(real), ..) => real.write_accepted(results),
+            (None, Some(baseline), Some(comparison)) => baseline.write_accepted(comparison),
+            _ => Ok(()),
+        }
+    }
+}
