@@ -9,6 +9,7 @@
 
 mod advice;
 mod aftermath;
+mod ballots;
 mod facts;
 mod headlines;
 mod logged;
@@ -28,6 +29,7 @@ pub use advice::advice;
 #[doc(hidden)]
 pub use advice::{advice_for_lvm, longest_reconnect, reason_of_outage, surviving_io_timeout, tune_command};
 pub use aftermath::aftermath;
+pub use ballots::{BallotPicture, PictureCell, PictureRow};
 pub use facts::Fact;
 pub(crate) use facts::{Kind, Narrator, Place};
 pub use logged::LogLine;
@@ -104,6 +106,8 @@ pub struct Account {
     pub downtimes: Vec<model::harm::Downtime>,
     /// The hosts that have booted before the verdict.
     pub booted: Vec<Host>,
+    /// The sectors of the lease after each step. `None`: no ballot has failed.
+    pub ballot: Option<BallotPicture>,
     /// Until when the run is known. This may be after its violation.
     pub end: Instant,
 }
@@ -204,12 +208,17 @@ impl Account {
             // The record then ends with its last event.
             Verdict::Holds => observer.finish(Instant::START),
         };
+        let failed_ballot = match verdict {
+            Verdict::Violated(violation) => ballots::Failure::of(violation, &case.setup, &record.ballots),
+            _ => None,
+        };
         let mut finding = match verdict {
             Verdict::Holds => outage::finding(case, &record),
-            Verdict::Violated(violation) => violation::finding(case, &record, violation),
+            Verdict::Violated(violation) => violation::finding(case, &record, violation, failed_ballot.as_ref()),
             Verdict::Asserted { at, what } => violation::assertion(case, &record, *at, what, verdict.is_own_failure()),
         };
         together::merge_steps(&mut finding.steps, Names(&case.setup), &record);
+        let ballot = failed_ballot.map(|failure| failure.picture(&finding.steps));
         finding.lead.splice(..0, aftermath::origin_sentence(origin, case));
         finding.lead.extend(not_judged);
         finding.lead.extend(added_from.map(|at| aftermath::added_sentences(origin, case, &record.clock.time(at))));
@@ -226,6 +235,7 @@ impl Account {
             spans,
             downtimes: harm.downtimes,
             booted,
+            ballot,
             end,
         }
     }

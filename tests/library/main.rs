@@ -1,5 +1,6 @@
 //! Tests that need several crates together, but not the command line.
 
+mod ballots;
 mod canonical;
 mod catalogue;
 mod causes;

@@ -37,8 +37,16 @@ async function marks(page) {
   }
 }
 
+/** The picture of a ballot comes first. It shows an erased vote, and a late write from its start to its landing. */
+async function ballot(page) {
+  const top = async selector => (await page.locator(selector).first().boundingBox()).y;
+  expect('the ballot above the timeline', await top('.ballot') < await top('.tl'));
+  expect('an erased vote', await page.locator('.ballot del', { hasText: 'for host' }).first().isVisible());
+  expect('a write on its way above its landing', await top('.ballot .waits') < await top('.ballot .lost:has(em)'));
+}
+
 /** Returns the words of labels that are broken between two letters, although the page is wide enough for them. */
-const brokenWords = page => page.evaluate(() => [...document.querySelectorAll('.lane h3, th, dt, .key')].flatMap(label => {
+const brokenWords = page => page.evaluate(() => [...document.querySelectorAll('.lane h3, th, dt, .key, .ballot b')].flatMap(label => {
   const texts = document.createTreeWalker(label, NodeFilter.SHOW_TEXT), range = document.createRange(), broken = [];
   while (texts.nextNode()) for (const word of texts.currentNode.data.matchAll(/\w+/g)) {
     range.setStart(texts.currentNode, word.index);
@@ -79,9 +87,10 @@ async function check(browser, file, headline, view) {
   // The index of a gate has the headline of its worst run, but no timeline.
   if (headline.startsWith('Two hosts') && !file.endsWith('index.html')) await overlap(page);
   await marks(page);
+  if (file.startsWith('ballot')) await ballot(page);
   if (await page.locator('.story').count()) {
-    const gap = (await page.locator('.tl').boundingBox()).y - box.y - box.height;
-    expect(`the timeline of a run directly below its headline, found a gap of ${gap} pixels`, gap < 140);
+    const gap = (await page.locator('.ballot, .tl').first().boundingBox()).y - box.y - box.height;
+    expect(`the picture of a run directly below its headline, found a gap of ${gap} pixels`, gap < 140);
   }
   const broken = await brokenWords(page);
   expect(`whole words in labels, found ${broken} broken`, !broken.length);

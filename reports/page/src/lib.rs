@@ -5,6 +5,7 @@
 //! [`Recording`], and runs seeds again if it contains the engine as WebAssembly.
 
 pub mod availability;
+mod ballot;
 mod cause;
 mod checks;
 mod conflicts;

@@ -84,9 +84,14 @@ impl RunPage<'_> {
             html!("{}{}", steps_list(self.account), if self.account.is_incident { Html::default() } else { setting });
         let cause_and_remedies = html!("<div class=two>{}{}</div>\n", section(why, cause), self.remedy_sections());
         let lead = finding.lead.iter().map(|text| html!("<p class=lead>{}</p>\n", text));
+        let (first_picture, second_picture) = match &self.account.ballot {
+            Some(ballot) => (crate::ballot::picture(self.account, ballot), timeline.section()),
+            None => (timeline.section(), Html::default()),
+        };
         let body = [
-            timeline.section(),
+            first_picture,
             lead.chain([self.cause_paragraph()]).collect(),
+            second_picture,
             cause_and_remedies,
             self.events_section(&timeline),
             self.certainty_section(),

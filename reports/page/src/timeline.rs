@@ -31,6 +31,15 @@ pub(crate) fn seconds(at: Instant) -> f64 {
     at.0 as f64 / 1e6
 }
 
+/// Returns the CSS class that colours the first or the second host of the finding. Empty for other hosts.
+pub(crate) fn colour(account: &Account, host: Host) -> &'static str {
+    match account.finding.hosts.iter().position(|other| *other == host) {
+        Some(0) => "first",
+        Some(1) => "second",
+        _ => "",
+    }
+}
+
 /// The timeline of an account, and the window of time that it shows.
 pub(crate) struct Timeline<'a> {
     account: &'a Account,
@@ -94,8 +103,9 @@ impl<'a> Timeline<'a> {
         };
         // Only the lanes of machines need a key: their bars have the colour of their host.
         let coloured = finding.hosts.iter().take(if machines.is_empty() { 0 } else { 2 });
-        let key = coloured
-            .map(|host| html!("<span><i class='sw {}'></i>{}</span> ", self.colour(*host), self.names.host(*host)));
+        let key = coloured.map(|host| {
+            html!("<span><i class='sw {}'></i>{}</span> ", colour(self.account, *host), self.names.host(*host))
+        });
         section(
             &title,
             html!(
@@ -114,7 +124,9 @@ impl<'a> Timeline<'a> {
         let Account { finding, booted, .. } = self.account;
         let mut hosts = finding.hosts.clone();
         for host in finding.steps.iter().filter_map(|step| step.host) {
-            hosts.extend((!hosts.contains(&host)).then_some(host));
+            if !hosts.contains(&host) {
+                hosts.push(host);
+            }
         }
         let others = booted.iter().filter(|host| !hosts.contains(host)).collect::<Vec<_>>();
         let space = HOSTS_MAX.saturating_sub(hosts.len());
@@ -144,12 +156,6 @@ impl<'a> Timeline<'a> {
     fn volume(&self, subject: Option<Subject>) -> Option<Phrase> {
         let Some(Subject::Lease(lock)) = subject else { return None };
         (self.names.0.lvm.locks.get(usize::from(lock.0))?.kind == LockKind::Volume).then(|| self.names.guarded(lock))
-    }
-
-    /// Returns the CSS class that colours the first or the second host of the finding. Empty for other hosts.
-    fn colour(&self, host: Host) -> &'static str {
-        let place = self.account.finding.hosts.iter().position(|other| *other == host);
-        place.and_then(|place| ["first", "second"].get(place).copied()).unwrap_or_default()
     }
 
     /// Draws a bar between two moments, with a CSS class and a label.
@@ -194,7 +200,7 @@ impl<'a> Timeline<'a> {
             (None, Some(_)) => format!("does not {verb} {name}"),
             (None, None) => "has no fault".to_owned(),
         };
-        lane(self.colour(host), &format!("{:#}", self.names.host(host)), &idle, tracks)
+        lane(colour(self.account, host), &format!("{:#}", self.names.host(host)), &idle, tracks)
     }
 
     /// Returns the virtual machines that get a lane: that of the subject and those of the steps, or all if there is no
@@ -228,7 +234,7 @@ impl<'a> Timeline<'a> {
                 bars.extend(until.map(|until| self.bar("gone", until, span.from, "down")));
                 let row = if until > Some(span.from) { &mut second_copies } else { &mut bars };
                 row.push(self.bar(
-                    self.colour(span.host),
+                    colour(self.account, span.host),
                     span.from,
                     span.to,
                     &format!("runs on {}", self.names.host(span.host)),

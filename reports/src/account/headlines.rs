@@ -7,32 +7,34 @@ use model::history::{Symptom, Violation};
 // The lint names a new symptom that has no headline yet.
 #[warn(clippy::wildcard_enum_match_arm)]
 pub(super) fn headline(violation: &Violation, names: Names<'_>) -> String {
-    // `{host:#}` and `{it:#}` write these names for the beginning of a sentence.
+    // `{host:#}` and `{subject:#}` write these names for the beginning of a sentence.
     let host = violation.actor.map_or(Phrase::general("a host"), |host| names.host(host));
-    // The lease or machine that the violation is about.
-    let it = violation.subject.map_or(Phrase::general("a lease"), |subject| names.subject(subject));
-    let guarded = if let Some(Subject::Lease(lock)) = violation.subject { names.guarded(lock) } else { it.clone() };
+    let subject = violation.subject.map_or(Phrase::general("a lease"), |subject| names.subject(subject));
+    let guarded =
+        if let Some(Subject::Lease(lock)) = violation.subject { names.guarded(lock) } else { subject.clone() };
     match violation.symptom {
         Symptom::TwoOwnersOnTwoHosts => "Two hosts owned the same lease".to_owned(),
         Symptom::TwoOwnersOnOneHost => format!("Two programs on {host} owned the same lease"),
         Symptom::HostIdUsedTwice => "Two hosts used the same host id".to_owned(),
         Symptom::LostHostIdRenewed => format!("{host:#} renewed a host id that it no longer owned"),
         Symptom::UsedTooLong => format!("{host:#} used its lease too long"),
-        Symptom::CommittedTwice => format!("The disk named two owners for {it}"),
-        Symptom::OldVersionGranted => format!("{host:#} was given a version of {it} that was not new"),
+        Symptom::CommittedTwice => format!("The disk named two owners for {subject}"),
+        Symptom::OldVersionGranted => {
+            format!("{host:#} was given a version of {subject} that had been granted or passed already")
+        }
         Symptom::LeaderNotReadAgain => format!("{host:#} voted again without looking who had won the lease"),
-        Symptom::DamagedBlockIgnored => format!("{host:#} voted on {it} although a vote was unreadable"),
-        Symptom::WrongBallotNumber => format!("{host:#} used a wrong ballot number for {it}"),
-        Symptom::OwnVoteOverwritten => format!("{host:#} overwrote its own vote for {it}"),
+        Symptom::DamagedBlockIgnored => format!("{host:#} voted on {subject} although a vote was unreadable"),
+        Symptom::WrongBallotNumber => format!("{host:#} used a wrong ballot number for {subject}"),
+        Symptom::OwnVoteOverwritten => format!("{host:#} overwrote its own vote for {subject}"),
         Symptom::GenerationReused => format!("{host:#} joined and could not be told from an earlier owner of its id"),
-        Symptom::OwnerNotOnDisk => format!("{host:#} was given {it}, and the disk did not say so"),
+        Symptom::OwnerNotOnDisk => format!("{host:#} was given {subject}, and the disk did not say so"),
         Symptom::HostIdLooksTaken => format!("A host id looked taken by {host}, which did not use it"),
-        Symptom::LeaseLooksTaken => format!("{it:#} looked taken by {host}, which did not use it"),
+        Symptom::LeaseLooksTaken => format!("{subject:#} looked taken by {host}, which did not use it"),
         Symptom::WriteAfterGivingUp => format!("{host:#} went on with leases that it had given up"),
         Symptom::ForeignSectorWritten => format!("{host:#} wrote where it must not write"),
         Symptom::TwoWritesToOneSector => format!("{host:#} had two writes to one sector in flight"),
         Symptom::UsedTwiceAtOnce => format!("{host:#} did twice at once what may run only once"),
-        Symptom::LeaseStaysBlocked => format!("{it:#} stayed blocked after everything was repaired"),
+        Symptom::LeaseStaysBlocked => format!("{subject:#} stayed blocked after everything was repaired"),
         Symptom::OutbidWithoutRival => format!("{host:#} could not get a lease for which no other host competed"),
         Symptom::ClusterStaysBlocked => "The cluster was still blocked after everything was repaired".to_owned(),
         Symptom::RequestUnanswered => format!("A request to sanlock on {host} was not answered in time"),
@@ -53,15 +55,15 @@ pub(super) fn headline(violation: &Violation, names: Names<'_>) -> String {
         Symptom::CalledDeadTooEarly => format!("{host:#} called another host dead too early"),
         Symptom::WrongHostState => format!("{host:#} reported a wrong state of another host"),
         Symptom::InvalidRecord => format!("{host:#} wrote an invalid record"),
-        Symptom::ValueWrittenByOther => format!("{host:#} wrote the value of {it} without owning it"),
-        Symptom::WrongValueRead => format!("{host:#} read a wrong value from {it}"),
+        Symptom::ValueWrittenByOther => format!("{host:#} wrote the value of {subject} without owning it"),
+        Symptom::WrongValueRead => format!("{host:#} read a wrong value from {subject}"),
         Symptom::WrongMessageHeard => format!("{host:#} passed on a message that it should not have"),
         Symptom::MessageNotPassedOn => format!("{host:#} did not pass on a message from another host"),
         Symptom::WrongMessagesSent => format!("{host:#} sent the wrong messages to other hosts"),
         Symptom::RequestMishandled => format!("{host:#} mishandled a message from another host"),
         Symptom::IndexEntryLost => "A lease was created, and then missing from the index".to_owned(),
         Symptom::IndexOffsetReused => format!("{host:#} got a wrong result from the index of leases"),
-        Symptom::UntrueRefusal => format!("{host:#} refused {it} for a reason that was not true"),
+        Symptom::UntrueRefusal => format!("{host:#} refused {subject} for a reason that was not true"),
         Symptom::RequestRefusedWithoutReason => format!("sanlock on {host} refused a request without a reason"),
         Symptom::TermsIgnored => format!("sanlock on {host} ignored a condition of a request"),
         Symptom::UntrueAnswer => format!("sanlock on {host} gave an answer that was not true"),
@@ -69,13 +71,13 @@ pub(super) fn headline(violation: &Violation, names: Names<'_>) -> String {
         Symptom::RenewedTooEarly => format!("{host:#} renewed its leases too early"),
         Symptom::WrongJoinTime => format!("{host:#} took the wrong time to join"),
         Symptom::SlowAnswer => format!("sanlock on {host} took too long to answer"),
-        Symptom::TwoCopiesWrite => format!("Two copies of {it} wrote to one disk"),
-        Symptom::ResumedFromOldMemory => format!("{it:#} went on from old memory after it had run elsewhere"),
-        Symptom::WrongDowntime => format!("{it:#} did not come back within its stated time"),
+        Symptom::TwoCopiesWrite => format!("Two copies of {subject} wrote to one disk"),
+        Symptom::ResumedFromOldMemory => format!("{subject:#} went on from old memory after it had run elsewhere"),
+        Symptom::WrongDowntime => format!("{subject:#} did not come back within its stated time"),
         Symptom::ForbiddenReset => format!("The watchdog reset {host}"),
         Symptom::ForbiddenKill => match violation.subject {
-            Some(Subject::Machine(_)) => format!("{it:#} was killed on {host}"),
-            _ if names.0.lvm.is_empty() => format!("The program with {it} was killed on {host}"),
+            Some(Subject::Machine(_)) => format!("{subject:#} was killed on {host}"),
+            _ if names.0.lvm.is_empty() => format!("The program with {subject} was killed on {host}"),
             _ => format!("{host:#} lost the lock of {guarded} while that was active"),
         },
         Symptom::ForbiddenDowntime => format!("{guarded:#} was down for longer than the scenario allows"),
@@ -94,13 +96,13 @@ pub(super) fn headline(violation: &Violation, names: Names<'_>) -> String {
         Symptom::UnfoundedRenewal => format!("{host:#} renewed its host id against the rules"),
         Symptom::HostIdFreedWrongly => format!("{host:#} gave up its host id at a wrong time"),
         Symptom::WrongDeadMark => format!("{host:#} marked the wrong generation of a host dead"),
-        Symptom::TakenFromOwner => format!("{host:#} began to take {it} from an owner that may have been alive"),
-        Symptom::BallotRuleBroken => format!("{host:#} broke a rule of the ballot for {it}"),
-        Symptom::GrantedWithoutWin => format!("{host:#} granted {it} without having won it"),
+        Symptom::TakenFromOwner => format!("{host:#} began to take {subject} from an owner that may have been alive"),
+        Symptom::BallotRuleBroken => format!("{host:#} broke a rule of the ballot for {subject}"),
+        Symptom::GrantedWithoutWin => format!("{host:#} granted {subject} without having won it"),
         Symptom::SharerOverlooked => {
-            format!("{host:#} granted {it} exclusively although another host may have shared it")
+            format!("{host:#} granted {subject} exclusively although another host may have shared it")
         }
-        Symptom::ReleasedOutOfOrder => format!("{host:#} released or shared {it} at a wrong step"),
+        Symptom::ReleasedOutOfOrder => format!("{host:#} released or shared {subject} at a wrong step"),
         Symptom::WatchdogFedWrongly => {
             format!("{host:#} could have outlived its leases, because its watchdog was fed wrongly")
         }

@@ -1,5 +1,6 @@
 //! Receives the events of a run, and keeps what its account (the headline and the steps for an operator) needs.
 
+use super::ballots::{BallotLog, Moment};
 use super::facts::{Fact, Kind, Narrator};
 use super::spans::{Span, Spans, State};
 use super::{Clock, Names, SECOND, Subject};
@@ -24,6 +25,7 @@ pub struct Observer<'a> {
     pub(super) narrator: Narrator,
     facts: Vec<Fact>,
     spans: Spans,
+    ballots: BallotLog,
     meter: HarmMeter,
     /// In the replay of an incident: the renewal whose time of day the logs state. Its `nth` counts down to that
     /// renewal.
@@ -46,6 +48,8 @@ pub(super) struct RunRecord {
     pub(super) clock: Clock,
     pub(super) facts: Vec<Fact>,
     pub(super) spans: Vec<Span>,
+    /// It ends with the violation.
+    pub(super) ballots: BallotLog,
     /// Empty for an incident, whose account has the times of the logs.
     pub(super) harm: RunHarm,
     /// Until when the run is known.
@@ -62,6 +66,7 @@ impl<'a> Observer<'a> {
             narrator: Narrator::new(&case.setup, Some(case.scenario)),
             facts: Vec::new(),
             spans: Spans::default(),
+            ballots: BallotLog::default(),
             meter: case.harm_meter(),
             incident: case.scenario.incident.clone(),
             clock: Clock::Run,
@@ -112,6 +117,7 @@ impl<'a> Observer<'a> {
             clock: self.clock,
             facts: self.facts,
             spans,
+            ballots: self.ballots,
             end: end.max(self.now),
             healed_at: self.healed_at,
         }
@@ -169,6 +175,9 @@ impl Sink for Observer<'_> {
         }
         if let Some(fact) = self.narrator.fact(self.names, at, event) {
             self.add_fact(if self.healed_at == Some(at) { fact.added_by_leaselab() } else { fact });
+        }
+        if at <= self.keeps_all_from {
+            self.ballots.follow(self.names.0, Moment { at, place: self.narrator.place }, event);
         }
         self.meter.follow(at, event, self.names.0);
         self.spans.event(at, event, self.names);

@@ -71,7 +71,7 @@ pub(super) fn add_faults(finding: &mut Finding, facts: &[Fact], at: Instant, pro
         faults.iter().chain(&odd_ios).filter(|fact| finding.steps.iter().all(|step| !step.goes_with(fact))).count();
     if left_out > 0 {
         let count = counted(left_out as u64, "more fault");
-        finding.lead.push(format!("The run had at least {count}. Shrinking its trace removes the needless ones."));
+        finding.lead.push(format!("The run had at least {count}, which these steps leave out."));
     }
 }
 

@@ -4,7 +4,8 @@
 
 mod volumes;
 
-use super::facts::{Fact, Kind};
+use super::ballots::Failure;
+use super::facts::{Fact, Kind, Role};
 use super::headlines::headline;
 use super::observer::RunRecord;
 use super::periods::{Outage, Overlap};
@@ -68,7 +69,13 @@ pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: 
 }
 
 /// Returns the finding of a run that violated a property: headline, lead, and the steps that led to the violation.
-pub(super) fn finding(case: &Case<'_>, record: &RunRecord, violation: &Violation) -> Finding {
+/// `failed_ballot`: how the ballots have led to it, if they have.
+pub(super) fn finding(
+    case: &Case<'_>,
+    record: &RunRecord,
+    violation: &Violation,
+    failed_ballot: Option<&Failure<'_>>,
+) -> Finding {
     let (names, at) = (Names(&case.setup), violation.at);
     let (rule, subject, headline) = (rule(violation.property), violation.subject, headline(violation, names));
     let mut hosts = violation.hosts.clone();
@@ -108,14 +115,17 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord, violation: &Violation
     };
 
     draft.describe(violation);
-    let mut finding = draft.finish(violation.property);
+    let mut finding = match failed_ballot {
+        Some(failure) => draft.finish_with_ballot(failure, violation),
+        None => draft.finish(violation.property),
+    };
     if let (Symptom::WrongDowntime, Some(Subject::Machine(vm))) = (violation.symptom, finding.subject) {
         finding.lead.extend(case.explain_window(usize::from(vm.0)));
     }
     if let Some(healed_at) = record.healed_at.filter(|healed_at| *healed_at <= at) {
         finding.lead.push(format!(
             "This was found after the scenario's end at {}. leaselab then repairs all faults, and may take one host away, to \
-             test recovery. heal = false under [run] leaves that out.",
+             test whether the cluster recovers. To leave that test out, set heal = false under [run].",
             record.clock.time(healed_at)
         ));
     }
@@ -171,6 +181,7 @@ impl Draft<'_> {
             (Property::Exclusion, Some(lock)) => self.describe_two_holders(lock),
             (Property::Exclusion, None) => self.describe_two_owners(),
             (Property::OneCopy | Property::Image, _) => self.describe_two_copies(violation.property),
+            (Property::Durable, _) => self.describe_grant_without_record(),
             (Property::Deadline, _) => self.describe_overdue_use(),
             (Property::Up | Property::Reactivation, _) => self.describe_downtime(violation.symptom),
             (Property::Residue, None) => self.describe_stale_claim(),
@@ -198,6 +209,31 @@ impl Draft<'_> {
         });
         finding.steps.extend([moment].into_iter().chain(first).chain(end).chain(chosen));
         add_faults(&mut finding, &record.facts, at, Some(property));
+        finding
+    }
+
+    /// Does what [`Draft::finish`] does, with the steps of a failed ballot. They tell the late writes that matter, so
+    /// only the faults since the first of these steps are added, unless an earlier one has made a host rejoin.
+    fn finish_with_ballot(mut self, failure: &Failure<'_>, violation: &Violation) -> Finding {
+        if let Some(wrong) = failure.wrong_version(violation.symptom) {
+            self.lead = format!("At {}, version {}.", self.time(self.at), wrong.event);
+            self.moment.text = format!("Version {}.", wrong.event);
+            (self.finding.headline, self.harm) = (wrong.headline, wrong.harm);
+        }
+        let Draft { mut finding, record, first, moment, end, lead, harm, causes: chosen, .. } = self;
+        finding.lead.splice(..0, [format!("{lead} {harm}").trim_end().to_owned(), failure.paragraph()]);
+        let (at, steps) = (moment.at, failure.steps(&record.facts));
+        let mut since = steps.iter().map(|step| step.at).min().unwrap_or(at);
+        if failure.spans_a_rejoin() {
+            since = Instant::START;
+            let is_rejoin = |fact: &&Fact| fact.kind == Kind::Rejoined && fact.host == moment.host && fact.at <= at;
+            finding.steps.extend(record.facts.iter().rfind(is_rejoin).cloned());
+        }
+        finding.steps.extend([moment].into_iter().chain(first).chain(end).chain(steps));
+        finding.steps.extend(chosen.into_iter().flatten().filter(|fact| fact.kind != Kind::LateIo));
+        let mut faults = record.facts.clone();
+        faults.retain(|fact| fact.at >= since && fact.role != Role::OddIo);
+        add_faults(&mut finding, &faults, at, Some(violation.property));
         finding
     }
 
@@ -301,18 +337,26 @@ impl Draft<'_> {
         Some(())
     }
 
+    /// Rewords the lead for a lease that was granted although the disk does not name its host.
+    fn describe_grant_without_record(&mut self) -> Option<()> {
+        let (who, time) = (self.names.host(*self.finding.hosts.first()?), self.time(self.at));
+        self.lead =
+            format!("At {time}, {who} was given {}, but the disk did not show that it had it.", self.subject_name);
+        Some(())
+    }
+
     /// Rewords the draft for a host that still used a lease when it counted as dead. `None` if the run does not show
     /// that use.
     fn describe_overdue_use(&mut self) -> Option<()> {
         let span = self.last_span_of(*self.finding.hosts.first()?)?;
-        let (who, it, time) = (self.names.host(span.host), &self.subject_name, self.record.clock.time(self.at));
+        let (who, lease, time) = (self.names.host(span.host), &self.subject_name, self.record.clock.time(self.at));
         if let Some(length) = self.how_long(self.at, span.to) {
             self.finding.headline = format!("{who:#} used its lease {length} too long");
         }
         self.lead = format!(
-            "At {time}, {who} still used {it}, although it had not renewed for so long that it counted as dead."
+            "At {time}, {who} still used {lease}, although it had not renewed for so long that it counted as dead."
         );
-        self.moment.text = format!("{who:#} still used {it}.");
+        self.moment.text = format!("{who:#} still used {lease}.");
         self.moment.detail = "Its watchdog should have reset it by then.".to_owned();
         self.end = self.record.closing(span).map(|fact| fact.with_detail(""));
         Some(())
@@ -322,9 +366,9 @@ impl Draft<'_> {
     /// no such use.
     fn describe_stale_claim(&mut self) -> Option<()> {
         let span = self.last_span_of(*self.finding.hosts.first()?).filter(|span| span.to <= self.at)?;
-        let (who, it, [since, time]) =
+        let (who, lease, [since, time]) =
             (self.names.host(span.host), &self.subject_name, [span.to, self.at].map(|at| self.record.clock.time(at)));
-        self.lead = format!("Since {since}, {who} had not used {it}. At {time}, the disk still said that it did.");
+        self.lead = format!("Since {since}, {who} had not used {lease}. At {time}, the disk still said that it did.");
         Some(())
     }
 
@@ -343,12 +387,12 @@ impl Draft<'_> {
             Some((least, _)) if at.micros_since(from) < least => format!("not for {} at least", length(least)),
             _ => return None,
         };
-        let (it, in_full, down) = match lock {
+        let (name, in_full, down) = match lock {
             Some(lock) => (self.names.guarded(lock), self.names.in_full(lock), "out of use"),
             None => (self.subject_name.clone(), self.subject_name.to_string(), "down"),
         };
         if let Some(lasted) = self.how_long(from, to) {
-            self.finding.headline = format!("{it:#} was {down} for {lasted}, {allowed}");
+            self.finding.headline = format!("{name:#} was {down} for {lasted}, {allowed}");
         }
         let (period, who) = (self.period_words(from, to), self.names.host(last.host));
         self.lead = format!("{period}, {in_full} was {down}. {who:#} had it last.");
@@ -362,9 +406,10 @@ impl Draft<'_> {
         let waiting = next.map(|span| span.host).or(failure.and_then(|fact| fact.host));
         self.finding.hosts = [last.host].into_iter().chain(waiting.filter(|host| *host != last.host)).collect();
         self.moment.host = waiting.or(Some(last.host));
-        self.moment.text = match to == at {
-            true => format!("{it:#} was in use again."),
-            false => format!("{it:#} had been {down} for longer than allowed."),
+        self.moment.text = if to == at {
+            format!("{name:#} was in use again.")
+        } else {
+            format!("{name:#} had been {down} for longer than allowed.")
         };
         let of_old = |kind| {
             record

@@ -75,9 +75,7 @@ impl Draft<'_> {
         }
         if violation.property == Property::Exclusion {
             let time = self.time(violation.at);
-            self.finding.lead.push(format!(
-                "The first rule to break was I-EX, at {time}: both hosts held the lock, and could write."
-            ));
+            self.finding.lead.push(format!("From {time} on, both hosts held the lock, and could write."));
         }
 
         // The old host's last activation or conversion says in which mode it had the volume.

@@ -1,0 +1,17 @@
+//! Explains a violation that comes from a ballot: who voted for whom, and which write destroyed what.
+//!
+//! [`log`] keeps the writes to each classic lease, [`failure`] decides which of them explain a violation, [`words`]
+//! tells them as steps, and [`picture`] gives the contents of the disk after each step. All facts come from the bytes
+//! that were written, so a run of the real sanlock is explained, too.
+//!
+//! The account calls sanlock's leader the *owner record*. A host *commits* when it writes the winner of its ballot
+//! there.
+
+mod failure;
+mod log;
+mod picture;
+mod words;
+
+pub(super) use failure::Failure;
+pub(super) use log::{BallotLog, Moment};
+pub use picture::{BallotPicture, PictureCell, PictureRow};

@@ -1,0 +1,296 @@
+//! Keeps the recent writes to the owner record and the blocks of each classic lease, and its grants.
+
+use crate::account::Place;
+use lease_core::api::{DiskId, EngineEvent, Mode, TakeoverReason};
+use lease_core::format::{HostBlock, Leader, SectorKind};
+use lease_core::numbers::{Generation, HostId, Lver, Mbal};
+use model::setup::{Area, Host, ResourceIx, Setup};
+use model::{Event, Instant};
+use sim_disk::IoId;
+use std::collections::{BTreeMap, VecDeque};
+
+/// The most writes, and the most grants, that are kept of one lease. A version takes five writes if no host competes.
+const KEPT: usize = 512;
+
+/// When an event has happened, and its place among those of that instant.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(in crate::account) struct Moment {
+    pub(in crate::account) at: Instant,
+    pub(in crate::account) place: Place,
+}
+
+/// A sector that takes part in ballots.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) enum Sector {
+    Record,
+    Block(HostId),
+}
+
+/// A host id in one generation, as votes and records name it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Candidate {
+    pub(super) id: HostId,
+    pub(super) generation: Generation,
+}
+
+/// What an owner record says.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Record {
+    pub(super) version: Lver,
+    /// `None`: the lease is free.
+    pub(super) owner: Option<Candidate>,
+    pub(super) writer: Candidate,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Vote {
+    pub(super) version: Lver,
+    pub(super) ballot: Mbal,
+    pub(super) candidate: Candidate,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Content {
+    Record(Record),
+    Block(HostBlock),
+    /// A write has landed only in part.
+    Damaged,
+}
+
+impl Content {
+    pub(super) fn record(self) -> Option<Record> {
+        if let Content::Record(record) = self { Some(record) } else { None }
+    }
+
+    pub(super) fn block(self) -> Option<HostBlock> {
+        if let Content::Block(block) = self { Some(block) } else { None }
+    }
+
+    /// Returns the vote in a block. `None`: the block has none, or this is no block.
+    pub(super) fn vote(self) -> Option<Vote> {
+        let block = self.block().filter(|block| block.bal != Mbal(0) && block.inp != HostId::NONE)?;
+        let candidate = Candidate { id: block.inp, generation: block.inp2 };
+        Some(Vote { version: block.lver, ballot: block.bal, candidate })
+    }
+
+    /// Whether this is a block with the mark of a host that shares the lease.
+    pub(super) fn has_mark(self) -> bool {
+        self.block().is_some_and(|block| block.mode.shared())
+    }
+}
+
+/// The content of a sector, with the moments of the write that has put it there.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Stored {
+    pub(super) content: Content,
+    pub(super) issued: Moment,
+    pub(super) landed: Moment,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Write {
+    pub(super) host: Host,
+    pub(super) sector: Sector,
+    pub(super) content: Content,
+    pub(super) issued: Moment,
+    /// Why the host took the lease for available, if this write commits a version and the daemon has said why.
+    pub(super) reason: Option<TakeoverReason>,
+    /// What the write has left on the disk. `None`: it has not landed.
+    pub(super) stored: Option<Stored>,
+    /// What was in the sector when the write landed. `None`: it has not landed, or the sector was never written.
+    pub(super) replaced: Option<Stored>,
+}
+
+impl Write {
+    /// Returns the version and the winner that this write commits. `None`: it is no commit.
+    pub(super) fn commit(&self) -> Option<(Lver, Candidate)> {
+        let record = self.content.record()?;
+        Some((record.version, record.owner?))
+    }
+
+    pub(super) fn landed(&self) -> Option<Moment> {
+        self.stored.map(|stored| stored.landed)
+    }
+
+    /// Whether the write has put a vote into a block that was for a later version already.
+    pub(super) fn is_of_earlier_version(&self) -> bool {
+        let before = self.replaced.and_then(|old| old.content.block());
+        self.content.vote().zip(before).is_some_and(|(vote, before)| vote.version < before.lver)
+    }
+
+    /// Whether the write has landed on one that was issued after it.
+    pub(super) fn is_overtaken(&self) -> bool {
+        self.replaced.is_some_and(|replaced| replaced.issued > self.issued)
+    }
+}
+
+/// A process has got the lease, or another mode of it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Grant {
+    pub(super) host: Host,
+    pub(super) version: Lver,
+    pub(super) mode: Mode,
+    pub(super) moment: Moment,
+}
+
+/// The recent past of one lease.
+#[derive(Clone, Debug, Default)]
+pub(super) struct LeaseLog {
+    /// In the order in which they were issued.
+    pub(super) writes: VecDeque<Write>,
+    pub(super) grants: VecDeque<Grant>,
+    /// The host id under which each host has last begun a ballot.
+    pub(super) ids: BTreeMap<Host, HostId>,
+    /// The present contents of the sectors that were written.
+    platter: BTreeMap<Sector, Stored>,
+    /// Whether the disk was changed in another way than by these writes, or the lease uses compare-and-write.
+    is_unknown: bool,
+}
+
+impl LeaseLog {
+    /// Returns what a sector contained at a moment. `None`: it had not been written.
+    pub(super) fn stored_at(&self, sector: Sector, moment: Moment) -> Option<Stored> {
+        let later = self.writes.iter().filter(|write| write.sector == sector && write.landed() > Some(moment));
+        match later.min_by_key(|write| write.landed()) {
+            Some(next) => next.replaced,
+            None => self.platter.get(&sector).copied(),
+        }
+    }
+
+    /// Returns the votes for a version that were on the disk at a moment, each with the host id of its block.
+    pub(super) fn votes_at(&self, version: Lver, moment: Moment) -> Vec<(HostId, Vote, Stored)> {
+        let mut votes = Vec::new();
+        for sector in self.platter.keys() {
+            if let Sector::Block(id) = *sector
+                && let Some(stored) = self.stored_at(*sector, moment)
+                && let Some(vote) = stored.content.vote()
+                && vote.version == version
+            {
+                votes.push((id, vote, stored));
+            }
+        }
+        votes
+    }
+
+    /// Notes that the write that was issued at `issued` has landed on `sector`.
+    fn land(&mut self, issued: Moment, sector: Sector, is_intact: bool, now: Moment) {
+        let Some(write) = self.writes.iter_mut().rfind(|write| (write.issued, write.sector) == (issued, sector)) else {
+            self.is_unknown = true;
+            return;
+        };
+        let content = if is_intact { write.content } else { Content::Damaged };
+        let stored = Stored { content, issued, landed: now };
+        let before = self.platter.insert(sector, stored);
+        // A write can land in several pieces.
+        if write.stored.replace(stored).is_none() {
+            write.replaced = before;
+        }
+    }
+}
+
+/// The logs of all leases of a run.
+#[derive(Clone, Debug, Default)]
+pub(in crate::account) struct BallotLog {
+    leases: BTreeMap<ResourceIx, LeaseLog>,
+    /// When the last write with each number was issued.
+    issued: BTreeMap<(DiskId, IoId), Moment>,
+    /// The compare-and-write that is issued next.
+    compares: Option<(DiskId, IoId)>,
+    /// The version for which each host began its last ballot, and why it took the lease for available.
+    reasons: BTreeMap<Host, (Lver, TakeoverReason)>,
+}
+
+impl BallotLog {
+    /// Returns the log of a lease. `None`: the contents of its sectors are not known.
+    pub(super) fn of(&self, lease: ResourceIx) -> Option<&LeaseLog> {
+        self.leases.get(&lease).filter(|log| !log.is_unknown)
+    }
+
+    pub(in crate::account) fn follow(&mut self, setup: &Setup, now: Moment, event: &Event) {
+        match *event {
+            Event::Compares { disk, io, .. } => self.compares = Some((disk, io)),
+            Event::WriteIssued { host, disk, io, offset, ref bytes, .. } => {
+                self.issued.insert((disk, io), now);
+                let is_compared = self.compares.take() == Some((disk, io));
+                match sector_at(setup, disk, offset) {
+                    Some((lease, _)) if is_compared => self.leases.entry(lease).or_default().is_unknown = true,
+                    Some((lease, sector)) => self.add_write(lease, host, sector, bytes, now),
+                    None => {}
+                }
+            }
+            Event::Landed { disk, io, offset, length, intact, .. } => {
+                let Some((lease, sector)) = sector_at(setup, disk, offset) else { return };
+                let log = self.leases.entry(lease).or_default();
+                let is_one_sector = length <= u64::from(setup.resource(lease).geometry.sector());
+                match self.issued.get(&(disk, io)) {
+                    Some(issued) if is_one_sector => log.land(*issued, sector, intact, now),
+                    _ => log.is_unknown = true,
+                }
+            }
+            Event::Engine { host, event: EngineEvent::Run { because, lver, .. } } => {
+                self.reasons.insert(host, (lver, because));
+            }
+            Event::UseBegins { host, resource, lver, mode, .. }
+            | Event::UseChanges { host, resource, lver, mode, .. } => {
+                let grants = &mut self.leases.entry(resource).or_default().grants;
+                push_within_limit(grants, Grant { host, version: lver, mode, moment: now });
+            }
+            Event::MediumChanged { disk } => {
+                for (number, lease) in (0..).zip(&setup.resources) {
+                    if lease.place.disk == disk {
+                        self.leases.entry(ResourceIx(number)).or_default().is_unknown = true;
+                    }
+                }
+            }
+            Event::Overwritten { resource, .. } => {
+                self.leases.remove(&resource);
+            }
+            _ => {}
+        }
+    }
+
+    fn add_write(&mut self, lease: ResourceIx, host: Host, sector: Sector, bytes: &[u8], now: Moment) {
+        let content = decode(sector, bytes);
+        let mut write = Write { host, sector, content, issued: now, reason: None, stored: None, replaced: None };
+        if let (Some((version, _)), Some((begun, reason))) = (write.commit(), self.reasons.get(&host))
+            && version == *begun
+        {
+            write.reason = Some(*reason);
+        }
+        let log = self.leases.entry(lease).or_default();
+        // A host that writes into the block of another one writes zeros.
+        if let (Sector::Block(id), Some(block)) = (sector, content.block())
+            && block.mbal != Mbal(0)
+        {
+            log.ids.insert(host, id);
+        }
+        push_within_limit(&mut log.writes, write);
+    }
+}
+
+/// Returns the lease and its sector at a byte of a disk. `None`: that sector takes no part in ballots.
+fn sector_at(setup: &Setup, disk: DiskId, offset: u64) -> Option<(ResourceIx, Sector)> {
+    match setup.record_at(disk, offset)? {
+        (Area::Resource(lease), SectorKind::Leader) => Some((lease, Sector::Record)),
+        (Area::Resource(lease), SectorKind::HostBlock(id)) => Some((lease, Sector::Block(id))),
+        _ => None,
+    }
+}
+
+fn decode(sector: Sector, bytes: &[u8]) -> Content {
+    if sector != Sector::Record {
+        return Content::Block(HostBlock::peek(bytes).1);
+    }
+    let (_, leader) = Leader::peek(bytes);
+    let named = Candidate { id: leader.owner_id, generation: leader.owner_generation };
+    let owner = if leader.timestamp.is_free() { None } else { Some(named) };
+    let writer = Candidate { id: leader.write_id, generation: leader.write_generation };
+    Content::Record(Record { version: leader.lver, owner, writer })
+}
+
+fn push_within_limit<T>(list: &mut VecDeque<T>, item: T) {
+    if list.len() == KEPT {
+        list.pop_front();
+    }
+    list.push_back(item);
+}
