@@ -24,7 +24,10 @@ pub fn width(text: &str) -> usize {
 /// "Again:" before a command or path to copy. A line of a table continues below its last column; any other line keeps
 /// its indentation.
 pub fn lines(text: &str, columns: usize) -> String {
-    let is_to_copy = |line: &str| LABELS.iter().chain(&COMMANDS).any(|start| line.trim_start().starts_with(start));
+    let begins = |line: &str, starts: &[&str]| starts.iter().any(|start| line.trim_start().starts_with(start));
+    // A sentence can begin with the name of a program, too.
+    let is_sentence = |line: &str| line.strip_suffix('.').is_some_and(|rest| !rest.ends_with([' ', '.', '/']));
+    let is_to_copy = |line: &str| begins(line, &LABELS) || begins(line, &COMMANDS) && !is_sentence(line);
     let break_line = |line: &str| {
         if width(line) <= columns || is_to_copy(line) {
             return format!("{line}\n");
@@ -109,6 +112,12 @@ fn unbreakable_parts(text: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_sentence_that_begins_like_a_command_is_broken() {
+        assert_eq!(lines("leaselab found no such setting.", 20), "leaselab found no\nsuch setting.\n");
+        assert_eq!(lines("leaselab doctor --verbose .", 20), "leaselab doctor --verbose .\n");
+    }
 
     #[test]
     fn a_step_continues_below_its_text_and_a_command_stays_whole() {

@@ -199,7 +199,7 @@ properties! {
         title: "No kill, reset or downtime happens that the scenario forbids, and a VM that lost its host runs again within the stated time, neither later nor earlier.",
         rank: 24, lasts: true, short: "outage",
         can: "An outage can break the limits that its scenario states",
-        harm: "A scenario states its limits as never, max_downtime or restart_within.",
+        harm: "The scenario does not allow that.",
     }
     Belief = "I-BELIEF" {
         title: "The manager never believes that a VM runs on two hosts while only one copy has run at a time.",

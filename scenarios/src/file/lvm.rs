@@ -24,7 +24,7 @@ pub struct LvmPlan {
     pub volumes: Vec<VolumePlan>,
     /// The release of LVM on all hosts.
     pub release: LvmRelease,
-    /// The events that stand for a procedure on real hosts: each with its index in the script, and the procedure's name.
+    /// The events that stand for a procedure on emulated hosts: each one's index in the script, and that name.
     pub procedures: Vec<(usize, String)>,
 }
 

@@ -1,4 +1,4 @@
-//! Follows a path of a contender's space in the simulator's world, where the owner is a real host, too.
+//! Follows a path of a contender's space in the simulator's world, where the owner runs the engine, too.
 //!
 //! The owner's lockspace thread is stalled whenever it would renew and the path does not. If the path ends after the
 //! owner's failure age, its daemon is killed after its last step, so that its client goes on until the reset.

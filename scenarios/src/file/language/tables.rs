@@ -417,9 +417,9 @@ pub static SECTIONS: &[Section] = sections! {
         /// How long the effect lasts, if the verb has an effect that can end.
         "lasts": Duration, Means("until another event ends it, unless the verb says otherwise");
         /// The procedure that this event is a part of, in a file with a `[[volume_group]]`. The simulator ignores the
-        /// key. Real hosts run the procedure's commands once, at a host's first such event, in place of all its events
-        /// that name the procedure.
-        "procedure": Text("name of a procedure"), Means("real hosts repeat the event itself");
+        /// key. Emulated hosts run the procedure's commands once, at a host's first such event, in place of all its
+        /// events that name the procedure.
+        "procedure": Text("name of a procedure"), Means("emulated hosts repeat the event itself");
     }
 
     "vm" in ["vm"] {

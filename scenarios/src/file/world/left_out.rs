@@ -15,11 +15,9 @@ pub(super) fn of_world(check: &CheckPlan, contender: Option<ContenderPlan>, setu
         Plan::HostIds(plan) => {
             with_time(plan, setup, &["leases and their clients", "a wdmd that stalls early in a join"])
         }
-        Plan::Leases(plan) | Plan::Machines(plan) => with_time(
-            plan,
-            setup,
-            &["slow ballots and slow looks at the owner (both take no time here)", "shared leases"],
-        ),
+        Plan::Leases(plan) | Plan::Machines(plan) => {
+            with_time(plan, setup, &["slow I/O while a host takes a lease (that takes no time here)", "shared leases"])
+        }
         Plan::Cluster(_) => vec!["leases", "time", "a third host"],
         Plan::Pool(_) => vec!["mistakes of sanlock (its leases are ideal here)", "time"],
         Plan::Lvm(_) => vec!["mistakes of sanlock (its leases are ideal here)", "time", "writes in flight"],
@@ -65,13 +63,13 @@ fn with_time(plan: &TimedPlan, setup: &Setup, of_kind: &[&'static str]) -> Vec<&
 fn of_contender(plan: ContenderPlan, setup: &Setup) -> Vec<&'static str> {
     those_that_apply(&[
         (true, "mistakes of the owner (it is ideal, and stops in time)"),
-        (true, "slow ballots and slow writes (both take no time here)"),
+        (true, "slow writes and slow ballots for a lease (both take no time here)"),
         (plan.slow_reads == SlowReads::Looks, "slow reads of joins and renewals"),
-        (plan.slow_reads == SlowReads::Scans, "slow looks at the owner during an acquire"),
+        (plan.slow_reads == SlowReads::Scans, "slow reads of the owner's record while a host asks for a lease"),
         (have_equal_timeouts(setup), "unequal io_timeouts"),
         (!plan.shared, "shared leases"),
         (!plan.rejoins, "an owner that joins again"),
-        (true, "dead marks"),
+        (true, "hosts that an administrator marks as dead"),
         (true, "clocks that drift"),
         (true, "a third host"),
     ])
