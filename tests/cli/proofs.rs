@@ -35,7 +35,7 @@ fn answer_page_and_json_have_the_rules_the_bounds_and_what_is_left_out() {
 fn a_world_with_time_says_which_io_takes_none_and_who_has_searched() {
     let answer = unwrapped(&stdout(&leaselab("check check-role-daemon-kills")));
     for words in
-        ["leaselab's own model checker", "slow looks at the owner", "the others are ideal", "unequal io_timeouts"]
+        ["leaselab's own model checker", "slow I/O while a host takes a lease", "the others are ideal", "unequal io_timeouts"]
     {
         assert!(answer.contains(words), "{words} in {answer}");
     }
