@@ -215,6 +215,8 @@ struct Examination {
     scope: doctor::Scope,
     /// Sorted.
     findings: Vec<Finding>,
+    /// The same for a reader who has not asked for details.
+    brief_findings: Vec<Finding>,
     /// Whether a second read of the disk or a daemon has shown which hosts still renew their leases.
     knows_liveness: bool,
 }
@@ -258,14 +260,17 @@ fn renewal_pause(disk: &Disk) -> u64 {
 impl Examination {
     /// Runs all checks. `before` is the disk at the previous read, if there was one.
     fn new(disk: Disk, ovirt: Ovirt, hosts: Hosts, before: Option<&Disk>, each_weak_point: bool) -> Examination {
-        let mut found = [findings(&disk), ovirt.findings(), hosts.findings(), hosts.against(&disk)].concat();
+        let mut found = [findings(&disk), ovirt.findings(), hosts.against(&disk)].concat();
         if let Some(before) = before {
             found.extend(doctor::findings::silent(before, &disk, renewal_pause(&disk)));
         }
         found.extend(doctor::weak_points::findings(&disk, &hosts, each_weak_point));
+        let mut brief_findings = [found.clone(), hosts.brief_findings()].concat();
+        brief_findings.sort();
+        found.extend(hosts.findings());
         found.sort();
         let (scope, knows_liveness) = (hosts.scope(&disk), before.is_some() || hosts.shows_liveness());
-        Examination { disk, ovirt, hosts, scope, findings: found, knows_liveness }
+        Examination { disk, ovirt, hosts, scope, findings: found, brief_findings, knows_liveness }
     }
 
     fn print(&self, arguments: &Arguments, screen: &mut Screen) -> Result<(), Misuse> {
@@ -292,14 +297,14 @@ impl Examination {
 
     /// Returns the answer for `--quiet`, which has no notes.
     fn quiet_text(&self) -> String {
-        let mut listed = self.findings.clone();
+        let mut listed = self.brief_findings.clone();
         listed.retain(|finding| finding.weight != Weight::Note);
         words::list_or(&listed, &self.scope.headline(&self.findings))
     }
 
     /// Returns the findings, the owners of the leases, and the limits of the answer.
     fn text(&self, arguments: &Arguments) -> String {
-        let mut listed = self.findings.clone();
+        let mut listed = if arguments.verbose { self.findings.clone() } else { self.brief_findings.clone() };
         if !arguments.verbose {
             brief::merge_restart_notes(&mut listed);
             if !arguments.weak_points {

@@ -201,7 +201,7 @@ fn a_weak_point_is_named_if_the_settings_meet_its_conditions() {
         ("5.1.1", "lvm_vg", "io_timeout=19", 0, &["!owner_io_timeout"]),
         ("3.9.5", "lvm_vg", "io_timeout=41", 0, &["!owner_io_timeout"]),
         ("5.1.1", "LS", "io_timeout=41 no_timeout=1", 0, &["!owner_io_timeout", "1 known flaw"]),
-        ("3.9.5", "LS", "io_timeout=41", 0, &["!owner_io_timeout", "name is fixed"]),
+        ("3.9.5", "LS", "io_timeout=41", 0, &["!owner_io_timeout", "has a fixed name"]),
     ] {
         check(&doctor(&status(1, version, lockspace, keys, "")), exit, said);
     }
@@ -211,7 +211,7 @@ fn a_weak_point_is_named_if_the_settings_meet_its_conditions() {
     let mixed = status(1, "5.1.1", "LS", "", "") + &status(2, "3.8.5", "LS", "io_timeout=41", "");
     check(&doctor(&mixed), 1, &[without_fault, "different io_timeouts"]);
     let made_up = status(1, "3.8.5", "LS", "", "").replace("hv1", "00000000-0000-4000-8000-000000000001.hv1");
-    check(&doctor(&made_up), 0, &["!name is fixed", "!at once", "!weak point", "!known flaw"]);
+    check(&doctor(&made_up), 0, &["!has a fixed name", "!at once", "!weak point", "!known flaw"]);
     let settings = [("etc/sanlock/sanlock.conf", "io_timeout = 41\n")];
     check(&with_files("long-io-timeout", &settings, "--etc etc"), 0, &["if a host has sanlock 5.1.1", without_fault]);
 }

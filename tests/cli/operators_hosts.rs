@@ -238,7 +238,8 @@ fn the_status_of_the_hosted_engine_is_read() {
 #[test]
 fn logs_are_explained() {
     let output = leaselab("doctor tests/data/samples/incident/node1.sanlock.log");
-    check(&output, 1, &["node1.sanlock.log (", "SIGTERM"]);
+    check(&output, 1, &["node1.sanlock.log (", "did not answer in time", "SIGKILL", "!The log also says"]);
+    check(&leaselab("doctor tests/data/samples/incident/node1.sanlock.log --verbose"), 1, &["SIGTERM"]);
     check(&piped("2026-03-01 10:00:00,100 INFO something new\n"), 3, &["does not know 1 line"]);
     check(&piped("Hi,\nlockspace broken\n"), 2, &["found a text that begins with"]);
     let pasted = text_of("e1-gets.txt") + "2026-03-01 10:00:00 99 [7]: s1 check_our_lease failed 80\n";

@@ -71,7 +71,7 @@ pub(crate) fn sentence(earlier: &[String], names_all: bool, is_complete: bool) -
         (more, true) => format!("; and {more} more, which `leaselab explain --json` lists"),
         (more, false) => format!("; and over {more} more"),
     };
-    format!(" The same message came earlier for {}{more}.", earlier[..count].join("; "))
+    format!(" Earlier lines say the same about {}{more}.", earlier[..count].join("; "))
 }
 
 /// Returns the values that texts can contain apart from those of the line, or in place of them.

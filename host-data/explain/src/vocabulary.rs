@@ -3,7 +3,7 @@
 //! An answer is put together from many texts, and each of them may be the first to use a word.
 
 /// The spellings of each word, and the sentence that defines it.
-const DEFINITIONS: [(&[&str], &str); 15] = [
+const DEFINITIONS: [(&[&str], &str); 21] = [
     (
         &["lockspace", "lockspaces"],
         "A lockspace is the area of the shared storage where hosts show that they are alive.",
@@ -14,6 +14,18 @@ const DEFINITIONS: [(&[&str], &str); 15] = [
     (&["watchdog"], "The watchdog is a timer that resets a host if it hangs or goes on using lost leases."),
     (&["wdmd"], "wdmd is sanlock's service that keeps the host from being reset while all is well."),
     (&["orphan", "orphans"], "An orphan is a lease that a host still holds after its program has ended."),
+    (&["adopt", "adopts", "adopted"], "To adopt a lease or lock is to take it over from a program that has ended."),
+    (&["resource", "resources"], "A resource is one lease on the disk. Its version counts how often it was acquired."),
+    (
+        &["host id lease", "host id leases"],
+        "A host id lease is the record that a host keeps rewriting to show that it is alive.",
+    ),
+    (
+        &["drop the locks", "locks are dropped"],
+        "To drop the locks is to make lvmlockd give up those of a volume group.",
+    ),
+    (&["global lock"], "LVM takes its global lock for changes that concern more than one volume group."),
+    (&["drop-in", "drop-ins"], "A drop-in is a file, as in conf.d, that adds to a main configuration file."),
     (&["fence", "fences", "fenced", "fencing"], "To fence a host is to cut its power or its access to the storage."),
     (&["leader"], "The leader is the record on the disk that names the owner of a lease."),
     (
@@ -42,6 +54,9 @@ pub fn definitions(text: &str, subject: &str) -> String {
         if is_used && !spellings.contains(&subject) {
             sentences.push(definition);
         }
+    }
+    if words.split(" lockspace s").skip(1).any(|rest| rest.starts_with(|char: char| char.is_ascii_digit())) {
+        sentences.push("sanlock's log numbers the lockspaces s1, s2 and so on.");
     }
     if sentences.is_empty() {
         return String::new();

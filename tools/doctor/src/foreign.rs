@@ -56,6 +56,10 @@ fn describe_text(start: &[u8]) -> Option<String> {
         let mut lines = source.lines().ok()?;
         let line = lines.next().ok()??;
         let short = line.trim().chars().take(60).collect::<String>();
-        format!("a text that begins with {short:?}")
+        format!(
+            "a text that begins with {short:?}. doctor also reads logs, and saved outputs such as that of `sanlock \
+             client status -D`. To check configuration files, give the folder that has them: leaselab doctor \
+             --etc FOLDER"
+        )
     })
 }

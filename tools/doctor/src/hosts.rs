@@ -3,6 +3,7 @@
 
 use crate::claims::{Origin, Scope, Table};
 use crate::findings::Finding;
+use crate::logs::Detail;
 use crate::settings::report::Report;
 use crate::settings::{Configuration, NoSettings, effect};
 pub use crate::status::Process;
@@ -281,12 +282,23 @@ impl Hosts {
         scope.only_in_files = self.only_in_files();
         scope.unread_logs = self.unread_logs.difference(&self.read_logs).map(|log| shown(log).to_string()).collect();
         scope.searched_logs = self.logs.iter().filter(|log| log.is_only_searched).map(|log| log.name.clone()).collect();
+        scope.whole_logs = self.read_logs.iter().map(|log| shown(log).to_string()).collect();
         scope.is_static = self.files.is_empty() && !scope.compared.is_empty();
         scope
     }
 
     /// Returns the findings about each input, and about the hosts together, sorted.
     pub fn findings(&self) -> Vec<Finding> {
+        self.findings_in(Detail::Full)
+    }
+
+    /// Returns the same problems, with those of logs in a few sentences, and no notes about routine lines.
+    #[doc(hidden)]
+    pub fn brief_findings(&self) -> Vec<Finding> {
+        self.findings_in(Detail::Brief)
+    }
+
+    fn findings_in(&self, detail: Detail) -> Vec<Finding> {
         let statuses = self.statuses().collect::<Vec<_>>();
         let daemons = statuses.iter().filter_map(|status| own_name(status)).collect::<BTreeSet<_>>().len();
         let nameless = statuses.iter().filter(|status| own_name(status).is_none()).count();
@@ -307,7 +319,7 @@ impl Hosts {
                     Some("no remedy is given, because leaselab does not understand a part of the input".to_owned());
             }
         }
-        found.extend(unknown.into_iter().chain(logs::findings(&self.logs, &self.files)));
+        found.extend(unknown.into_iter().chain(logs::findings(&self.logs, &self.files, detail)));
         found.extend(self.settings().iter().flat_map(effect::Host::findings));
         found.sort();
         found.dedup();

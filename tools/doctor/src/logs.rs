@@ -1,6 +1,7 @@
 //! Turns what `explain` says about the lines of a log into findings.
 
 mod present;
+mod summary;
 
 use crate::claims::{Origin, short};
 use crate::findings::Finding;
@@ -75,6 +76,15 @@ const FORMER_IDS: [(&str, &str, &str); 22] = [
     ("wdmd-not-told", "step-failed", ""),
     ("wdmd-unreachable", "step-failed", ""),
 ];
+
+/// How much the findings say. Both kinds have the same problems.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Detail {
+    /// Each message that adds a fact, and a note for each routine message of a healthy log.
+    Full,
+    /// The event, its outcome and the advice.
+    Brief,
+}
 
 /// Whether most lines in this beginning of a file are those of a log.
 pub(crate) fn is_log(start: &[u8]) -> bool {
@@ -223,14 +233,16 @@ struct Reading<'a> {
     log: &'a Log,
     status: Option<&'a Status>,
     answer: &'a Answer,
+    detail: Detail,
 }
 
 /// Returns the findings about all logs. An event that both the sanlock.log and the journal of a host report is one.
-pub(crate) fn findings(logs: &[Log], files: &[File]) -> Vec<Finding> {
+pub(crate) fn findings(logs: &[Log], files: &[File], detail: Detail) -> Vec<Finding> {
     let statuses = logs.iter().map(|log| log.status(files)).collect::<Vec<_>>();
     let (answers, removed): (Vec<_>, Vec<_>) =
         logs.iter().zip(&statuses).map(|(log, status)| log.answer(*status)).unzip();
-    let reading = |index: usize| Reading { log: &logs[index], status: statuses[index], answer: &answers[index] };
+    let reading =
+        |index: usize| Reading { log: &logs[index], status: statuses[index], answer: &answers[index], detail };
     let mut events = answers.iter().map(events).collect::<Vec<_>>();
     let mut found = Vec::new();
     for own in (0..logs.len()).filter(|own| hosts(&answers[*own]).is_empty()) {
@@ -256,7 +268,9 @@ pub(crate) fn findings(logs: &[Log], files: &[File]) -> Vec<Finding> {
             found.extend(unknown(&log.name, answer).into_iter().chain(log.cut.clone()));
             let fragments = removed[index].iter().filter(|message| message.source != Program::Question);
             found
-                .extend(fragments.map(|message| finding(&log.name, vec![message]).only_in_json(Some("unknown-lines"))));
+                .extend(fragments.map(|message| {
+                    finding(&log.name, vec![message], Detail::Full).only_in_json(Some("unknown-lines"))
+                }));
         }
     }
     found
@@ -290,6 +304,10 @@ impl Reading<'_> {
         if is_only_searched && !is_grave {
             return Vec::new();
         }
+        // A lack of space is routine while lvmlockd formats leases, but the storage may really be full.
+        if self.detail == Detail::Brief && !is_trouble(event[0]) && event[0].id != "io-no-space" {
+            return Vec::new();
+        }
         let has_ended = event.iter().any(|message| message.sequel.is_some());
         let can_end = is_trouble(event[0]) && (is_grave || has_ended || OF_AN_OUTAGE.contains(&event[0].id));
         let present = match self.status.filter(|_| can_end) {
@@ -297,7 +315,7 @@ impl Reading<'_> {
             None if is_only_searched && has_ended && self.answer.lost.is_empty() => Present::Recovered,
             None => Present::Unknown,
         };
-        let (mut found, whole) = (parts(name, &event), finding(name, event.clone()));
+        let (mut found, whole) = (parts(name, &event), finding(name, event.clone(), self.detail));
         let Finding { kind, place, .. } = whole.clone();
         found.push(match present {
             Present::Unknown => whole,
@@ -308,12 +326,12 @@ impl Reading<'_> {
                 let is_reset = event.iter().any(|message| message.id == "host-reset");
                 let lead = if is_reset || self.status.is_none() { ending(&event) } else { None };
                 let lead = lead.unwrap_or("That is over: the host's status is later, and shows no such trouble.");
-                Finding::note(kind, place, past_story(&event, lead))
+                Finding::note(kind, place, past_story(&event, lead, self.detail))
             }
             Present::NotJoined => {
                 let lead = ending(&event).map_or(String::new(), |lead| format!("{lead} "));
-                let what =
-                    format!("{lead}{} The host's status shows that it has not joined again.", story(&event, false));
+                let told = story(&event, false, self.detail);
+                let what = format!("{lead}{told} The host's status shows that it has not joined again.");
                 let advice = "when the storage is back, let the host join again. With LVM, start the locks only if no \
                               volume of the group is active here: `leaselab explain start-locks` has the commands";
                 Finding::wrong(kind, place, what).advise(advice)
@@ -330,7 +348,7 @@ fn parts(name: &str, event: &[&Explanation]) -> Vec<Finding> {
     for message in event {
         let former = FORMER_IDS.iter().filter(|(id, _, part)| *id == message.id && message.line.contains(part));
         for kind in former.map(|(_, former, _)| *former).chain([message.id]).filter(|kind| *kind != whole) {
-            notes.push(Finding { kind, ..finding(name, vec![message]) }.only_in_json(Some(whole)));
+            notes.push(Finding { kind, ..finding(name, vec![message], Detail::Full) }.only_in_json(Some(whole)));
         }
     }
     notes
@@ -369,33 +387,44 @@ fn ending<'a>(event: &[&'a Explanation]) -> Option<&'a str> {
 }
 
 /// Tells an event that is over, and then its `ending`.
-fn past_story(event: &[&Explanation], ending: &str) -> String {
+fn past_story(event: &[&Explanation], ending: &str, detail: Detail) -> String {
     if event.iter().all(|message| message.id == "host-reset") {
         return ending.to_owned();
     }
-    format!("The log reports earlier trouble. {} {ending}", story(event, false))
+    format!("The log reports earlier trouble. {} {ending}", story(event, false, detail))
 }
 
 /// Tells what the messages of an event mean, the most telling first. `is_open`: whether it may still go on.
 /// If not, the text is brief.
-fn story(event: &[&Explanation], is_open: bool) -> String {
+fn story(event: &[&Explanation], is_open: bool, detail: Detail) -> String {
     let mut messages = event.iter().filter(|message| message.id != "host-reset");
     let Some(first) = messages.next() else { return "The log says nothing more.".to_owned() };
     let mut what = first.means.clone();
+    let is_summed_up = detail == Detail::Brief && OF_AN_OUTAGE.contains(&first.id);
+    if is_summed_up {
+        what += &summary::circumstances(first, event);
+        if summary::have_all_ended(first, event) {
+            return what + " The programs that used these leases have ended, so the host is not reset for this.";
+        }
+    }
     if is_open {
         // The lines are history, so what followed then is not said as if it were still to come.
         if let Some(next) = &first.next {
-            what += &format!(" At the time of that line, this applied: {next}");
+            what += &format!(" What normally follows such a message: {next}");
         }
         if let Some(timeout) = first.io_timeout.filter(|timeout| timeout.assumed && is_trouble(first)) {
             what += &format!(" The times assume an io_timeout of {} s.", timeout.least);
         }
     }
+    if is_summed_up {
+        return what;
+    }
+    let facts_max = if is_open && detail == Detail::Full { usize::MAX } else { 1 };
     let facts = messages.filter(|message| WITH_FACTS.contains(&message.id) || !OF_AN_OUTAGE.contains(&message.id));
     let mut label = " The log also says: ";
     // sanlock and wdmd word one kind of message in several ways.
     let mut said = BTreeSet::from([first.id]);
-    for fact in facts.filter(|message| said.insert(message.id)).take(if is_open { usize::MAX } else { 1 }) {
+    for fact in facts.filter(|message| said.insert(message.id)).take(facts_max) {
         what += label;
         what += &fact.means;
         label = " ";
@@ -404,14 +433,14 @@ fn story(event: &[&Explanation], is_open: bool) -> String {
 }
 
 /// Returns the finding about the messages of one event, as far as the log tells.
-fn finding(name: &str, mut event: Vec<&Explanation>) -> Finding {
+fn finding(name: &str, mut event: Vec<&Explanation>, detail: Detail) -> Finding {
     event.sort_by_key(|message| rank(message));
     let first = event[0];
     let place = format!("{name} ({})", counted(event.iter().map(|message| message.count).sum::<u64>(), "line"));
     let ending = ending(&event).filter(|_| is_trouble(first));
     let what = match ending {
-        Some(ending) => past_story(&event, ending),
-        None => story(&event, true),
+        Some(ending) => past_story(&event, ending, detail),
+        None => story(&event, true, detail),
     };
     let finding = match first.severity {
         Severity::Routine => Finding::note(first.id, place, what),

@@ -261,7 +261,7 @@ pub fn status(findings: &[Finding]) -> u8 {
 /// The list shows at most this many findings of the same kind.
 const ALIKE: usize = 10;
 
-/// Writes the findings, which must be sorted, as a numbered list, with a heading for each weight. Of each kind, shows
+/// Writes the findings, which must be sorted, as a numbered list with a heading for each weight. Of each kind, shows
 /// only the first ten, and counts the rest. The procedures follow the list, each once.
 pub fn list(findings: &[Finding]) -> String {
     list_or(findings, "Nothing is wrong.\n")
@@ -277,8 +277,8 @@ pub fn list_or(findings: &[Finding], all_clear: &str) -> String {
         (1, _) => "1 thing is wrong:\n".to_owned(),
         (wrong, _) => format!("{wrong} things are wrong:\n"),
     };
-    let mut number = 1;
     for of_one_weight in findings.chunk_by(|one, next| one.weight == next.weight) {
+        let mut number = 1;
         text += match of_one_weight[0].weight {
             Weight::Wrong => "",
             Weight::Open => "doctor cannot tell whether all is well, for these reasons:\n",

@@ -171,7 +171,9 @@ impl See {
     /// Returns the command, and what it shows.
     pub fn words(self) -> (&'static str, &'static str) {
         match self {
-            See::Disk => ("leaselab doctor DISK", "which host holds which lease"),
+            See::Disk => {
+                ("leaselab doctor DISK", "which host holds which lease (DISK is the file or volume with the leases)")
+            }
             See::Hosts => (
                 "sanlock client host_status -D > hosts; leaselab doctor --hosts hosts",
                 "which host is silent, and when others may take its leases",
@@ -184,7 +186,7 @@ impl See {
             See::Tune => ("leaselab tune /var/log/sanlock.log*", "which io_timeout would have survived these outages"),
             See::Import => (
                 "leaselab scenario import node1.* node2.* -o incident.toml",
-                "what happened, from the logs of all hosts",
+                "what happened, from the logs of all hosts (here node1 and node2)",
             ),
         }
     }

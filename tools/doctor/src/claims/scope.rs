@@ -25,6 +25,9 @@ pub struct Scope {
     pub searched_logs: Vec<String>,
     /// The logs in folders that are so large that they are read only if they are named.
     pub unread_logs: Vec<String>,
+    /// The logs that were read in full.
+    #[serde(skip)]
+    pub(crate) whole_logs: Vec<String>,
     /// Whether there are only disks and configurations, which answer other questions.
     #[serde(skip)]
     pub(crate) is_static: bool,
@@ -58,6 +61,7 @@ impl Scope {
     /// Describes it for people.
     pub fn lines(&self) -> String {
         let parts = [
+            ("doctor read the log messages in ", &self.whole_logs),
             ("doctor checked ", &self.compared),
             ("Not tested. To rule out that two hosts write to one disk, this is missing: ", &self.missing),
             (

@@ -98,8 +98,7 @@ impl File {
                 );
             }
             if !is_gets && !context.statuses.iter().any(has_settings) {
-                let what =
-                    "its settings are not known, such as whether it has a watchdog, nor whether it renews in time";
+                let what = "its settings are not known. Nor does this output show whether it renews its leases in time";
                 found.push(
                     Finding::open("settings-unknown", place, what)
                         .advise("give the output of `sanlock client status -D`, which has them"),

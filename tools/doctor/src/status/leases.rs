@@ -103,7 +103,7 @@ pub(super) fn check(daemon: &str, on: &str, status: &Status) -> Vec<Finding> {
                         "its volume may still be active. Let lvmlockd adopt the lock, in the way that fits its release",
                     )
                     .by(ways),
-                None => orphan.advise("other hosts cannot get it until a program on this host adopts or releases it"),
+                None => orphan.advise("other hosts cannot get it until a program here takes it over or releases it"),
             });
         } else if lease.asking {
             let what = format!("{} waits for it, and does not hold it yet", label(status, lease.pid));

@@ -131,7 +131,8 @@ fn check_health(place: &str, status: &Status, joined: &Joined) -> Vec<Finding> {
         }
         Health::Leaving => {
             let what = "the host is leaving it, or has lost it because it could not renew its lease";
-            vec![Finding::open("lockspace-leaving", place, what).advise("sanlock.log says which")]
+            let advice = "to tell which, look at the end of sanlock.log: `check_our_lease failed` reports a loss";
+            vec![Finding::open("lockspace-leaving", place, what).advise(advice)]
         }
         Health::Joining => {
             let what = format!("the host is still joining it with host id {}", joined.host_id);

@@ -28,6 +28,7 @@ pub(crate) fn resource(lockspace: &str, name: &str) -> String {
         (Some(group), "GLLK") => format!("the global lock (in {group})"),
         (Some(group), "VGLK") => format!("the lock of volume group {group}"),
         (Some(group), _) => format!("the lock of logical volume {resource} in {group}"),
+        (None, "SDM") => format!("lease {}:SDM (that of oVirt's pool manager)", shown(lockspace)),
         (None, _) => format!("lease {}:{resource}", shown(lockspace)),
     }
 }

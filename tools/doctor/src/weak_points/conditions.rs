@@ -165,8 +165,8 @@ pub(crate) fn fixed_name(status: &Status) -> Option<&'static str> {
     // Up to 3.8, a daemon without `our_host_name` takes a new UUID at each start. Later ones prefer the computer's own.
     let is_made_up = status.host_name.split_once('.').is_some_and(|(uuid, _)| uuid.len() == 36);
     if !is_made_up && !status.host_name.is_empty() {
-        return Some("That happens at once, because its host name is fixed");
+        return Some("That happens at once, because sanlock has a fixed name for this host (our_host_name)");
     }
     let prefers_own = release(&status.daemon).is_some_and(|release| release >= (3, 9));
-    prefers_own.then_some("That happens at once if the computer has a product UUID")
+    prefers_own.then_some("That happens at once on a host that has the file /sys/class/dmi/id/product_uuid")
 }
