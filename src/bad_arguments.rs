@@ -42,7 +42,11 @@ pub(crate) fn misuse(error: &Error, words: &[OsString], program: &Command) -> Mi
         }
         ErrorKind::TooManyValues => format!("unexpected value '{value}' for '{argument}'"),
         ErrorKind::MissingRequiredArgument => {
-            format!("missing {}", all(ContextKind::InvalidArg).join(", ").replace("...", ""))
+            let missing = all(ContextKind::InvalidArg);
+            format!(
+                "missing {}",
+                missing.iter().map(|name| name.trim_end_matches("...")).collect::<Vec<_>>().join(", ")
+            )
         }
         ErrorKind::ArgumentConflict => match all(ContextKind::PriorArg).join("' or '") {
             other if other == argument => format!("'{argument}' cannot be used twice"),

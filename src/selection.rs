@@ -5,6 +5,7 @@
 //! states are searched. The canary is built in, too, but outside the catalogue.
 
 use crate::canary;
+use crate::commands::scenario::is_template;
 use crate::misuse::{Misuse, plain};
 use crate::reads;
 use inputs::Source;
@@ -38,19 +39,21 @@ impl Kind {
 
     /// Returns a scenario that the user has named, or an error if the verb does not accept it.
     fn require(self, scenario: Scenario) -> Result<Scenario, Misuse> {
-        // The words for the error. `verb` is the command that would accept the scenario.
-        let (expected, found, verb) = match self {
-            Kind::Stories | Kind::Any => ("a scenario to simulate", "a world for model checking", "check"),
-            Kind::Worlds => ("a world for model checking, with a [check] part", "a scenario to simulate", "simulate"),
-        };
-        match self.accepts(&scenario) {
-            true => Ok(scenario),
-            false => Err(Misuse::new(format_args!(
-                "{}: expected {expected}, found {found} (leaselab {verb} {})",
-                scenario.file,
-                word(&scenario)
-            ))),
+        const STORY: &str = "a scenario to simulate";
+        const WORLD: &str = "a small cluster in which to try every order of events (a file with a [check] part)";
+        if self.accepts(&scenario) {
+            return Ok(scenario);
         }
+        // `verb` is the command that would accept the scenario.
+        let (expected, found, verb) = match self {
+            Kind::Stories | Kind::Any => (STORY, WORLD, "check"),
+            Kind::Worlds => (WORLD, STORY, "simulate"),
+        };
+        Err(Misuse::new(format_args!(
+            "{}: expected {expected}, found {found}. To run this one: leaselab {verb} {}",
+            scenario.file,
+            word(&scenario)
+        )))
     }
 }
 
@@ -89,10 +92,16 @@ pub(crate) fn scenarios(words: &[String], kind: Kind) -> Result<Vec<Scenario>, M
             // Results name a scenario without the extension of its file.
             reads::note(&file);
             found.push(kind.require(load_file(&file)?)?);
+        } else if is_template(word) {
+            return Err(Misuse::new(format_args!(
+                "{word} is a template, from which you first write a scenario file: `leaselab scenario new {word} -o \
+                 {word}.toml`. Then use that file, as in `leaselab simulate {word}.toml`."
+            )));
         } else {
             let near = did_you_mean(word);
             return Err(Misuse::new(format_args!(
-                "{word}: expected a scenario file, a folder or a name of the catalogue (leaselab list), found none{near}"
+                "{word}: expected a scenario file, a folder or a built-in scenario (`leaselab list` names them), found \
+                 none{near}"
             )));
         }
     }
@@ -125,9 +134,6 @@ pub(crate) fn runnable(
 
 /// Suggests the name of the catalogue that was probably meant, as the end of an error. Empty if no name is similar.
 pub(crate) fn did_you_mean(word: &str) -> String {
-    if crate::recipes::ALL.iter().any(|recipe| recipe.name == word) {
-        return format!(" (it is a recipe: leaselab scenario new {word} -o {word}.toml)");
-    }
     let names = catalogue().into_iter().chain(worlds()).map(|scenario| scenario.name).collect::<Vec<_>>();
     let near = nearest(word, names.iter().map(String::as_str));
     near.map(|near| format!(" (did you mean {near}?)")).unwrap_or_default()

@@ -6,11 +6,13 @@
 
 use crate::misuse::{Misuse, plain};
 use crate::sanlock;
+use crate::selection::is_scenario_file;
 use inputs::{Source, Unreadable};
+use lease_core::printable::quoted;
 use model::external::External;
 use page::kept::{self, NoTrace};
 use real::Sanlock;
-use scenarios::{EngineUnderTest, ProfileName, Replay, Run as _, TextLines, Trace, TraceFile, transfer};
+use scenarios::{EngineUnderTest, ProfileName, Replay, Run as _, Scenario, TextLines, Trace, TraceFile, transfer};
 use std::borrow::Cow;
 use std::io::Read as _;
 use std::path::Path;
@@ -61,6 +63,15 @@ fn read_page(source: &Source) -> Result<Option<String>, Misuse> {
 
 /// Returns the file itself, or the trace in it if it is a page.
 fn file_or_page(path: &Path) -> Result<Source, Misuse> {
+    let name = path.to_string_lossy();
+    let is_built_in = !path.exists() && Scenario::named(&name).is_some();
+    if is_built_in || (path.is_file() && is_scenario_file(path) && !is_trace(path)) {
+        return Err(Misuse::new(format_args!(
+            "{name}: expected a trace (the recording of a run), found a scenario. To record a run of it: leaselab \
+             simulate {} --seed 0 --trace run.trace",
+            quoted(&name)
+        )));
+    }
     let source = Source::file(path, None);
     let Some(page) = read_page(&source)? else { return Ok(source) };
     let trace = kept::trace_in(&page).ok_or_else(|| useless_page(&source, &page))?;

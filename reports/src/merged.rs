@@ -147,7 +147,12 @@ impl PartFile<'_> {
     /// Reads the text of a file. Fails with a message of one line if the text has another format or version, or has the
     /// results of a whole campaign.
     fn read<'a>(file: &'a str, text: &str) -> Result<PartFile<'a>, String> {
-        let unreadable = |error| format!("{file}: expected results of leaselab as JSON, found: {error}");
+        let unreadable = |error| {
+            format!(
+                "{file}: expected results of leaselab as JSON, which simulate writes with --shard and --json, found \
+                 something else ({error})"
+            )
+        };
         let Kind { format, version, shard } = serde_json::from_str(text).map_err(unreadable)?;
         let not_a_part =
             || format!("{file}: expected a part of a campaign (simulate --shard I/N), found whole results");

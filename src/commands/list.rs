@@ -377,7 +377,7 @@ fn print(kinds: &[Kind], words: &[String], filter: &Filter, screen: &mut Screen)
     if sections.is_empty() {
         let kind = words.first().and_then(|word| scenarios::nearest(word, Kind::ALL.map(|kind| kind.words()[1])));
         let hint = kind.filter(|_| kinds.len() > 1).map_or(String::new(), |kind| format!(" (did you mean {kind}?)"));
-        screen.warn(&format!("nothing contains {}{hint}", words.join(" and ")));
+        screen.warn(&format!("no entry of the list contains {}{hint}", words.join(" and ")));
     }
     Ok(u8::from(sections.is_empty()))
 }
@@ -436,6 +436,16 @@ fn caption(kind: Kind) -> &'static str {
     }
 }
 
+/// Says how to use an entry of a kind, in a few words.
+fn usage(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Recipe => "each is a template for a scenario file; to write one: leaselab scenario new NAME -o my.toml",
+        Kind::Scenario => "to simulate one: leaselab simulate NAME",
+        Kind::World => "each is a small cluster; to try every order of its events: leaselab check NAME",
+        _ => "to read more about one: leaselab explain NAME",
+    }
+}
+
 /// The entries of one kind as a table. The first column has the names, and the last one describes them.
 struct Section {
     kind: Kind,
@@ -460,7 +470,10 @@ impl Section {
     fn brief(&self, width: Option<usize>) -> String {
         let last = self.heading.len() - 1;
         let rows = self.rows.iter().map(|row| vec![row[0].clone(), row[last].clone()]).collect::<Vec<_>>();
-        let table = columns(&[self.heading[0], self.heading[last]], &rows);
+        // A pipe gets no sentences below the table, so the heading says how to go on.
+        let hint = if width.is_none() { format!("({}) ", usage(self.kind)) } else { String::new() };
+        let description = format!("{}{hint}", self.heading[last]);
+        let table = columns(&[self.heading[0], description.as_str()], &rows);
         table.lines().map(|line| wrap::cut(line, width.unwrap_or(usize::MAX)) + "\n").collect()
     }
 }

@@ -5,6 +5,8 @@ mod incident;
 mod new;
 mod show;
 
+pub(crate) use new::is_template;
+
 use crate::arguments::Force;
 use crate::destination::{Content, Destination};
 use crate::misuse::{Misuse, plain};
@@ -19,6 +21,7 @@ use lease_core::printable::{quoted, shown};
 use scenarios::Scenario;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
+use text::number::counted;
 
 #[derive(Subcommand)]
 pub(crate) enum Arguments {
@@ -165,13 +168,37 @@ fn remark_on_files(imported: &Imported, dumps: &[&Source]) {
 /// Says what the file at `path` now contains, and how to go on.
 fn what_was_imported(imported: &Imported, path: &Path) -> Result<String, Misuse> {
     let name = path.display().to_string();
-    let content = if Scenario::parse("incident", &name, &imported.text)?.incident.is_some() {
-        "It describes the hosts and the failure that your files show. Its first lines list the events, and comments \
-         mark what no file states."
+    let scenario = Scenario::parse("incident", &name, &imported.text)?;
+    let content = if scenario.incident.is_some() {
+        format!(
+            "It describes this failure:\n  {}\nCompare the events in its first lines with what you know. Its comments \
+             mark what leaselab had to assume.",
+            shown(scenario.title())
+        )
     } else {
-        "It describes the hosts and leases that your files show. To try a failure on them, add an [[event]] to it."
+        "It has the leases that your files show. To try a failure on them, add an [[event]] to it.".to_owned()
     };
-    Ok(format!("Wrote {}. {content}\n{}", shown(&name), how_to_simulate(path)))
+    let (cluster, command) = (hosts_and_vms(&scenario), how_to_simulate(path));
+    Ok(format!("Wrote {}, a scenario for {cluster}. {content}\n{command}", shown(&name)))
+}
+
+/// Describes the cluster of a scenario, as in `2 hosts (kvm1, kvm2) and 1 VM (db)`.
+fn hosts_and_vms(scenario: &Scenario) -> String {
+    let hosts: Vec<&str> = scenario.hosts.iter().map(|host| host.label.as_str()).collect();
+    let vms: Vec<&str> = scenario.vms.iter().map(|vm| vm.name.as_str()).collect();
+    if vms.is_empty() {
+        return counted_and_named(&hosts, "host");
+    }
+    format!("{} and {}", counted_and_named(&hosts, "host"), counted_and_named(&vms, "VM"))
+}
+
+fn counted_and_named(names: &[&str], noun: &str) -> String {
+    const NAMED_MAX: usize = 8;
+    let count = counted(names.len() as u64, noun);
+    if names.len() > NAMED_MAX {
+        return count;
+    }
+    format!("{count} ({})", shown(names.join(", ").as_str()))
 }
 
 /// Returns the command that runs a scenario file, after a line that says what it is for.

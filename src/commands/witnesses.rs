@@ -10,6 +10,7 @@ use crate::screen::Screen;
 use crate::selection::{self, Kind};
 use clap::Args;
 use reports::account::rule;
+use reports::outcome::simulated;
 use scenarios::{Expected, Found, ProfileName, SEARCHED, Scenario, find_witnesses};
 use std::ops::Range;
 use std::path::Path;
@@ -29,14 +30,19 @@ pub(crate) struct Arguments {
 /// Runs `leaselab expect`: searches the seeds of each scenario for violations, and rewrites `[expect]` in its file
 /// if that differs. Returns the exit status: 1 if an assertion has failed, 3 after an interrupt, otherwise 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
+    if arguments.scenarios.is_empty() && !Path::new(CATALOGUE).exists() {
+        return Err(Misuse::new("expected a scenario file, as in `leaselab expect my.toml`, found none"));
+    }
     interrupt::listen();
     let seeds = arguments.seeds.clone().unwrap_or(SEARCHED);
     let (mut has_asserted, mut has_differed, mut has_accepted) = (false, false, false);
+    let mut has_skipped = false;
     for mut scenario in selection::scenarios(&files_of(&arguments.scenarios), Kind::Stories)? {
         for profile in scenario.judged_profiles() {
             // Within the fault model, `hardened` must not violate anything, so a scenario may not expect that. `beyond`
             // marks scenarios outside that model.
             if profile == ProfileName::Hardened && !scenario.beyond {
+                has_skipped = true;
                 continue;
             }
             let go_on = || !interrupt::interrupted();
@@ -71,19 +77,25 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         screen.prose(MEANING_OF_ACCEPTING)?;
     } else if !has_differed && !has_asserted {
         screen.prose(NOTHING_CHANGED)?;
+        if has_skipped {
+            screen.prose(HARDENED_SKIPPED)?;
+        }
     }
     Ok(u8::from(has_asserted))
 }
 
 const MEANING_OF_ACCEPTING: &str = "\n\
     This fixes nothing. It only lets `leaselab gate` pass with these known problems, so \
-    read the change under [expect] before you commit it. A seed is the number that repeats a run. Whatever else goes \
-    wrong later in such a run counts as a consequence, and is accepted with it.\n";
+    read the change under [expect] before you commit it. If a run has such a problem, the gate also accepts all \
+    that goes wrong after it in that run. A seed is the number that repeats a run.\n";
 
 const NOTHING_CHANGED: &str = "\
-    No file was changed, because the runs showed no problem to add under [expect], and none to \
-    remove. This command never accepts a problem of hardened (sanlock with leaselab's fixes) under faults that it must \
-    survive.\n";
+    No file was changed. The runs showed no problem to add to the known ones, which a scenario file lists under \
+    [expect], and none to remove.\n";
+
+const HARDENED_SKIPPED: &str = "\
+    The repaired sanlock that only leaselab has (hardened) is left out where it is built to survive the \
+    faults, because no file may accept a problem of it there.\n";
 
 /// Returns the files and folders that the `words` of the command line name. Without words, that is the catalogue.
 fn files_of(words: &[String]) -> Vec<String> {
@@ -97,10 +109,11 @@ fn files_of(words: &[String]) -> Vec<String> {
 
 /// Says what a file expects of a profile, after the result of a search was written into it.
 fn change_text(file: &str, profile: ProfileName, found: &Found) -> String {
+    let subject = simulated(profile);
     if found.witnesses.is_empty() {
-        return format!("{file} now expects that {profile} breaks no rule, because these runs showed none broken.\n");
+        return format!("{file} now accepts no problem of {subject}, because these runs showed none.\n");
     }
-    let mut text = format!("{file} now accepts these problems of {profile} as known:\n");
+    let mut text = format!("{file} now accepts these problems of {subject}:\n");
     for witness in &found.witnesses {
         let (property, seed) = (witness.property, witness.seed.unwrap_or_default());
         text += &format!("  {}. The file calls this {property}, and seed {seed} shows it.\n", rule(property).can);

@@ -202,7 +202,8 @@ fn a_violation_is_told_from_its_beginning() {
     let told = stdout(&output);
     assert_eq!(output.status.code(), Some(0), "it is expected: {told}");
     assert!(told.contains("violated I-AGREE") && told.contains("a shortest path"), "{told}");
-    assert!(told.lines().count() <= 60, "{told}");
+    let (answer, details) = told.split_once("\ncheck-ballots-2-late (sanlock_3_8_5): violated").expect("it has both");
+    assert!(answer.lines().count() <= 45 && details.lines().count() <= 35, "{told}");
     assert!(told.contains("Again: leaselab check check-ballots-2-late --profile sanlock_3_8_5\n"), "{told}");
     if told.contains("Trace: ") {
         let replayed = verbose(&["replay", file, "--strict"]);
@@ -223,7 +224,7 @@ fn a_violation_of_a_world_with_time_is_an_ordinary_trace() {
     let told = stdout(&output);
     assert_eq!(output.status.code(), Some(0), "it is expected: {told}");
     assert!(told.contains("a shortest path") && told.contains("as the simulator repeats it"), "{told}");
-    assert!(told.contains(&format!("(leaselab replay {file})")), "{told}");
+    assert!(told.contains(&format!("leaselab replay {file}\n")), "{told}");
     let replayed = verbose(&["replay", file, "--strict"]);
     assert_eq!(replayed.status.code(), Some(0), "{}", stdout(&replayed));
 }

@@ -19,7 +19,7 @@ fn answer_page_and_json_have_the_rules_the_bounds_and_what_is_left_out() {
         "Two hosts never hold the lease at once",
         "2 hosts ask for one lease, once each. They choose its owner by Disk Paxos",
         "reaches the disk later or never (once)",
-        "The search leaves out time, renewals and watchdogs",
+        "The search leaves out clocks, renewals and watchdogs",
         "sanlock 3.8.5 breaks rule 2 in the same cluster",
     ] {
         assert!(answer.contains(words), "{words} in {answer}");
@@ -34,9 +34,12 @@ fn answer_page_and_json_have_the_rules_the_bounds_and_what_is_left_out() {
 #[test]
 fn a_world_with_time_says_which_io_takes_none_and_who_has_searched() {
     let answer = unwrapped(&stdout(&leaselab("check check-role-daemon-kills")));
-    for words in
-        ["leaselab's own model checker", "slow I/O while a host takes a lease", "the others are ideal", "unequal io_timeouts"]
-    {
+    for words in [
+        "leaselab's own model checker",
+        "slow I/O while a host takes a lease",
+        "any host but the first",
+        "setting io_timeout",
+    ] {
         assert!(answer.contains(words), "{words} in {answer}");
     }
 }

@@ -11,8 +11,8 @@ use text::number::counted;
 pub fn describe_cluster(scenario: &Scenario, check: &CheckPlan, setup: &Setup) -> String {
     if let Some(plan) = scenario.contender() {
         return format!(
-            "One host owns a lease, and renews it at any time or never. A second host wants the lease, and must tell \
-             from slow reads whether the owner is alive. {}",
+            "One host owns a lease, and may renew it or fall silent. A second host wants the lease, and must tell \
+             from the disk whether the owner is alive, although its reads can be slow. {}",
             passing_of_time(plan.tick)
         );
     }
@@ -20,7 +20,8 @@ pub fn describe_cluster(scenario: &Scenario, check: &CheckPlan, setup: &Setup) -
     let subject = match &check.plan {
         Plan::Ballots(plan) => election(plan, &hosts, setup.lockspaces[0].format.is_caw()),
         Plan::HostIds(_) => format!(
-            "The cluster has {hosts}. Each takes a host id (a slot on the lease disk) and renews it. {}",
+            "The cluster has {hosts}. A host joins it by taking a host id (a slot on the lease disk), which it then \
+             renews. {}",
             passing_of_time(check.tick)
         ),
         Plan::Leases(_) => format!("The cluster has {hosts} and one lease. {}", passing_of_time(check.tick)),
@@ -30,7 +31,10 @@ pub fn describe_cluster(scenario: &Scenario, check: &CheckPlan, setup: &Setup) -
         ),
         Plan::Cluster(_) => format!("The cluster has {hosts} and one VM without a lease, which oVirt starts."),
         Plan::Pool(_) => {
-            format!("The cluster has {hosts}. oVirt makes one its pool manager (SPM), which adds and removes leases.")
+            format!(
+                "The cluster has {hosts}. oVirt's storage pool manager (SPM), a role of one host at a time, adds and \
+                 removes the leases of VMs."
+            )
         }
         Plan::Lvm(plan) => format!(
             "The cluster has {hosts} and a shared LVM volume group, with at most {} in all.",
@@ -46,7 +50,7 @@ pub fn describe_cluster(scenario: &Scenario, check: &CheckPlan, setup: &Setup) -
 }
 
 fn passing_of_time(tick: impl std::fmt::Display) -> String {
-    format!("Time passes in steps of {tick} s, and the timeouts are those of the scenario.")
+    format!("Time passes in steps of {tick} s.")
 }
 
 fn election(plan: &BallotPlan, hosts: &str, is_compare_and_write: bool) -> String {
@@ -56,11 +60,11 @@ fn election(plan: &BallotPlan, hosts: &str, is_compare_and_write: bool) -> Strin
         Some(times) => format!("up to {times} times each"),
     };
     let method = if is_compare_and_write {
-        "The disk's compare-and-write command decides who gets it."
+        "The disk decides who gets it, by the SCSI command compare-and-write."
     } else {
         "They choose its owner by Disk Paxos, a vote on the shared disk."
     };
-    format!("Here, {hosts} ask for one lease, {how_often}. {method} Each read or write may take any time.")
+    format!("Here, {hosts} ask for one lease, {how_often}. {method} Their reads and writes may finish in any order.")
 }
 
 /// Names a fault as an item of a list. In a world of ballots, that includes how often it may happen.
@@ -96,7 +100,7 @@ fn uncounted_fault_words(fault: PlannedFault) -> &'static str {
     match fault {
         PlannedFault::TornBlock => "only a part of a late write reaches the disk",
         PlannedFault::SilentHost => "sanlock stops while its program goes on",
-        PlannedFault::Jitter => "the clocks of the hosts tick in any order",
+        PlannedFault::Jitter => "the hosts' clocks do not tick at the same moment",
         PlannedFault::SlowIo => "a read or write takes longer than its timeout",
         PlannedFault::Stall => "sanlock or its watchdog daemon hangs",
         PlannedFault::DaemonKill => "sanlock is killed and started again",
@@ -114,7 +118,7 @@ fn uncounted_fault_words(fault: PlannedFault) -> &'static str {
         PlannedFault::Cut => "a host loses its storage",
         PlannedFault::LvmlockdKill => "lvmlockd is killed",
         PlannedFault::CarelessStart => "an administrator starts the volume group on a host that still uses it",
-        PlannedFault::ForgottenKeys => "the disks forget their persistent reservations",
+        PlannedFault::ForgottenKeys => "the disks forget which hosts may write (SCSI persistent reservations)",
         other => other.name(),
     }
 }

@@ -15,11 +15,8 @@ impl Proof {
 
     /// Says who has found a violation, and how.
     pub fn finder_line(&self) -> String {
-        let mut text = format!("{} has found this by trying the possible orders of events.", self.checker_as_subject());
-        if let Some(other) = self.confirmed_by {
-            let _ = write!(text, " A second search, by {}, agrees.", other.words());
-        }
-        text + "\n"
+        let checker = self.checker_as_subject();
+        format!("{checker} has found this by trying the possible orders of events in a small cluster.\n")
     }
 
     /// Returns the paragraphs about a search without a violation: how it went, what it proves, and what it does not.
@@ -72,11 +69,15 @@ impl Proof {
         if self.releases.is_empty() {
             return String::new();
         }
-        let mut text = "\nThe proof is about sanlock with leaselab's fixes, and not about a release.\n".to_owned();
+        let mut text =
+            "\nThe proof is about sanlock with leaselab's fixes, and not about one that you can install.\n".to_owned();
         for OtherRelease { version, broken, command } in &self.releases {
             let result = match broken {
                 Some(property) => format!("breaks {} in the same cluster. To see how", self.name_of(*property)),
-                None => format!("was searched only for {} states. To search on", grouped(OtherRelease::STATES)),
+                None => format!(
+                    "was not proved, because its search stopped after {} states. To go on",
+                    grouped(OtherRelease::STATES)
+                ),
             };
             let _ = writeln!(text, "The simulated sanlock {version} {result}:\n  {command}");
         }
@@ -97,11 +98,13 @@ impl Proof {
 fn promise(property: Property) -> &'static str {
     match property {
         Property::Exclusion => "Two hosts never hold the lease at once, unless both share it on purpose.",
-        Property::Agreement => "The vote on disk gives each version of the lease to only one owner.",
+        Property::Agreement => "sanlock numbers the grants of a lease, and never gives out one number twice.",
         Property::Durable => "When a host gets the lease, the disk names that host as its owner.",
         Property::HostId => "Two hosts never own the same host id (a slot on the lease disk) at once.",
         Property::Deadline => "A host that no longer renews its leases stops using them before others may take them.",
-        Property::Generations => "Each time a host joins, the others can tell it from its earlier runs.",
+        Property::Generations => "When a host leaves the cluster and joins it again, the others can tell that it has.",
+        Property::PoolManager => "Only the host that became the SPM last changes oVirt's records about the storage.",
+        Property::Xlease => "Each VM's lease is at the place that oVirt has noted for it, and no other lease is there.",
         other => other.title(),
     }
 }

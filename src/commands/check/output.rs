@@ -7,6 +7,7 @@ use super::search::{Answer, Counterexample, PathForm, Subject};
 use super::stuck::StuckStates;
 use crate::described;
 use crate::selection::word;
+use model::checker::plan::Plan;
 use model::checker::search::{Order, Stop};
 use model::history::Property;
 use reports::account::Account;
@@ -21,6 +22,8 @@ use text::number::{counted, grouped};
 /// How many first and last steps are shown of a path that is described in words.
 const FIRST_STEPS: usize = 8;
 const LAST_STEPS: usize = 30;
+
+const PURPOSE_OF_PAGE: &str = "To get a page for a browser, on which leaselab looks for the cause and for what helps";
 
 /// Returns the text that `check` always prints about a search. `again` is the command that repeats it.
 pub(super) fn brief_text(answer: &Answer, subject: &Subject<'_>, again: &str) -> String {
@@ -50,15 +53,23 @@ fn proof_text(answer: &Answer, subject: &Subject<'_>) -> String {
 fn changes_text(subject: &Subject<'_>) -> String {
     let (behaviours, mut text) = (&subject.scenario.behaviours, String::new());
     if subject.profile == ProfileName::Hardened && !behaviours.without.is_empty() {
-        let _ = writeln!(text, "Of leaselab's fixes, this search has switched off {}.", behaviours.without.join(", "));
+        text += &switched_fixes("off", &behaviours.without);
     }
     if subject.profile.is_sanlock() && !behaviours.with.is_empty() {
-        let _ = writeln!(text, "Of leaselab's fixes, this search has switched on {}.", behaviours.with.join(", "));
+        text += &switched_fixes("on", &behaviours.with);
     }
     if let Some(mutant) = subject.mutant {
         let _ = writeln!(text, "The lease code has the deliberate bug {}.", mutant.name());
     }
     text
+}
+
+fn switched_fixes(position: &str, names: &[String]) -> String {
+    format!(
+        "Of leaselab's fixes to sanlock, this search has switched {position} {}. `leaselab explain NAME` says what a \
+         fix does.\n",
+        names.join(", ")
+    )
 }
 
 /// Says what to do after a search without a violation. `None`: the paragraphs before it have the next steps.
@@ -99,8 +110,7 @@ fn violation_text(answer: &Answer, subject: &Subject<'_>, again: &str) -> String
     if let Some(found) = &answer.found {
         text += &answer.proof.finder_line();
         if let PathForm::Trace(_) = found.form {
-            let way = if found.shortest { "The shortest way there" } else { "The way there" };
-            let _ = writeln!(text, "{way} has {} small steps, and --verbose shows more of them.", found.steps);
+            text += meaning_of_times(subject);
         } else {
             // The simulator cannot follow the path, so there is no account, and the steps take its place.
             let _ = writeln!(text, "{}", judged.why);
@@ -109,9 +119,20 @@ fn violation_text(answer: &Answer, subject: &Subject<'_>, again: &str) -> String
     }
     let _ = write!(text, "\nWhat to do. {}", advice_about_violation(judged, subject));
     if answer.trace().is_some() {
-        let _ = writeln!(text, "To follow the steps in a browser:\n  {again} --report violation.html");
+        let _ = writeln!(text, "{PURPOSE_OF_PAGE}:\n  {again} --report violation.html");
     }
     text
+}
+
+/// Says why the steps to a violation can all have the same time.
+fn meaning_of_times(subject: &Subject<'_>) -> &'static str {
+    let has_clock = subject.scenario.contender().is_some()
+        || matches!(subject.plan.plan, Plan::HostIds(_) | Plan::Leases(_) | Plan::Machines(_));
+    if has_clock {
+        "In this search, many actions take no time, so several can have the same time above.\n"
+    } else {
+        "This search has no clock, so only the order of the events above counts, and not their times.\n"
+    }
 }
 
 fn advice_about_violation(judged: &CheckResult, subject: &Subject<'_>) -> String {
@@ -126,11 +147,11 @@ fn advice_about_violation(judged: &CheckResult, subject: &Subject<'_>) -> String
     } else if profile == ProfileName::WithoutLeases {
         "This cluster runs without leases, which are meant to prevent this. Use them on your hosts."
     } else if profile == ProfileName::Hardened && !scenario.behaviours.without.is_empty() {
-        "Without a fix, the lease code acts as sanlock 3.8.5 does in that point. Search again with all fixes, to see \
+        "Where a fix is off, the simulated sanlock acts as sanlock 3.8.5 does. Search again with all fixes, to see \
          whether they prevent this."
     } else if profile == ProfileName::Hardened {
-        "If you have changed the lease code, look for the bug there. Otherwise, keep these steps from happening on \
-         your hosts, because leaselab's fixes to sanlock do not prevent them."
+        "Keep these steps from happening on your hosts, because leaselab's fixes to sanlock do not prevent them. If \
+         you have changed leaselab's own code, look for the bug there first."
     } else {
         return format!(
             "The search shows that this can happen, and not how often. To see whether leaselab's fixes to sanlock \

@@ -489,7 +489,11 @@ fn proof_of<S: Whole>(
         proof.bounds.clone_from(&searched.world);
     }
     for bound in space.bounds().iter().filter(|bound| bound.reached) {
-        proof.untested.push(format!("The search also assumes this: {}.", bound.what));
+        let what = bound.what.replace(
+            "joins of a host id beside an outstanding older write",
+            "attempts to take a host id while an earlier write to it is still on its way",
+        );
+        proof.untested.push(format!("The search also assumes this: {what}."));
     }
     // A compare-and-write is aborted at its timeout, so `late_writes` can happen without its worst effect.
     if space.has_happened(PlannedFault::LateWrite) && space.reached().contains(&("late write lands", false)) {

@@ -23,6 +23,8 @@ pub(super) fn text(findings: &Findings<'_>, depth: Depth, seconds: u64, is_verbo
     let _ = writeln!(text, "The test has passed: {}{}", work_done(checked), accepted_violations(checked));
     if let [one] = &checked[..] {
         text += &outcome::engine_line(one.profile, None);
+    } else if !checked.is_empty() {
+        let _ = writeln!(text, "{}", report::MEANING_OF_VERDICT);
     }
     text += &report::allowed_harm(checked);
     text += &stale::replaced(checked);
@@ -64,13 +66,11 @@ fn accepted_violations(checked: &[GateCheck<'_>]) -> String {
         }
         return " It saw no split brain (two hosts that own one lease).".to_owned();
     };
-    format!(
-        " In {} it saw a known problem, which the scenario accepts under [expect]. The worst is in {} ({}): {}.",
-        counted(known.len() as u64, "case"),
-        shown(&worst.scenario),
-        worst.engine(),
-        outcome::headline(worst)
-    )
+    let seen = match known.len() {
+        1 => "It did see a known problem, which the scenario's file lists as expected. That is".to_owned(),
+        count => format!("It did see {count} known problems, which the scenario files list as expected. The worst is"),
+    };
+    format!(" {seen} in {} ({}): {}.", shown(&worst.scenario), worst.engine(), outcome::headline(worst))
 }
 
 /// Counts the runs that have no verdict: the guided ones, those of variants and of `--budget`, and the sequences.

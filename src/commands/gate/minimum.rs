@@ -14,6 +14,7 @@ use crate::interrupt;
 use crate::invocation::Invocation;
 use crate::misuse::{Misuse, plain};
 use crate::progress::Progress;
+use crate::selection::is_own;
 use lease_core::mutants::Mutant;
 use model::checker::search::Order;
 use model::excuse::Excused;
@@ -258,7 +259,10 @@ impl<'a> Gate<'a> {
         let (mutant, invocation) = (self.options.mutant_of(checked.profile), self.invocation.clone());
         let mut checked = GateCheck { mutant, invocation, ..checked };
         checked.search_on(self.options, &self.progress);
-        if checked.is_wrong() {
+        if checked.is_wrong() && self.options.depth == Depth::Quick && is_own(checked.scenario) {
+            // The answer follows soon, and describes the failure.
+            self.progress.add_failure("");
+        } else if checked.is_wrong() {
             let (name, what) = (&checked.scenario.name, checked.title());
             let text = format!("A first failure is in the scenario {name}: {what}.\n  again: {}", checked.again());
             self.progress.add_failure(wrap::lines(&text, WIDTH).trim_end());

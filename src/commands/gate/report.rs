@@ -21,6 +21,8 @@ use text::number::counted;
 /// How many kinds of wrong verdicts are listed.
 const KINDS_MAX: usize = 6;
 
+pub(super) const MEANING_OF_VERDICT: &str = "A verdict is the result of one scenario with one version of sanlock.";
+
 /// Describes the harm in the user's scenarios that broke no rule, and how to forbid it. Empty: there is none.
 pub(super) fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
     let harm = reports::harm::lines(&own_harm(checked), checked.iter().map(|check| &check.judged));
@@ -29,14 +31,14 @@ pub(super) fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
     }
     let mut text =
         "\nThe simulated faults did some harm, which does not fail the test. sanlock kills VMs and resets hosts \
-        on purpose when that prevents a split brain. These are sums over all runs, and waiting for storage counts as \
-        downtime:\n"
+        on purpose, so that two hosts never own one lease. Each count below is the total of all runs. A downtime is \
+        that of one run, and includes waiting for the storage:\n"
             .to_owned();
     for line in harm {
         let _ = writeln!(text, "  {line}");
     }
     if kills_only_where_allowed(checked) {
-        text += "Kills happened only on the hosts that the file does not expect to survive (kills_allowed_on).\n";
+        text += "Kills happened only on the hosts on which the file allows them (kills_allowed_on).\n";
     }
     text + "If you accept this harm, nothing needs doing about it. To make it fail the test, set limits under \
             [expect] in the scenario file, such as never = [\"kill\"] or max_downtime = \"60s\".\n\n"
@@ -89,8 +91,12 @@ pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different]) -> String 
     let wrong = wrong_ones(checked);
     let mut text = "The test has failed.".to_owned();
     if let Some(worst) = wrong.first() {
-        let which = if wrong.len() > 1 { "the worst failure" } else { "the failure" };
-        let _ = writeln!(text, " A verdict is the result of one scenario. This is {which}:\n\n{}", worst.failure());
+        let which = if wrong.len() > 1 { "the worst failure" } else { "what went wrong" };
+        let failure = worst.failure();
+        // The first line of the gate already has the headline of a verdict that is not stale.
+        let repeated = if worst.is_stale() { String::new() } else { format!("{}.\n", worst.headline()) };
+        let failure = failure.strip_prefix(repeated.as_str()).unwrap_or(&failure);
+        let _ = writeln!(text, " {MEANING_OF_VERDICT} Below is {which}.\n\n{failure}");
         text += &what_to_do(worst, &wrong);
     }
     text.push('\n');
@@ -127,8 +133,8 @@ fn first_step(worst: &GateCheck<'_>) -> &'static str {
         "The recorded run still fails, and this test fails with it until its cause is fixed. The command after \
          \"Again:\" tests only that run."
     } else if judged.verdict == CampaignVerdict::NotExercised {
-        "The runs say nothing about what did not happen in them. The command after \"Again:\" shows what they did. \
-         Check the events, their times and the duration in the scenario."
+        "Something that the scenario is meant to test happened in no run. Check the events, their times and the \
+         duration in the scenario file. The command after \"Again:\" shows what the runs did."
     } else if judged.standing != Expectation::Unexpected || judged.property.is_none() || worst.answer.is_some() {
         "Run the command after \"Again:\". It repeats only this part of the test, and says more about it."
     } else if judged.sanlock.is_some() {

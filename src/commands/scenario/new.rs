@@ -43,6 +43,11 @@ impl ValueEnum for Kind {
     }
 }
 
+/// Whether `scenario new` has a template of this name.
+pub(crate) fn is_template(name: &str) -> bool {
+    Kind::value_variants().iter().any(|kind| kind.name_and_help().0 == name)
+}
+
 impl Kind {
     fn name_and_help(self) -> (&'static str, &'static str) {
         match self {
@@ -113,7 +118,11 @@ fn names(text: &str, prefix: &str, counts: std::ops::RangeInclusive<usize>) -> R
         Err(_) => text.split(',').map(|name| name.trim().to_owned()).collect::<Vec<_>>(),
     };
     if !counts.contains(&names.len()) {
-        return Err(format!("expected a number from {} to {}, or so many names", counts.start(), counts.end()));
+        return Err(format!(
+            "expected a number from {} to {}, or so many names with commas between them",
+            counts.start(),
+            counts.end()
+        ));
     }
     let is_bad = |(index, name): &(usize, &String)| {
         !model::setup::is_label(name) || name.len() > NAME_MAX || names[..*index].contains(name)
@@ -132,7 +141,7 @@ pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
     if matches!(arguments.kind, Kind::Recipe(_)) && arguments.io_timeout != recipes::IO_TIMEOUT {
         let (expected, found) = (recipes::IO_TIMEOUT, arguments.io_timeout);
         return Err(Misuse::new(format_args!(
-            "--io-timeout: expected {expected}, for which a recipe states its harm and remedy, found {found}; give \
+            "--io-timeout: expected {expected}, for which this template states its harm and remedy, found {found}; give \
              simulate or gate --set io_timeout={found}"
         )));
     }
@@ -147,9 +156,10 @@ pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
     let Some(output) = output else { return screen.say(&text).map(|()| 0) };
     output.write_text(&text)?;
     screen.prose(&format!(
-        "Wrote {}, which describes this failure: {}\nIts comments help you to change it into the failure that \
-         you fear.\n{}",
+        "Wrote {}, a scenario for {}. It describes this failure:\n  {}\nThe comments in the file say what you can \
+         change.\n{}",
         shown(&output.path().display().to_string()),
+        super::hosts_and_vms(&scenario),
         shown(scenario.title()),
         super::how_to_simulate(output.path())
     ))?;

@@ -23,9 +23,13 @@ pub(super) fn run(arguments: &Show, screen: &mut Screen) -> Result<u8, Misuse> {
         if name == "-" || Path::new(name).exists() {
             return screen.say(&traces::scenario_text(Path::new(name))?).map(|()| 0);
         }
+        if super::is_template(name) {
+            return Err(Misuse::new(format_args!("{name} is a template. To print it: leaselab scenario new {name}")));
+        }
         let near = did_you_mean(name);
         return Err(Misuse::new(format_args!(
-            "{name}: expected a name of the catalogue (leaselab list), a trace or a page, found none{near}"
+            "{name}: expected a built-in scenario (`leaselab list` names them), or the recording or page of a run, \
+             found none{near}"
         )));
     };
     screen.say(&scenario.text).map(|()| 0)
