@@ -141,8 +141,8 @@ pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
     if matches!(arguments.kind, Kind::Recipe(_)) && arguments.io_timeout != recipes::IO_TIMEOUT {
         let (expected, found) = (recipes::IO_TIMEOUT, arguments.io_timeout);
         return Err(Misuse::new(format_args!(
-            "--io-timeout: expected {expected}, for which this template states its harm and remedy, found {found}; give \
-             simulate or gate --set io_timeout={found}"
+            "--io-timeout: expected {expected}, for which this template states its harm and remedy, found {found}; \
+             give simulate or gate --set io_timeout={found}"
         )));
     }
     let statement = statement(arguments)?;
