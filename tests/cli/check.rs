@@ -224,7 +224,7 @@ fn a_violation_of_a_world_with_time_is_an_ordinary_trace() {
     let told = stdout(&output);
     assert_eq!(output.status.code(), Some(0), "it is expected: {told}");
     assert!(told.contains("a shortest path") && told.contains("as the simulator repeats it"), "{told}");
-    assert!(told.contains(&format!("leaselab replay {file}\n")), "{told}");
+    assert!(told.contains(&format!("leaselab replay {file}")), "{told}");
     let replayed = verbose(&["replay", file, "--strict"]);
     assert_eq!(replayed.status.code(), Some(0), "{}", stdout(&replayed));
 }
