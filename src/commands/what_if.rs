@@ -115,7 +115,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     // The JSON always names the weak points of the kinds of lease.
     let kinds_of_lease = words::kinds_of_lease(&work, arguments.verbose);
     let shown = Comparison { kinds_of_lease, ..comparison.clone() };
-    words::print(&shown, arguments.verbose, screen)?;
+    words::print(&shown, &work, screen)?;
     if let Some(json) = json {
         json.write_text(&comparison.json())?;
     }
@@ -171,14 +171,18 @@ impl<'a> Work<'a> {
         Ok(Work { arguments, scenario, choices, variants, profile, is_replay, draws_moment, advice })
     }
 
+    /// Returns the warning for the longest io_timeout that is compared or suggested. `None`: it needs none.
+    fn io_timeout_warning(&self) -> Option<String> {
+        let suggested = self.advice.as_ref().map(Advice::longest_suggested);
+        let longest = self.variants.iter().map(scripted::io_timeout).chain(suggested).max()?;
+        advice::warning(self.scenario, longest)
+    }
+
     /// Returns the comparison before any run.
     fn empty_comparison(&self) -> Comparison {
         let Work { arguments, scenario, variants, advice, .. } = self;
-        let io_timeouts =
-            variants.iter().map(scripted::io_timeout).chain(advice.as_ref().map(Advice::longest_suggested));
         let watchdog = variants.iter().map(|variant| scripted::setting(variant).watchdog).fold(f64::MAX, f64::min);
-        let of_io_timeout = io_timeouts.max().and_then(|longest| advice::warning(scenario, longest));
-        let of_timeouts = [of_io_timeout, watchdog_warning(watchdog)].into_iter().flatten();
+        let of_timeouts = [self.io_timeout_warning(), watchdog_warning(watchdog)].into_iter().flatten();
         Comparison {
             scenario: scenario.name.clone(),
             profile: self.profile.id(),

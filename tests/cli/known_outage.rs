@@ -83,7 +83,7 @@ fn four_printed_commands_lead_to_a_red_and_a_green_gate() {
         let folder = folder(name);
         let next = |command: &str| {
             let text = run(&folder, command, 0);
-            assert!(text.lines().count() <= 24 && text.lines().all(|line| line.len() <= 80), "{text}");
+            assert!(text.lines().count() <= 34 && text.lines().all(|line| line.len() <= 80), "{text}");
             assert!(text.starts_with("With io_timeout 10, an outage of 90 s "), "{text}");
             let parts = if command.contains("--scenario") {
                 ["too long to survive", "a test that passes still reports"]
@@ -195,7 +195,7 @@ fn too_low_a_no_path_retry_is_named() {
 fn pages_plot_the_availability() {
     let folder = folder("availability");
     let mut cases = vec![
-        ("tune --length 75s", ["VMs that can work", "leases) on all hosts first"]),
+        ("tune --length 75s", ["VMs that can work", "leases) on all hosts."]),
         ("what-if vm-storage-loss --outage 75s --set io_timeout=13 --seeds 9", ["VMs that can work", "<h1>With the"]),
     ];
     // This page compares all kinds of lease, which takes seconds.

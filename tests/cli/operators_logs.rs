@@ -202,7 +202,10 @@ fn a_surviving_host_tells_of_the_dead_one() {
 fn other_trouble_is_named_beside_no_outage() {
     for (line, note) in [
         ("s1 add_lockspace fail result -19", "a join of LS failed with -19"),
-        ("s1 kill 4101 sig 9 count 1", "programs were killed at 1 Mar 2026 10:10:00, to give up the leases in LS"),
+        (
+            "s1 kill 4101 sig 9 count 1",
+            "programs were killed at 1 Mar 2026 10:10:00, because the host was leaving the lockspace LS",
+        ),
         ("s1 check_other_lease invalid for host 0 0 ts 0 name in LS", "other host id leases in LS were invalid"),
     ] {
         check(&tune(&log(&[JOINS, (600, line)])), 1, &["No outage appears in", note], &[]);

@@ -555,7 +555,7 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         input: |_, evidence| tune_for("libvirt", if evidence { 75 } else { 400 }),
     },
     Advice {
-        words: "So stop the lockspace (the shared area of leases) on all hosts first",
+        words: "So first shut down the VMs and all else that uses the leases, and stop the lockspace",
         evidence: "the recommended io_timeout is not the present one",
         source: "the scenario mixed-io-timeouts",
         input: |_, evidence| format!("tune --length 75s --io-timeout {}", if evidence { 10 } else { 13 }),

@@ -23,8 +23,8 @@ fn check(text: &str, has: &[&str], lacks: &[&str]) {
 }
 
 #[track_caller]
-fn assert_fits_a_screen(text: &str) {
-    assert!(text.lines().count() <= 24 && text.lines().all(|line| line.len() <= 80), "{text}");
+fn assert_is_short(text: &str) {
+    assert!(text.lines().count() <= 38 && text.lines().all(|line| line.len() <= 80), "{text}");
 }
 
 /// Whether one of the first seeds of a file fails with some settings, as a gate runs it.
@@ -41,16 +41,17 @@ fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
     let folder = folder("stated-hosted");
     let cluster = format!("--product ovirt-hosted --storage nfs --hosts {} --release 3.8.5", depth(2, 6));
     let text = run(&folder, &format!("tune --length 100s {cluster} --scenario filer.toml --json t.json"), 0);
-    assert_fits_a_screen(&text);
+    assert_is_short(&text);
     let has = [
         "an outage of 100 s kills each VM",
         "Set `io_timeout = 19` under [sanlock] in vdsm.conf (required)",
-        "`watchdog_interval = 38` under [spm] in vdsm.conf (recommended)",
+        "`watchdog_interval = 38` under [spm] in vdsm.conf, since vdsm advises",
+        "twice the io_timeout there (recommended)",
         // The engine refuses both as mount options.
         "Set Timeout 190 in each domain's Custom Connection Parameters (required)",
         "Set Retransmissions 7 in the same place (required)",
         "`mnt_options=timeo=190,retrans=7` in hosted-engine.conf",
-        "oVirt is tested only with io_timeout 10.",
+        "oVirt's developers have tested it only with io_timeout 10.",
         "a test that passes still reports killed VMs",
     ];
     let lacks = ["multipath", "libvirt", "lvmlockd", "mount option"];
@@ -82,11 +83,11 @@ fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
 fn libvirt_gets_both_places_of_the_io_timeout_and_a_boot_disk_keeps_its_queue() {
     let folder = folder("stated-libvirt");
     let text = run(&folder, "tune --length 100s --product libvirt --storage iscsi --hosts 2 --scenario o.toml", 0);
-    assert_fits_a_screen(&text);
+    assert_is_short(&text);
     let has = [
-        "15 s more for hosts to reconnect (as in one set-up",
+        "15 s to reconnect after the outage (measured on one test cluster",
         "With auto_disk_leases, set `io_timeout = 20` in qemu-sanlock.conf",
-        "add_lockspace -o 20",
+        "add `-o 20` to your own `sanlock client add_lockspace` command",
         "`no_path_retry 31` under overrides (required)",
         "boot disk `no_path_retry queue` under multipaths",
     ];
@@ -141,9 +142,9 @@ fn the_quick_answer_says_what_it_has_assumed() {
         "timeo=160,retrans=7",
         "with auto_disk_leases",
         "boot disk",
-        "oVirt is tested only with io_timeout 10",
-        "sanlock 3.8.5, no hosted-engine VM",
-        "in one set-up",
+        "oVirt's developers have tested it only with io_timeout 10",
+        "sanlock 3.8.5, no hosted engine in oVirt",
+        "on one test cluster",
         "`--product ovirt --storage nfs`",
     ];
     check(&text, &has, &["mount option", "into maintenance"]);

@@ -185,7 +185,7 @@ fn the_current_io_timeout_can_be_stated() {
 fn each_product_gets_its_setting_and_a_limit_is_called_one() {
     let (_, text, page) = with_page("tune-products", "--length 88s --verbose");
     for part in
-        ["LVM and Incus", "--sanlock-timeout 15", "explain new-timeout", "no_path_retry 24", "more than 25 retries"]
+        ["LVM and Incus", "--sanlock-timeout 15", "explain new-timeout", "no_path_retry 24", "no_path_retry above 25"]
     {
         assert!(text.contains(part) && page.contains(part), "{part}: {text}");
     }

@@ -17,6 +17,7 @@ impl Comparison {
             (!column.is_tested(), "not tested"),
             (self.gives_up_timeout(column) && column.fences_itself, "relies on fencing"),
             (self.gives_up_timeout(column), "needs fencing"),
+            (self.winner() == Some(index) && column.lost_leases.value >= 1.0, "least bad"),
             (self.winner() == Some(index), "best"),
         ];
         marks.into_iter().find(|(applies, _)| *applies).map(|(_, mark)| mark)
@@ -109,14 +110,20 @@ impl Comparison {
         let late = if self.has_volumes { "the kill command cannot end" } else { "a VM cannot be killed" };
         let text = format!(
             "With such a no_path_retry, multipath queues I/O for so long that {late} in time. In a long outage, the \
-             watchdog then resets its whole host. tune states the highest safe no_path_retry for each io_timeout."
+             watchdog then resets its whole host. `leaselab tune` states the highest safe no_path_retry."
         );
         self.columns.iter().any(|column| column.can_reset_hosts).then_some(text)
     }
 
-    /// Explains the words of LVM's marks, in sentences.
+    /// Explains the words of the table and its marks, in sentences.
     pub(super) fn terms(&self) -> Vec<&'static str> {
         let mut sentences = Vec::new();
+        if self.columns.iter().any(Column::is_present) {
+            sentences.push("The column \"as it is\" has the scenario's own settings.");
+        }
+        if self.columns.iter().any(|column| column.two_owners_seconds.value > 0.0) {
+            sentences.push("Split brain is the time in which two hosts own one lease.");
+        }
         if self.columns.iter().any(|column| self.adopts_in_vain(column)) {
             sentences.push("Adoption means that a new lvmlockd takes over the locks of one that has crashed.");
         }
@@ -135,7 +142,7 @@ impl Comparison {
             (None, Some(best)) => {
                 format!("Prefer {} for this failure, but also try it in the others that you fear.", best.settings)
             }
-            (None, None) => "Do not choose a setting by these runs alone: they single out none.".to_owned(),
+            (None, None) => "Do not choose a setting by these runs alone: none is clearly the best.".to_owned(),
         };
         let advised = self.advice.iter().map(|advice| advice.io_timeout);
         let mut io_timeouts = self.columns.iter().map(|column| column.io_timeout).chain(advised);

@@ -304,7 +304,8 @@ impl Comparison {
                 }
                 if winner == Some(one) && all.are_alike(one, other) {
                     let [one, other] = [one, other].map(|index| self.columns[index].name_within());
-                    sentences.push(format!("The runs show no clear difference between {one} and {other}."));
+                    sentences
+                        .push(format!("Chance could explain any difference between {one} and {other} in these runs."));
                 }
             }
         }

@@ -34,9 +34,9 @@ impl Comparison {
         let mut text = format!("Each setting got {runs} of the scenario {scenario}, simulated with {sanlock}.");
         if self.columns.iter().any(|column| column.lost_leases_at_logged_moment.is_some()) {
             text += " The outage is as long as the logged one. Except in the row for the logged moment, it begins at \
-                     any moment between two renewals of the leases. What people did afterwards is left out.";
+                     a random moment, since its timing matters. What people did afterwards is left out.";
         } else if self.draws_moment {
-            text += " Each run moves the outage to a new moment between two renewals of the leases.";
+            text += " Each run moves the outage to a new moment, since its timing matters.";
         }
         if self.advice.is_some() || self.columns.iter().any(|column| column.io_timeout != self.io_timeout) {
             text += " io_timeout is how long sanlock waits for one I/O.";

@@ -112,7 +112,7 @@ impl Comparison {
         if self.columns.iter().any(|column| column.watchdog < self.watchdog) {
             cautions.push(format!(
                 "Do not lower the watchdog's timeout below {} s by these runs alone. The device must support it, and a \
-                 shorter delay of sanlock's watchdog daemon (wdmd) then resets a healthy host.",
+                 healthy host is then reset sooner if sanlock's watchdog daemon (wdmd) stalls.",
                 self.watchdog
             ));
         }
@@ -120,16 +120,16 @@ impl Comparison {
         if self.profile == ProfileName::Sanlock385.id() && self.columns.iter().any(is_changed) {
             cautions.push(format!(
                 "The real sanlock 3.8.5 works only with a watchdog timeout of {FIXED_WATCHDOG} s. Another one needs a \
-                 release with watchdog_fire_timeout, and must be the same on all hosts."
+                 release that has watchdog_fire_timeout in sanlock.conf, and must be the same on all hosts."
             ));
         }
         let outlives_locks = |column: &Column| column.lost_leases.value > column.resets.value;
         if self.has_volumes && self.columns.iter().any(outlives_locks) {
             cautions.push(format!(
-                "Some hosts lost their locks and were not reset, as happens with a kill command in lvm.conf, or if the \
-                 storage returns before the watchdog fires. Their locks do not come back, and without a kill command \
-                 their volumes stay active. On such a host, follow `leaselab explain {}`, and then \
-                 `leaselab explain {}`.",
+                "Some hosts lost their locks and were not reset, as happens with `lvmlockctl_kill_command` in \
+                 lvm.conf, or if the storage returns before the watchdog fires. Their locks do not come back, and \
+                 without that command their volumes stay active. On such a host, follow `leaselab explain {}`, and \
+                 then `leaselab explain {}`.",
                 REMOVE_AND_DROP.name, START_LOCKS.name
             ));
         }

@@ -34,7 +34,7 @@ pub(super) fn commands(study: &Study<'_>) -> String {
     let Some(trial) = &study.trial else { return String::new() };
     let mut text = match &arguments.scenario {
         None if answer.plan.is_some() => {
-            "To keep that simulation as a test, run tune again with `--scenario outage.toml`.\n".to_owned()
+            "To save that simulation as a test, run tune again with `--scenario outage.toml`.\n".to_owned()
         }
         None => {
             let incus = if answer.is_for_lvm { "" } else { " (for Incus, add --lvm)" };
@@ -55,16 +55,17 @@ pub(super) fn commands(study: &Study<'_>) -> String {
 fn gates(study: &Study<'_>, trial: &Trial, file: &str) -> String {
     let harm = if study.answer.is_for_lvm { "lost locks" } else { "killed VMs" };
     let mut text = format!(
-        "{file} tests an outage of {} s, and then one on a single host that is too long to survive. That host must not \
-         be reset, but a test that passes still reports {harm}.",
+        "{file} is a test with two simulated outages. The first lasts {} s, and must do no harm. The second hits a \
+         single host and is too long to survive, so a test that passes still reports {harm}. But the watchdog must not \
+         reset that host.",
         trial.seconds
     );
     let mut commands = String::new();
     if trial.today != trial.advised && can_run_today(trial) {
-        text += " Run it with the old settings, and then with the new ones:";
+        text += " Run the test with the old settings, and then with the new ones:";
         let _ = writeln!(commands, "leaselab gate {file} --set {}", trial.choices()[0]);
     } else {
-        text += " Run it with these settings:";
+        text += " Run the test with these settings:";
     }
     format!("{}{commands}leaselab gate {file}\n", paragraph(&text, "", ""))
 }

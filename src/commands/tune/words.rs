@@ -176,7 +176,7 @@ pub(super) fn not_tested(study: &Study<'_>, detail: Detail) -> Vec<String> {
     }
     if answer.recommended.is_some() && answer.statement.is_none() {
         let options = if answer.is_for_lvm { "--lvm --storage iscsi" } else { "--product ovirt --storage nfs" };
-        sentences.push(format!("For tested advice, state your cluster, as in `{options}`."));
+        sentences.push(format!("To have the advice simulated, describe your cluster, as in `{options}`."));
     }
     sentences
 }
@@ -189,7 +189,8 @@ fn assumptions(study: &Study<'_>) -> Vec<String> {
         assumed.push(format!("io_timeout {} today", answer.current.seconds));
     }
     if let Some(wait) = answer.plan.as_ref().and_then(|plan| plan.assumed_wait()) {
-        assumed.push(format!("`{wait}` today"));
+        let kind = if answer.is_on_nfs() { "the NFS options " } else { "" };
+        assumed.push(format!("{kind}`{wait}` today"));
     }
     if !is_watchdog_known(study) {
         assumed.push(format!("a watchdog timeout of {} s", answer.current_row().setting.watchdog));
@@ -203,12 +204,13 @@ fn assumptions(study: &Study<'_>) -> Vec<String> {
     } else if answer.recommended.is_some() {
         assumed.push("sanlock 3.8.5".to_owned());
         if !answer.is_for_lvm {
-            assumed.push("no hosted-engine VM".to_owned());
+            assumed.push("no hosted engine in oVirt".to_owned());
         }
         if let Some(seconds) = outages.stated_length() {
             let iscsi = Transport::Iscsi.usual_reconnect_seconds().unwrap_or_default();
             assumed.push(format!(
-                "that the {seconds} s include the time to reconnect (iSCSI needed up to {iscsi} s in one set-up)"
+                "that the {seconds} s include the time that hosts need to reconnect (up to {iscsi} s with iSCSI on one \
+                 test cluster)"
             ));
         }
     }

@@ -10,15 +10,23 @@ use scenarios::Settings;
 use text::table::folded;
 use text::wrap::WIDTH;
 
-pub(super) fn print(comparison: &Comparison, is_verbose: bool, screen: &mut Screen) -> Result<(), Misuse> {
+pub(super) fn print(comparison: &Comparison, work: &Work<'_>, screen: &mut Screen) -> Result<(), Misuse> {
+    let is_verbose = work.arguments.verbose;
     let headline = comparison.worst().into_iter().chain([comparison.headline()]).map(|sentence| sentence + ".");
     let needs_care = comparison.winner().is_none() || comparison.needs_care();
     screen.long_headline(crate::colour::severity_if(false, needs_care), &headline.collect::<Vec<_>>())?;
+    // This warning limits the advice, so it follows that.
+    let warning = work.io_timeout_warning();
     for alert in comparison.alerts() {
-        screen.prose(&alert)?;
+        if warning.as_ref() != Some(&alert) {
+            screen.prose(&alert)?;
+        }
     }
 
-    let caption = if is_verbose { comparison.caption() } else { comparison.introduction() };
+    let mut caption = if is_verbose { comparison.caption() } else { comparison.introduction() };
+    if let Some(length) = length_of_outage(work) {
+        caption = format!("The simulated outage of the storage lasts {length}. {caption}");
+    }
     screen.prose(&format!("\n{caption}\n\n{}", table(comparison, is_verbose).trim_start_matches('\n')))?;
     let remarks = comparison.pairs_with(is_verbose).into_iter().chain(comparison.never()).collect::<Vec<_>>();
     if !remarks.is_empty() {
@@ -27,12 +35,22 @@ pub(super) fn print(comparison: &Comparison, is_verbose: bool, screen: &mut Scre
 
     screen.say("\n")?;
     screen.titled("What to do", &comparison.what_to_do())?;
+    if let Some(warning) = &warning {
+        screen.prose(warning)?;
+    }
     for caution in comparison.cautions().iter().chain(&comparison.kinds_of_lease) {
         screen.prose(&format!("\n{caution}"))?;
     }
     let more = if is_verbose { "" } else { " --verbose shows how certain each figure is." };
     screen.say("\n")?;
     screen.titled("Not tested", &format!("The runs cover only this scenario, and not your real hosts.{more}"))
+}
+
+/// Returns the length of the scenario's outage, in words. `None`: it has not exactly one, or its end is unknown.
+fn length_of_outage(work: &Work<'_>) -> Option<String> {
+    let outages = tune::scripted::outages(work.variants.first()?);
+    let [outage] = &outages[..] else { return None };
+    outage.most().map(|_| tune::words::length(outage))
 }
 
 /// Says why the comparison has ended at these `settings`.

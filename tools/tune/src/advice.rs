@@ -20,9 +20,10 @@ const SAFE_IO_TIMEOUT_MAX: u32 = 29;
 pub fn warning(io_timeout: u32) -> Option<String> {
     (io_timeout > SAFE_IO_TIMEOUT_MAX).then(|| {
         format!(
-            "Warning: with sanlock 5.1.1, do not use an io_timeout above {SAFE_IO_TIMEOUT_MAX}. A host that has just \
-             joined can then take the lease of a healthy host, without any fault, and both keep it. This concerns \
-             programs that wait for a lease, which LVM does not."
+            "Warning: with sanlock 5.1.1, do not use an io_timeout above {SAFE_IO_TIMEOUT_MAX}. That release has a \
+             bug: a host that has just joined the cluster can then take the lease of a healthy host although nothing \
+             has failed, and both keep it. This can happen with oVirt and libvirt, and with LVM only on very slow \
+             storage. sanlock 3.8.5 does not have this bug."
         )
     })
 }
@@ -144,9 +145,14 @@ impl Advice {
     /// Says which outages the recommended io_timeout survives, and which it does not, in sentences that
     /// follow [`Advice::title`].
     pub fn reason(&self) -> String {
+        self.reason_about("It")
+    }
+
+    /// Returns the [`Advice::reason`], with `subject` as the words for the recommended io_timeout.
+    pub(crate) fn reason_about(&self, subject: &str) -> String {
         let survived = self.survived.as_ref().filter(|_| self.raises() || self.outlasting.is_none()).map(|outage| {
             let is = if self.raises() { "is the shortest that survives" } else { "survives" };
-            format!("It {is} an outage of {}, whenever that begins.", length(outage))
+            format!("{subject} {is} an outage of {}, whenever that begins.", length(outage))
         });
         survived.into_iter().chain(self.doubt()).collect::<Vec<_>>().join(" ")
     }

@@ -11,7 +11,7 @@ use text::html::{Html, with_code};
 use text::wrap::{labelled, paragraph};
 
 /// What vdsm's documentation says about other io_timeouts.
-pub(crate) const OVIRT_UNTESTED: &str = "oVirt is tested only with io_timeout 10.";
+pub(crate) const OVIRT_UNTESTED: &str = "oVirt's developers have tested it only with io_timeout 10.";
 
 /// How much the user wants to know about making the change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -45,8 +45,13 @@ pub(crate) fn html(answer: &Answer, outages: &Outages) -> Html {
     match &answer.plan {
         Some(plan) => plan.html(),
         None if answer.recommended.is_some() => {
-            let items = items(&settings(answer, Detail::Verbose));
-            html!("<p class=caution>{}</p><ul>{}</ul>", with_code(&introduction(answer)), items)
+            html!(
+                "<p class=caution>{}</p><ul>{}</ul><p>{}</p><ul>{}</ul>",
+                with_code(&introduction(answer)),
+                items(&of_sanlock(answer, Detail::Verbose)),
+                BEFORE_STORAGE,
+                items(&of_storage(answer))
+            )
         }
         None => html!("<p>{}</p>", with_code(&without_recommendation(answer, outages))),
     }
@@ -91,13 +96,17 @@ fn for_all_products(answer: &Answer, detail: Detail) -> String {
         }
         return paragraph(&text, "", "");
     }
-    paragraph(&format!("What to do. {}", introduction(answer)), "", "") + &bullets(&settings(answer, detail))
+    let introduction = paragraph(&format!("What to do. {}", introduction(answer)), "", "");
+    format!("{introduction}{}{BEFORE_STORAGE}\n{}", bullets(&of_sanlock(answer, detail)), bullets(&of_storage(answer)))
 }
 
-const STOP_FIRST: &str = "While hosts have different io_timeouts, two can own one lease. So stop the lockspace (the \
-    shared area of leases) on all hosts first.";
+const STOP_FIRST: &str = "While hosts have different io_timeouts, two can own one lease. So first shut down the VMs \
+    and all else that uses the leases, and stop the lockspace (the shared area of leases) on all hosts.";
 
-/// Returns the sentences that lead to the list of [`settings`].
+/// Leads to the list of [`of_storage`].
+const BEFORE_STORAGE: &str = "How long I/O waits for the storage must fit the io_timeout:";
+
+/// Returns the sentences that lead to the list of [`of_sanlock`].
 fn introduction(answer: &Answer) -> String {
     if !answer.changes_io_timeout() {
         return "The io_timeout can stay. Check that each host has the settings that go with it:".to_owned();
@@ -105,15 +114,15 @@ fn introduction(answer: &Answer) -> String {
     if answer.is_for_lvm {
         return format!("{STOP_FIRST} `leaselab explain {}` has the steps. On each host:", NEW_TIMEOUT.name);
     }
-    format!("{STOP_FIRST} Then:")
+    format!("{STOP_FIRST} Then follow the line for your product on each host:")
 }
 
-/// Returns a sentence for each product and each kind of storage. Empty without a recommendation.
-fn settings(answer: &Answer, detail: Detail) -> Vec<String> {
+/// Says for each product where to set the io_timeout. Empty without a recommendation.
+fn of_sanlock(answer: &Answer, detail: Detail) -> Vec<String> {
     let Some((io_timeout, fitting)) = answer.recommended.zip(answer.settings) else { return Vec::new() };
     let lvmlockd = table::LVMLOCKD_IO_TIMEOUT.line(io_timeout);
     if answer.is_for_lvm {
-        return vec![format!("Start lvmlockd with `{lvmlockd}`."), of_multipath(answer, &fitting)];
+        return vec![format!("Start lvmlockd with `{lvmlockd}`.")];
     }
     let mut ovirt =
         format!("For oVirt, set `{}` under [sanlock] in vdsm.conf.", table::VDSM_IO_TIMEOUT.line(io_timeout));
@@ -126,23 +135,40 @@ fn settings(answer: &Answer, detail: Detail) -> Vec<String> {
         }
     }
     let libvirt = table::LIBVIRT_IO_TIMEOUT.line(io_timeout);
-    let join = table::ADD_LOCKSPACE_IO_TIMEOUT.line(io_timeout);
-    let (timeo, retrans) = (table::NFS_TIMEO.line(fitting.nfs_timeo), table::NFS_RETRANS.line(fitting.nfs_retrans));
     vec![
         ovirt,
         lvm,
         format!("For libvirt with auto_disk_leases, set `{libvirt}` in qemu-sanlock.conf."),
-        format!("For libvirt with <lease> elements, use `sanlock client {join}`."),
-        format!("For NFS, mount with `soft,{timeo},{retrans}`; in oVirt, edit the domain."),
-        of_multipath(answer, &fitting),
+        format!(
+            "For libvirt with <lease> elements in the VMs' XML, add `-o {io_timeout}` to your own `sanlock client \
+             add_lockspace` command."
+        ),
     ]
+}
+
+/// Says for each kind of storage how long I/O should wait. Empty without a recommendation.
+fn of_storage(answer: &Answer) -> Vec<String> {
+    let Some(fitting) = answer.settings else { return Vec::new() };
+    if answer.is_for_lvm {
+        return vec![of_multipath(answer, &fitting)];
+    }
+    let nfs = format!(
+        "For NFS, mount with `soft,{},{}`. In oVirt, set {} and {} in each storage domain's Custom Connection \
+         Parameters instead.",
+        table::NFS_TIMEO.line(fitting.nfs_timeo),
+        table::NFS_RETRANS.line(fitting.nfs_retrans),
+        table::OVIRT_TIMEO.line(fitting.nfs_timeo),
+        table::OVIRT_RETRANS.line(fitting.nfs_retrans)
+    );
+    vec![nfs, of_multipath(answer, &fitting)]
 }
 
 fn of_multipath(answer: &Answer, fitting: &Settings) -> String {
     let row = answer.chosen_row();
     let mut text = format!(
         "For multipath, set `{}` under overrides and `{}` under defaults, in a file in /etc/multipath/conf.d. With \
-         more than {} retries, the watchdog can reset hosts; only a boot disk keeps `queue`.",
+         `queue` or a no_path_retry above {}, a long outage can make the watchdog reset hosts. But if hosts boot from \
+         the SAN, keep `no_path_retry queue` for that boot disk.",
         table::NO_PATH_RETRY.line(fitting.no_path_retry),
         table::POLLING_INTERVAL.line(fitting.polling_interval),
         row.most_retries

@@ -57,9 +57,12 @@ pub fn cautions(formats: &[LeaseFormat]) -> Vec<String> {
         );
     }
     paragraphs.push(
-        "sanlock 5.1.1 has known flaws with each kind of lease, and some can give a lease two owners. Runs show a flaw \
-         only if they have the fault that it needs; --verbose lists the flaws. To change the kind, leases must be \
-         formatted again, which is safe only while no host uses them. The new kinds need sanlock 5 on all hosts."
+        "There are two kinds of lease. \"caw\" stands for compare-and-write leases, which sanlock 5 creates by default \
+         if the disk supports that SCSI command. \"classic\" stands for the leases of sanlock 3, which sanlock 5 can \
+         still use. sanlock 5.1.1 has known flaws with each kind of lease, and some can give a lease two owners. These \
+         runs need not trigger them; --verbose lists the flaws. To change the kind, leases must be formatted again, \
+         which is safe only while no host uses them. Compare-and-write leases, and leases without a timeout, need \
+         sanlock 5 on all hosts."
             .to_owned(),
     );
     paragraphs

@@ -42,6 +42,15 @@ impl Retries {
 
     /// Returns the [`Retries::verdict`] as a sentence for the user who has this value.
     pub fn sentence(self, setting: &Setting) -> String {
+        if !self.fits(setting) {
+            return format!(
+                "With io_timeout {}, your no_path_retry {self} is above {}, the highest safe value: {:.1} % of long \
+                 outages end in a reset of the host.",
+                setting.io_timeout,
+                setting.most_retries(),
+                self.resets_percent(setting)
+            );
+        }
         format!("With io_timeout {}, your no_path_retry {self} {}.", setting.io_timeout, self.verdict(setting))
     }
 

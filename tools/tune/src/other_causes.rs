@@ -93,7 +93,11 @@ pub(crate) fn elsewhere(records: &Records, has_failed: bool) -> Vec<Elsewhere> {
                 }
                 Event::Left(name) if !has_failed => {
                     left.get_or_insert_with(|| {
-                        format!("programs were killed at {}, to give up the leases in {name}", first())
+                        format!(
+                            "programs were killed at {}, because the host was leaving the lockspace {name} (a shared \
+                             area of leases). No line shows that the storage of this lockspace had failed",
+                            first()
+                        )
                     });
                 }
                 Event::OtherInvalid(name) => {

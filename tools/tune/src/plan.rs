@@ -156,11 +156,11 @@ impl Plan {
     pub fn assumed_reconnect(&self) -> String {
         let source = match self.statement.site.storage {
             _ if self.statement.reconnect.is_some() => "as you have stated",
-            Transport::Nfs => "behind a router, raise --reconnect",
-            Transport::Iscsi => "as in one set-up; see --reconnect",
-            _ => "an estimate; see --reconnect",
+            Transport::Nfs => "through a router, TCP can take much longer; state your time with --reconnect",
+            Transport::Iscsi => "measured on one test cluster; state your time with --reconnect",
+            _ => "an estimate; state your time with --reconnect",
         };
-        format!("{} s more for hosts to reconnect ({source})", self.statement.reconnect_seconds())
+        format!("that hosts need {} s to reconnect after the outage ({source})", self.statement.reconnect_seconds())
     }
 
     /// Says what was run. `None`: the advice has not passed.
@@ -168,7 +168,7 @@ impl Plan {
         let proof = self.proof.as_ref().filter(|_| self.is_safe())?;
         let Proof { hosts, joins, outages, host_losses, .. } = proof;
         let mut text = format!(
-            "The advice passed only a simulation of {hosts} hosts with sanlock {}",
+            "The advice was not tried on real hosts. It passed a simulation of {hosts} hosts with sanlock {}",
             self.statement.site.release()
         );
         if detail == Detail::Verbose {
@@ -192,13 +192,13 @@ impl Plan {
             }
             text.push('\n');
         }
-        let mut cautions = vec![self.caution];
+        let mut cautions = vec![self.caution.to_owned()];
         for limit in &self.limits {
-            if has_steps || !limit.is_minor {
-                cautions.push(&limit.text);
+            if detail == Detail::Verbose || !limit.is_minor {
+                cautions.push(limit.text.clone());
             }
         }
-        text += &paragraph(&cautions.join(" "), "", "");
+        text += &format!("Also note:\n{}", bullets(&cautions));
         if detail == Detail::Verbose {
             for details in self.details() {
                 text += &format!("\n{}", paragraph(&details, "", ""));
@@ -214,7 +214,10 @@ impl Plan {
         }
         let steps = if has_steps { "the steps below" } else { "the steps that tune prints without --scenario" };
         if self.changes_io_timeout {
-            format!("Never change hosts one by one, or two can own one lease. Follow {steps} to make these settings:")
+            format!(
+                "Never change hosts one by one: while they have different io_timeouts, two can own one lease. Follow \
+                 {steps} to make these settings:"
+            )
         } else {
             format!("Follow {steps} to make these settings:")
         }

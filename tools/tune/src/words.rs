@@ -153,7 +153,12 @@ pub(crate) fn reason(answer: &Answer, outages: &Outages, everything: &str) -> St
     let Some(io_timeout) = answer.recommended else { return reason_for_none(answer, outages) };
     let advice = outages.advice(answer.current.seconds);
     let finding = match outages {
-        Outages::ToSurvive { .. } => advice.as_ref().map(Advice::reason).unwrap_or_default(),
+        Outages::ToSurvive { .. } => {
+            // A warning stands between the headline and this sentence.
+            let subject =
+                if warning(io_timeout).is_some() { format!("io_timeout {io_timeout}") } else { "It".to_owned() };
+            advice.as_ref().map(|advice| advice.reason_about(&subject)).unwrap_or_default()
+        }
         Outages::Assumed { .. } => {
             let rate = meets_rate(answer, io_timeout, "if outages are as assumed");
             misses_stated_length(answer, outages, advice.as_ref()).unwrap_or_default() + &rate
@@ -274,14 +279,21 @@ pub fn certainty(answer: &Answer, outages: &Outages) -> Option<String> {
     if answer.is_proven() {
         return None;
     }
+    if answer.recommended.is_none() {
+        return Some(format!(
+            "{} of logs can miss a rare outage. Older logs and those of other hosts may show one.",
+            duration(*observed)
+        ));
+    }
     // The upper end of the interval of lost leases, for the recommended io_timeout.
-    let most = answer.recommended.and(answer.chosen_row().kills).map(|kills| kills.high);
-    let more = "sanlock logs nothing while all is well, so say how long the logs were kept, as in `--observed 365d`, \
-                and give those of many hosts.";
+    let most = answer.chosen_row().kills.map(|kills| kills.high);
+    let more = "sanlock logs nothing while all is well, so logs can cover more time than their lines show. If yours \
+                do, state that time, as in `--observed 365d`. Logs of more hosts help, too.";
     Some(match most.filter(|_| tells_rates(outages)) {
         Some(most) => format!(
-            "It is 95 % sure that a host then loses its leases at most {most:.1} times per year. To be as sure of {} \
-             times takes {} of logs (the time of all hosts added up). {more}",
+            "These logs show only that a host loses its leases at most {most:.1} times per year with this io_timeout \
+             (95 % confidence). To show the goal of {} times per year, tune needs {} of logs (the time of all hosts \
+             added up). {more}",
             answer.accepted,
             // So many host-years without a lost lease would bring the upper end down to the accepted rate.
             duration(poisson(0).1 / answer.accepted * YEAR)
@@ -302,8 +314,9 @@ pub fn timeout_warning(answer: &Answer, outages: &Outages) -> Option<String> {
 }
 
 /// What no setting protects with Incus.
-pub(crate) const INCUS: &str = "Warning: Incus keeps the disks of VMs active in shared mode, so no lease protects \
-    them. A second host can write to such a disk, whatever the timeout.";
+pub(crate) const INCUS: &str = "Warning: Incus keeps the disks of VMs active in shared mode, in which LVM lets \
+    several hosts use a volume at once. So no lease protects them: a second host can write to such a disk, whatever \
+    the timeout.";
 
 /// Warns of what the settings do not protect. `None`: the answer is not for LVM, or its plan says so.
 pub fn product_warning(answer: &Answer) -> Option<String> {

@@ -13,7 +13,7 @@ type Refusal = (String, Vec<String>);
 pub(super) fn newcomer_reason(safe: u32) -> String {
     format!(
         "This sanlock has a flaw: with an io_timeout of {} or more, a host that has just joined the cluster can take \
-         the lease of a healthy host, without any fault, and both keep it",
+         the lease of a healthy host although nothing has failed, and both keep it",
         safe + 1
     )
 }

@@ -61,15 +61,24 @@ pub(super) fn entries(statement: &Statement, trial: &Trial, necessary: &[Knob]) 
 
 fn of_sanlock(statement: &Statement, io_timeout: u32) -> Vec<Entry> {
     let entry = |setting, instruction| Entry::new(setting, io_timeout, &[Knob::IoTimeout], instruction);
+    let join = format!(
+        "With <lease> elements in the VMs' XML, add `-o {io_timeout}` to your own `sanlock client add_lockspace` \
+         command"
+    );
     match statement.site.product {
         Product::Lvm => vec![entry(&table::LVMLOCKD_IO_TIMEOUT, "Start lvmlockd with `{}`")],
         Product::Libvirt => vec![
             entry(&table::LIBVIRT_IO_TIMEOUT, "With auto_disk_leases, set `{}` in qemu-sanlock.conf"),
-            entry(&table::ADD_LOCKSPACE_IO_TIMEOUT, "With <lease> elements, use `sanlock client {}`"),
+            Entry::new(&table::ADD_LOCKSPACE_IO_TIMEOUT, io_timeout, &[Knob::IoTimeout], &join),
         ],
         _ => vec![
             entry(&table::VDSM_IO_TIMEOUT, "Set `{}` under [sanlock] in vdsm.conf"),
-            Entry::new(&table::VDSM_WATCHDOG_INTERVAL, 2 * io_timeout, &[], "Set `{}` under [spm] in vdsm.conf"),
+            Entry::new(
+                &table::VDSM_WATCHDOG_INTERVAL,
+                2 * io_timeout,
+                &[],
+                "Set `{}` under [spm] in vdsm.conf, since vdsm advises twice the io_timeout there",
+            ),
         ],
     }
 }
@@ -78,7 +87,12 @@ fn of_multipath(retries: Retries) -> Vec<Entry> {
     vec![
         Entry::new(&table::NO_PATH_RETRY, retries, &[Knob::Retries], "For multipath, set `{}` under overrides"),
         Entry::new(&table::POLLING_INTERVAL, POLLING_INTERVAL, &[], "For multipath, set `{}` under defaults"),
-        Entry::new(&table::BOOT_DISK_RETRY, "queue", &[], "Give a SAN boot disk `{}` under multipaths"),
+        Entry::new(
+            &table::BOOT_DISK_RETRY,
+            "queue",
+            &[],
+            "If hosts boot from the SAN, give that boot disk `{}` under multipaths",
+        ),
     ]
 }
 
@@ -109,7 +123,13 @@ fn of_mount(statement: &Statement, Mount { timeo, retrans, .. }: Mount) -> Vec<E
 /// Says which wait for the storage is dangerous.
 pub(super) fn caution(trial: &Trial) -> &'static str {
     match trial.advised.1 {
-        Wait::Nfs(_) => "A `hard` mount can get a host reset.",
-        Wait::Multipath(_) => "Except on a boot disk, `queue` can get a host reset in a long outage.",
+        Wait::Nfs(_) => {
+            "Do not mount NFS with the option `hard`. In a long outage, I/O would hang, and the watchdog could reset \
+             hosts."
+        }
+        Wait::Multipath(_) => {
+            "Do not use `no_path_retry queue`, except for a boot disk. In a long outage, I/O would hang, and the \
+             watchdog could reset hosts."
+        }
     }
 }

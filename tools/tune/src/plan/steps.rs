@@ -50,8 +50,8 @@ pub(super) fn steps(statement: &Statement, trial: &Trial, changes_io_timeout: bo
 
 const MULTIPATH: &str = "put multipath's values into a file in /etc/multipath/conf.d, and reload multipathd";
 
-const EACH_LOCKSPACE: &str = "each lockspace (a shared area of leases; `sanlock client status` lists them) with \
-    `sanlock client rem_lockspace -s`";
+const EACH_LOCKSPACE: &str = "each lockspace (a shared area of leases): run `sanlock client rem_lockspace -s \
+    LOCKSPACE` for each line `s LOCKSPACE` that `sanlock client status` prints";
 
 fn of_ovirt(statement: &Statement, changes_io_timeout: bool) -> Vec<String> {
     let mut steps = vec!["Shut down all VMs, and put all storage domains and hosts into maintenance.".to_owned()];
@@ -90,7 +90,7 @@ fn of_hosted_engine(statement: &Statement) -> Vec<String> {
 }
 
 fn of_libvirt(statement: &Statement, changes_io_timeout: bool) -> Vec<String> {
-    let edit = if changes_io_timeout { "Set the io_timeout in the one of its two places that you use. " } else { "" };
+    let edit = if changes_io_timeout { "When all hosts have left, set the io_timeout as listed above. " } else { "" };
     let storage = if statement.is_on_nfs() {
         "Unmount the export on every host, and mount it with the new options.".to_owned()
     } else {
@@ -100,7 +100,8 @@ fn of_libvirt(statement: &Statement, changes_io_timeout: bool) -> Vec<String> {
         "On all hosts, shut down the VMs, and stop libvirt's daemon with its sockets: any client would start it again, \
          and it would join with the old value."
             .to_owned(),
-        "On all hosts, leave the lockspace (the shared area of leases) with `sanlock client rem_lockspace`.".to_owned(),
+        "On all hosts, leave libvirt's lockspace (its shared area of leases) with `sanlock client rem_lockspace -s \
+         LOCKSPACE`. Copy LOCKSPACE from its line `s LOCKSPACE` in `sanlock client status`.".to_owned(),
         storage,
         format!("{edit}Start libvirt, or your own script that joins the lockspace."),
         "Check `io_timeout=` in `sanlock client status -D`, and start the VMs.".to_owned(),
@@ -123,7 +124,7 @@ fn of_lvm() -> Vec<String> {
 #[derive(Clone, PartialEq, Debug)]
 pub(super) struct Limit {
     pub(super) text: String,
-    /// Whether it is known to harm no VM and no host, so that a brief answer leaves it out.
+    /// Whether it is known to harm no VM and no host, so that only a verbose answer has it.
     pub(super) is_minor: bool,
 }
 
@@ -180,8 +181,8 @@ fn limits_of_lvm(trial: &Trial) -> Vec<Limit> {
         )));
     }
     limits.push(Limit::new(
-        "A longer outage still resets the host, unless `lvmlockctl_kill_command` in lvm.conf names a command that \
-         makes its volumes unwritable in time.",
+        "An outage that is too long for this io_timeout still resets the host, unless `lvmlockctl_kill_command` in \
+         lvm.conf names a command that makes its volumes unwritable in time.",
     ));
     limits.push(Limit::new(crate::words::INCUS));
     limits
@@ -192,16 +193,21 @@ fn limits_of_agents(statement: &Statement, seen: f64) -> Vec<Limit> {
     let mut limits = Vec::new();
     if seen > Setting::new(USUAL_IO_TIMEOUT).survives() {
         let text = format!(
-            "ovirt-ha-agent keeps io_timeout {USUAL_IO_TIMEOUT} for itself, so it must join again after such an \
-             outage. That costs no VM."
+            "ovirt-ha-agent keeps io_timeout {USUAL_IO_TIMEOUT} for a separate lockspace of its own. It must join \
+             that again after such an outage, which costs no VM."
         );
         limits.push(Limit { text, is_minor: true });
     }
     if seen >= NEAR_BAD_HEALTH {
-        limits.push(Limit::new("ovirt-ha-agent may end and boot the hosted engine if that is silent for 300 s."));
+        limits.push(Limit::new(
+            "If the hosted engine does not answer for 300 s, ovirt-ha-agent may end that VM and boot it again.",
+        ));
     }
     if statement.is_on_nfs() {
-        limits.push(Limit::new("Hosts without ovirt-ha-agent keep the old mount, so deploy it on each."));
+        limits.push(Limit::new(
+            "Deploy ovirt-ha-agent on each host. A host without it ignores hosted-engine.conf, and mounts the hosted \
+             engine's storage domain with the old timeouts.",
+        ));
     }
     limits
 }
