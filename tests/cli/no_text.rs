@@ -107,11 +107,11 @@ fn logs_are_read_despite_nul_bytes_in_each_form() {
     let expected = table(&leaselab_in(&folder, "tune plain --json -"));
     assert!(expected.is_array());
     for name in ["crashed", "packed", "utf16", "truncated"] {
-        let read = leaselab_in(&folder, &["tune", name, "--json", "-"]);
+        let read = leaselab_in(&folder, &["tune", name, "--verbose", "--json", "-"]);
         assert!(table(&read) == expected && stderr(&read).contains("read 188 of 188"), "{name}: {}", stderr(&read));
     }
     // A pipe with a name can be opened twice, but gives each byte only once.
-    let piped = shell(&folder, "cat plain | leaselab tune /dev/stdin");
+    let piped = shell(&folder, "cat plain | leaselab tune /dev/stdin --verbose");
     assert!(stdout(&piped).contains("read 188 of 188"), "{}", stdout(&piped));
 }
 
