@@ -117,6 +117,10 @@ pub(crate) fn print(
     screen: &mut Screen,
 ) -> Result<(), Misuse> {
     screen.with_headline(account.finding.severity).prose(&(account.text_with(engine) + "\n"))?;
+    let terms = account.terms();
+    if !terms.is_empty() {
+        screen.prose(&(terms.join(" ") + "\n\n"))?;
+    }
     if detail.verbose {
         for line in summary {
             screen.lines(&format!("  {}\n", shown(line)))?;

@@ -21,6 +21,7 @@ mod rules;
 mod spans;
 mod steps;
 mod tally;
+mod terms;
 mod together;
 mod violation;
 mod words;

@@ -241,10 +241,10 @@ pub fn rarity(judged: &CheckResult) -> Option<String> {
 pub fn demand(property: Property) -> &'static str {
     match property {
         Property::Exclusion => "each lease has only one owner",
-        Property::HostId => "a host takes a host id only if no other host can still use it",
+        Property::HostId => "no two hosts can use the same host id, their number in sanlock",
         Property::Deadline => "a host stops using its leases before others may take them",
-        Property::Agreement => "hosts follow the vote that decides who gets a lease",
-        Property::Generations => "hosts can tell when another host has joined again",
+        Property::Agreement => "hosts choose each new owner of a lease correctly, and only once",
+        Property::Generations => "hosts can tell when sanlock on another host has begun afresh",
         Property::Durable => "the disk names the owner of each lease",
         Property::Residue => "nothing that is free looks taken on the disk",
         Property::Zombie => "a host that has lost or left its leases does not carry on",
@@ -302,8 +302,18 @@ pub fn legend(judged: &CheckResult) -> String {
             counted(share.seeds, "run")
         ));
     }
+    if fails_with_other_seeds(judged) {
+        let sentence = "The scenario is meant to show a failure, but only with other seeds than this. The seed is \
+            the number that chooses a run.";
+        sentences.push(sentence.to_owned());
+    }
+    let described = judged.violations.iter().find(|found| judged.property.as_ref() == Some(&found.property));
+    let first = described.and_then(|found| Property::from_id(found.first_property()));
+    if let Some(first) = first.filter(|first| Some(*first) != broken) {
+        sentences.push(format!("Before that, the same run broke {}.", rule_in_words(first)));
+    }
     for other in named_properties(judged) {
-        if Some(other) != broken {
+        if Some(other) != broken && Some(other) != first {
             sentences.push(format!("{other} is the rule that {}.", demand(other)));
         }
     }
@@ -316,6 +326,14 @@ pub fn legend(judged: &CheckResult) -> String {
     if sentences.is_empty() { String::new() } else { sentences.join(" ") + "\n" }
 }
 
+/// Whether a single run has held in a scenario that expects a violation of some seed.
+fn fails_with_other_seeds(judged: &CheckResult) -> bool {
+    (judged.verdict, judged.expected) == (CampaignVerdict::Holds, CampaignVerdict::Violated)
+        && judged.standing == Expectation::Expected
+        && judged.runs() == 1
+        && judged.searched.is_none()
+}
+
 /// Returns the properties that the [`line()`] of a check can name.
 fn named_properties(judged: &CheckResult) -> BTreeSet<Property> {
     let mut ids = Vec::new();
@@ -325,7 +343,7 @@ fn named_properties(judged: &CheckResult) -> BTreeSet<Property> {
             ids.push(violation.first_property());
         }
     }
-    if judged.standing != Expectation::Expected {
+    if judged.standing != Expectation::Expected || fails_with_other_seeds(judged) {
         ids.extend(judged.expected_properties.iter().copied());
     }
     ids.into_iter().filter_map(Property::from_id).collect()

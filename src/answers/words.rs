@@ -15,6 +15,8 @@ use text::number::counted;
 /// For how many machines `--verbose` explains the allowed downtime.
 const WINDOWS_MAX: usize = 3;
 
+const SPLIT_BRAIN: &str = "In a split brain, two hosts own one lease or write to one disk.";
+
 const OF_GUIDED_RUNS: &str = "In guided runs, leaselab places the faults at dangerous moments, and more often than the \
     scenario says. So they do not show how rare a failure is. To learn that, use --estimate in place of --guided.\n";
 
@@ -89,7 +91,10 @@ impl Answers<'_> {
             return text;
         }
         if run.is_none() {
-            text += if judged.runs() > 1 { "These counts are sums over all runs.\n\n" } else { "\n" };
+            if judged.runs() > 1 {
+                text += "The numbers cover all runs together. ";
+            }
+            text += &format!("{SPLIT_BRAIN}\n\n");
         }
         if let Some(reason) = harm.reason() {
             text += &format!("{reason} ");
@@ -158,7 +163,7 @@ fn of_further_search(Finished { judged, harm, searched_on, .. }: &Finished<'_>) 
         }
         Some(runs @ 2..) => {
             let runs = counted(runs, if judged.guided.is_some() { "guided run" } else { "run" });
-            format!("The search went on past that failure, and found no split brain in {runs}.\n")
+            format!("leaselab also looked for something worse, and found no split brain in {runs}. {SPLIT_BRAIN}\n")
         }
         _ => String::new(),
     }

@@ -12,6 +12,7 @@ use crate::traces;
 use clap::Args;
 use lease_core::printable::{quoted, shown};
 use model::Instant;
+use model::history::Property;
 use reports::account::{Account, Severity};
 use reports::outcome::rule_in_words;
 use scenarios::{
@@ -117,15 +118,31 @@ fn print_replay(trace: &dyn Run, case: &Case<'_>, arguments: &Arguments, screen:
     screen.prose(&traces::note_about_seed(head, replayed.digest))?;
 
     let (found, agrees) = (Claim::of(&replayed.verdict), replayed.agrees_with(head));
-    let comparison = if agrees { "ended as the recorded run did" } else { "did not end as the recorded run did" };
+    let comparison = if agrees {
+        "worked: it ended as the recorded run did"
+    } else {
+        "failed: it did not end as the recorded run did"
+    };
     screen.prose(&format!("The replay {comparison}.{}\n", legend(&head.verdict, &found)))?;
     if found != Claim::Holds && arguments.trace.extension().is_some_and(|extension| extension == "trace") {
         let (file, programs) = (quoted(&arguments.trace.to_string_lossy()), arguments.real.given());
         screen.prose(&format!("For a page with the cause and what helps: leaselab report {file}{programs}\n"))?;
     }
+    screen.prose(&introduce_last_lines(&found))?;
     screen.prose(&format!("{} ({}), seed {}\n", shown(&head.scenario.name), head.profile, head.seed))?;
     screen.lines(&format!("expected: {}\nfound: {replayed}\n", head.verdict))?;
     Ok(u8::from(!agrees || replayed.verdict.is_own_failure()))
+}
+
+/// Says what the last lines of a replay are for, after an empty line.
+fn introduce_last_lines(found: &Claim) -> String {
+    let mut text = "\nThe last lines repeat this for scripts: first the result in the recording, then that of the \
+        replay. Times there are in seconds, and the seed is the number of the run."
+        .to_owned();
+    if let Claim::Violated(Property::Exclusion | Property::Agreement | Property::Durable) = found {
+        text += " sanlock counts the owners of a lease as version 1, 2, 3 and so on.";
+    }
+    text + "\n"
 }
 
 /// Explains the words of the lines `expected:` and `found:`, in sentences that each begin with a blank.

@@ -66,8 +66,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     refresh_story(&mut small);
     destination.write_text(&small.to_string())?;
     let account = Account::of_run(&small, &interrupt::may_go_on).map_err(Misuse::new)?;
-    described::print(&account, &described::engine_of(&small), &small.story, arguments.detail, screen)?;
-    screen.prose(&describe_shrinking(&trace, &small, &shrunk))?;
+    let opening = described::engine_of(&small) + &describe_shrinking(&trace, &small, &shrunk);
+    described::print(&account, &opening, &small.story, arguments.detail, screen)?;
+    screen.prose(&verdict_lines(&small))?;
     if arguments.detail.verbose {
         screen.prose(&figures(&trace, &small, &shrunk))?;
     }
@@ -81,7 +82,7 @@ fn default_output(trace: &Path) -> PathBuf {
     if trace == Path::new("-") { PathBuf::from("shrunk.trace") } else { trace.with_extension("shrunk.trace") }
 }
 
-/// Says how much smaller the trace has become, and which rule it breaks.
+/// Says how much smaller the trace has become.
 fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk) -> String {
     let mut text = format!(
         "The recorded run was cut from {} on {} to {} on {}.",
@@ -96,10 +97,17 @@ fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk) -> String {
     if !shrunk.finished {
         text += " The search stopped early, so a longer --budget may cut more.";
     }
+    text + "\n"
+}
+
+/// Says which rule the shrunk trace breaks, in words and as its verdict.
+fn verdict_lines(small: &Trace) -> String {
+    let mut text = String::new();
     if let Claim::Violated(property) = small.verdict {
-        text += &format!(" The run still breaks {}.", rule_in_words(property));
+        text += &format!("The shorter run still breaks {}. ", rule_in_words(property));
     }
-    text + &format!("\n{} ({}), seed {}: {}\n", shown(&small.scenario.name), small.profile, small.seed, small.verdict)
+    text += "The seed is the number of the original run.\n";
+    text + &format!("{} ({}), seed {}: {}\n", shown(&small.scenario.name), small.profile, small.seed, small.verdict)
 }
 
 /// Returns the figures of `--verbose`, one on each line.

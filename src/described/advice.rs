@@ -10,6 +10,10 @@ use page::remedies::{NOT_TESTED, Remedies, Remedy, WHAT_TO_DO, WHY, general_advi
 use reports::account::{Account, Advice, Severity, reason_of_outage};
 use scenarios::{Run, Scenario, Verdict};
 
+/// The cause of a failed ballot for which no single flaw is to blame.
+const OF_BALLOT: &str = "This is a bug in how sanlock votes, as the steps show. With leaselab's repairs to sanlock, \
+    the run no longer fails. `--verbose` tells more about the flaws and their fixes.";
+
 /// Prints what helps against the result of a run, in paragraphs that each end with an empty line.
 pub(crate) fn print_advice(
     run: &dyn Run,
@@ -37,12 +41,15 @@ pub(crate) fn print_advice(
         return print_untested(&advice, true, screen);
     };
 
-    let mut why = remedies.why(scenario);
-    if let Some(reason) = reason.filter(|_| remedies.cause.is_none()) {
-        why = format!("{reason} {why}");
+    let (mut fixes, own): (Vec<_>, Vec<_>) =
+        remedies.helpful.iter().partition(|remedy| remedies.is_for_developers(remedy));
+    let has_only_suspects = remedies.cause.is_none() && own.is_empty() && !fixes.is_empty();
+    if has_only_suspects && account.ballot.is_some() && !scenario.beyond && !detail.verbose {
+        paragraph(WHY, OF_BALLOT, screen)?;
+        fixes.clear();
+    } else {
+        paragraph(WHY, &why(&remedies, reason, scenario), screen)?;
     }
-    paragraph(WHY, &why, screen)?;
-    let (fixes, own): (Vec<_>, Vec<_>) = remedies.helpful.iter().partition(|remedy| remedies.is_for_developers(remedy));
     for remedy in &own {
         paragraph(WHAT_TO_DO, &with_evidence(remedy), screen)?;
     }
@@ -64,6 +71,15 @@ pub(crate) fn print_advice(
         paragraph("The names of the flaws", &text, screen)?;
     }
     Ok(())
+}
+
+/// Says what the search has found. Without a cause, begins with the `reason` that the steps show.
+fn why(remedies: &Remedies, reason: Option<&str>, scenario: &Scenario) -> String {
+    match reason.filter(|_| remedies.cause.is_none()) {
+        Some(reason) if remedies.helpful.is_empty() && !scenario.beyond => reason.to_owned(),
+        Some(reason) => format!("{reason} {}", remedies.why(scenario)),
+        None => remedies.why(scenario),
+    }
 }
 
 /// Whether the cause of a violation is worth its further runs: that of a split brain, or of any violation in a user's
@@ -102,8 +118,8 @@ fn print_untested(all: &[Advice], is_first: bool, screen: &mut Screen) -> Result
         let mut text = advice.text.clone();
         if index == 0 {
             text += " ";
-            text +=
-                if all.len() == 1 { NOT_TESTED } else { "This and the further advice were not tested on this run." };
+            let is_alone = all[1..].iter().all(|further| further.is_for_afterwards);
+            text += if is_alone { NOT_TESTED } else { "This and the following advice were not tested on this run." };
         }
         if let Some(command) = advice.command() {
             text += &format!("\nTo see an example that follows this advice: {command}");

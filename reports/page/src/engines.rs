@@ -8,7 +8,7 @@ use text::html::Html;
 
 /// What a page says if it names the hardened engine.
 pub(crate) const HARDENED: &str =
-    "The hardened profile exists only within leaselab. It is no daemon that you can install.";
+    "The repaired sanlock (hardened) exists only within leaselab. It is no daemon that you can install.";
 
 /// Names what has managed the leases in a run, within a sentence.
 pub(crate) fn name(case: &Case<'_>) -> String {

@@ -139,10 +139,12 @@ impl RunPage<'_> {
             let items = remedies.iter().map(|item| remedy_item(item, change)).collect::<Html>();
             if remedies.is_empty() { items } else { section(title, html!("<ul class=fixes>{}</ul>", items)) }
         };
-        let title = match self.account.verdict.holds() {
-            _ if !self.head.scenario.lvm.is_empty() => "What helps",
-            true => "What would have helped",
-            false => "What would have prevented it",
+        let title = if !self.head.scenario.lvm.is_empty() {
+            "What helps"
+        } else if self.account.verdict.holds() {
+            "What would have helped"
+        } else {
+            "What would have prevented it"
         };
         let prevented = list("What the lease prevented", self.remedies.prevented.as_slice(), "the lease");
         // The advice for an incident follows from its logs, and says itself how sure it is.
@@ -232,13 +234,11 @@ impl RunPage<'_> {
 
     /// Returns the section that explains the terms of shared LVM. Empty for other runs.
     fn terms_section(&self) -> Html {
-        let terms = LVM_TERMS.iter().map(|(term, meaning)| html!("<dt>{}</dt> <dd>{}</dd>\n", *term, *meaning));
-        match self.head.scenario.lvm.is_empty() {
-            true => Html::default(),
-            false => {
-                section("How shared LVM protects a volume", html!("<dl class=terms>{}</dl>", terms.collect::<Html>()))
-            }
+        if self.head.scenario.lvm.is_empty() {
+            return Html::default();
         }
+        let terms = LVM_TERMS.iter().map(|(term, meaning)| html!("<dt>{}</dt> <dd>{}</dd>\n", *term, *meaning));
+        section("How shared LVM protects a volume", html!("<dl class=terms>{}</dl>", terms.collect::<Html>()))
     }
 
     /// Returns the section "See it yourself": the command that repeats the run, its scenario, its verdict, and the

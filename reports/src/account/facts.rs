@@ -218,6 +218,12 @@ impl Fact {
         self.kind == Kind::Violation
     }
 
+    /// Whether the event came from outside, and is no effect of another one.
+    #[doc(hidden)]
+    pub fn is_fault(&self) -> bool {
+        self.role == Role::Fault
+    }
+
     /// Returns the text and the detail as one string.
     pub fn sentences(&self) -> String {
         format!("{} {}", self.text, self.detail).trim_end().to_owned()
@@ -664,7 +670,7 @@ impl Narrator {
                 false => host_did(Kind::Joined, &format!("joined with host id {host_id}")),
             },
             EngineEvent::RenewalFailed { why, .. } => {
-                host_did(Kind::FailedIo, "could not renew its leases").with_detail(refusal_sentence(*why))
+                host_did(Kind::FailedIo, "could not renew its leases").with_detail(failed_renewal_sentence(*why))
             }
             EngineEvent::Heeded { .. } => {
                 host_did(Kind::Message, "found a request of another host for a lease that it held")
@@ -765,12 +771,21 @@ fn manager_fact(report: HostReport, host: &Phrase) -> Fact {
 fn takeover_sentence(reason: TakeoverReason) -> &'static str {
     match reason {
         TakeoverReason::Free | TakeoverReason::Mine | TakeoverReason::Released => "",
-        TakeoverReason::MyEarlierLife => "It had owned the lease itself before it joined again.",
-        TakeoverReason::OwnerLeft => "The owner had left, so its leases counted as free.",
-        TakeoverReason::OwnerRejoined => "The owner had joined again, so its old leases counted as free.",
+        TakeoverReason::MyEarlierLife => "It had owned the lease itself before its sanlock began afresh.",
+        TakeoverReason::OwnerLeft => "The owner's sanlock had signed off, so its leases counted as free.",
+        TakeoverReason::OwnerRejoined => "The owner's sanlock had begun afresh, so its old leases counted as free.",
         TakeoverReason::OwnerDead => "It had seen no renewal of the owner, and took it for dead.",
         TakeoverReason::LeaderRegressed => "The record of the owner on disk was outdated.",
     }
+}
+
+/// Says why a renewal has failed. Of the two meanings of `ENOENT`, only one applies to a renewal.
+fn failed_renewal_sentence(why: lease_core::Refusal) -> String {
+    const ENOENT: i32 = -2;
+    if why.code() == ENOENT {
+        return "The reason: too many earlier requests to the storage still hung.".to_owned();
+    }
+    refusal_sentence(why)
 }
 
 /// Returns the sentence that explains a refusal. Empty if its code has no known meaning.

@@ -11,7 +11,7 @@ use super::observer::RunRecord;
 use super::periods::{Outage, Overlap};
 use super::steps::{Focus, add_faults, causes};
 use super::words::instant_of;
-use super::{Clock, Finding, Names, Phrase, Severity, Span, Subject, rule};
+use super::{Clock, Finding, Names, Phrase, Severity, Span, State, Subject, rule};
 use crate::outcome::OWN_FAILURE;
 use lease_core::printable::shown;
 use model::Instant;
@@ -177,7 +177,13 @@ impl Draft<'_> {
         {
             return;
         }
+        if let Symptom::ForbiddenKill | Symptom::ForbiddenReset | Symptom::ForbiddenDowntime = violation.symptom {
+            // The lead already says what the scenario allows.
+            self.harm = "";
+            self.describe_loss_of_storage();
+        }
         match (violation.property, self.lock()) {
+            (Property::HostId, _) if violation.symptom == Symptom::HostIdUsedTwice => self.describe_shared_host_id(),
             (Property::Exclusion, Some(lock)) => self.describe_two_holders(lock),
             (Property::Exclusion, None) => self.describe_two_owners(),
             (Property::OneCopy | Property::Image, _) => self.describe_two_copies(violation.property),
@@ -334,6 +340,29 @@ impl Draft<'_> {
         );
         self.set_overlap(&overlap, "One copy was left.");
         self.end.take_if(|end| end.at < self.at);
+        Some(())
+    }
+
+    /// Adds how long the finding's host was without its storage, if that was so at the violation. The steps end before
+    /// the storage returns.
+    fn describe_loss_of_storage(&mut self) {
+        let is_current = |span: &&Span| {
+            span.state == State::NoStorage
+                && self.finding.hosts.contains(&span.host)
+                && (span.from..span.to).contains(&self.at)
+        };
+        let Some(span) = self.record.spans.iter().find(is_current).copied() else { return };
+        if let Some(lasted) = self.how_long(span.from, span.to) {
+            let (who, since) = (self.names.host(span.host), self.time(span.from));
+            self.finding.lead.push(format!("{who:#} was without its storage for {lasted}, from {since} on."));
+        }
+    }
+
+    /// Rewords the lead for two hosts with one host id. `None` unless the finding has two hosts.
+    fn describe_shared_host_id(&mut self) -> Option<()> {
+        let &[one, two] = &self.finding.hosts[..] else { return None };
+        let (one, two, time) = (self.names.host(one), self.names.host(two), self.time(self.at));
+        self.lead = format!("At {time}, {one} and {two} both used the same host id.");
         Some(())
     }
 

@@ -39,16 +39,18 @@ impl Finding {
 fn condition(need: Need) -> Option<&'static str> {
     match need {
         Need::Sanlock5 => Some("the hosts run sanlock 5.1.1"),
-        Need::Classic => Some("the leases are not of sanlock 5's new kind"),
-        Need::Caw => Some("the leases are of sanlock 5's new kind"),
+        Need::Classic => Some("the hosts use the leases of sanlock 3, which sanlock 5 can still use"),
+        Need::Caw => {
+            Some("the hosts use compare-and-write leases, which sanlock 5 creates by default if the disk allows it")
+        }
         Need::NoTimeout => Some("the leases are set never to expire"),
         Need::RareRenewals => {
             Some("sanlock's setting io_timeout is at least half the watchdog's timeout, so 30 s or more by default")
         }
-        Need::DuplicateHostId => Some("two hosts were given the same host id"),
+        Need::DuplicateHostId => Some("two hosts were given the same host id (their number in sanlock)"),
         Need::Override(_, clause) => Some(clause),
         NO_WATCHDOG => Some("sanlock runs without a watchdog"),
-        SAME_NAME => Some("sanlock keeps its host name when it restarts, or uses sanlock 5's new kind of lease"),
+        SAME_NAME => Some("sanlock is newer than 3.8.5, or has a fixed name (our_host_name in sanlock.conf)"),
         Need::Timeout | Need::Circumstance(..) => None,
     }
 }
@@ -66,10 +68,13 @@ fn programs(clients: Clients) -> Option<&'static str> {
         Clients::Renaming => "programs that use a lease after it was renamed, so not shared LVM",
         Clients::Converting => "programs that switch a lease between shared and exclusive, as shared LVM does",
         Clients::Adopting => "programs that take over the leases of one that has ended, as shared LVM can",
-        Clients::Waiting => "programs that let sanlock wait for a silent owner, so not shared LVM",
+        Clients::Waiting => {
+            "programs that wait until the lease of a silent host expires, as `sanlock client command` does. Shared LVM \
+             does not wait"
+        }
         Clients::WaitingOrSlow => {
-            "programs that let sanlock wait for a silent owner, and shared LVM if three reads take 60 s together, \
-             which needs an io_timeout of 20 s or more"
+            "programs that wait until the lease of a silent host expires, as `sanlock client command` does, and shared \
+             LVM if its storage is very slow and sanlock's setting io_timeout is 20 s or more"
         }
         Clients::Disconnecting => "programs that work on after they have closed their connection to sanlock",
         Clients::PassingNumHosts => "programs that set sanlock's num_hosts, so neither shared LVM nor oVirt",

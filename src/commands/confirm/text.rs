@@ -11,7 +11,7 @@ use crate::sanlock;
 use crate::screen::Screen;
 use lease_core::printable::shown;
 use model::external::External;
-use reports::account::rule;
+use reports::account::{Account, rule};
 use reports::confirmed;
 use reports::outcome::what_can_happen;
 use reports::scope::Skipped;
@@ -22,6 +22,8 @@ use text::number::counted;
 
 /// What the answers call the engine.
 const MODEL: &str = "leaselab's model of sanlock";
+/// How many faults an answer names.
+const FAULTS_NAMED: usize = 3;
 /// The end of a request that names no io_timeout. It says nothing to a reader.
 const DEFAULT_TIMEOUT: &str = " io_timeout=0";
 
@@ -135,7 +137,8 @@ fn headline(finding: &Finding, real: &str) -> String {
 
 /// Says which runs were made, and what follows from them.
 fn what_was_tried(finding: &Finding, Confirmation { conclusion, repeated, seeds, .. }: &Confirmation) -> String {
-    let mut text = "Both got the same requests and faults, on simulated hosts and disks.".to_owned();
+    let mut text = "sanlock and the model got the same requests and faults, on simulated hosts and disks.".to_owned();
+    text += &faults_sentences(finding);
     if finding.rests_on_other_run() {
         text += &format!(
             " The real sanlock did not fail in the run that {} records, but in another run of its scenario. The rest \
@@ -154,6 +157,21 @@ fn what_was_tried(finding: &Finding, Confirmation { conclusion, repeated, seeds,
         };
     }
     text
+}
+
+/// Names the last faults before the violation of the model's run, after a blank. Empty if there are none.
+fn faults_sentences(finding: &Finding) -> String {
+    let original = &finding.original;
+    if original.verdict == Claim::Holds || original.scenario.external.is_some() || finding.rests_on_other_run() {
+        return String::new();
+    }
+    let Ok(account) = Account::of_run(original, &|| false) else { return String::new() };
+    let faults = account.finding.steps.iter().filter(|step| step.is_fault());
+    let faults = faults.map(|step| step.text.as_str()).collect::<Vec<_>>();
+    if faults.is_empty() {
+        return String::new();
+    }
+    format!(" This happened before the failure: {}", faults[faults.len().saturating_sub(FAULTS_NAMED)..].join(" "))
 }
 
 /// Says how the two runs have ended if they did not end alike, and in which answers and sectors they differ.
@@ -176,7 +194,10 @@ fn differences(confirmation: &Confirmation, sides: &SideBySide) -> String {
     let requests = counted(sides.answers.len() as u64, "request");
     let Some(Row { at, subject, found: [model, real] }) = sides.first_difference() else {
         return text
-            + &format!("Both gave the same answers to {requests}, and left the same on the disk, apart from times.\n");
+            + &format!(
+                "sanlock and the model gave the same answers to {requests}, and left the same data on the disk, apart \
+                 from timestamps.\n"
+            );
     };
     let differing = |rows: &[Row]| rows.iter().filter(|row| row.differs()).count();
     text += &format!(

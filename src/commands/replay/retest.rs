@@ -71,6 +71,10 @@ pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Sc
              sanlock that only leaselab has.\n",
         )?;
     }
+    if !holds && arguments.expect == Some(Expect::Holds) {
+        screen.prose("You have asked for \"holds\", which means a run without this failure.\n")?;
+    }
+    screen.prose("The last two lines repeat the result for scripts.\n")?;
     screen.lines(&format!("expected: {expected}\nfound: {}\n", run.verdict))?;
     Ok(u8::from(!is_expected || is_own_failure))
 }

@@ -84,11 +84,9 @@ impl Suspects {
         let opening = match (self.sufficient.len(), self.preventing.len()) {
             (0, 0) if self.is_no_fix_enough => return "No single fix is enough.".to_owned(),
             (0, 0) => return "No single flaw was shown to be the cause.".to_owned(),
-            (0, 1) => "The fix of this flaw alone also saves this run, perhaps only by changing its timing:".to_owned(),
+            (0, 1) => "A possible cause is this flaw, since its fix alone is enough for this run:".to_owned(),
             (0, flaws) => {
-                format!(
-                    "The fixes of {flaws} flaws each save this run alone, some perhaps only by changing its timing:"
-                )
+                format!("There are {flaws} possible causes, since a fix for any one of them is enough for this run:")
             }
             (1, _) => "In another run of this scenario, this flaw alone caused such a failure:".to_owned(),
             (flaws, _) => format!("In other runs of this scenario, each of {flaws} flaws alone caused such a failure:"),

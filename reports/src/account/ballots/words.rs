@@ -164,6 +164,9 @@ impl Failure<'_> {
         let text = format!("{host:#} voted for {whom} as the owner of version {version}, and won its ballot");
         let mut details = Vec::new();
         if self.misled == Some(commit) {
+            if self.commits.iter().any(|earlier| earlier.host == commit.host && earlier.issued < commit.issued) {
+                details.push("It was trying again to get the lease.".to_owned());
+            }
             details.extend(self.reason_sentence(commit, version));
         }
         details.extend(self.found_sentence(commit, voter, version, winner));
