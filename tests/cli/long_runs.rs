@@ -97,7 +97,7 @@ fn a_budget_ends_the_shrinking_of_a_long_trace() {
     let line = format!("simulate {run} --profile sanlock_3_8_5 --property {property} --trace long.trace");
     assert!(working_at_most(60, &folder, &line).1.contains(&format!("{property} is violated")));
     let (status, said) = working_at_most(30, &folder, "shrink long.trace --budget 100ms");
-    assert!(status == 0 && said.replace('\n', " ").contains("The search stopped early"), "{said}");
+    assert!(status == 0 && said.contains("The search stopped early"), "{said}");
     assert_eq!(working_at_most(30, &folder, "replay long.shrunk.trace").0, 0);
 }
 

@@ -200,7 +200,7 @@ fn a_remedy_is_the_known_one_and_its_count_is_that_of_a_campaign() {
     let found =
         &serde_json::from_str::<serde_json::Value>(&json).expect("it is JSON")["results"][0]["violations"][0]["seeds"];
     assert!(
-        page.contains("&quot;rejoin&quot;")
+        page.contains("sanlock frees its old leases at once after a restart")
             && page.contains(&format!("{found} of 100 without this change, 0 of 100 with it")),
         "{page}"
     );

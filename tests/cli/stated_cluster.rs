@@ -183,7 +183,7 @@ fn advice_does_not_repeat_a_tune_whose_answer_is_in_the_file() {
     std::fs::write(folder.join("o.toml"), file).expect("it can be written");
     check(
         &run(&folder, "simulate o.toml --seed 0 --set hard=true", 1),
-        &["`soft = true`, `timeo = 190` and `retrans = 7`"],
+        &["You have set hard=true with --set", "Use the settings in the scenario's file"],
         &["leaselab tune"],
     );
 }

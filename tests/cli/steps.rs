@@ -69,9 +69,13 @@ fn each_fault_that_a_shrunk_violation_needs_is_a_step() {
                 matches!(action, Action::Manager { .. } | Action::SetPath { .. })
                     || !replay(&without, &without.case(), &mut ()).agrees_with(&small)
             };
+            // The first start of a hosted engine is part of the set-up, although it is reported as a restart.
+            let is_first_start = run.scenario.name.starts_with("hosted")
+                && matches!(action, Action::Manager { learns: model::action::HostReport::Restarted, .. })
+                && small.lines.iter().position(is_fault) == Some(index);
             if steps.iter().any(tells) {
                 told += 1;
-            } else if is_needed() {
+            } else if !is_first_start && is_needed() {
                 missing.push(format!("{} ({}), seed {}: {at} {action:?}", run.scenario.name, run.profile, run.seed));
             }
         }
@@ -120,7 +124,7 @@ fn a_split_brain_of_a_vm_has_both_faults_the_second_copy_and_advice() {
     ];
     assert_in_order(
         &text,
-        &[&steps[..], &["if the scenario sets none", "or reboot the host", "To accept it"]].concat(),
+        &[&steps[..], &["if the scenario sets none", "or reboot the host", "If you accept this failure"]].concat(),
     );
 
     let page = read(&folder.join("page.html"));
