@@ -187,9 +187,9 @@ pub(crate) fn host_settings(word: &str) -> Vec<Name> {
 
 fn of_setting(setting: &Setting) -> Name {
     let Setting { name, means, set_in, overridden_by, takes_effect, shown_by, source, .. } = setting;
-    let meaning =
-        format!("{means}\n{set_in} {overridden_by}\n{takes_effect} {shown_by}\nThe source for this is {source}");
-    Name::new(Kind::Term, name, meaning)
+    let summary = format!("{means}\n{set_in} {overridden_by}\n{takes_effect} {shown_by}");
+    let meaning = format!("{summary}\nThe source for this is {source}");
+    Name { summary: Some(summary), ..Name::new(Kind::Term, name, meaning) }
 }
 
 /// Gives a text the capital and the full stop of a sentence.

@@ -67,7 +67,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if words != ["-"] {
         let in_full = arguments.verbose || arguments.json.is_printed() || arguments.json.file().is_some();
         add_names(&words.join(" "), in_full, &mut answer);
-        add_settings(&words.join(" "), &mut answer);
+        add_settings(&words.join(" "), in_full, &mut answer);
     }
     let is_recognised = answer.is_recognised();
     // A single argument that names a file was probably meant as input.
@@ -125,11 +125,12 @@ fn add_names(question: &str, in_full: bool, answer: &mut Answer) {
     }
 }
 
-/// Adds the settings of hosts that the user asks for to an answer.
-fn add_settings(question: &str, answer: &mut Answer) {
+/// Adds the settings of hosts that the user asks for to an answer. `in_full`: whether to name their sources.
+fn add_settings(question: &str, in_full: bool, answer: &mut Answer) {
     let line = answer.explanations.first().map_or_else(|| text::safe(question), |first| first.line.clone());
     for name in names::host_settings(&subject_of(question)) {
-        answer.explanations.push(explanation(&name, &name.meaning, ["setting"; 2], &line));
+        let meaning = name.summary.as_ref().filter(|_| !in_full).unwrap_or(&name.meaning);
+        answer.explanations.push(explanation(&name, meaning, ["setting"; 2], &line));
         answer.unknown = Unknown::default();
     }
 }

@@ -91,8 +91,13 @@ fn is_worth_runs(scenario: &Scenario, account: &Account) -> bool {
 
 /// Says what to do about a run that has no advice, and whose cause was not looked for. `None`: there is nothing to say.
 fn without_search(scenario: &Scenario, account: &Account) -> Option<&'static str> {
-    if scenario.external.is_some() || account.is_incident {
+    if scenario.external.is_some() {
         return None;
+    }
+    if account.is_incident {
+        let has_harm = account.finding.severity != Severity::Good;
+        let text = "To see what would have helped, let `--report FILE` write a page about this incident.";
+        return if has_harm { Some(text) } else { None };
     }
     match account.verdict {
         Verdict::Violated(_) if !is_worth_runs(scenario, account) => {

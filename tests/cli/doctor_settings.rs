@@ -234,8 +234,9 @@ fn each_setting_is_explained() {
         ("watchdog_fire_timeout", &["All hosts need the same value"]),
         ("mnt_options", &["hosted-engine.conf"]),
         ("io_timeout", &["io_timeout (term)", "leaselab explain libvirt-io-timeout"]),
-        ("vdsm-io-timeout", &["has `io_timeout=` below", "The source for this is"]),
+        ("vdsm-io-timeout", &["has `io_timeout=` below"]),
     ] {
         check(&leaselab(&["explain", word]), 0, said);
     }
+    check(&leaselab(&["explain", "vdsm-io-timeout", "--verbose"]), 0, &["The source for this is"]);
 }

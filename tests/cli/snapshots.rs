@@ -22,7 +22,7 @@ fn simulate_explains_two_owners() {
         expect![[r#"
             status 0
             Two hosts owned the same lease for 77 seconds.
-            Simulated: sanlock_3_8_5, leaselab's reimplementation of sanlock 3.8.5.
+            This is a simulation of sanlock 3.8.5 (sanlock_3_8_5).
             From 5:22 to 6:39, host A and host C both used lease R1. A lease exists to
             prevent exactly this: both could write to the disk that it guards.
 
@@ -30,15 +30,15 @@ fn simulate_explains_two_owners() {
               2. 4:40  sanlock was killed on host A. The programs there kept running.
               3. 5:19  sanlock was started again on host A. It had no record of the leases
                        that programs there held.
-              4. 5:22  Host C was given lease R1. The owner had joined again, so its old
-                       leases counted as free. Host A still used it.
+              4. 5:22  Host C was given lease R1. The owner's sanlock had begun afresh, so
+                       its old leases counted as free. Host A still used it.
               5. 6:39  The watchdog reset host A. One owner was left.
 
             Why it happened. The software has a flaw: sanlock frees its old leases at once
-            after a restart, even if programs still use them, provided that it keeps its
-            host name (as with our_host_name set, and by default in 3.9.5 and 5.1.1). In
-            this run, our_host_name is "hostA" on host A and "hostC" on host C. leaselab
-            chooses such a name if the scenario sets none.
+            after a restart, even if programs still use them (by default in 3.9.5 and 5.1.1,
+            and in 3.8.5 if our_host_name is set in sanlock.conf). In this run,
+            our_host_name is "hostA" on host A and "hostC" on host C. leaselab chooses such
+            a name if the scenario sets none.
 
             What to do. Before sanlock starts again on a host, end every program there that
             uses a lease, or reboot the host. This advice was not tested on this run.
@@ -47,12 +47,16 @@ fn simulate_explains_two_owners() {
             its old leases have expired, unless the whole host has rebooted. With this
             change, the simulated run no longer fails.
 
-            This violation in this scenario with the real sanlock: 3.8.5, 3.9.5, 5.1.1
-            confirmed. This finding needs a kill and restart of sanlock; compare-and-write
-            leases or a fixed host name, which 3.9.5 and 5.1.1 have by default, and 3.8.5
-            with our_host_name. Clients that can meet it: all. Not tested: leaving out the
-            fixed host name. Strongest evidence: cluster (sanlock 3.8.5).
-            Confirm: leaselab confirm daemon-crash --property I-EX
+            The real sanlock 3.8.5, 3.9.5 and 5.1.1 failed in the same way, on a simulated
+            disk. It was also seen on emulated hosts that run the real programs. It can only
+            happen if sanlock is newer than 3.8.5, or has a fixed name (our_host_name in
+            sanlock.conf).
+            To try it with a real sanlock on this computer:
+            leaselab confirm daemon-crash --property I-EX
+
+            This breaks the rule that each lease has only one owner (I-EX). The scenario is
+            meant to show such a failure, so it counts as expected. The seed is the number
+            that repeats the run.
             daemon-crash (sanlock_3_8_5), seed 0: I-EX is violated, as expected
             Again: leaselab simulate daemon-crash --profile sanlock_3_8_5 --seed 0
         "#]],
@@ -66,7 +70,7 @@ fn simulate_explains_two_copies_of_a_machine() {
         expect![[r#"
             status 0
             Two copies of db wrote to one disk.
-            Simulated: without_leases, in which VMs start without their leases.
+            This is a simulation of VMs that start without their leases (without_leases).
             From 2:36 to the end of the run at 17:37, db ran on both host A and host C. At
             2:37, the old copy of db on host A wrote to its disk, although db had started on
             host C. This can destroy its file systems.
@@ -79,12 +83,18 @@ fn simulate_explains_two_copies_of_a_machine() {
               5. 2:37  The old copy of db on host A wrote to its disk, although db had
                        started on host C.
 
+            The manager is the program that watches the hosts and starts their VMs, such as
+            oVirt's engine.
+
             Why it happened. The VM runs without a lease, so nothing keeps a second host
             from starting it.
 
             What to do. Give the VM a lease. A second copy then cannot start while the first
             one holds it. With this change, the simulated run no longer fails.
 
+            This breaks the rule that only one copy of a VM writes to its disk (I-ONE). The
+            scenario is meant to show such a failure, so it counts as expected. The seed is
+            the number that repeats the run.
             vm-false-confirmation (without_leases), seed 92: I-ONE is violated, as expected
             Again: leaselab simulate vm-false-confirmation --profile without_leases --seed 92
         "#]],
@@ -98,7 +108,7 @@ fn simulate_explains_a_failover() {
         expect![[r#"
             status 0
             db was killed when host A lost its storage.
-            Simulated: hardened, sanlock without its weak points (only in leaselab).
+            This is a simulation of a repaired sanlock that only leaselab has (hardened).
             db was down for 2 min 17 s, from 1:30 to 3:47.
             sanlock killed 1 VM.
 
@@ -116,6 +126,11 @@ fn simulate_explains_a_failover() {
             What to do. If you cannot accept this downtime, `leaselab what-if` shows whether
             other settings shorten it.
 
+            sanlock stops the users of a lease on purpose when their host must give it up,
+            as after a long loss of storage. Otherwise another host could not take over
+            safely. The scenario allows this harm, so it is no failure. If you can accept
+            it, too, it needs no action.
+
             A fault hit a host that ran a VM or held a lease in this run.
             Again: leaselab simulate vm-storage-loss --profile hardened --seed 1
         "#]],
@@ -129,12 +144,21 @@ fn simulate_sums_up_seeds_that_hold() {
         expect![[r#"
             status 0
             No split brain in 20 runs. 15 leases were down for up to 202 s.
-            Simulated: hardened, sanlock without its weak points (only in leaselab).
-            sanlock 3.8.5 breaks a rule here (wrong host status):
-            leaselab simulate power-loss --profile sanlock_3_8_5 --property I-STATUS
-            The median downtime was 147 s. Still down at the scenario's end: 2.
-            With 95 % confidence, fewer than 1 in 6 seeds would break a rule.
+            This is a simulation of a repaired sanlock that only leaselab has (hardened).
+            sanlock 3.8.5 does worse here: a host can report a wrong state of another.
+            The median downtime was 147 s. 2 leases were still down when the run ended.
+            The numbers cover all runs together. In a split brain, two hosts own one lease
+            or write to one disk.
+
+            Downtime includes the time spent waiting for the storage, or for another host to
+            take over. The scenario allows this harm, so it is no failure. If you can accept
+            it, too, it needs no action.
+
+            More runs could still find a failure. With 95 % confidence, fewer than 1 in 6
+            runs would have one.
             A fault hit a host that held a lease in 15 of 20 runs.
+            To see how sanlock 3.8.5 fails:
+            leaselab simulate power-loss --profile sanlock_3_8_5 --property I-STATUS
         "#]],
     );
 }
@@ -148,13 +172,14 @@ fn simulate_sums_up_several_scenarios() {
             Not decided: 1 of 3 verdicts.
 
             Not decided: an expected violation did not show in 5 runs.
-            3 leases were down for up to 160 s. The median downtime was 137 s. Still down at
-            the scenario's end: 1.
+            3 leases were down for up to 160 s. The median downtime was 137 s. 1 lease was
+            still down when the run ended.
+            I-STATUS is the rule that sanlock reports the status of other hosts correctly.
             power-loss (sanlock_3_8_5): expected violated I-STATUS, found no violation in 5
             seeds: too few to say how rare one would be
 
             Host A used its lease 3 min 14 s too long.
-            Simulated: sanlock_3_8_5, leaselab's reimplementation of sanlock 3.8.5.
+            This is a simulation of sanlock 3.8.5 (sanlock_3_8_5).
             At 3:31, host A still used lease R1, although it had not renewed for so long
             that it counted as dead. From then on another host may take the lease.
 
@@ -170,13 +195,18 @@ fn simulate_sums_up_several_scenarios() {
             What to do. To look for the cause and for what prevents it, let `--report FILE`
             write a page about this run.
 
-            This violation in this scenario with the real sanlock: 3.8.5 confirmed.
-            Confirm: leaselab confirm no-watchdog --property I-WD
+            The real sanlock 3.8.5 failed in the same way, on a simulated disk.
+            To try it with a real sanlock on this computer:
+            leaselab confirm no-watchdog --property I-WD
+
+            This breaks the rule that a host stops using its leases before others may take
+            them (I-WD). The scenario is meant to show such a failure, so it counts as
+            expected. The seed is the number that repeats the run.
             no-watchdog (sanlock_3_8_5), seed 0: I-WD is violated, as expected
             Again: leaselab simulate no-watchdog --profile sanlock_3_8_5 --seed 0
 
             Host B refused lease R1 for a reason that was not true.
-            Simulated: sanlock_3_8_5, leaselab's reimplementation of sanlock 3.8.5.
+            This is a simulation of sanlock 3.8.5 (sanlock_3_8_5).
             At 4:41, host B refuses R1 because another host owns it, but no other host that
             lived did so since that was asked at 4:41. Programs act on these answers.
 
@@ -188,11 +218,19 @@ fn simulate_sums_up_several_scenarios() {
               6. 4:41  Host B asked for lease R1.
               7. 4:41  Host B refused lease R1 for a reason that was not true.
 
+            A host joins when its sanlock signs in on the shared disk, which it must do
+            before it can get leases. Its host id is its number there.
+
             What to do. To look for the cause and for what prevents it, let `--report FILE`
             write a page about this run.
 
-            This violation in this scenario with the real sanlock: 3.8.5 confirmed.
-            Confirm: leaselab confirm mixed-io-timeouts --property I-ANS
+            The real sanlock 3.8.5 failed in the same way, on a simulated disk.
+            To try it with a real sanlock on this computer:
+            leaselab confirm mixed-io-timeouts --property I-ANS
+
+            This breaks the rule that sanlock's answers are true (I-ANS). The scenario is
+            meant to show such a failure, so it counts as expected. The seed is the number
+            that repeats the run.
             mixed-io-timeouts (sanlock_3_8_5), seed 1: I-ANS is violated, as expected
             Again: leaselab simulate mixed-io-timeouts --profile sanlock_3_8_5 --seed 1
             2 of 3 verdicts as expected, 1 undecided
@@ -207,24 +245,27 @@ fn check_counts_the_states_of_a_world_that_holds() {
         expect![[r#"
             status 0
             No rule is broken in any of 28,868 states.
-            Simulated: hardened, sanlock without its weak points (only in leaselab).
+            This is a simulation of a repaired sanlock that only leaselab has (hardened).
 
             The model checker stateright has tried every possible order of events in a small
             cluster. A state is one situation that the cluster can reach. Here, 2 hosts ask
             for one lease, any number of times. They choose its owner by Disk Paxos, a vote
-            on the shared disk. Each read or write may take any time.
+            on the shared disk. Their reads and writes may finish in any order.
 
             That proves these rules for this cluster:
               1.  Two hosts never hold the lease at once, unless both share it on purpose.
-              2.  The vote on disk gives each version of the lease to only one owner.
+              2.  sanlock numbers the grants of a lease, and never gives out one number
+                  twice.
               3.  When a host gets the lease, the disk names that host as its owner.
 
-            Not tested. The search leaves out time, renewals and watchdogs (each host is
-            told who is alive); crashes; writes that land after their timeout; I/O errors; a
-            read that sees the blocks at different moments; shared leases; a third host; a
-            second process on a host.
+            Not tested. The search leaves out clocks, renewals and watchdogs (each host is
+            told who is alive); crashes; writes that reach the disk after sanlock has
+            stopped waiting for them; I/O errors; a write that lands in the middle of
+            another host's read; leases that hosts share on purpose; a third host; a second
+            program on a host.
 
-            The proof is about sanlock with leaselab's fixes, and not about a release.
+            The proof is about sanlock with leaselab's fixes, and not about one that you can
+            install.
             The simulated sanlock 3.8.5 breaks rule 2 in the same cluster. To see how:
               leaselab check check-ballots-2 --profile sanlock_3_8_5
             The simulated sanlock 5.1.1 breaks rule 2 in the same cluster. To see how:
@@ -241,32 +282,48 @@ fn check_explains_a_violation() {
         "check check-ballots-2-crashes --except own_vote --threads 1",
         expect![[r#"
             status 1
-            The disk named two owners for lease R1.
-            Simulated: hardened, sanlock without its weak points (only in leaselab).
-            At 3:18, version 1 of R1 is committed twice: for host id 1 generation 1 by host
-            A, for host id 1 generation 2 by host A. The ballot on disk must choose one
-            owner for each version of a lease.
+            Two ballots chose different owners for lease R1.
+            This is a simulation of a repaired sanlock that only leaselab has (hardened).
+            At 3:18, version 1 of lease R1 had two winners: host A before it rejoined, and
+            host A after that. Each version of a lease must be given out once, and to one
+            host. Otherwise nothing keeps two hosts from owning the lease at the same time.
+            The hosts choose each new owner of a lease by a ballot on the shared disk (Disk
+            Paxos), and count the owners as version 1, 2, 3 and so on. Each host writes its
+            vote into a sector of its own. If it finds a vote for the same version, it must
+            vote alike. It then writes the winner into the lease's owner record. Here a vote
+            was erased, so version 1 got two winners: host A before it rejoined, and host A
+            after that.
 
-              1. 1:50  Host A finished its ballot, and took itself for the owner of version
-                       1.
+              1. 1:50  Host A voted for itself (as it was before it rejoined) as the owner
+                       of version 1, and won its ballot. It sent the result to the owner
+                       record, but that write was delayed.
               2. 1:50  Host A lost power.
-              3. 3:18  Host A began a ballot on disk for version 1 of lease R1.
-              4. 3:18  Host A finished its ballot, and took itself for the owner of version
-                       1.
-              5. 3:18  The disk named two owners for lease R1.
+              3. 2:10  Host A joined again with host id 1.
+              4. 3:18  Host A began another ballot, and erased its vote for itself (as it
+                       was before it rejoined). Disk Paxos demands that a host keeps its
+                       vote.
+              5. 3:18  Host A voted for itself as the owner of version 1, and won its
+                       ballot. It had found no other vote on the disk.
+              6. 3:18  Version 1 of lease R1 had two winners: host A before it rejoined, and
+                       host A after that.
 
+            This breaks the rule that hosts choose each new owner of a lease correctly, and
+            only once (I-AGREE).
             check-ballots-2-crashes (hardened): I-AGREE is violated, but no violation was
             expected
             Again: leaselab check check-ballots-2-crashes --profile hardened --without own_vote
 
-            Of leaselab's fixes, this search has switched off own_vote.
+            Of leaselab's fixes to sanlock, this search has switched off own_vote. `leaselab
+            explain NAME` says what a fix does.
             The model checker stateright has found this by trying the possible orders of
-            events. A second search, by leaselab's own model checker, agrees.
-            The shortest way there has 12 small steps, and --verbose shows more of them.
+            events in a small cluster.
+            This search has no clock, so only the order of the events above counts, and not
+            their times.
 
-            What to do. Without a fix, the lease code acts as sanlock 3.8.5 does in that
-            point. Search again with all fixes, to see whether they prevent this.
-            To follow the steps in a browser:
+            What to do. Where a fix is off, the simulated sanlock acts as sanlock 3.8.5
+            does. Search again with all fixes, to see whether they prevent this.
+            To get a page for a browser, on which leaselab looks for the cause and for what
+            helps:
               leaselab check check-ballots-2-crashes --profile hardened --without own_vote --report violation.html
         "#]],
     );
@@ -288,20 +345,28 @@ fn tune_recommends_from_an_assumption() {
             You expect 12 outages per host and year (lognormal, median 8 s, spread 1).
 
             What to do. While hosts have different io_timeouts, two can own one lease. So
-            stop the lockspace (the shared area of leases) on all hosts first. Then:
+            first shut down the VMs and all else that uses the leases, and stop the
+            lockspace (the shared area of leases) on all hosts. Then follow the line for
+            your product on each host:
             * For oVirt, set `io_timeout = 13` under [sanlock] in vdsm.conf.
             * For LVM and Incus, start lvmlockd with `--sanlock-timeout 13`.
             * For libvirt with auto_disk_leases, set `io_timeout = 13` in qemu-sanlock.conf.
-            * For libvirt with <lease> elements, use `sanlock client add_lockspace -o 13`.
-            * For NFS, mount with `soft,timeo=130,retrans=7`; in oVirt, edit the domain.
+            * For libvirt with <lease> elements in the VMs' XML, add `-o 13` to your own
+              `sanlock client add_lockspace` command.
+            How long I/O waits for the storage must fit the io_timeout:
+            * For NFS, mount with `soft,timeo=130,retrans=7`. In oVirt, set Timeout 130 and
+              Retransmissions 7 in each storage domain's Custom Connection Parameters
+              instead.
             * For multipath, set `no_path_retry 20` under overrides and `polling_interval 5`
-              under defaults, in a file in /etc/multipath/conf.d. With more than 23 retries,
-              the watchdog can reset hosts; only a boot disk keeps `queue`.
+              under defaults, in a file in /etc/multipath/conf.d. With `queue` or a
+              no_path_retry above 23, a long outage can make the watchdog reset hosts. But
+              if hosts boot from the SAN, keep `no_path_retry queue` for that boot disk.
 
             Not tested. The advice is calculated, and adds no safety margin. It assumes
-            io_timeout 10 today, a watchdog timeout of 60 s, sanlock 3.8.5, and no
-            hosted-engine VM. oVirt is tested only with io_timeout 10. For tested advice,
-            state your cluster, as in `--product ovirt --storage nfs`.
+            io_timeout 10 today, a watchdog timeout of 60 s, sanlock 3.8.5, and no hosted
+            engine in oVirt. oVirt's developers have tested oVirt only with io_timeout 10.
+            To have the advice simulated, describe your cluster, as in `--product ovirt
+            --storage nfs`.
             To write a file that tests this advice, run (for Incus, add --lvm):
             leaselab tune --outages 12 --length lognormal:8s:1 --scenario outage.toml
         "#]],
@@ -327,27 +392,37 @@ fn tune_recommends_from_logs() {
               17 Dec 2026 15:24:02  The storage of node1 was away for 123 to 143 s
                   (sanlock.log). The host lost its leases at 15:25:02.
             Not counted as an outage: on node2, programs were killed at 17 Dec 2026
-            15:26:11, to give up the leases in 6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01.
+            15:26:11, because the host was leaving the lockspace
+            6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01 (a shared area of leases). No line shows
+            that the storage of this lockspace had failed.
             The hosts have io_timeout 10 today.
 
             What to do. While hosts have different io_timeouts, two can own one lease. So
-            stop the lockspace (the shared area of leases) on all hosts first. Then:
+            first shut down the VMs and all else that uses the leases, and stop the
+            lockspace (the shared area of leases) on all hosts. Then follow the line for
+            your product on each host:
             * For oVirt, set `io_timeout = 25` under [sanlock] in vdsm.conf.
             * For LVM and Incus, start lvmlockd with `--sanlock-timeout 25`.
             * For libvirt with auto_disk_leases, set `io_timeout = 25` in qemu-sanlock.conf.
-            * For libvirt with <lease> elements, use `sanlock client add_lockspace -o 25`.
-            * For NFS, mount with `soft,timeo=250,retrans=6`; in oVirt, edit the domain.
+            * For libvirt with <lease> elements in the VMs' XML, add `-o 25` to your own
+              `sanlock client add_lockspace` command.
+            How long I/O waits for the storage must fit the io_timeout:
+            * For NFS, mount with `soft,timeo=250,retrans=6`. In oVirt, set Timeout 250 and
+              Retransmissions 6 in each storage domain's Custom Connection Parameters
+              instead.
             * For multipath, set `no_path_retry 37` under overrides and `polling_interval 5`
-              under defaults, in a file in /etc/multipath/conf.d. With more than 37 retries,
-              the watchdog can reset hosts; only a boot disk keeps `queue`.
+              under defaults, in a file in /etc/multipath/conf.d. With `queue` or a
+              no_path_retry above 37, a long outage can make the watchdog reset hosts. But
+              if hosts boot from the SAN, keep `no_path_retry queue` for that boot disk.
 
             Not tested. The advice is calculated, and adds no safety margin. It assumes a
-            watchdog timeout of 60 s, sanlock 3.8.5, and no hosted-engine VM. oVirt is
-            tested only with io_timeout 10. For tested advice, state your cluster, as in
-            `--product ovirt --storage nfs`.
+            watchdog timeout of 60 s, sanlock 3.8.5, and no hosted engine in oVirt. oVirt's
+            developers have tested oVirt only with io_timeout 10. To have the advice
+            simulated, describe your cluster, as in `--product ovirt --storage nfs`.
             8.4 minutes of logs show what happened, and not how often it happens. sanlock
-            logs nothing while all is well, so say how long the logs were kept, as in
-            `--observed 365d`, and give those of many hosts.
+            logs nothing while all is well, so logs can cover more time than their lines
+            show. If yours do, state that time, as in `--observed 365d`. Logs of more hosts
+            help, too.
             To write a file that tests this advice, run (for Incus, add --lvm):
             leaselab tune tests/data/samples/incident/node1.sanlock.log tests/data/samples/incident/node2.sanlock.log --scenario outage.toml
         "#]],
@@ -362,17 +437,14 @@ fn what_if_compares_two_timeouts() {
             status 0
             With each setting, 20 VMs were killed in 20 runs.
             io_timeout=10 has the shortest downtime.
-            Warning: with sanlock 5.1.1, do not use an io_timeout above 29. A host that has
-            just joined can then take the lease of a healthy host, without any fault, and
-            both keep it. This concerns programs that wait for a lease, which LVM does not.
 
-            Each setting got 20 runs of the scenario vm-storage-loss, simulated with sanlock
-            3.8.5. Each run moves the outage to a new moment between two renewals of the
-            leases. io_timeout is how long sanlock waits for one I/O. Downtime includes the
-            wait for the storage.
+            The simulated outage of the storage lasts 300 s. Each setting got 20 runs of the
+            scenario vm-storage-loss, simulated with sanlock 3.8.5. Each run moves the
+            outage to a new moment, since its timing matters. io_timeout is how long sanlock
+            waits for one I/O. Downtime includes the wait for the storage.
 
                                    io_timeout=10  io_timeout=20
-                                   ^ best
+                                   ^ least bad
             Runs with lost leases  100.0 %        100.0 %
             VMs killed per run     1.00           1.00
             Median downtime        143 s          305 s
@@ -385,6 +457,11 @@ fn what_if_compares_two_timeouts() {
             no_path_retry 68 under overrides, and polling_interval 5 under defaults. Never
             change the io_timeout host by host, or two hosts can own one lease. `leaselab
             tune` says where to set it, and how.
+            Warning: with sanlock 5.1.1, do not use an io_timeout above 29. That release has
+            a bug: a host that has just joined the cluster can then take the lease of a
+            healthy host although nothing has failed, and both keep it. This can happen with
+            oVirt and libvirt, and with LVM only on very slow storage. sanlock 3.8.5 does
+            not have this bug.
 
             Not tested. The runs cover only this scenario, and not your real hosts.
             --verbose shows how certain each figure is.
@@ -409,7 +486,7 @@ fn doctor_reads_the_status_of_a_daemon() {
                  A host that hangs is not reset, and two hosts can own one lease when it goes on. `leaselab doctor --etc /etc` on that host shows which setting to change.
                  To see in a simulation what can happen: leaselab simulate no-watchdog --profile sanlock_3_8_5
             This is worth knowing:
-              5. the daemon: if sanlock is ever killed and started again, it lets other hosts take leases that programs here still use.
+              1. the daemon: if sanlock is ever killed and started again, it lets other hosts take leases that programs here still use.
                  This needs no action now. But after a crash of sanlock, reset the host before you start sanlock again.
                  To see in a simulation what can happen: leaselab simulate daemon-crash --profile sanlock_3_8_5
 
@@ -453,7 +530,8 @@ fn doctor_reads_a_lease_disk() {
             Words used here. A lockspace is the area of the shared storage where hosts show
             that they are alive. A host id is the number of a host among those that share
             the storage. The generation of a host rises each time it joins. The io_timeout
-            is how long sanlock waits for one read or write.
+            is how long sanlock waits for one read or write. A resource is one lease on the
+            disk. Its version counts how often it was acquired.
         "#]],
     );
 }
@@ -471,14 +549,15 @@ fn explain_a_result_code() {
             What to do. This is the protection at work: the VM most likely runs on that
             host. Stop it there if you want it here. Right after a crash of the other host,
             wait and try again. Do not delete the lease.
-            To see which host holds which lease:
+            To see which host holds which lease (DISK is the file or volume with the
+            leases):
               leaselab doctor DISK
             To see which host is silent, and when others may take its leases:
               sanlock client host_status -D > hosts; leaselab doctor --hosts hosts
 
             Times are for an io_timeout of 10 s, the default (--io-timeout changes it). The
-            times assume a watchdog of 60 s (--watchdog changes it), and leases that time
-            out.
+            times assume a watchdog of 60 s (--watchdog changes it), and that the leases of
+            a dead host expire, as they do by default.
 
             Words used here. The io_timeout is how long sanlock waits for one read or write.
             The watchdog is a timer that resets a host if it hangs or goes on using lost
@@ -508,13 +587,13 @@ fn explain_a_log_line() {
               leaselab tune /var/log/sanlock.log*
 
             Times are for an io_timeout of 10 s, the default (--io-timeout changes it). The
-            times assume a watchdog of 60 s (--watchdog changes it), and leases that time
-            out.
+            times assume a watchdog of 60 s (--watchdog changes it), and that the leases of
+            a dead host expire, as they do by default.
 
             Words used here. A lockspace is the area of the shared storage where hosts show
             that they are alive. The io_timeout is how long sanlock waits for one read or
             write. The watchdog is a timer that resets a host if it hangs or goes on using
-            lost leases.
+            lost leases. sanlock's log numbers the lockspaces s1, s2 and so on.
         "#]],
     );
 }
@@ -533,14 +612,14 @@ fn explain_a_question() {
             What to do. Look into /var/log/sanlock.log: renewal errors come first, then
             `check_our_lease failed`, then `kill` with the VM's process id. If they are not
             there, something other than sanlock ended it.
-            To see what happened, from the logs of all hosts:
+            To see what happened, from the logs of all hosts (here node1 and node2):
               leaselab scenario import node1.* node2.* -o incident.toml
             To see which io_timeout would have survived these outages:
               leaselab tune /var/log/sanlock.log*
 
             Times are for an io_timeout of 10 s, the default (--io-timeout changes it). The
-            times assume a watchdog of 60 s (--watchdog changes it), and leases that time
-            out.
+            times assume a watchdog of 60 s (--watchdog changes it), and that the leases of
+            a dead host expire, as they do by default.
 
             Words used here. The io_timeout is how long sanlock waits for one read or write.
             The watchdog is a timer that resets a host if it hangs or goes on using lost

@@ -51,7 +51,7 @@ fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
         "Set Timeout 190 in each domain's Custom Connection Parameters (required)",
         "Set Retransmissions 7 in the same place (required)",
         "`mnt_options=timeo=190,retrans=7` in hosted-engine.conf",
-        "oVirt's developers have tested it only with io_timeout 10.",
+        "oVirt's developers have tested oVirt only with io_timeout 10.",
         "a test that passes still reports killed VMs",
     ];
     let lacks = ["multipath", "libvirt", "lvmlockd", "mount option"];
@@ -142,7 +142,7 @@ fn the_quick_answer_says_what_it_has_assumed() {
         "timeo=160,retrans=7",
         "with auto_disk_leases",
         "boot disk",
-        "oVirt's developers have tested it only with io_timeout 10",
+        "oVirt's developers have tested oVirt only with io_timeout 10",
         "sanlock 3.8.5, no hosted engine in oVirt",
         "on one test cluster",
         "`--product ovirt --storage nfs`",

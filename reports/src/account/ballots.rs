@@ -4,8 +4,7 @@
 //! tells them as steps, and [`picture`] gives the contents of the disk after each step. All facts come from the bytes
 //! that were written, so a run of the real sanlock is explained, too.
 //!
-//! The account calls sanlock's leader the *owner record*. A host *commits* when it writes the winner of its ballot
-//! there.
+//! The account calls sanlock's leader the *owner record*. A commit writes the winner of a ballot there.
 
 mod failure;
 mod log;

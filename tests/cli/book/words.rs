@@ -8,8 +8,8 @@ const OF_SPECIALISTS: [&str; 8] =
     ["witness", "conversation", "drill", "canar", "expedition", "route", "propert", "invariant"];
 
 /// The flag that selects a rule, and oVirt's own use of "engine".
-const ALLOWED: [&str; 5] =
-    ["--property", "hosted engine", "ovirt's \"engine\"", "ovirt calls it the engine", "/engine/"];
+const ALLOWED: [&str; 6] =
+    ["--property", "ovirt's engine", "hosted engine", "ovirt's \"engine\"", "ovirt calls it the engine", "/engine/"];
 
 fn words_of_specialists(text: &str) -> Vec<String> {
     let text = ALLOWED.iter().fold(unwrapped(text).to_lowercase(), |text, allowed| text.replace(allowed, ""));

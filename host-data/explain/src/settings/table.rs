@@ -157,9 +157,9 @@ pub static OVIRT_TIMEO: Setting = Setting {
     place: "the domain's Custom Connection Parameters",
     before_value: "Timeout ",
     means: "This sets NFS's `timeo` for a storage domain of oVirt, in tenths of a second; 100 by default.",
-    set_in: "It is the field Timeout in the domain's Custom Connection Parameters, with the domain in maintenance. The \
+    set_in: "It is the field Timeout in the domain's Custom Connection Parameters, with the domain in maintenance. oVirt's \
         engine refuses `timeo` as a mount option.",
-    overridden_by: "`nfs_mount_options` of vdsm.conf counts only if the engine sends no version, timeout or \
+    overridden_by: "`nfs_mount_options` of vdsm.conf counts only if oVirt's engine sends no version, timeout or \
         retransmissions, and by default it sends a version. For the hosted engine's domain, `mnt_options` counts.",
     takes_effect: "It counts when a host next mounts the domain. vdsm does not mount again what is mounted.",
     shown_by: IN_MOUNTS,
@@ -174,7 +174,7 @@ pub static OVIRT_RETRANS: Setting = Setting {
     before_value: "Retransmissions ",
     means: "This sets NFS's `retrans` for a storage domain of oVirt; 3 by default. vdsm mounts `soft`.",
     set_in: "It is the field Retransmissions in the domain's Custom Connection Parameters, with the domain in \
-        maintenance. The engine refuses `retrans` as a mount option.",
+        maintenance. oVirt's engine refuses `retrans` as a mount option.",
     overridden_by: "The same settings override it as override the field Timeout.",
     ..OVIRT_TIMEO
 };
@@ -190,7 +190,7 @@ pub static HOSTED_ENGINE_MOUNT_OPTIONS: Setting = Setting {
     means: "This sets the mount options of the hosted engine's domain. vdsm appends them to its own, so here \
         `timeo` and `retrans` count.",
     set_in: "It is set in `/etc/ovirt-hosted-engine/hosted-engine.conf` of each host that has an agent.",
-    overridden_by: "A host without an agent mounts the domain with the engine's values. A host that is deployed again \
+    overridden_by: "A host without an agent mounts the domain with the values of oVirt's engine. A host that is deployed again \
         gets the copy on the shared storage.",
     takes_effect: "It counts when the agent next mounts the domain, as after a reboot.",
     shown_by: IN_MOUNTS,
@@ -311,11 +311,11 @@ pub static ENGINE_VDS_TIMEOUT: Setting = Setting {
     key: "vdsTimeout",
     synonyms: &[],
     program: "oVirt",
-    place: "engine-config, on the engine's machine",
+    place: "engine-config, on the machine of oVirt's engine",
     before_value: "vdsTimeout=",
     means: "This sets how many seconds oVirt's engine waits for an answer from vdsm on a host; 180 by default. With \
         a longer io_timeout, it may have to be longer, too. leaselab has not tested that, and advises no value.",
-    set_in: "It is set with `engine-config -s` on the machine of the engine.",
+    set_in: "It is set with `engine-config -s` on the machine of oVirt's engine.",
     overridden_by: "No setting of a host overrides it.",
     takes_effect: "It counts when the service ovirt-engine has restarted.",
     shown_by: "`engine-config -g` prints the stored value.",
@@ -328,7 +328,7 @@ pub static ENGINE_DOMAIN_FAILURE: Setting = Setting {
     key: "StorageDomainFailureTimeoutInMinutes",
     before_value: "StorageDomainFailureTimeoutInMinutes=",
     means: "This sets how many minutes oVirt's engine waits for a host that cannot reach a storage domain; 5 by \
-        default. If other hosts reach the domain, the engine then moves the VMs off that host.",
+        default. If other hosts reach the domain, oVirt's engine then moves the VMs off that host.",
 
     ..ENGINE_VDS_TIMEOUT
 };

@@ -200,8 +200,8 @@ impl Failure<'_> {
         let mut own_writes = self.log.writes.iter().rev().filter(|write| {
             write.host == commit.host && write.sector == Sector::Block(voter) && write.issued < commit.issued
         });
-        // The last write is the vote. With the write before it, the host has begun its ballot.
-        let (cast, begun) = (own_writes.next()?.issued, own_writes.next()?.issued);
+        // The last write is the vote. When the write before it had landed, the host read all blocks.
+        let (cast, begun) = (own_writes.next()?.issued, own_writes.next()?.landed()?);
         let mut others = self.log.votes_at(version, cast);
         others.retain(|(id, ..)| *id != voter);
         if let Some((id, ..)) = others.iter().find(|(_, vote, _)| vote.candidate == winner) {
