@@ -99,7 +99,11 @@ pub(crate) fn failure(judged: &CheckResult, profile: ProfileName, account: Optio
     let engine = outcome::engine_line(profile, judged.sanlock.as_deref());
     let without_run = || format!("{}.\n{engine}", outcome::headline(judged));
     let description = account.map_or_else(without_run, |account| account.text_with(&engine));
-    format!("{description}\n{}{}Again: {again}\n", outcome::legend(judged), outcome::line(judged))
+    let mut terms = account.map_or(Vec::new(), Account::terms).join(" ");
+    if !terms.is_empty() {
+        terms += "\n\n";
+    }
+    format!("{description}\n{terms}{}{}Again: {again}\n", outcome::legend(judged), outcome::line(judged))
 }
 
 /// Returns the line that names the engine of a recorded run.

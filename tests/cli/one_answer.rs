@@ -211,7 +211,7 @@ fn a_lesser_violation_does_not_hide_the_split_brain() {
     for gate in sample(["gate --quick mine.toml --report pages", "gate mine.toml --report pages"], 2) {
         let red = leaselab_in(&folder, gate);
         assert_eq!(red.status.code(), Some(1));
-        assert!(stdout(&red).contains("\nTwo hosts owned the same lease"), "{}", printed(&red));
+        assert!(stdout(&red).contains(" s: Two hosts owned the same lease"), "{}", printed(&red));
         assert!(page_text(&folder.join("pages/index.html")).contains("3_8_5: Two hosts can own the same lease"));
     }
 

@@ -100,7 +100,7 @@ fn repeated_lines_keep_each_host_and_volume() {
     let dead = logged(&["s1 host 10 1 5 is dead", "s1 host 9 1 5 is dead", "s1 host 2 1 5 is dead"]);
     check(&dead, &["Host id 2", "host id 9; host id 10."], &[]);
     let killed = logged(&["s1 kill 41 sig 15 count 1", "s2 kill 42 sig 15 count 1", "s2 kill 42 sig 15 count 2"]);
-    check(&killed, &["process 42", "for process 41, lockspace s1."], &[]);
+    check(&killed, &["process 42", "about process 41, lockspace s1."], &[]);
     let volumes = "LV locked by other host: vg1/a (host_id 7)\nLV locked by other host: vg1/b (host_id 4)";
     check(volumes, &["host id 7, volume vg1/a", "vg1/b is active on another host, host id 4"], &[]);
     check("LV locked by other host: vg1/a;reboot", &["lvchange -an VG/LV"], &[]);

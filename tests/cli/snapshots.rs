@@ -307,6 +307,9 @@ fn check_explains_a_violation() {
               6. 3:18  Version 1 of lease R1 had two winners: host A before it rejoined, and
                        host A after that.
 
+            A host joins when its sanlock signs in on the shared disk, which it must do
+            before it can get leases. Its host id is its number there.
+
             This breaks the rule that hosts choose each new owner of a lease correctly, and
             only once (I-AGREE).
             check-ballots-2-crashes (hardened): I-AGREE is violated, but no violation was
@@ -556,8 +559,8 @@ fn explain_a_result_code() {
               sanlock client host_status -D > hosts; leaselab doctor --hosts hosts
 
             Times are for an io_timeout of 10 s, the default (--io-timeout changes it). The
-            times assume a watchdog of 60 s (--watchdog changes it), and that the leases of
-            a dead host expire, as they do by default.
+            times assume a watchdog of 60 s (--watchdog changes it), and that leases expire
+            when their host stops renewing them, which is the default.
 
             Words used here. The io_timeout is how long sanlock waits for one read or write.
             The watchdog is a timer that resets a host if it hangs or goes on using lost
@@ -587,8 +590,8 @@ fn explain_a_log_line() {
               leaselab tune /var/log/sanlock.log*
 
             Times are for an io_timeout of 10 s, the default (--io-timeout changes it). The
-            times assume a watchdog of 60 s (--watchdog changes it), and that the leases of
-            a dead host expire, as they do by default.
+            times assume a watchdog of 60 s (--watchdog changes it), and that leases expire
+            when their host stops renewing them, which is the default.
 
             Words used here. A lockspace is the area of the shared storage where hosts show
             that they are alive. The io_timeout is how long sanlock waits for one read or
@@ -618,8 +621,8 @@ fn explain_a_question() {
               leaselab tune /var/log/sanlock.log*
 
             Times are for an io_timeout of 10 s, the default (--io-timeout changes it). The
-            times assume a watchdog of 60 s (--watchdog changes it), and that the leases of
-            a dead host expire, as they do by default.
+            times assume a watchdog of 60 s (--watchdog changes it), and that leases expire
+            when their host stops renewing them, which is the default.
 
             Words used here. The io_timeout is how long sanlock waits for one read or write.
             The watchdog is a timer that resets a host if it hangs or goes on using lost

@@ -184,3 +184,11 @@ fn the_terminal_names_only_the_tested_cause_of_a_rare_kill() {
     // The file already has the io_timeout that `tune` would advise.
     assert!(!text.contains("leaselab tune"), "{text}");
 }
+
+#[test]
+fn a_flaw_that_the_ballot_does_not_show_is_not_its_cause() {
+    let line = "simulate slow-writes-in-the-ballot --profile sanlock_3_8_5 --seed 177 --verbose";
+    let answer = unwrapped(&stdout(&leaselab(line)));
+    assert!(answer.contains("The sector now said that host B had released the lease."), "{answer}");
+    assert!(!answer.contains("outdated owner record") && !answer.contains("regressed_leader"), "{answer}");
+}

@@ -139,8 +139,8 @@ fn timeouts_note(io_timeout: Option<IoTimeout>, watchdog: Option<Watchdog>) -> O
 fn watchdog_note(Watchdog { seconds, assumed }: Watchdog) -> String {
     if assumed {
         format!(
-            "The times assume a watchdog of {seconds} s (--watchdog changes it), and that the leases of a dead host \
-             expire, as they do by default."
+            "The times assume a watchdog of {seconds} s (--watchdog changes it), and that leases expire when \
+             their host stops renewing them, which is the default."
         )
     } else {
         format!("The watchdog timeout is {seconds} s.")

@@ -75,7 +75,9 @@ pub(super) fn added_sentences(origin: Origin, case: &Case<'_>, end: &str) -> Str
     if origin != Origin::Recorded || case.scenario.external.is_some() {
         return format!("The repeated requests and faults end at {end}. {added}");
     }
-    format!("The recording ends at {end}, and its waits and faults may have been cut short. {added}")
+    format!(
+        "This recording was shortened or edited, so its times can differ from those of the whole run. It ends at {end}. {added}"
+    )
 }
 
 /// Returns the actions that follow the violation of a replayed run up to `until`: the same that its account describes.

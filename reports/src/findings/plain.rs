@@ -39,7 +39,10 @@ impl Finding {
 fn condition(need: Need) -> Option<&'static str> {
     match need {
         Need::Sanlock5 => Some("the hosts run sanlock 5.1.1"),
-        Need::Classic => Some("the hosts use the leases of sanlock 3, which sanlock 5 can still use"),
+        Need::Classic => Some(
+            "the hosts choose a lease's owner by voting on the disk (sanlock 3 always does, and sanlock 5 unless it has \
+             created the lease itself on a disk with the SCSI command COMPARE AND WRITE)",
+        ),
         Need::Caw => {
             Some("the hosts use compare-and-write leases, which sanlock 5 creates by default if the disk allows it")
         }

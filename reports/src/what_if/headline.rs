@@ -140,7 +140,10 @@ impl Comparison {
             (Some(advice), _) => advice.text.clone(),
             (None, Some(best)) if best.is_present() => "These runs give no reason for a change.".to_owned(),
             (None, Some(best)) => {
-                format!("Prefer {} for this failure, but also try it in the others that you fear.", best.settings)
+                format!(
+                    "{} is best for this failure. Before you choose it, try it in the others that you fear.",
+                    best.settings
+                )
             }
             (None, None) => "Do not choose a setting by these runs alone: none is clearly the best.".to_owned(),
         };

@@ -51,7 +51,7 @@ impl Comparison {
             text += &format!(" \"Over\" means that runs ended before {end}.");
         }
         if self.broken_limits().is_some() {
-            text += " The scenario forbids some harm, with `never` or `max_downtime` under [expect].";
+            text += " The scenario file limits downtime, or forbids killed VMs or reset hosts. The table counts the runs that break those limits.";
         }
         for sentence in self.terms() {
             text += &format!(" {sentence}");
@@ -119,7 +119,7 @@ impl Comparison {
         };
         let cells = self.columns.iter().map(cell).collect::<Option<_>>()?;
         Some(Figure {
-            title: "Runs with forbidden harm".to_owned(),
+            title: "Runs over the limits".to_owned(),
             cells,
             is_drawn: true,
             is_detail: false,

@@ -210,7 +210,7 @@ impl Plan {
     /// Returns the sentences that lead to the list of settings. `has_steps`: whether the steps follow it.
     fn introduction(&self, has_steps: bool) -> String {
         if !self.needs_change {
-            return "Only check that each host has these settings:".to_owned();
+            return "Nothing needs to change if each host has these settings:".to_owned();
         }
         let steps = if has_steps { "the steps below" } else { "the steps that tune prints without --scenario" };
         if self.changes_io_timeout {

@@ -10,7 +10,7 @@
 use super::changes::{self, Change};
 use super::series::{Measure, Series, report_of};
 use super::{Count, Culprit, Proof, RUNS, Remedies, Remedy, Suspects};
-use explain::weak_points::WeakPoint;
+use explain::weak_points::{Behaviour, WeakPoint};
 use model::excuse::{Excuse, Scope};
 use model::harm::Killer;
 use model::history::Property;
@@ -162,6 +162,7 @@ impl<'a> Search<'a> {
         for fix in &fixes {
             if let Some(point) = fix.weak_point
                 && tried.has_prevented.contains(&point)
+                && !self.is_ruled_out(point)
                 && !self.mostly_fails_with(fix)
             {
                 preventing.push(point);
@@ -241,12 +242,23 @@ impl<'a> Search<'a> {
 
     /// Tries further changes on this run until one prevents the violation. Returns false if none is left.
     fn try_next(&self, tried: &mut Tried) -> bool {
-        let Some(change) = tried.left.find(|change| self.prevents(change)) else { return false };
-        if let Some(point) = change.weak_point {
-            tried.has_prevented.push(point);
+        while let Some(change) = tried.left.find(|change| self.prevents(change)) {
+            if let Some(point) = change.weak_point {
+                tried.has_prevented.push(point);
+            }
+            if !change.weak_point.is_some_and(|point| self.is_ruled_out(point)) {
+                tried.preventing.push(change);
+                return true;
+            }
         }
-        tried.preventing.push(change);
-        true
+        false
+    }
+
+    /// Whether the steps of a failed ballot show that a weak point had no part in it. Its fix can then have helped only
+    /// by shifting the run.
+    fn is_ruled_out(&self, point: WeakPoint) -> bool {
+        let Some(ballot) = &self.account.ballot else { return false };
+        point.switch() == Some(Behaviour::RegressedLeader) && !ballot.has_old_record
     }
 
     /// Returns the only change of the engine that prevents the violation in this run. Of several, returns the only one

@@ -210,11 +210,11 @@ impl<'a> Failure<'a> {
     /// Returns the late writes that have replaced an owner record of version `lowest` or later by an outdated one.
     fn old_records(&self, lowest: Lver) -> Vec<(&'a Write, Loss)> {
         let mut losses = Vec::new();
-        for write in self.log.writes.iter().filter(|write| write.is_overtaken()) {
+        for write in &self.log.writes {
             if let (Some(new), Some(old)) =
                 (write.content.record(), write.replaced.and_then(|old| old.content.record()))
                 && old.version >= lowest
-                && new.version <= old.version
+                && (new.version < old.version || new.version == old.version && write.is_overtaken())
                 && (new.version, new.owner) != (old.version, old.owner)
             {
                 losses.push((write, Loss::Record));

@@ -171,7 +171,8 @@ impl Failure<'_> {
         }
         details.extend(self.found_sentence(commit, voter, version, winner));
         let is_violation = self.second.is_none() && self.commits.last() == Some(&commit);
-        let is_slow = commit.landed().is_none() || self.losses.iter().any(|(write, _)| *write == commit);
+        let is_slow =
+            commit.landed().is_none() || self.losses.iter().any(|(write, _)| *write == commit && write.is_overtaken());
         if is_slow && !is_violation {
             details.push("It sent the result to the owner record, but that write was delayed.".to_owned());
         }
@@ -242,7 +243,11 @@ impl Failure<'_> {
             Some(owner) => format!("{} owned version {}", self.name_of(owner.id), record.version),
             None => format!("version {} was released", record.version),
         };
-        let text = format!("{}, and overwrote the owner record", self.late_words(write)?);
+        let text = if write.is_overtaken() {
+            format!("{}, and overwrote the owner record", self.late_words(write)?)
+        } else {
+            format!("{:#} had fallen behind, and overwrote the owner record", self.names().host(write.host))
+        };
         Some((text, vec![format!("The record had said that {}. Now it said that {}.", says(old), says(new))]))
     }
 
