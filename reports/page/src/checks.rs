@@ -100,15 +100,22 @@ impl ChecksPage<'_> {
             lead.insert(0, format!("{}.", title_of(worst)));
         }
         lead.extend(notes.lines().filter(|line| !line.is_empty()).map(|line| line.trim().to_owned()));
+        // The steps of a failure come before the remarks on all other results.
+        let mut remarks = Vec::new();
+        if self.worst.is_some() && self.judged.len() > 1 && !wrong.is_empty() {
+            remarks = lead.split_off(1);
+        }
+        let remarks = remarks.iter().map(|remark| html!("<p>{}</p>\n", remark)).collect::<Html>();
         let worst = self
             .worst
             .map(|account| html!("<p class=small>Times are from the start of the run.</p>{}", steps_list(account)));
         let real = self.judged.iter().find(|check| check.sanlock.is_some());
         let version = real.and_then(|check| check.sanlock.as_deref()?.split(' ').next());
         let body = html!(
-            "<div class=two>{}{}</div>\n<div class=two>{}{}</div>\n{}{}{}",
+            "<div class=two>{}{}</div>\n{}<div class=two>{}{}</div>\n{}{}{}",
             section("What went wrong", self.wrong_list(&wrong, title_of)),
             section("The worst, step by step", worst.unwrap_or_default()),
+            section("Also worth knowing", remarks),
             section("Results in all", self.totals_table()),
             section("See it yourself", self.commands(&wrong, command_of)),
             more.clone(),

@@ -72,7 +72,12 @@ impl RunPage<'_> {
     pub fn text(&self) -> String {
         let (case, finding) = (self.head.case(), &self.account.finding);
         let timeline = Timeline::new(self.account, Names(&case.setup));
-        let why = if finding.severity == Severity::Good { "What happened" } else { "Why it happened" };
+        // A violation has a paragraph of its own about its cause.
+        let why = match (&self.account.verdict, finding.severity) {
+            (Verdict::Violated(_), _) => "Step by step",
+            (_, Severity::Good) => "What happened",
+            _ => WHY,
+        };
         let setting = html!(
             "<p class=small>The scenario: {}<br>{}{}</p>",
             settings::description(&self.head.scenario),
@@ -125,6 +130,8 @@ impl RunPage<'_> {
             (Some(cause), _) => {
                 html!("<p class=lead><b>{}.</b> {} {}</p>\n", WHY, cause.text, with_code(&cause.evidence))
             }
+            // The steps of a failed ballot say more than a search that has found nothing.
+            (None, _) if self.account.ballot.is_some() && self.remedies.helpful.is_empty() => Html::default(),
             (None, Verdict::Violated(_)) => {
                 html!("<p class=lead><b>{}.</b> {}</p>\n", WHY, with_code(&self.remedies.why(&self.head.scenario)))
             }

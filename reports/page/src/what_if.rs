@@ -48,8 +48,8 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
     let settings = comparison.columns.iter().map(|column| &column.settings);
     let breakable = |text: String| settings.clone().fold(text, |text, choice| text.replace(choice, &spaced(choice)));
     let sentences = comparison.worst().into_iter().chain([comparison.headline()]).map(|sentence| sentence + ".");
-    let what_to_do = format!("What to do. {}", comparison.what_to_do());
-    let mut lead = sentences.chain(comparison.alerts()).chain([what_to_do]).map(breakable);
+    let what_to_do = format!("What to do. {}", comparison.what_to_do().replace('`', "\""));
+    let mut lead = sentences.chain([what_to_do]).chain(comparison.alerts()).map(breakable);
     let headline = lead.next().unwrap_or_default();
     Document {
         tone: if comparison.needs_care() || comparison.columns.iter().any(|column| column.needs_fencing) {

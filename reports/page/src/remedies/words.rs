@@ -57,6 +57,9 @@ impl Remedies {
         let text = if super::search::is_about_availability(violation.property) {
             "leaselab found no setting that prevents this. `leaselab what-if` compares settings of your choice. If \
              you can accept what happened, change the limits under [expect] in the scenario file."
+        } else if account.ballot.is_some() {
+            "leaselab found no setting that prevents this. The steps show how the ballot has failed, so give them \
+             to those who maintain the lease code."
         } else {
             "leaselab found no setting that prevents this. Guard against the failures that the steps show."
         };

@@ -40,7 +40,7 @@ pub struct PictureCell {
     pub named: Option<Host>,
     /// Whether the sector says something else than after the step before.
     pub is_new: bool,
-    /// The text of the content that this step has destroyed.
+    /// The text of the content that this step has destroyed, or its detail if only that has changed.
     pub lost: Option<String>,
     /// How late the write of this step has landed. `None`: it was not late.
     pub delay: Option<String>,
@@ -93,7 +93,8 @@ impl Failure<'_> {
         let mut cell = self.describe(sector, self.log.stored_at(sector, moment).map(|stored| stored.content));
         for (write, _) in self.losses.iter().filter(|(write, _)| write.sector == sector) {
             if write.landed() == Some(moment) {
-                cell.lost = Some(self.describe(sector, write.replaced.map(|old| old.content)).text);
+                let old = self.describe(sector, write.replaced.map(|old| old.content));
+                cell.lost = Some(if old.text == cell.text { old.detail } else { old.text });
                 cell.delay = delay(write);
             } else if write.is_overtaken() && write.issued <= moment && write.landed() > Some(moment) {
                 cell.awaits_write = true;

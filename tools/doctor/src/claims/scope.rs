@@ -44,7 +44,7 @@ impl Scope {
         let was_logged = |kinds: &[&str]| findings.iter().any(|finding| kinds.contains(&finding.kind));
         let past = if was_logged(&["host-reset"]) {
             "A host was reset earlier."
-        } else if was_logged(&explain::OF_A_LOSS) {
+        } else if was_logged(explain::OF_A_LOSS) {
             "A host lost its leases earlier."
         } else if self.can_clear() {
             return "Nothing is wrong in what was checked.\n".to_owned();
