@@ -206,14 +206,18 @@ pub(crate) fn moment(text: &str) -> Result<Instant, String> {
 
 /// Reads the path of an output that is no text, such as a disk image or a folder. It cannot be standard output.
 pub(crate) fn named_path() -> impl TypedValueParser<Value = PathBuf> {
-    PathBufValueParser::new().try_map(|path| match is_standard_output(&path) {
-        true => Err("expected a path, because only text can go to standard output"),
-        false => Ok(path),
+    PathBufValueParser::new().try_map(|path| {
+        if is_standard_output(&path) {
+            Err("expected a path, because only text can go to standard output")
+        } else {
+            Ok(path)
+        }
     })
 }
 
 /// Checks the arguments that `--root-causes` shares between `check` and `simulate`: the profile must be
-/// that of a release of sanlock, and `--trace` must name an existing folder. Returns that folder, or `None` without `--trace`.
+/// that of a release of sanlock, and `--trace` must name an existing folder. Returns that folder, or `None` without
+/// `--trace`.
 pub(crate) fn check_root_causes_arguments(profile: ProfileName, trace: Option<&Path>) -> Result<Option<&Path>, Misuse> {
     let wanted = ProfileName::Sanlock385;
     if !profile.is_sanlock() {

@@ -93,7 +93,7 @@ fn expectation(why: &(dyn std::error::Error + 'static)) -> String {
 fn place_of(option: &str, called: &Command, program: &Command) -> Option<String> {
     let is_it = |known: &clap::Arg| {
         let spellings =
-            [known.get_long().map(|long| format!("--{long}")), known.get_short().map(|it| format!("-{it}"))];
+            [known.get_long().map(|long| format!("--{long}")), known.get_short().map(|short| format!("-{short}"))];
         !known.is_hide_set() && spellings.contains(&Some(option.to_owned()))
     };
     if called.get_arguments().any(is_it) {

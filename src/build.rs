@@ -26,7 +26,7 @@ const SIMULATED: [&str; 7] = [
 fn item_name(line: &str) -> Option<&str> {
     let mut words = line.split_whitespace().skip_while(|word| word.starts_with("pub") || word.ends_with(')'));
     words.next().filter(|word| ["fn", "const", "struct", "enum"].contains(word))?;
-    words.find(|word| *word != "fn")?.split(|it: char| !it.is_alphanumeric() && it != '_').next()
+    words.find(|word| *word != "fn")?.split(|char: char| !char.is_alphanumeric() && char != '_').next()
 }
 
 /// Returns the lines of `gate/baseline/sources.rs`'s table for a file or folder. An item reaches to the next one.
@@ -47,7 +47,7 @@ fn items(path: &str) -> String {
         // FNV-1a, because the standard library's hash may change between compilers.
         let hash = code.bytes().fold(0x811c_9dc5_u32, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193));
         let is_report = |word: &&str| word.starts_with("Coverage::") || word.starts_with("EngineEvent::");
-        let words = code.split(|it: char| !it.is_alphanumeric() && it != ':');
+        let words = code.split(|char: char| !char.is_alphanumeric() && char != ':');
         let reports = words.filter(is_report).filter(|_| path.starts_with("lease-core/src/engine/"));
         format!("{path}\t{name}\t{hash:08x}{}\n", reports.flat_map(|word| ["\t", word]).collect::<String>())
     };

@@ -535,7 +535,8 @@ impl<'a> Series<'a> {
         report.outcome
     }
 
-    /// Remembers the digest of a finished seed, whether it ends the campaign, and its single result if the user has asked for that.
+    /// Remembers the digest of a finished seed, whether it ends the campaign, and its single result if the user has
+    /// asked for that.
     fn add_run(&mut self, report: &RunReport, options: &CampaignOptions) {
         let outcome = &report.outcome;
         if report.is_whole_run() {

@@ -52,8 +52,8 @@ pub(crate) fn of(severity: Severity) -> &'static str {
     }
 }
 
-/// Returns the parts of a paragraph that stand out, each with its control sequence: the number and the time of a step, a
-/// command at the end, or commands in backticks. `wrapped` is the paragraph in lines, and the ranges are within that.
+/// Returns the parts of a paragraph that stand out, each with its control sequence: the number and the time of a step,
+/// a command at the end, or commands in backticks. `wrapped` is the paragraph in lines, and the ranges are within that.
 pub(crate) fn accents(paragraph: &str, wrapped: &str) -> Vec<(Range<usize>, &'static str)> {
     let head = &wrapped[..wrapped.find(|char| !matches!(char, '0'..='9' | ' ' | '.' | ':')).unwrap_or(0)];
     if let Some((step, _)) = head.rsplit_once("  ").filter(|(step, _)| step.contains(". ") && step.contains(':')) {

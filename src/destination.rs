@@ -44,9 +44,10 @@ fn take(path: &Path) -> Result<(), Misuse> {
     }
     let in_folder = || Some(folder_of(path).canonicalize().ok()?.join(path.file_name()?));
     let absolute = path.canonicalize().ok().or_else(in_folder).unwrap_or_else(|| path.to_owned());
-    match TAKEN.lock().unwrap_or_else(PoisonError::into_inner).insert(absolute) {
-        true => Ok(()),
-        false => Err(Misuse::new(format_args!("{}: expected one output with this name, found two", path.display()))),
+    if TAKEN.lock().unwrap_or_else(PoisonError::into_inner).insert(absolute) {
+        Ok(())
+    } else {
+        Err(Misuse::new(format_args!("{}: expected one output with this name, found two", path.display())))
     }
 }
 
@@ -91,9 +92,10 @@ impl Destination {
     /// is printed.
     pub(crate) fn new(path: &Path, content: Content<'_>, force: Force) -> Result<Destination, Misuse> {
         if is_standard_output(path) {
-            return match OUTPUT_IS_TAKEN.swap(true, Ordering::Relaxed) {
-                true => Err(Misuse::new("-: expected one option that writes to standard output, found several")),
-                false => Ok(Destination { path: path.to_owned(), target: PathBuf::new() }),
+            return if OUTPUT_IS_TAKEN.swap(true, Ordering::Relaxed) {
+                Err(Misuse::new("-: expected one option that writes to standard output, found several"))
+            } else {
+                Ok(Destination { path: path.to_owned(), target: PathBuf::new() })
             };
         }
         if path.is_dir() {

@@ -73,10 +73,7 @@ impl<W: Write> Write for Writer<W> {
 
 impl<W: Write> Write for InterruptibleOutput<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        match must_end() {
-            true => Err(io::Error::other("interrupted")),
-            false => self.0.write(bytes),
-        }
+        if must_end() { Err(io::Error::other("interrupted")) } else { self.0.write(bytes) }
     }
 
     fn flush(&mut self) -> io::Result<()> {

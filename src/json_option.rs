@@ -1,5 +1,5 @@
-//! `--json` of `doctor`, `explain` and `list`. Released calls have an input after it, as in `doctor --json DISK`, so its
-//! file is optional.
+//! `--json` of `doctor`, `explain` and `list`. Released calls have an input after it, as in `doctor --json DISK`, so
+//! its file is optional.
 
 use crate::arguments::Force;
 use crate::destination::{Content, Destination, is_standard_output};
@@ -40,8 +40,8 @@ impl JsonOption {
     }
 }
 
-/// Turns `--json NAME.json` into `--json=NAME.json`, which is the same for all other commands. For `doctor`, an existing
-/// file stays an input, unless it is an earlier output.
+/// Turns `--json NAME.json` into `--json=NAME.json`, which is the same for all other commands. For `doctor`, an
+/// existing file stays an input, unless it is an earlier output.
 pub(crate) fn join_file(words: &mut Vec<OsString>) {
     let Some(at) = words.iter().take_while(|word| *word != "--").position(|word| word == "--json") else { return };
     let Some(file) = words.get(at + 1).map(Path::new) else { return };

@@ -155,9 +155,10 @@ impl Progress {
         state.last = now;
         let line = progress_line(&state, self.unit, now);
         // If this cannot be written, the work continues without it.
-        let _ = match self.terminal {
-            true => write!(std::io::stderr(), "{ERASE_LINE}{}", text::wrap::cut(&(bar(&state) + &line), WIDTH)),
-            false => writeln!(std::io::stderr(), "{line}"),
+        let _ = if self.terminal {
+            write!(std::io::stderr(), "{ERASE_LINE}{}", text::wrap::cut(&(bar(&state) + &line), WIDTH))
+        } else {
+            writeln!(std::io::stderr(), "{line}")
         };
     }
 }

@@ -44,11 +44,12 @@ pub(crate) fn may_write(path: &Path) -> Result<(), Misuse> {
         let value = word.to_str().and_then(|word| word.split_once('=')).map(|(_, value)| PathBuf::from(value));
         [Some(PathBuf::from(word)), value]
     });
-    match is_in_use(path, words.flatten()) {
-        true => Err(Misuse::new(format_args!(
+    if is_in_use(path, words.flatten()) {
+        Err(Misuse::new(format_args!(
             "{}: expected a file of its own to write to, found one that this command also reads or writes",
             path.display()
-        ))),
-        false => Ok(()),
+        )))
+    } else {
+        Ok(())
     }
 }

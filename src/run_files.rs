@@ -128,13 +128,14 @@ impl RunFiles {
     /// Says why no trace was written, if the user has requested one and no result has any. A failed write has its own
     /// message.
     pub(crate) fn explain_missing(&self, judged: &[CheckResult], screen: &mut Screen) -> Result<(), Misuse> {
-        let lacks_trace = !matches!(self.traces, Target::None) && judged.iter().all(|it| it.trace.is_none());
-        let lacks_page = matches!(self.pages, Target::File(_)) && judged.iter().all(|it| it.page.is_none());
+        let lacks_trace = !matches!(self.traces, Target::None) && judged.iter().all(|result| result.trace.is_none());
+        let lacks_page = matches!(self.pages, Target::File(_)) && judged.iter().all(|result| result.page.is_none());
         if interrupt::interrupted() && (lacks_trace || lacks_page) {
             screen.explain_missing_file("No trace or page is written of a run that was interrupted.\n")
-        } else if lacks_trace && judged.iter().all(|it| it.seed.is_none()) {
+        } else if lacks_trace && judged.iter().all(|result| result.seed.is_none()) {
             screen.explain_missing_file(
-                "No trace is written, because no run failed. To record a run that does not fail, choose it with --seed.\n",
+                "No trace is written, because no run failed. To record a run that does not fail, choose it with \
+                 --seed.\n",
             )
         } else {
             Ok(())

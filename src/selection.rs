@@ -119,7 +119,9 @@ pub(crate) fn runnable(
     let mut all = Vec::new();
     for words in words.chunks(1).chain(words.is_empty().then_some(words)) {
         let is_group = words.iter().all(|word| Path::new(word).is_dir() && Scenario::named(word).is_none());
-        all.extend(scenarios(words, kind)?.into_iter().map(|it| (is_group.then(|| skip(&it)).flatten(), it)));
+        all.extend(
+            scenarios(words, kind)?.into_iter().map(|scenario| (is_group.then(|| skip(&scenario)).flatten(), scenario)),
+        );
     }
     let has_runnable = all.iter().any(|(skipped, _)| skipped.is_none());
     let (mut runnable, mut left_out) = (Vec::new(), Vec::new());
@@ -207,7 +209,9 @@ fn has_file_of_catalogue(scenario: &Scenario) -> bool {
 pub(crate) fn is_changed(scenario: &Scenario) -> bool {
     match seed_of_generated(&scenario.name).filter(|_| is_generated(scenario)) {
         Some(seed) => generated_like(scenario, seed).text != scenario.text,
-        None if is_sequence(scenario) => sequences::named(&scenario.name).is_some_and(|it| it.text != scenario.text),
+        None if is_sequence(scenario) => {
+            sequences::named(&scenario.name).is_some_and(|sequence| sequence.text != scenario.text)
+        }
         None => !scenario.is_in_catalogue() && has_file_of_catalogue(scenario),
     }
 }
@@ -215,7 +219,7 @@ pub(crate) fn is_changed(scenario: &Scenario) -> bool {
 /// Whether a scenario is a generated one, or their template.
 pub(crate) fn is_generated(scenario: &Scenario) -> bool {
     let has_such_a_name = seed_of_generated(&scenario.name).is_some()
-        || [generated_template(), generated_template_5()].iter().any(|it| it.name == scenario.name);
+        || [generated_template(), generated_template_5()].iter().any(|template| template.name == scenario.name);
     has_such_a_name && scenario.file == scenario.name && !Path::new(&scenario.file).is_file()
 }
 

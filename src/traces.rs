@@ -82,8 +82,8 @@ fn file_or_page(path: &Path) -> Result<Source, Misuse> {
 fn useless_page(source: &Source, page: &str) -> Misuse {
     let without_trace = |found: &str| {
         format!(
-            "expected a page with its trace, found {found}. leaselab scenario show prints its scenario, for the command \
-             on the page"
+            "expected a page with its trace, found {found}. leaselab scenario show prints its scenario, for the \
+             command on the page"
         )
     };
     let why = match kept::why_no_trace(page) {
@@ -192,7 +192,8 @@ fn repeat_with_real(file: &str, trace: Trace, real: Option<&Sanlock>) -> Result<
     Ok(repeated)
 }
 
-/// Returns the engine that `--sanlock` and `--profile` choose for the trace in a file. Fails if it cannot run the trace.
+/// Returns the engine that `--sanlock` and `--profile` choose for the trace in a file. Fails if it cannot run the
+/// trace.
 pub(crate) fn engine_under_test(
     path: &Path,
     trace: &Trace,
@@ -210,7 +211,7 @@ pub(crate) fn engine_under_test(
         }
         (None, None) => Ok(EngineUnderTest::Recorded),
         (None, Some(profile)) if !trace.scenario.can_run_under(profile) => {
-            let possible = trace.scenario.profiles().map(|it| it.id()).collect::<Vec<_>>().join(" or ");
+            let possible = trace.scenario.profiles().map(|other| other.id()).collect::<Vec<_>>().join(" or ");
             Err(Misuse::new(format_args!("--profile: expected {possible} for {file}, found {profile}")))
         }
         (None, Some(profile)) => Ok(EngineUnderTest::Profile(profile)),

@@ -33,8 +33,9 @@ pub(crate) fn may_hide_one(judged: &CheckResult, options: &CampaignOptions) -> b
 }
 
 /// Searches the violating seed of `judged` and then `seeds`, up to the first split brain, and adds the most harmful
-/// violation to `judged` if it is worse than all that this result has. A failure of leaselab's own checker is added, too.
-/// The search ends with `budget`, or after about `actions_max` actions of the engine. Returns how many of `seeds` were searched, or `None` if the search has found a split brain.
+/// violation to `judged` if it is worse than all that this result has. A failure of leaselab's own checker is added,
+/// too. The search ends with `budget`, or after about `actions_max` actions of the engine. Returns how many of `seeds`
+/// were searched, or `None` if the search has found a split brain.
 ///
 /// The exit status of released versions follows the first violation, so `standing` changes only for a scenario that
 /// names its profile.
@@ -67,9 +68,10 @@ pub(crate) fn search(
         if outcome.verdict.is_own_failure() {
             own_failure.get_or_insert_with(|| violated_property(outcome, 1));
         }
-        let found = match is_wrong {
-            true => worst_unexpected(report, subject.scenario.expected(subject.profile)),
-            false => report.worst_violation(),
+        let found = if is_wrong {
+            worst_unexpected(report, subject.scenario.expected(subject.profile))
+        } else {
+            report.worst_violation()
         };
         // The harm that a file forbids matters more to its author than any other rule, apart from a split brain.
         let is_forbidden_harm = rank == rule(Property::Up).rank && subject.scenario.limits_harm();
@@ -109,7 +111,10 @@ pub(crate) fn search(
             let mut plain = Case::new(subject.scenario, subject.profile, found.seed);
             options.prepare(&mut plain);
             let first = RunRequest::of(&plain).go_on(|_| interrupt::may_go_on()).verdict();
-            found.after = first.and_then(|it| it.property()).filter(|it| *it != found.property).map(str::to_owned);
+            found.after = first
+                .and_then(|verdict| verdict.property())
+                .filter(|property| *property != found.property)
+                .map(str::to_owned);
         }
         if subject.scenario.profile.is_some() && !expected.names(found.first_property()) {
             judged.standing = Expectation::Unexpected;

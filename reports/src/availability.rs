@@ -1,4 +1,5 @@
-//! The share of the VMs, volumes or leases of many runs that can work, over the time since the first of a run went down.
+//! The share of the VMs, volumes or leases of many runs that can work, over the time since the first of a run went
+//! down.
 
 use crate::account::Harm;
 use scenarios::Scenario;
@@ -20,9 +21,13 @@ impl Availability {
         let mut down = Vec::new();
         for run in runs {
             let downtimes = &run.details.downtimes;
-            let Some(first) = downtimes.iter().map(|it| it.from).min() else { continue };
+            let Some(first) = downtimes.iter().map(|downtime| downtime.from).min() else { continue };
             let seconds = |at: model::Instant| at.micros_since(first) as f64 / 1e6;
-            down.extend(downtimes.iter().map(|it| (seconds(it.from), it.is_over.then(|| seconds(it.to)))));
+            down.extend(
+                downtimes
+                    .iter()
+                    .map(|downtime| (seconds(downtime.from), downtime.is_over.then(|| seconds(downtime.to)))),
+            );
         }
         let kills = runs.iter().map(|run| run.details.kills.len()).sum();
         Availability { down, kills, things: runs.len() * counts.into_iter().find(|count| *count > 0).unwrap_or(1) }

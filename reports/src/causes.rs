@@ -22,10 +22,12 @@ pub fn markdown(analyses: &[Analysis], machines: bool, command: &str) -> String 
     let mut text = format!("# {title}\n\n");
     let _ = writeln!(text, "Generated, not written: by {}.\n", code(command));
     text += "\
-Each world is searched breadth-first for the nearest violation under the profile `sanlock_3_8_5`. Then the behaviour of\n\
+Each world is searched breadth-first for the nearest violation under the profile `sanlock_3_8_5`. Then the behaviour \
+of\n\
 `hardened` is looked for that closes it: the one with which the nearest violation is farthest away, or gone. If no\n\
 single behaviour does, pairs are tried, and then more. If each fixes a different path, they are applied one after the\n\
-other. With it taken the search begins again, until the world is complete, so that one finding does not hide the next:\n\
+other. With it taken the search begins again, until the world is complete, so that one finding does not hide the \
+next:\n\
 each finding below is one of a cluster in which all findings above it, of the same world, are closed.\n\
 All of it is within the fault model: no assumption is broken.\n\n";
     if machines {

@@ -195,34 +195,39 @@ pub fn document() -> String {
     let releases = Release::all();
     let [first, second, third] = releases.each_ref().map(|release| format!("{} ", release.version()));
     let table = |property: Property| {
-        let is_new = |finding: &&Finding| Scenario::named(&finding.scenario).is_some_and(|it| it.needs_sanlock_5());
+        let is_new =
+            |finding: &&Finding| Scenario::named(&finding.scenario).is_some_and(|scenario| scenario.needs_sanlock_5());
         let findings = releases[0].findings.iter().chain(releases[2].findings.iter().filter(is_new));
         let rows = findings.filter(|finding| finding.property == property.id()).map(|finding| {
             let (scenario, untried) =
                 (&finding.scenario, if is_new(&finding) { Conclusion::CannotRun.words() } else { "" });
-            let [a, b, c] =
-                releases.each_ref().map(|it| it.conclusion(scenario, property.id()).map_or(untried, Conclusion::words));
+            let [a, b, c] = releases
+                .each_ref()
+                .map(|release| release.conclusion(scenario, property.id()).map_or(untried, Conclusion::words));
             row(&[&Scenario::named(scenario).map_or_else(|| code(scenario), |known| starred(&known)), a, b, c])
         });
         heading(&["scenario ", &first, &second, &third]) + &rows.collect::<String>()
     };
     let mut text = format!(
         "### Two owners with real daemons\n\n\
-         A scenario with a star goes beyond the [fault model](../concepts/fault-model.md#the-fault-model), so its two owners are no bug of sanlock.\n\n\
+         A scenario with a star goes beyond the [fault model](../concepts/fault-model.md#the-fault-model), so its two \
+         owners are no bug of sanlock.\n\n\
          {}\n### Two hosts write to one volume\n\n\
-         In these scenarios of [shared LVM](../guides/shared-lvm.md), sanlock and wdmd are real, and lvmlockd is simulated.\n\
+         In these scenarios of [shared LVM](../guides/shared-lvm.md), sanlock and wdmd are real, and lvmlockd is \
+         simulated.\n\
          [Some were also tried on emulated hosts](lvm.md#what-ends-with-two-writers).\n\n{}",
         table(Property::Exclusion),
         table(Property::ActiveVolume)
     );
     let is_in_a_table =
-        |it: &&Finding| [Property::Exclusion, Property::ActiveVolume].iter().any(|p| p.id() == it.property);
+        |finding: &&Finding| [Property::Exclusion, Property::ActiveVolume].iter().any(|p| p.id() == finding.property);
     let others: Vec<_> = releases[0].findings.iter().filter(|finding| !is_in_a_table(finding)).collect();
     let unconfirmed: Vec<_> = others.iter().filter(|finding| finding.conclusion != Conclusion::Confirmed).collect();
     let (all, confirmed) = (others.len(), others.len() - unconfirmed.len());
     text += &format!(
         "\n### Other violations with real daemons\n\n\
-         The catalogue expects {all} violations of other rules, and sanlock {first}confirms {confirmed} of them. These are the rest:\n\n"
+         The catalogue expects {all} violations of other rules, and sanlock {first}confirms {confirmed} of them. These \
+         are the rest:\n\n"
     );
     for Finding { scenario, property, .. } in unconfirmed {
         text += &format!(

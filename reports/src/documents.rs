@@ -15,9 +15,11 @@ pub fn scenarios(scenarios: &[Scenario], worlds: &[Scenario]) -> String {
     };
     format!(
         "## Scenarios of leases\n\n\
-         These scenarios have hosts and programs that use leases, and no VMs. `leaselab simulate NAME` runs one.\n\n{}\n\
+         These scenarios have hosts and programs that use leases, and no VMs. `leaselab simulate NAME` runs one.\n\n\
+         {}\n\
          ## Worlds\n\n\
-         A world is a cluster so small that model checking can search all its states. `leaselab check NAME` searches one.\n\n{}",
+         A world is a cluster so small that model checking can search all its states. `leaselab check NAME` searches \
+         one.\n\n{}",
         table("scenario ", &mut scenarios.iter().filter(|scenario| scenario.vms.is_empty())),
         table("world ", &mut worlds.iter()),
     )
@@ -42,12 +44,17 @@ const KINDS_OF_BUGS: [(char, &str, &str); 3] = [
 pub fn bugs(scenarios: &[Scenario]) -> String {
     let mut text = String::from(
         "## Known bugs\n\n\
-         Many scenarios were written for a bug that a lease manager once had. Such a scenario creates the circumstances in which\n\
-         the bug would occur. That does not mean that sanlock 3.8.5 has the bug: a violation that the scenario expects may have\n\
-         another cause. Nor need the scenario catch the bug in an engine that has it. Mutants such as `B01a` put a bug back into the\n\
+         Many scenarios were written for a bug that a lease manager once had. Such a scenario creates the \
+         circumstances in which\n\
+         the bug would occur. That does not mean that sanlock 3.8.5 has the bug: a violation that the scenario expects \
+         may have\n\
+         another cause. Nor need the scenario catch the bug in an engine that has it. Mutants such as `B01a` put a bug \
+         back into the\n\
          engine, to measure that.\n\n\
-         The last column says whether the bug was [put back into a real sanlock](../internals/comparison.md#old-bugs-of-sanlock),\n\
-         and what `gate --sanlock` says of that build. The source of each such build was changed by a language model.\n",
+         The last column says whether the bug was \
+         [put back into a real sanlock](../internals/comparison.md#old-bugs-of-sanlock),\n\
+         and what `gate --sanlock` says of that build. The source of each such build was changed by a language \
+         model.\n",
     );
     for (letter, title, meaning) in KINDS_OF_BUGS {
         text += &format!(
@@ -72,7 +79,8 @@ pub fn bugs(scenarios: &[Scenario]) -> String {
 pub fn capabilities(scenarios: &[Scenario]) -> String {
     let mut text = String::from(
         "## Capabilities\n\n\
-         A capability is something that a simulator must be able to do to find the known bugs. leaselab derives what a scenario uses\n\
+         A capability is something that a simulator must be able to do to find the known bugs. leaselab derives what a \
+         scenario uses\n\
          from its faults, events and hosts, and what a world uses from its `[check]` table.\n\n",
     );
     text += &heading(&["", "capability ", "faults ", "scenarios and worlds "]);
@@ -102,11 +110,14 @@ const SEEDS: u64 = 100;
 pub fn virtual_machines(scenarios: &[Scenario]) -> String {
     let mut text = format!(
         "## Scenarios with VMs\n\n\
-         This table shows how long a VM is down after each failure, with leases and without, in {SEEDS} seeds of each scenario.\n\n\
-         * *Back after* is the time from the moment in which the old copy can no longer work to the start of the next copy. The boot of\n  \
+         This table shows how long a VM is down after each failure, with leases and without, in {SEEDS} seeds of each \
+         scenario.\n\n\
+         * *Back after* is the time from the moment in which the old copy can no longer work to the start of the next \
+         copy. The boot of\n  \
            the guest comes on top.\n\
          * *No outage* means that the VM runs on, or that a person has stopped it.\n\
-         * A rule in bold is violated in some seeds. I-ONE: two copies write to one disk. I-IMAGE: a copy goes on with outdated\n  \
+         * A rule in bold is violated in some seeds. I-ONE: two copies write to one disk. I-IMAGE: a copy goes on with \
+         outdated\n  \
            memory.\n\n",
     );
     text += &heading(&["scenario ", "with leases (3.8.5) ", "with leases (hardened) ", "without leases "]);

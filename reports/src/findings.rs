@@ -1,7 +1,7 @@
 //! The findings that give a lease two owners or a volume two writers, each with its conditions and its evidence.
 //!
-//! `findings/table.rs` alone states them, and `findings/documents.rs` writes them into the manual. What the real sanlock
-//! did in the sandbox comes from the records of [`crate::confirmed`].
+//! `findings/table.rs` alone states them, and `findings/documents.rs` writes them into the manual. What the real
+//! sanlock did in the sandbox comes from the records of [`crate::confirmed`].
 
 mod conditions;
 mod documents;

@@ -41,8 +41,8 @@ struct HarmTo {
 /// What two writers of a shared volume mean, and what to do.
 #[doc(hidden)]
 pub const OF_SHARED_WRITERS: &str = "Shared mode allows that, so the locks do not protect such a volume. That is right \
-    for a cluster file system, but it destroys the disk of a VM. For such a disk, put vm_disk = true into its [[volume]]: \
-    two writers then fail the run.";
+    for a cluster file system, but it destroys the disk of a VM. For such a disk, put vm_disk = true into its \
+    [[volume]]: two writers then fail the run.";
 
 fn is_zero(count: &u64) -> bool {
     *count == 0

@@ -53,8 +53,8 @@ struct Entry<'a> {
 }
 
 impl Entry<'_> {
-    /// Moves the missing faults of a search to their own key. Programs rely on it that `not_exercised` is empty where it
-    /// does not affect the verdict.
+    /// Moves the missing faults of a search to their own key. Programs rely on it that `not_exercised` is empty where
+    /// it does not affect the verdict.
     fn new(judged: &CheckResult) -> Entry<'_> {
         let never_happened = judged.searched.as_ref().map(|_| judged.not_exercised.clone());
         let mut result = WithOldKeys::new(judged);

@@ -23,7 +23,7 @@ pub fn results_with(judged: &[CheckResult], accounts: &[Option<String>], tested:
     xml += &format!("<testsuites name=\"leaselab\" {sums}>\n  <testsuite name=\"leaselab\" {sums}>\n");
     for (index, judged) in judged.iter().enumerate() {
         let account = accounts.get(index).and_then(Option::as_deref);
-        let warnings = TestedIn::find(tested, judged).map_or(&[][..], |it| &it.warnings);
+        let warnings = TestedIn::find(tested, judged).map_or(&[][..], |tested_in| &tested_in.warnings);
         write_test_case(&mut xml, judged, account, warnings).expect("a String takes everything");
     }
     xml += "  </testsuite>\n</testsuites>\n";
@@ -46,7 +46,7 @@ fn write_test_case(
         Expectation::Undecided => Some("error"),
     };
     // A campaign that ends at its first violation says little about the share of such seeds, which `why` states.
-    let described = judged.violations.iter().find(|it| Some(&it.property) == judged.property.as_ref());
+    let described = judged.violations.iter().find(|violation| Some(&violation.property) == judged.property.as_ref());
     let why = match described.filter(|_| judged.has_stopped_at_violation() && element.is_some()) {
         Some(violation) => &format!("{}; {}", violation.what, explanation(judged)),
         None => &judged.why,

@@ -86,9 +86,10 @@ impl Merged {
             let scenario = Scenario::parse(&story.name, &story.file, &story.text).map_err(|error| error.to_string())?;
             let profile = parts[0].results[index].profile.parse::<ProfileName>().map_err(|error| error.to_string())?;
             let finished = FinishedSeeds::new(&story.name, parts.iter().map(|part| part.finished_seeds(index)));
-            let is_complete = match is_open_ended {
-                true => !finished.ranges.is_empty(),
-                false => parts.iter().all(|part| part.finished_seeds(index) == part.assigned_seeds()),
+            let is_complete = if is_open_ended {
+                !finished.ranges.is_empty()
+            } else {
+                parts.iter().all(|part| part.finished_seeds(index) == part.assigned_seeds())
             };
             let extent = if is_complete { Extent::Complete } else { Extent::Cut("the budget was spent") };
             let mut judged = merge_scenario((&scenario, profile), extent, &parts, index);
@@ -96,7 +97,8 @@ impl Merged {
             for part in parts.iter().filter_map(|part| TestedIn::find(&part.scope.tested, &judged)) {
                 tested.merge(&part.tested);
             }
-            if scope.options.as_ref().is_none_or(|options| options.wanted().is_none_or(|it| it == Property::Up)) {
+            if scope.options.as_ref().is_none_or(|options| options.wanted().is_none_or(|wanted| wanted == Property::Up))
+            {
                 judged = judged.doubted(&scenario, &tested);
             }
             scope.tested.extend(TestedIn::new(&judged, &scenario, &tested));
@@ -109,8 +111,12 @@ impl Merged {
             let judged = &results[index];
             let of_parts = parts.iter().map(|part| HarmIn::find(&part.scope.harm, judged));
             let harm = of_parts.fold(HarmIn::default(), |sum, part| sum.merged(&part));
-            scope.harm.extend(harm.has_runs().then(|| harm.of(judged)));
-            scope.finished.extend(has_budget.then_some(finished));
+            if harm.has_runs() {
+                scope.harm.push(harm.of(judged));
+            }
+            if has_budget {
+                scope.finished.push(finished);
+            }
         }
         Ok(Merged { results, subjects, scope })
     }
@@ -203,14 +209,16 @@ impl PartFile<'_> {
         let has_all_scenarios = self.results.iter().map(|part| &part.scenario).eq(names);
         let mut counted = (0..self.results.len()).map(|index| self.finished_seeds(index));
         if self.scope.finished.is_empty() {
-            let expected = match self.scope.options.as_ref().is_some_and(|options| options.open_ended) {
-                true => "a part that has spent its budget".to_owned(),
-                false => format!("{} seeds of each scenario", assigned.end - assigned.start),
+            let expected = if self.scope.options.as_ref().is_some_and(|options| options.open_ended) {
+                "a part that has spent its budget".to_owned()
+            } else {
+                format!("{} seeds of each scenario", assigned.end - assigned.start)
             };
             let is_whole = has_all_scenarios && counted.all(|seeds| seeds == assigned);
-            return is_whole
-                .then_some(())
-                .ok_or_else(|| format!("{file}: expected {expected}, found a part that was cut"));
+            if is_whole {
+                return Ok(());
+            }
+            return Err(format!("{file}: expected {expected}, found a part that was cut"));
         }
         let is_within = counted.clone().all(|seeds| seeds.end <= assigned.end);
         let counted = self.results.iter().zip(counted).map(|(part, seeds)| FinishedSeeds::new(&part.scenario, [seeds]));

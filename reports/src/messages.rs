@@ -7,7 +7,8 @@ use explain::sections::{Described, sections};
 /// So many patterns of a message are shown.
 const PATTERNS: usize = 4;
 
-/// Returns the sections of `docs/reference/messages.md`: tables of the messages and result codes that `leaselab explain` knows.
+/// Returns the sections of `docs/reference/messages.md`: tables of the messages and result codes that
+/// `leaselab explain` knows.
 pub fn messages() -> String {
     let mut text = String::new();
     for (title, entries) in sections() {

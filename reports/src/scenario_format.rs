@@ -155,7 +155,8 @@ fn tolerant() -> String {
     let ignores = |verb: &&Verb| verb.tolerated().any(|key| verb.rows().all(|used| used != key));
     let names = codes(verbs().iter().filter(ignores).map(|verb| verb.name));
     format!(
-        "These verbs accept `process`, `lockspace` and `resource`, and ignore those that their row does not list:\n{names}.\n"
+        "These verbs accept `process`, `lockspace` and `resource`, and ignore those that their row does not list:\n\
+         {names}.\n"
     )
 }
 
@@ -167,9 +168,12 @@ fn timers() -> String {
 
 fn value(kind: Kind) -> String {
     // The bounds that only prevent an overflow are powers of two.
-    let number = |number: u64| match number > u64::from(u32::MAX) && number.is_power_of_two() {
-        true => format!("2^{}", number.ilog2()),
-        false => grouped(number),
+    let number = |number: u64| {
+        if number > u64::from(u32::MAX) && number.is_power_of_two() {
+            format!("2^{}", number.ilog2())
+        } else {
+            grouped(number)
+        }
     };
     let span = |low, high| match (low, high) {
         (0, OPEN) => "a whole number".to_owned(),
@@ -208,13 +212,17 @@ fn usual(missing: Missing) -> String {
 
 /// Writes a range of microseconds as a scenario file does.
 fn durations(range: Range) -> String {
-    let one = |micros: u64| match micros.is_multiple_of(1_000_000) {
-        true => format!("{}s", micros / 1_000_000),
-        false => format!("{}ms", micros / 1_000),
+    let one = |micros: u64| {
+        if micros.is_multiple_of(1_000_000) {
+            format!("{}s", micros / 1_000_000)
+        } else {
+            format!("{}ms", micros / 1_000)
+        }
     };
-    match range.low == range.high {
-        true => format!("`\"{}\"`", one(range.low)),
-        false => format!("`\"{}..{}\"`", one(range.low), one(range.high)),
+    if range.low == range.high {
+        format!("`\"{}\"`", one(range.low))
+    } else {
+        format!("`\"{}..{}\"`", one(range.low), one(range.high))
     }
 }
 

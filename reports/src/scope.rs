@@ -31,8 +31,8 @@ pub struct Scope {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub self_tests: Option<usize>,
-    /// The stuck states of all searches, if the user has asked for them. Only parts of campaigns are read again, and they
-    /// have none.
+    /// The stuck states of all searches, if the user has asked for them. Only parts of campaigns are read again, and
+    /// they have none.
     #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
     pub stuck: Vec<Stuck>,
     /// What each search has covered.

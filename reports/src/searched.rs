@@ -140,7 +140,8 @@ impl Search<'_> {
             (None, SearchExtent::ToItsEnd, _) => match other_in_file {
                 Some(other_in_file) => {
                     let why = format!(
-                        "complete, but expected {other_in_file} unique states, found {states}; if that is intended, set unique = {states} in its file"
+                        "complete, but expected {other_in_file} unique states, found {states}; if that is intended, \
+                         set unique = {states} in its file"
                     );
                     (CampaignVerdict::Holds, Expectation::Unexpected, why)
                 }

@@ -28,9 +28,11 @@ pub fn markdown(analyses: &[SeedAnalysis], command: &str) -> String {
     let _ = writeln!(text, "Generated, not written: by {}.\n", code(command));
     text += "\
 The seeds of each scenario are run under the profile `sanlock_3_8_5`, with all faults. The first violation is shrunk.\n\
-A behaviour of `hardened` closes it if it does not come about any more with that behaviour taken; of several, the one is\n\
+A behaviour of `hardened` closes it if it does not come about any more with that behaviour taken; of several, the one \
+is\n\
 taken that leaves the fewest of the next seeds violated in the same way. Then the seeds are run again, until none is\n\
-violated, so that one finding does not hide the next. In the end each behaviour is left out alone: the last column says\n\
+violated, so that one finding does not hide the next. In the end each behaviour is left out alone: the last column \
+says\n\
 how many seeds are violated then, so that none stands here that closes nothing.\n\n";
     // One row for each violation. Only the first row of a scenario has its name.
     text += &heading(&["scenario ", "finding ", "seed", "closed by ", "without it alone "]);

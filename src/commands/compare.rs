@@ -44,9 +44,9 @@ pub(crate) struct Arguments {
     force: Force,
 }
 
-/// Runs `leaselab compare-daemon`: holds one random conversation for each seed with both daemons, prints where they differ,
-/// and writes the JSON file if requested. Returns the exit status: 1 for a difference without a known reason, 3 after
-/// an interrupt, otherwise 0.
+/// Runs `leaselab compare-daemon`: holds one random conversation for each seed with both daemons, prints where they
+/// differ, and writes the JSON file if requested. Returns the exit status: 1 for a difference without a known reason, 3
+/// after an interrupt, otherwise 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let file = Destination::of(arguments.json.as_deref(), Content::Json, arguments.force)?;
     arguments.real.expect_one("to compare with")?;

@@ -30,7 +30,8 @@ use std::path::{Path, PathBuf};
 
 #[derive(Args, Debug)]
 #[command(
-    after_help = "Exit status: 0 confirmed, 1 refuted, 2 misuse, 3 not reproduced. With --cluster: 0 the simulator agrees, 1 it differs, 3 undecided."
+    after_help = "Exit status: 0 confirmed, 1 refuted, 2 misuse, 3 not reproduced. With --cluster: 0 the simulator \
+        agrees, 1 it differs, 3 undecided."
 )]
 pub(crate) struct Arguments {
     /// Traces, scenario files, folders or names of the catalogue; by default all scenarios of the catalogue that
@@ -219,7 +220,9 @@ fn runs_to_confirm(
         let expected = scenario.expected(scenario.sanlock_profile()).witnesses().iter().map(|one| Some(one.property));
         match (arguments.all, arguments.subjects.is_empty()) {
             (true, _) => expected.collect::<Vec<_>>(),
-            (false, true) => expected.filter(|it| *it == arguments.property.or(Some(Property::Exclusion))).collect(),
+            (false, true) => {
+                expected.filter(|property| *property == arguments.property.or(Some(Property::Exclusion))).collect()
+            }
             (false, false) => vec![arguments.property],
         }
     };

@@ -488,7 +488,8 @@ fn summary_and_status(rows: &[Row], is_interrupted: bool) -> (String, u8) {
     let survive = built - caught;
     let missing = rows.len() - built;
     let summary = format!(
-        "{caught} of {built} mutants are caught; {survive} survive, {open} of them without a reason; {missing} are not built"
+        "{caught} of {built} mutants are caught; {survive} survive, {open} of them without a reason; {missing} are not \
+         built"
     );
     // If nothing at all is caught, the checks do not work, whatever the reasons say.
     let has_failed = open > 0 || built > 0 && caught == 0;

@@ -40,10 +40,10 @@ pub(crate) enum Arguments {
 
 #[derive(Args, Debug)]
 #[command(
-    after_help = "File types are detected from their content: output of `sanlock client status`, `host_status` and `renewal`, \
-    sanlock.log, vdsm.log, the journal, or output of `virsh dumpxml`. For shared LVM also output of `lvmlockctl -i`, \
-    `lvs -o lv_name,lv_uuid`, `vgs -o vg_name,vg_lock_args` and `sanlock direct dump` of the lock volume.\n\nExit status: 0 done, 2 misuse, 3 a disk has an \
-    unknown format."
+    after_help = "File types are detected from their content: output of `sanlock client status`, `host_status` and \
+    `renewal`, sanlock.log, vdsm.log, the journal, or output of `virsh dumpxml`. For shared LVM also output of \
+    `lvmlockctl -i`, `lvs -o lv_name,lv_uuid`, `vgs -o vg_name,vg_lock_args` and `sanlock direct dump` of the lock \
+    volume.\n\nExit status: 0 done, 2 misuse, 3 a disk has an unknown format."
 )]
 pub(crate) struct Import {
     /// Files, or folders of them. HOST=FILE says from which host a file is; otherwise the part of its name before the

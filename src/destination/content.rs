@@ -118,7 +118,7 @@ impl Content<'_> {
             }
             Content::Json => {
                 let names_format =
-                    ["\"format\": \"leaselab-", "\"format\":\"leaselab-"].iter().any(|it| text.contains(it));
+                    ["\"format\": \"leaselab-", "\"format\":\"leaselab-"].iter().any(|marker| text.contains(marker));
                 // The answers of `tune` and `doctor` name no format.
                 text.starts_with('{')
                     && (names_format || has_key("vm_lease_indices") || has_key("recommended") && has_key("io_timeout"))
@@ -134,7 +134,9 @@ impl Content<'_> {
             Content::GateReport => text
                 .lines()
                 .any(|line| line.split_whitespace().take(4).eq(["scenario", "profile", "verdict", "expected"])),
-            Content::ShrunkScenario => text.lines().take_while(is_comment).any(|it| it.starts_with("# Shrunk from ")),
+            Content::ShrunkScenario => {
+                text.lines().take_while(is_comment).any(|line| line.starts_with("# Shrunk from "))
+            }
             Content::Image(_) | Content::Other => false,
         }
     }

@@ -50,10 +50,15 @@ pub(crate) fn script(shell: Shell, program: Command) -> String {
 /// Lists the values of the options whose parsers accept many spellings, and so list none. For zsh, a scenario gets the
 /// name of its command as a placeholder. `path` has the words after `leaselab`.
 fn with_values(command: Command, path: &str, shell: Shell) -> Command {
-    let placeholder = WITH_SCENARIOS.iter().find(|it| it.0 == path && shell == Shell::Zsh).map(|it| last_word(it.0));
+    let placeholder =
+        WITH_SCENARIOS.iter().find(|entry| entry.0 == path && shell == Shell::Zsh).map(|entry| last_word(entry.0));
     let command = command.mut_args(|option| match (option.get_long(), placeholder) {
-        (Some("profile"), _) => option.value_parser(ProfileName::EVERY.iter().map(|it| it.id()).collect::<Vec<_>>()),
-        (Some("property"), _) => option.value_parser(Property::ALL.iter().map(|it| it.id()).collect::<Vec<_>>()),
+        (Some("profile"), _) => {
+            option.value_parser(ProfileName::EVERY.iter().map(|profile| profile.id()).collect::<Vec<_>>())
+        }
+        (Some("property"), _) => {
+            option.value_parser(Property::ALL.iter().map(|property| property.id()).collect::<Vec<_>>())
+        }
         (None, Some(placeholder)) if option.is_positional() => option.value_parser([placeholder]),
         // With any other hint, clap's script for bash splits the names of files at blanks.
         (Some(_), _) if option.get_value_hint() == ValueHint::AnyPath => option.value_hint(ValueHint::FilePath),
@@ -72,7 +77,9 @@ fn last_word(path: &str) -> &str {
 /// Returns the branch of `completions.bash` for one command.
 fn bash_case(program: &Command, path: &str, names: &str) -> String {
     let command = path.split(' ').fold(program, |outer, word| outer.find_subcommand(word).expect("it is defined"));
-    let spellings = |it: &Arg| [it.get_long().map(|it| format!("--{it}")), it.get_short().map(|it| format!("-{it}"))];
+    let spellings = |option: &Arg| {
+        [option.get_long().map(|long| format!("--{long}")), option.get_short().map(|short| format!("-{short}"))]
+    };
     let with_value = command.get_opts().flat_map(spellings).flatten().collect::<Vec<_>>().join(" ");
     format!("        '{path} '*) with_value='{with_value}' names='{names}' ;;\n")
 }

@@ -1,8 +1,8 @@
 //! The frame, the look and the parts that all pages share. A page is one file: it needs no network, and a script only
 //! for stepping, copying and filtering.
 //!
-//! Markup is built with [`html!`](crate::html!), which escapes each argument that is not markup itself. So a name from a user's file
-//! stays text, wherever it is put.
+//! Markup is built with [`html!`](crate::html!), which escapes each argument that is not markup itself. So a name from
+//! a user's file stays text, wherever it is put.
 //!
 //! ```
 //! let name = text::html!("<b>{}</b>", "<db>");
@@ -54,7 +54,8 @@ impl<T: Display + ?Sized> Content for T {
     }
 }
 
-/// Like `format!`, but escapes the arguments. The template cannot capture variables, because these would not be escaped.
+/// Like `format!`, but escapes the arguments. The template cannot capture variables, because these would not be
+/// escaped.
 #[macro_export]
 macro_rules! html {
     ($template:literal $(, $argument:expr)* $(,)?) => {
@@ -133,7 +134,8 @@ impl Document<'_> {
         );
         let lead = self.lead.iter().map(|text| html!("<p class=lead>{}</p>\n", text)).collect::<Html>();
         let header = html!(
-            "<p class=kind><b>leaselab</b> <span>{}</span> <span>{}</span></p>\n<p class=status>{} {}</p>\n<h1>{}</h1>\n{}",
+            "<p class=kind><b>leaselab</b> <span>{}</span> <span>{}</span></p>\n<p class=status>{} {}</p>\n\
+             <h1>{}</h1>\n{}",
             self.about[0],
             self.about[1],
             self.tone.symbol(),
@@ -178,9 +180,12 @@ pub fn with_code(text: &str) -> Html {
 
 /// Returns a link to a file in the same folder. The name of the file is percent-encoded.
 pub fn link(file: &str, text: &str) -> Html {
-    let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
+    let encode = |byte: u8| {
+        if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
+            char::from(byte).to_string()
+        } else {
+            format!("%{byte:02X}")
+        }
     };
     html!("<a href=\"{}\">{}</a>", file.bytes().map(encode).collect::<String>(), text)
 }

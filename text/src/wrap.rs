@@ -41,8 +41,8 @@ pub fn lines(text: &str, columns: usize) -> String {
     text.lines().map(break_line).collect()
 }
 
-/// Returns where the command begins that ends a line: at the line's first word, or after a colon. `None` if the line has
-/// no command, or only mentions one within a sentence.
+/// Returns where the command begins that ends a line: at the line's first word, or after a colon. `None` if the line
+/// has no command, or only mentions one within a sentence.
 pub fn command_start(line: &str) -> Option<usize> {
     let after_colons = line.match_indices(": ").map(|(at, _)| at + 2);
     let is_command = |rest: &str| {

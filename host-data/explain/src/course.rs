@@ -136,7 +136,8 @@ pub(crate) struct Course {
 }
 
 impl Course {
-    /// Whether a message is the first sign of a boot: the kernel's first line, or a start of sanlock with another uptime.
+    /// Whether a message is the first sign of a boot: the kernel's first line, or a start of sanlock with another
+    /// uptime.
     pub(crate) fn is_boot(&self, head: &Head, hit: &Hit) -> bool {
         if hit.entry.id == "host-booted" {
             return true;
@@ -271,7 +272,8 @@ fn short(host: Option<&str>) -> &str {
 }
 
 impl Courses {
-    /// Returns the name under which a host has logged before. Early in a boot, it may lack its domain or its whole name.
+    /// Returns the name under which a host has logged before. Early in a boot, it may lack its domain or its whole
+    /// name.
     pub(crate) fn usual_name(&self, host: Option<&str>) -> Option<String> {
         let mut named = self.0.iter().filter(|(name, _)| !["", "localhost"].contains(&name.as_str()));
         let only = named.next().filter(|_| named.next().is_none()).map(|(_, known)| known);

@@ -85,7 +85,8 @@ pub(crate) fn nearest_titles(line: &Line) -> impl Iterator<Item = &'static str> 
     let least = if is_asked(line) { 1 } else { 2 };
     let mut near = Vec::new();
     for (entry, phrases) in topics() {
-        let is_known = |word: &&&str| phrases.iter().flat_map(|it| it.split(' ')).any(|stems| is_one_of(word, stems));
+        let is_known =
+            |word: &&&str| phrases.iter().flat_map(|phrase| phrase.split(' ')).any(|stems| is_one_of(word, stems));
         near.push((words.iter().filter(is_known).count(), entry.title));
     }
     near.sort_by_key(|(known, _)| std::cmp::Reverse(*known));
@@ -99,7 +100,10 @@ pub fn search<'a>(question: &str, texts: impl Iterator<Item = (&'a str, &'a str)
     let words = line.all_small().filter(|word| !is_filler(word) && !is_one_of(word, "happen")).collect::<BTreeSet<_>>();
     let count = |text: &str| {
         let text = Line::new(&text.replace('-', " "));
-        words.iter().filter(|word| text.all_small().any(|it| is_one_of(it, word) || is_one_of(word, it))).count()
+        words
+            .iter()
+            .filter(|word| text.all_small().any(|written| is_one_of(written, word) || is_one_of(word, written)))
+            .count()
     };
     let mut found = texts.map(|(name, text)| (count(&format!("{name} {text}")), count(name), name)).collect::<Vec<_>>();
     found.retain(|(in_all, ..)| 2 * in_all > words.len());

@@ -292,7 +292,7 @@ fn hit_of_match(line: &Line, chosen: &Match, others: &[Match], table: &[&'static
         && !["vdsm-leases-lost", "exception-no-hosts"].contains(&entry.id);
     let code = code_of(chosen).or_else(|| others.iter().filter(|_| may_borrow_code).find_map(code_of));
     let is_value =
-        |word: usize| chosen.values.iter().any(|(_, value)| value.split(' ').any(|it| it == line.small(word)));
+        |word: usize| chosen.values.iter().any(|(_, value)| value.split(' ').any(|part| part == line.small(word)));
     let fixed_code =
         chosen.words.clone().filter(|word| !is_value(*word)).find_map(|word| ending::code_at(line, word, false));
     Hit {

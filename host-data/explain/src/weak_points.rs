@@ -58,7 +58,8 @@ pub struct Setup {
 }
 
 impl Setup {
-    /// Returns the setup with these facts, and with what follows from them: sanlock 3 has only classic leases that expire.
+    /// Returns the setup with these facts, and with what follows from them: sanlock 3 has only classic leases that
+    /// expire.
     pub fn new(release: Option<Release>, caw: Option<bool>, timeout: Option<bool>) -> Setup {
         match release {
             Some(Release::Sanlock3) => Setup { release, caw: Some(false), timeout: Some(true) },

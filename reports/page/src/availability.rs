@@ -18,8 +18,9 @@ pub fn plot(things: &str, note: &str, curves: &[(&str, Availability)]) -> Html {
     let lanes = curves.iter().map(|(settings, curve)| lane(settings, curve, window));
     html!(
         "<figure><figcaption><h2>The share of the {} that can work</h2><p class=key>Seconds after the first went down. \
-         Each lane reaches from 0 to 100 %. {}</p></figcaption>{}<p class='key below'><span><i class='sw first'></i>can \
-         work</span> <span><i class='sw gone'></i>down, or waiting for the storage</span></p></figure>\n",
+         Each lane reaches from 0 to 100 %. {}</p></figcaption>{}<p class='key below'>\
+         <span><i class='sw first'></i>can work</span> \
+         <span><i class='sw gone'></i>down, or waiting for the storage</span></p></figure>\n",
         things,
         note,
         window.frame("above", 0.0, |at| format!("{at} s"), lanes.collect())

@@ -320,7 +320,8 @@ impl ChecksPage<'_> {
         });
         html!(
             "<section class='long noprint'><h2>All results</h2><p class=find><label for=find>Find a scenario</label> \
-             <input id=find type=search autocomplete=off> <span id=found class=small role=status></span></p>\n{}{}</section>\n",
+             <input id=find type=search autocomplete=off> <span id=found class=small role=status></span></p>\n\
+             {}{}</section>\n",
             table("checks", &[&["Scenario"], &profiles[..]].concat(), rows),
             self.glossary()
         )

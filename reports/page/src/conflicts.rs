@@ -24,11 +24,11 @@ impl Conflicts {
     /// Follows an event, and returns the conflicts that end with it.
     pub(crate) fn event(&mut self, at: u64, event: &Event, setup: &Setup) -> Vec<Conflict> {
         let mut ended = Vec::new();
-        for Change { it, .. } in self.holders.follow(Instant(at), event, setup) {
-            if it.is_shown(setup) && self.holders.is_contested(it) {
-                self.contested.entry(it).or_insert(at);
+        for Change { it: protected, .. } in self.holders.follow(Instant(at), event, setup) {
+            if protected.is_shown(setup) && self.holders.is_contested(protected) {
+                self.contested.entry(protected).or_insert(at);
             } else {
-                ended.extend(self.contested.remove(&it).map(|since| (since, at, describe(it, setup))));
+                ended.extend(self.contested.remove(&protected).map(|since| (since, at, describe(protected, setup))));
             }
         }
         ended
@@ -38,16 +38,16 @@ impl Conflicts {
     /// end in the moment in which it begins.
     pub(crate) fn finish(&mut self, end: u64, setup: &Setup) -> Vec<Conflict> {
         let open = std::mem::take(&mut self.contested).into_iter();
-        open.map(|(it, since)| (since, end.max(since + 1), describe(it, setup))).collect()
+        open.map(|(protected, since)| (since, end.max(since + 1), describe(protected, setup))).collect()
     }
 }
 
-fn describe(it: Protected, setup: &Setup) -> String {
-    match it {
+fn describe(protected: Protected, setup: &Setup) -> String {
+    match protected {
         Protected::Lease(lease) => format!("more than one host can use {}", setup.resource(lease).name),
         Protected::Volume(lock) => {
             format!("{} is open on more than one host", reports::account::Names(setup).guarded(lock))
         }
-        _ => format!("{} runs on more than one host", it.name(setup)),
+        _ => format!("{} runs on more than one host", protected.name(setup)),
     }
 }

@@ -24,8 +24,10 @@ pub(crate) fn name(case: &Case<'_>) -> String {
 /// Returns the section that explains the names of the engines. `real` is the version of the real sanlock, if that has
 /// run. `profiles` are those of the page. If none is a release of sanlock, the section explains `sanlock_3_8_5`.
 pub(crate) fn section(real: Option<&str>, profiles: &[ProfileName]) -> Html {
-    let mut releases =
-        ProfileName::EVERY.iter().filter(|it| it.is_sanlock() && profiles.contains(it)).collect::<Vec<_>>();
+    let mut releases = ProfileName::EVERY
+        .iter()
+        .filter(|profile| profile.is_sanlock() && profiles.contains(profile))
+        .collect::<Vec<_>>();
     if releases.is_empty() {
         releases.push(&ProfileName::Sanlock385);
     }
@@ -44,7 +46,7 @@ pub(crate) fn section(real: Option<&str>, profiles: &[ProfileName]) -> Html {
         };
         html!("<dt>{}</dt> <dd>{}</dd>\n", *profile, sanlock)
     });
-    let hardened = profiles.iter().find(|it| **it == ProfileName::Hardened).map(|profile| {
+    let hardened = profiles.iter().find(|profile| **profile == ProfileName::Hardened).map(|profile| {
         html!("<dt>{}</dt> <dd>The protocol of sanlock with all known weak points fixed. {}</dd>", *profile, HARDENED)
     });
     let terms = html!("<dl class=terms>{}</dl>", releases.chain(hardened).collect::<Html>());

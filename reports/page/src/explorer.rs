@@ -75,14 +75,15 @@ impl Explorer<'_> {
         let content = match (self.engine, real) {
             (Some(_), _) => html!("<div></div>"),
             (None, Some(version)) => html!(
-                "<p>The real sanlock {} cannot run in a browser. To change the scenario, save it as a file and run it with \
-                 <code>leaselab simulate FILE --sanlock PATH</code>.</p>",
+                "<p>The real sanlock {} cannot run in a browser. To change the scenario, save it as a file and run it \
+                 with <code>leaselab simulate FILE --sanlock PATH</code>.</p>",
                 version
             ),
             (None, None) => html!(
                 "<p>This page cannot edit the scenario or run it again: the leaselab that wrote it lacked the file \
-                 <code>leaselab-engine.b64</code>, the page&rsquo;s simulator (WebAssembly). The packages of leaselab contain it. After \
-                 <code>cargo install</code>, run this in a clone of leaselab, and write the page again:</p>{}",
+                 <code>leaselab-engine.b64</code>, the page&rsquo;s simulator (WebAssembly). The packages of leaselab \
+                 contain it. After <code>cargo install</code>, run this in a clone of leaselab, and write the page \
+                 again:</p>{}",
                 command("reports/page/engine/build.sh --install")
             ),
         };

@@ -21,7 +21,8 @@ pub(crate) fn hint(head: &Trace) -> Html {
     let real = if head.scenario.external.is_some() { " --sanlock PATH" } else { "" };
     let replay = has_trace(head).then(|| html!("<code>leaselab replay PAGE{}</code> repeats the run, and ", real));
     html!(
-        "<p class=small>If you have only this page: {}<code>leaselab scenario show PAGE</code> prints its scenario.</p>",
+        "<p class=small>If you have only this page: {}<code>leaselab scenario show PAGE</code> prints its \
+         scenario.</p>",
         replay.unwrap_or_default()
     )
 }
@@ -79,7 +80,9 @@ pub fn why_no_trace(page: &str) -> NoTrace {
     if is_cut_off(page) {
         return NoTrace::CutOff;
     }
-    let Some(recording) = recording_in(page).filter(|it| it["source"].is_string()) else { return NoTrace::OtherPage };
+    let Some(recording) = recording_in(page).filter(|recording| recording["source"].is_string()) else {
+        return NoTrace::OtherPage;
+    };
     if recording["actions"].as_u64() > Some(ACTIONS_MAX) { NoTrace::LongRun } else { NoTrace::Missing }
 }
 

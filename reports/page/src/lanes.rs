@@ -278,16 +278,23 @@ impl Lanes {
     /// Records a ping of a host's watchdog: its time, and when the watchdog would fire (0: never). Within a gap, keeps
     /// only the last ping.
     fn add_ping(&mut self, host: Host, ping: (u64, u64)) {
-        match self.window.open {
-            true => self.watchdogs[usize::from(host.0)].push(ping),
-            false => self.pinged[usize::from(host.0)] = Some(ping),
+        if self.window.open {
+            self.watchdogs[usize::from(host.0)].push(ping);
+        } else {
+            self.pinged[usize::from(host.0)] = Some(ping);
         }
     }
 
     /// Ends or begins the bar of a holder that `event` has changed.
-    fn follow_holder(&mut self, at: u64, Change { it, holder, step, .. }: Change, event: &Event, setup: &Setup) {
-        let (key, is_shared) = ((holder.host, holder.process, it), holder.mode == Mode::Shared);
-        match (step, it) {
+    fn follow_holder(
+        &mut self,
+        at: u64,
+        Change { it: protected, holder, step, .. }: Change,
+        event: &Event,
+        setup: &Setup,
+    ) {
+        let (key, is_shared) = ((holder.host, holder.process, protected), holder.mode == Mode::Shared);
+        match (step, protected) {
             (Step::Ends { by: End::Pause, .. }, Protected::Machine(vm)) => {
                 return self.begin_stopped(at, holder.host, vm, setup);
             }
@@ -295,7 +302,7 @@ impl Lanes {
             (Step::Begins | Step::Converts, _) => {}
             _ => return,
         }
-        let words = match (it, event) {
+        let words = match (protected, event) {
             (
                 Protected::Lease(lease),
                 Event::UseBegins { process, lver, .. } | Event::UseChanges { process, lver, .. },
@@ -306,15 +313,15 @@ impl Lanes {
             (Protected::Volume(lock), _) => {
                 format!("{}, {}", Names(setup).guarded(lock), if is_shared { "shared" } else { "exclusive" })
             }
-            _ => format!("{} runs", it.name(setup)),
+            _ => format!("{} runs", protected.name(setup)),
         };
         self.begin_holding(at, key, if is_shared { "shares" } else { "owns" }, words);
     }
 
     /// Begins the bar of a copy that has memory, and does not run. It is drawn like a shared lease.
     fn begin_stopped(&mut self, at: u64, host: Host, vm: Process, setup: &Setup) {
-        let it = Protected::Machine(vm);
-        self.begin_holding(at, (host, Some(vm), it), "shares", format!("{} is stopped", it.name(setup)));
+        let machine = Protected::Machine(vm);
+        self.begin_holding(at, (host, Some(vm), machine), "shares", format!("{} is stopped", machine.name(setup)));
     }
 
     fn begin_holding(&mut self, at: u64, key: Holding, kind: &'static str, words: String) {
@@ -322,9 +329,9 @@ impl Lanes {
         self.held.insert(key, Bar { start: at, end: at, kind, words });
     }
 
-    fn end_holding(&mut self, at: u64, key @ (host, _, it): Holding) {
+    fn end_holding(&mut self, at: u64, key @ (host, _, protected): Holding) {
         if let Some(bar) = self.held.remove(&key) {
-            let lanes = if matches!(it, Protected::Lease(_)) { &mut self.uses } else { &mut self.machines };
+            let lanes = if matches!(protected, Protected::Lease(_)) { &mut self.uses } else { &mut self.machines };
             self.window.add_if_shown(&mut lanes[usize::from(host.0)], Bar { end: at, ..bar });
         }
     }

@@ -213,7 +213,8 @@ impl RunPage<'_> {
         rows.sort_by_key(|(at, _)| *at);
         let more = if left_out > 0 { format!("Events that are left out: {left_out}.") } else { String::new() };
         html!(
-            "<section class=long><div class=events><div><h2>The run in full</h2>\n<ol class='story src'>{}</ol><p class=small>{}</p></div>\n\
+            "<section class=long><div class=events><div><h2>The run in full</h2>\n\
+             <ol class='story src'>{}</ol><p class=small>{}</p></div>\n\
              <aside class=moment aria-label='The hosts at this moment'><div class=go><h2>At <time id=when></time></h2>\
              <button class=b id=earlier aria-label=Earlier title='Left arrow'>&larr;</button>\
              <button class=b id=later aria-label=Later title='Right arrow'>&rarr;</button></div>\
@@ -232,8 +233,9 @@ impl RunPage<'_> {
             _ => html!("A lease had two owners in {} replays.", count_markup(count)),
         };
         let text = html!(
-            "<p>A line with a file and a number is from the logs. All others are replayed: the simulator chose what the logs leave \
-             open, such as the second of the failure, so their times can differ from the real ones. {}</p>",
+            "<p>A line with a file and a number is from the logs. All others are replayed: the simulator chose what \
+             the logs leave open, such as the second of the failure, so their times can differ from the real ones. \
+             {}</p>",
             counted
         );
         section("How sure is this?", text)
@@ -258,8 +260,10 @@ impl RunPage<'_> {
         });
         let evidence = reports::confirmed::details(self.head).map(|text| html!("<p>{}</p>", text));
         let content = html!(
-            "{}{}<details class=noprint><summary>The scenario, to change and run again</summary><pre>{}</pre></details>\n\
-             <details><summary>For engineers: the rule, the deadlines, and what the daemons did</summary>{}</details>\n{}",
+            "{}{}<details class=noprint><summary>The scenario, to change and run \
+             again</summary><pre>{}</pre></details>\n\
+             <details><summary>For engineers: the rule, the deadlines, and what the daemons did</summary>{}</details>\n\
+             {}",
             html!("{}{}", command(self.again), crate::kept::hint(self.head)),
             confirmation.unwrap_or_default(),
             source,

@@ -131,7 +131,7 @@ pub(crate) fn hosts_table(setup: &Setup, concerned: &[Host]) -> Html {
     let rows = ordered(setup, concerned).into_iter().take(LISTED_MAX).map(|host| {
         let own = &setup.hosts[usize::from(host.0)];
         let (parameters, io_timeout) =
-            (&own.config.parameters, own.memberships.first().map(|it| u64::from(it.io_timeout)));
+            (&own.config.parameters, own.memberships.first().map(|membership| u64::from(membership.io_timeout)));
         let deadlines = io_timeout.into_iter().flat_map(|io_timeout| {
             let failure_age = parameters.failure_age(io_timeout);
             [parameters.renewal_interval * io_timeout, failure_age, failure_age + parameters.watchdog_fire_timeout]

@@ -168,8 +168,9 @@ impl Sink for Survey<'_> {
         self.observer.remark(remark);
     }
 
-    /// Passes an event to the digest, the account, the summary and the conflicts. Counts the steps, and keeps the digest
-    /// at each checkpoint. Remembers the first and the last [`CONFLICTS`] steps in which a conflict begins or ends.
+    /// Passes an event to the digest, the account, the summary and the conflicts. Counts the steps, and keeps the
+    /// digest at each checkpoint. Remembers the first and the last [`CONFLICTS`] steps in which a conflict begins or
+    /// ends.
     fn event(&mut self, at: Instant, event: &Event) {
         if let Event::Chosen(_) = event {
             if self.steps.is_multiple_of(CHECKPOINT) && self.steps > 0 {

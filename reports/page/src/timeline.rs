@@ -118,8 +118,8 @@ impl<'a> Timeline<'a> {
         )
     }
 
-    /// Returns the hosts that get a lane, those of the finding first, and whether the run has more. A host that shrinking
-    /// has removed never boots, and so is no part of the run.
+    /// Returns the hosts that get a lane, those of the finding first, and whether the run has more. A host that
+    /// shrinking has removed never boots, and so is no part of the run.
     fn hosts(&self) -> (Vec<Host>, bool) {
         let Account { finding, booted, .. } = self.account;
         let mut hosts = finding.hosts.clone();
@@ -134,7 +134,8 @@ impl<'a> Timeline<'a> {
         (hosts, others.len() > space)
     }
 
-    /// Draws the lane of the manager: when it had no contact with each of `hosts`, and its steps. Empty if it has neither.
+    /// Draws the lane of the manager: when it had no contact with each of `hosts`, and its steps. Empty if it has
+    /// neither.
     fn manager_lane(&self, hosts: &[Host]) -> Html {
         let contacts = hosts.iter().map(|host| {
             let (mut bars, mut lost_at) = (Vec::new(), None);
@@ -251,8 +252,8 @@ impl<'a> Timeline<'a> {
         lanes.collect()
     }
 
-    /// Draws the numbers of the steps that belong to a lane, side by side. A line leads from each mark to its moment. The
-    /// style sheet chooses between the places for wide and for narrow screens.
+    /// Draws the numbers of the steps that belong to a lane, side by side. A line leads from each mark to its moment.
+    /// The style sheet chooses between the places for wide and for narrow screens.
     fn step_marks(&self, belongs: impl Fn(&Fact) -> bool) -> Html {
         let steps = (1..).zip(&self.account.finding.steps).filter(|(_, step)| belongs(step)).collect::<Vec<_>>();
         let tracks = steps.chunks(MARKS_IN_TRACK).map(|steps| {
@@ -295,9 +296,10 @@ impl<'a> Timeline<'a> {
             _ => "Two owners",
         };
         // An overlap that lasts until the end of the run has no known length, and reaches the right edge.
-        let (label, until) = match to == *end {
-            true => (format!("{what} from {}", clock.time(from)), self.window.to),
-            false => (format!("{what}: {}", clock.between(from, to)), seconds(to).min(self.window.to)),
+        let (label, until) = if to == *end {
+            (format!("{what} from {}", clock.time(from)), self.window.to)
+        } else {
+            (format!("{what}: {}", clock.between(from, to)), seconds(to).min(self.window.to))
         };
         html!(
             "<div class=tag style='--a:{0}'><b>{3}</b></div>\n\

@@ -105,8 +105,8 @@ fn has_settings_for(scenario: &Scenario, outage: u64) -> bool {
     keeps_leases && waits
 }
 
-/// Returns the io_timeout that `tune` recommends for an outage of so many seconds. The leases last for 8 io_timeouts from
-/// a renewal, and the outage can begin a moment more than 2 io_timeouts after one.
+/// Returns the io_timeout that `tune` recommends for an outage of so many seconds. The leases last for 8 io_timeouts
+/// from a renewal, and the outage can begin a moment more than 2 io_timeouts after one.
 #[doc(hidden)]
 pub fn surviving_io_timeout(seconds: u64) -> u64 {
     (seconds + 2).div_ceil(6)

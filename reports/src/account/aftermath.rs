@@ -76,7 +76,8 @@ pub(super) fn added_sentences(origin: Origin, case: &Case<'_>, end: &str) -> Str
         return format!("The repeated requests and faults end at {end}. {added}");
     }
     format!(
-        "This recording was shortened or edited, so its times can differ from those of the whole run. It ends at {end}. {added}"
+        "This recording was shortened or edited, so its times can differ from those of the whole run. It ends at \
+         {end}. {added}"
     )
 }
 

@@ -1,5 +1,5 @@
-//! The narrator, which turns events into sentences: the *facts*. The account of a run takes its steps from them, and the
-//! summary for engineers ([`crate::story`]) its lines.
+//! The narrator, which turns events into sentences: the *facts*. The account of a run takes its steps from them, and
+//! the summary for engineers ([`crate::story`]) its lines.
 
 use super::lvm::{Hazard, LateWrites, LvmNarrator};
 use super::together::Plural;
@@ -482,9 +482,10 @@ impl Narrator {
                 };
                 let has_just_landed =
                     |(on, write, landed)| (on, write) == (*disk, *io) && at.micros_since(landed) < SLOW;
-                let role = match *completion == Completion::Written && self.late_write.is_some_and(has_just_landed) {
-                    true => Role::Other,
-                    false => self.io_role(*host, *disk, Instant(at.0.saturating_sub(*took))),
+                let role = if *completion == Completion::Written && self.late_write.is_some_and(has_just_landed) {
+                    Role::Other
+                } else {
+                    self.io_role(*host, *disk, Instant(at.0.saturating_sub(*took)))
                 };
                 Some(Fact {
                     role,
@@ -665,10 +666,13 @@ impl Narrator {
                 };
                 host_did(Kind::Ballot(lver.0), &format!("began a ballot on disk for version {lver} of {lease}"))
             }
-            EngineEvent::Joined { host_id, .. } => match self.were_away.contains(&host) {
-                true => host_did(Kind::Rejoined, &format!("joined again with host id {host_id}")),
-                false => host_did(Kind::Joined, &format!("joined with host id {host_id}")),
-            },
+            EngineEvent::Joined { host_id, .. } => {
+                if self.were_away.contains(&host) {
+                    host_did(Kind::Rejoined, &format!("joined again with host id {host_id}"))
+                } else {
+                    host_did(Kind::Joined, &format!("joined with host id {host_id}"))
+                }
+            }
             EngineEvent::RenewalFailed { why, .. } => {
                 host_did(Kind::FailedIo, "could not renew its leases").with_detail(failed_renewal_sentence(*why))
             }

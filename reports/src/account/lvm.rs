@@ -126,7 +126,8 @@ pub struct Period {
 }
 
 impl Account {
-    /// Whether the violation is two writers of a volume that both hosts had in shared mode. It is then the disk of a VM.
+    /// Whether the violation is two writers of a volume that both hosts had in shared mode. It is then the disk of a
+    /// VM.
     #[doc(hidden)]
     pub fn has_two_sharers(&self) -> bool {
         let (Verdict::Violated(violation), Some(subject)) = (&self.verdict, self.finding.subject) else { return false };

@@ -53,8 +53,8 @@ impl RunRecord {
         self.holdings(subject).into_iter().rfind(|span| span.host == host && span.from <= at)
     }
 
-    /// Returns the fact with which a span began. A volume is activated after its lock is granted. `None` if that fact was
-    /// dropped.
+    /// Returns the fact with which a span began. A volume is activated after its lock is granted. `None` if that fact
+    /// was dropped.
     pub(super) fn opening(&self, span: Span) -> Option<Fact> {
         let of_kind = |kind| {
             let wanted = (span.from, Some(span.host), span.subject(), kind);

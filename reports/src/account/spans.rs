@@ -74,10 +74,13 @@ impl Spans {
     /// Begins and ends the spans that an event affects.
     pub(super) fn event(&mut self, at: Instant, event: &Event, names: Names<'_>) {
         let whole_host = Origin::Part(Part::Host);
-        for Change { it, holder: Holder { host, .. }, .. } in self.holders.follow(at, event, names.0) {
-            for (state, mode) in [(State::Has(it.into()), Mode::Exclusive), (State::Shares(it.into()), Mode::Shared)] {
-                if it.is_shown(names.0) {
-                    let is_on = self.holders.of(it).iter().any(|holder| (holder.host, holder.mode) == (host, mode));
+        for Change { it: protected, holder: Holder { host, .. }, .. } in self.holders.follow(at, event, names.0) {
+            for (state, mode) in
+                [(State::Has(protected.into()), Mode::Exclusive), (State::Shares(protected.into()), Mode::Shared)]
+            {
+                if protected.is_shown(names.0) {
+                    let is_on =
+                        self.holders.of(protected).iter().any(|holder| (holder.host, holder.mode) == (host, mode));
                     self.set_origin(at, host, state, whole_host, is_on);
                 }
             }
@@ -91,7 +94,9 @@ impl Spans {
                 // All states of the host end with its power, except that its path to the storage stays broken.
                 self.open.retain(|&(other, state), &mut (from, _)| {
                     let stays = other != host || state == State::NoStorage;
-                    self.ended.extend((!stays).then_some(Span { host, state, from, to: at }));
+                    if !stays {
+                        self.ended.push(Span { host, state, from, to: at });
+                    }
                     stays
                 });
                 self.set_origin(at, host, State::Off, whole_host, true);
@@ -121,7 +126,9 @@ impl Spans {
             return;
         };
         origins.retain(|other| *other != origin);
-        origins.extend(is_on.then_some(origin));
+        if is_on {
+            origins.push(origin);
+        }
         if origins.is_empty() {
             self.ended.push(Span { host, state, from: *from, to: at });
             self.open.remove(&(host, state));

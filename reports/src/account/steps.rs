@@ -1,7 +1,7 @@
 //! Chooses the steps of a run's account: the facts that explain its finding.
 //!
-//! [`causes`] chooses by kind, host, subject and age, and [`add_faults`] adds the faults. Neither proves that a fact was
-//! necessary: `leaselab shrink` removes the needless ones.
+//! [`causes`] chooses by kind, host, subject and age, and [`add_faults`] adds the faults. Neither proves that a fact
+//! was necessary: `leaselab shrink` removes the needless ones.
 
 use super::facts::{Fact, Kind, Role};
 use super::{Finding, SECOND, Subject};
@@ -15,7 +15,8 @@ use text::number::counted;
 const AGE: u64 = 150 * SECOND;
 /// A fact with fewer points is chosen only while fewer than two facts are chosen.
 const WORTH: i64 = 5;
-/// Up to this many faults all become steps, and so do the odd I/Os if they fit beside them. Shrunk runs seldom have more.
+/// Up to this many faults all become steps, and so do the odd I/Os if they fit beside them. Shrunk runs seldom have
+/// more.
 const FAULTS_MAX: usize = 8;
 /// Of more faults, this many become steps: those that explain most.
 const LIKELY_FAULTS: usize = 4;

@@ -124,8 +124,8 @@ pub(super) fn finding(
     }
     if let Some(healed_at) = record.healed_at.filter(|healed_at| *healed_at <= at) {
         finding.lead.push(format!(
-            "This was found after the scenario's end at {}. leaselab then repairs all faults, and may take one host away, to \
-             test whether the cluster recovers. To leave that test out, set heal = false under [run].",
+            "This was found after the scenario's end at {}. leaselab then repairs all faults, and may take one host \
+             away, to test whether the cluster recovers. To leave that test out, set heal = false under [run].",
             record.clock.time(healed_at)
         ));
     }
@@ -166,7 +166,8 @@ struct Draft<'a> {
 }
 
 impl Draft<'_> {
-    /// Puts in the words for the harm of a violation. Whatever rule was broken first, they tell of late writes that follow.
+    /// Puts in the words for the harm of a violation. Whatever rule was broken first, they tell of late writes that
+    /// follow.
     fn describe(&mut self, violation: &Violation) {
         let late =
             self.record.facts.iter().filter(|fact| matches!(fact.kind, Kind::LateWrites(_)) && fact.at >= violation.at);

@@ -10,7 +10,8 @@ const CLASSES: [(Class, &str, &str); 4] = [
     (
         Class::LostProtection,
         "A lost protection",
-        "A duplicate host id is an operator's error. But classic leases refuse the second host, and the manual of 3.9.5 says so.",
+        "A duplicate host id is an operator's error. But classic leases refuse the second host, and the manual of \
+         3.9.5 says so.",
     ),
     (
         Class::Debatable,
@@ -49,8 +50,10 @@ pub fn in_full() -> String {
         text += &format!("### {title}\n\n{meaning}\n\n{}\n", table(|finding| finding.class == class, false));
     }
     text += "### Commands that were not run\n\n\
-        **These commands destroy data, and can reset a host.** Use two test hosts A and B that run wdmd and sanlock, and share an empty DISK.\n\
-        For LVM, they have started the group VG with the inactive volume LV. A plain bug with neither a report nor commands needs an I/O that fails or is slow at one exact step.\n";
+        **These commands destroy data, and can reset a host.** Use two test hosts A and B that run wdmd and sanlock, \
+        and share an empty DISK.\n\
+        For LVM, they have started the group VG with the inactive volume LV. A plain bug with neither a report nor \
+        commands needs an I/O that fails or is slow at one exact step.\n";
     for finding in ALL.iter().filter(|finding| !finding.untried_commands.is_empty()) {
         text += &format!("\n{}:\n\n```text\n{}```\n", code(finding.scenario), finding.untried_commands);
     }

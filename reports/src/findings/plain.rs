@@ -40,8 +40,8 @@ fn condition(need: Need) -> Option<&'static str> {
     match need {
         Need::Sanlock5 => Some("the hosts run sanlock 5.1.1"),
         Need::Classic => Some(
-            "the hosts choose a lease's owner by voting on the disk (sanlock 3 always does, and sanlock 5 unless it has \
-             created the lease itself on a disk with the SCSI command COMPARE AND WRITE)",
+            "the hosts choose a lease's owner by voting on the disk (sanlock 3 always does, and sanlock 5 unless it \
+             has created the lease itself on a disk with the SCSI command COMPARE AND WRITE)",
         ),
         Need::Caw => {
             Some("the hosts use compare-and-write leases, which sanlock 5 creates by default if the disk allows it")

@@ -27,7 +27,8 @@ const RESTART: Need = Circumstance("kill-daemon", "a kill and restart of sanlock
 const UNSCANNED: Need = Circumstance("unscanned", "an acquire before the host's `host_status` lists the owner");
 pub(super) const SAME_NAME: Need = Circumstance(
     "fixed-host-name",
-    "compare-and-write leases or a fixed host name, which 3.9.5 and 5.1.1 have by default, and 3.8.5 with `our_host_name`",
+    "compare-and-write leases or a fixed host name, which 3.9.5 and 5.1.1 have by default, and 3.8.5 with \
+     `our_host_name`",
 );
 
 /// A simulated host keeps its name when its daemon is restarted.
@@ -165,7 +166,8 @@ pub static ALL: &[Finding] = &[
                 UNSCANNED,
                 Circumstance(
                     "cut",
-                    "an owner that is silent for longer than the host waits: in a loss of storage, or with io_timeouts as far apart as 75 and 10",
+                    "an owner that is silent for longer than the host waits: in a loss of storage, or with io_timeouts \
+                     as far apart as 75 and 10",
                 ),
             ],
         )
@@ -460,7 +462,8 @@ pub static ALL: &[Finding] = &[
     },
     Finding {
         cluster: &[DEBIAN_12],
-        prevention: "[safe-restart](../reference/lvm-procedures.md#safe-restart). Leave the marker: wdmd then does not start, and the host is reset in time.",
+        prevention: "[safe-restart](../reference/lvm-procedures.md#safe-restart). Leave the marker: wdmd then does not \
+            start, and the host is reset in time.",
         ..writers(
             Overridden,
             "lvm-reset-of-the-services",
@@ -498,7 +501,8 @@ pub static ALL: &[Finding] = &[
     Finding {
         cluster: &[NEWEST_LVM],
         rests_on: RestsOn::Fencing,
-        prevention: "An array that keeps them, as [set-up-fencing](../reference/lvm-procedures.md#set-up-fencing) asks, and a reboot of each fenced host.",
+        prevention: "An array that keeps them, as [set-up-fencing](../reference/lvm-procedures.md#set-up-fencing) \
+            asks, and a reboot of each fenced host.",
         ..writers(
             Overridden,
             "lvm-fenced-keys-forgotten",

@@ -80,9 +80,10 @@ impl CampaignEvidence<'_> {
             (_, seeds) => Some(Share::of(self.breaches.iter().map(|breach| breach.seeds).sum(), seeds)),
         };
         let not_exercised = if self.breaches.is_empty() { self.not_exercised() } else { Vec::new() };
-        let (verdict, standing, why) = match self.breaches.is_empty() {
-            true => self.judge_without_violation(share, guided.as_ref(), &not_exercised),
-            false => self.judge_with_violations(share),
+        let (verdict, standing, why) = if self.breaches.is_empty() {
+            self.judge_without_violation(share, guided.as_ref(), &not_exercised)
+        } else {
+            self.judge_with_violations(share)
         };
         let (standing, why) = match &self.unrepeatable {
             Some(what) => (Expectation::Unexpected, what.clone()),
@@ -147,12 +148,14 @@ impl CampaignEvidence<'_> {
     }
 
     /// Says what happened in a violation, and which other property its run had violated before. If the campaign has
-    /// found several properties violated and its seeds are a sample, adds the share of seeds that violate the property of `breach`.
+    /// found several properties violated and its seeds are a sample, adds the share of seeds that violate the property
+    /// of `breach`.
     fn describe_violation(&self, breach: &ViolatedProperty, is_sample: bool) -> String {
         let after = breach.after.as_ref().map_or(String::new(), |first| format!(" (after {first})"));
-        let counted = match is_sample && self.breaches.len() > 1 {
-            true => format!(" [{}]", Share::of(breach.seeds, self.counts.seeds).words()),
-            false => String::new(),
+        let counted = if is_sample && self.breaches.len() > 1 {
+            format!(" [{}]", Share::of(breach.seeds, self.counts.seeds).words())
+        } else {
+            String::new()
         };
         format!("{}{after}{counted}", breach.what)
     }

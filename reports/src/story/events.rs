@@ -1,5 +1,5 @@
-//! Takes the notes of a story. The narrator's facts get versions, sectors and codes here. Events that give no fact get a
-//! note if they show the work of a daemon or a watchdog.
+//! Takes the notes of a story. The narrator's facts get versions, sectors and codes here. Events that give no fact get
+//! a note if they show the work of a daemon or a watchdog.
 
 use super::words::{coverage_words, refusal_words, task_words};
 use super::{IssuedIo, Note, Routine, Story, weight};

@@ -60,8 +60,8 @@ impl Story {
         Note { at, place, host: Some(host), weight, series, text: text + ".", ..Note::default() }
     }
 
-    /// Adds a note. If its host has one of the same series and resource that may still be repeated, only counts a repeat
-    /// there. A note without a series ends all such repeats of its host.
+    /// Adds a note. If its host has one of the same series and resource that may still be repeated, only counts a
+    /// repeat there. A note without a series ends all such repeats of its host.
     pub(super) fn add_note(&mut self, note: Note) {
         self.drop_notes_if_full();
         if let Some(host) = note.host {

@@ -51,7 +51,8 @@ impl Comparison {
             text += &format!(" \"Over\" means that runs ended before {end}.");
         }
         if self.broken_limits().is_some() {
-            text += " The scenario file limits downtime, or forbids killed VMs or reset hosts. The table counts the runs that break those limits.";
+            text += " The scenario file limits downtime, or forbids killed VMs or reset hosts. The table counts the \
+                runs that break those limits.";
         }
         for sentence in self.terms() {
             text += &format!(" {sentence}");

@@ -245,8 +245,8 @@ fn statistics_lines(searched: &Searched, seconds: f64, order: Option<Order>) -> 
     };
     let threads = if *threads == 1 { "1 thread".to_owned() } else { format!("{threads} threads") };
     lines.push(format!(
-        "states: {unique_states} unique, {generated_states} generated; {order}, {threads}, {seconds:.1} s, {} unique/s, \
-         {:.1} bytes a state",
+        "states: {unique_states} unique, {generated_states} generated; {order}, {threads}, {seconds:.1} s, {} \
+         unique/s, {:.1} bytes a state",
         short(*unique_states as f64 / seconds.max(1e-3)),
         searched.bytes_per_state,
     ));

@@ -115,8 +115,9 @@ impl<'a> GateCheck<'a> {
     /// wrong, this makes the verdict describe the earlier one.
     fn add_first_violation(&mut self) {
         let (judged, expected) = (&self.judged, self.scenario.expected(self.profile));
-        let described = judged.violations.iter().find(|it| Some(&it.property) == judged.property.as_ref());
-        let Some(described) = described.filter(|it| expected.names(&it.property)) else { return };
+        let described =
+            judged.violations.iter().find(|violation| Some(&violation.property) == judged.property.as_ref());
+        let Some(described) = described.filter(|violation| expected.names(&violation.property)) else { return };
         let first = Property::from_id(described.first_property()).filter(|first| !expected.names(first.id()));
         if first.is_none() || self.answer.is_some() || judged.guided.is_some() {
             return;
@@ -142,7 +143,7 @@ impl<'a> GateCheck<'a> {
         match judged.verdict {
             _ if judged.unrepeatable.is_some() => outcome::headline(judged),
             CampaignVerdict::Violated => {
-                let account = self.account().filter(|it| it.verdict.property() == judged.property.as_deref());
+                let account = self.account().filter(|account| account.verdict.property() == judged.property.as_deref());
                 account.map_or_else(|| outcome::headline(judged), |account| account.finding.headline.clone())
             }
             _ if is_canary => "The self-test failed".to_owned(),
@@ -183,7 +184,8 @@ impl<'a> GateCheck<'a> {
                 // Without --property, `simulate` would show the worst violation of the seed, and that may be another
                 // one.
                 let is_worst = |property: &Property| *property == Property::Exclusion && judged.past_others().is_none();
-                case.wanted = judged.property.as_deref().and_then(Property::from_id).filter(|it| !is_worst(it));
+                case.wanted =
+                    judged.property.as_deref().and_then(Property::from_id).filter(|property| !is_worst(property));
                 case.wanted = case.wanted.or(wanted_past_others(judged));
                 again(&case, invocation)
             }
@@ -219,8 +221,8 @@ impl<'a> GateCheck<'a> {
         })
     }
 
-    /// Returns the stack, the log and a sanitizer's report of a real program that has failed in the violating seed, which
-    /// is run again. Empty: there are none.
+    /// Returns the stack, the log and a sanitizer's report of a real program that has failed in the violating seed,
+    /// which is run again. Empty: there are none.
     pub(crate) fn crash_report(&self) -> String {
         let case = violating_case(&self.judged, self.scenario, self.profile, self.mutant);
         let case = case.filter(|_| self.judged.sanlock.is_some() && self.retested.is_none());

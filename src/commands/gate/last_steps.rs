@@ -121,8 +121,8 @@ impl Steps<'_> {
 
     /// Returns the areas that the violation is about. Empty: it is about the whole host.
     ///
-    /// A violation has no field for a lockspace. That is the one in which the host acted in the same moment, or else any
-    /// of the host's lockspaces.
+    /// A violation has no field for a lockspace. That is the one in which the host acted in the same moment, or else
+    /// any of the host's lockspaces.
     fn areas(&self) -> Vec<Area> {
         let lease = match self.violation.subject {
             Some(Subject::Lease(lease)) => Some(lease),
@@ -213,8 +213,8 @@ pub(super) fn describe(case: &Case<'_>) -> String {
     }
     for area in &areas {
         let place = match *area {
-            Area::Lockspace(it) => format!("in lockspace {}", setup.lockspace(it).name.shown()),
-            Area::Resource(it) => format!("for {}", Names(setup).lease(it)),
+            Area::Lockspace(lockspace) => format!("in lockspace {}", setup.lockspace(lockspace).name.shown()),
+            Area::Resource(resource) => format!("for {}", Names(setup).lease(resource)),
         };
         let lines = steps.lines(Some(*area), (SHOWN / areas.len()).max(SHOWN_OF_AREA_MIN));
         if !lines.is_empty() {

@@ -97,9 +97,10 @@ impl Findings<'_> {
     /// Removes the results of the `canary` from the verdicts, and returns them. Unless all have passed, they stay.
     pub(super) fn take_self_tests(&mut self, canary: &Scenario) -> Vec<CheckResult> {
         let count = self.checked.iter().take_while(|check| std::ptr::eq(check.scenario, canary)).count();
-        match self.checked[..count].iter().all(|check| check.judged.standing == Expectation::Expected) {
-            true => self.checked.drain(..count).map(|check| check.judged).collect(),
-            false => Vec::new(),
+        if self.checked[..count].iter().all(|check| check.judged.standing == Expectation::Expected) {
+            self.checked.drain(..count).map(|check| check.judged).collect()
+        } else {
+            Vec::new()
         }
     }
 
@@ -250,8 +251,9 @@ impl<'a> Gate<'a> {
         Ok(())
     }
 
-    /// Stores a verdict with the gate's deliberate bug, after a search for a worse violation. Counts a wrong verdict in the progress display, which prints
-    /// the first at once. Ignores a verdict that is undecided because of an interrupt.
+    /// Stores a verdict with the gate's deliberate bug, after a search for a worse violation. Counts a wrong verdict in
+    /// the progress display, which prints the first at once. Ignores a verdict that is undecided because of an
+    /// interrupt.
     fn store_verdict(&mut self, checked: GateCheck<'a>) {
         if interrupt::interrupted() && checked.judged.verdict == CampaignVerdict::Undecided {
             return;
@@ -294,9 +296,10 @@ impl<'a> Gate<'a> {
         campaign.grow_to(self.options.depth.first_seeds(subject), &self.progress);
         self.actions.insert(key(subject), campaign.mean_actions());
         campaign.run_early(&subject.scenario.pinned, &self.progress);
-        match campaign.has_violation() {
-            true => self.store_verdict(GateCheck::of_campaign(subject, campaign.result())),
-            false => drop(self.begun.insert(key(subject), campaign)),
+        if campaign.has_violation() {
+            self.store_verdict(GateCheck::of_campaign(subject, campaign.result()));
+        } else {
+            self.begun.insert(key(subject), campaign);
         }
     }
 
@@ -354,8 +357,8 @@ impl<'a> Gate<'a> {
         }
     }
 
-    /// Gives the commands of each recorded conversation to the engine, as the sanlock that answered and as `hardened`, and keeps
-    /// the answers that differ from the recorded ones.
+    /// Gives the commands of each recorded conversation to the engine, as the sanlock that answered and as `hardened`,
+    /// and keeps the answers that differ from the recorded ones.
     fn check_conversations(&mut self) {
         self.progress.set_step("recorded conversations".to_owned());
         let ask =
@@ -420,10 +423,14 @@ impl<'a> Gate<'a> {
         let is_large = usual_states.is_none_or(|states| states > Depth::Deep.states_max());
         let may_be_long = is_large && !subject.expects_violation();
         let own = search_options(self.options.jobs, may_be_long && !self.options.is_quiet);
-        let checker = match is_for_stateright(subject.scenario) {
-            true if usual_states.is_some() && !plan.long => CheckerChoice::Stateright,
-            true if plan.states.is_none() => CheckerChoice::Fitting,
-            _ => CheckerChoice::Own,
+        let checker = if !is_for_stateright(subject.scenario) {
+            CheckerChoice::Own
+        } else if usual_states.is_some() && !plan.long {
+            CheckerChoice::Stateright
+        } else if plan.states.is_none() {
+            CheckerChoice::Fitting
+        } else {
+            CheckerChoice::Own
         };
         // In depth-first order, each of stateright's waiting states has its whole path.
         let order = if checker == CheckerChoice::Stateright { Order::BreadthFirst } else { own.order };

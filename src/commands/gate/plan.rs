@@ -304,8 +304,8 @@ impl<'a> Steps<'a> {
     pub(super) fn new(selection: &'a Selection, depth: Depth) -> Steps<'a> {
         // Pair each scenario to simulate with each of its profiles.
         let subjects_under = |profile| {
-            let has_profile = move |it: &&Scenario| it.judged_profiles().any(|judged| judged == profile);
-            let simulated = selection.scenarios.iter().filter(|it| it.check.is_none()).filter(has_profile);
+            let has_profile = move |scenario: &&Scenario| scenario.judged_profiles().any(|judged| judged == profile);
+            let simulated = selection.scenarios.iter().filter(|scenario| scenario.check.is_none()).filter(has_profile);
             simulated.map(move |scenario| Subject { scenario, profile })
         };
         let simulated =
@@ -316,10 +316,10 @@ impl<'a> Steps<'a> {
         let (with_witnesses, holding) = simulated
             .into_iter()
             .flatten()
-            .partition::<Vec<_>, _>(|it| it.expects_violation() && !it.goes_past_expected());
-        let (main, other_profiles) = holding.into_iter().partition::<Vec<_>, _>(|it| is_main(*it));
+            .partition::<Vec<_>, _>(|subject| subject.expects_violation() && !subject.goes_past_expected());
+        let (main, other_profiles) = holding.into_iter().partition::<Vec<_>, _>(|subject| is_main(*subject));
         let (with_drawn_faults, scripted) =
-            main.iter().partition::<Vec<Subject<'a>>, _>(|it| draws_faults(it.scenario));
+            main.iter().partition::<Vec<Subject<'a>>, _>(|subject| draws_faults(subject.scenario));
         let (first_searches, other_searches) = searches(&selection.scenarios).partition::<Vec<_>, _>(is_early_search);
         let is_probed = |subject: &Subject<'_>| match depth {
             Depth::Quick => subject.profile == subject.scenario.usual_profile(),
@@ -337,7 +337,9 @@ impl<'a> Steps<'a> {
         early.extend(generated(Depth::Quick));
         if selection.is_about_leaselab() {
             early.push(Step::Conversations);
-            early.extend(selection.scenarios.iter().any(|it| !it.vms.is_empty()).then_some(Step::Ovirt));
+            if selection.scenarios.iter().any(|scenario| !scenario.vms.is_empty()) {
+                early.push(Step::Ovirt);
+            }
         }
         early.extend(with_witnesses.into_iter().map(Step::Witnesses));
         early.extend(first_searches.into_iter().map(Step::World));
@@ -348,9 +350,13 @@ impl<'a> Steps<'a> {
         if selection.is_catalogue {
             late.push(Step::Sequences(selection));
         }
-        late.extend((selection.is_catalogue && depth == Depth::Deep).then_some(Step::Guided(selection)));
+        if selection.is_catalogue && depth == Depth::Deep {
+            late.push(Step::Guided(selection));
+        }
         late.extend(with_drawn_faults.into_iter().map(Step::MoreSeeds));
-        late.extend((depth == Depth::Deep).then_some(Step::Variants(&selection.variants, depth)));
+        if depth == Depth::Deep {
+            late.push(Step::Variants(&selection.variants, depth));
+        }
         for subject in other_searches.into_iter().filter(|_| depth == Depth::Deep) {
             // The catalogue does not state how large a world is under a sanlock that holds in it.
             let may_be_large = selection.is_catalogue && is_holding_sanlock(&subject);
@@ -358,7 +364,9 @@ impl<'a> Steps<'a> {
         }
         late.extend(scripted.into_iter().chain(other_profiles).map(Step::MoreSeeds));
         late.extend(searches(&selection.large).filter(is_probed).map(Step::Probe));
-        late.extend((selection.is_catalogue && depth == Depth::Deep).then_some(Step::Domains));
+        if selection.is_catalogue && depth == Depth::Deep {
+            late.push(Step::Domains);
+        }
         Steps { early, late }
     }
 }

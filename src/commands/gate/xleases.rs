@@ -1,8 +1,8 @@
 //! Tests the operations on `xleases` sector by sector.
 //!
 //! `plan` returns the writes of an operation, done safely or as vdsm does it. Each `wrong_` check returns what differs
-//! from its expectation, or `None` if it passes. The 0 in `Format` and `Rebuild` is the time for the index's header; the
-//! `None` in `Add` means no data of a storage job.
+//! from its expectation, or `None` if it passes. The 0 in `Format` and `Rebuild` is the time for the index's header;
+//! the `None` in `Add` means no data of a storage job.
 
 use domain::crashes::{Searched, search};
 use lease_core::format::{Geometry, HostBlock, Leader, ModeBlock, Name, checksum};

@@ -45,7 +45,8 @@ pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Sc
             _ => "repeated the recorded requests and faults, and simulated the original run again",
         };
         screen.with_headline(Severity::Good).prose(&format!(
-            "The recorded failure no longer occurs.\n{engine}To find it, leaselab {tried}. It looked for no other failure.\n\n"
+            "The recorded failure no longer occurs.\n{engine}To find it, leaselab {tried}. It looked for no other \
+             failure.\n\n"
         ))?;
     } else {
         refresh_story(&mut run);

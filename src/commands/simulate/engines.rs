@@ -99,12 +99,13 @@ pub(super) fn choose(scenario: &Scenario, arguments: &Arguments) -> (ProfileName
         || arguments.blind
         || arguments.mutant().is_some()
         || arguments.behaviours.are_given();
-    match is_own(scenario) {
-        true if !needs_one_engine => (scenario.usual_profile(), Rule::Both),
-        false if !scenario.lvm.is_empty() && arguments.scenarios == [scenario.name.as_str()] => {
-            (scenario.sanlock_profile(), Rule::LvmAlone)
-        }
-        _ => (scenario.usual_profile(), Rule::Usual),
+    let is_own_file = is_own(scenario);
+    if is_own_file && !needs_one_engine {
+        (scenario.usual_profile(), Rule::Both)
+    } else if !is_own_file && !scenario.lvm.is_empty() && arguments.scenarios == [scenario.name.as_str()] {
+        (scenario.sanlock_profile(), Rule::LvmAlone)
+    } else {
+        (scenario.usual_profile(), Rule::Usual)
     }
 }
 

@@ -82,7 +82,8 @@ fn estimate(
     let for_fitting = Budget::start(limit.map(|limit| limit / 2));
     let splitting = Splitting::fit(&case_of, &|| for_fitting.may_begin()).unwrap_or(Splitting::NONE);
 
-    // Trees get their grace, because the large ones have most violations. The first tree that is stopped ends the sample.
+    // Trees get their grace, because the large ones have most violations. The first tree that is stopped ends the
+    // sample.
     let (may_begin, mut has_own_failure) = (|| budget.may_begin(), false);
     let (mut trees, mut example, mut standing) = (Trees::default(), None, Expectation::Expected);
     while may_begin() && trees.seeds < seeds.end - seeds.start {

@@ -17,7 +17,8 @@ pub(super) fn check_layout(scenario: &Scenario) -> Result<(), Misuse> {
     for (name, offset, geometry) in areas {
         if offset != next {
             return Err(Misuse::new(format_args!(
-                "{}: expected areas without gaps for an image, lockspaces first: {name} at byte {next}, found it at {offset}",
+                "{}: expected areas without gaps for an image, lockspaces first: {name} at byte {next}, found it at \
+                 {offset}",
                 scenario.file
             )));
         }

@@ -34,7 +34,8 @@ pub(super) fn note<'a>(
     // An interrupted part must be run again.
     if options.budget.is_some() && !interrupt::interrupted() {
         let first = options.seeds.range().start;
-        let finished = |it: &CheckResult| FinishedSeeds::new(&it.scenario, Some(first..first + it.counts.seeds));
+        let finished =
+            |result: &CheckResult| FinishedSeeds::new(&result.scenario, Some(first..first + result.counts.seeds));
         scope.finished = results.map(finished).collect();
     }
 }

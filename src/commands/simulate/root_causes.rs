@@ -29,8 +29,8 @@ pub(super) struct RootCauseArguments {
 }
 
 /// Runs `simulate --root-causes`: analyses these seeds of each scenario, and writes the report. Returns the exit
-/// status: 1 if a violation has no fix, `hardened` has a violation, too, or leaselab itself fails; 3 if the analysis was cut short; otherwise
-/// 0.
+/// status: 1 if a violation has no fix, `hardened` has a violation, too, or leaselab itself fails; 3 if the analysis
+/// was cut short; otherwise 0.
 pub(super) fn run(
     scenarios: &[Scenario],
     seeds: Range<u64>,
@@ -72,7 +72,7 @@ pub(super) fn run(
     }
     let has_own_failure = |analysis: &SeedAnalysis| {
         analysis.before.contains_key(Verdict::CHECKER)
-            || analysis.causes.iter().any(|it| it.property == Verdict::CHECKER)
+            || analysis.causes.iter().any(|cause| cause.property == Verdict::CHECKER)
     };
     Ok(match () {
         () if analyses.iter().any(has_own_failure) => 1,

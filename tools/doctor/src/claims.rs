@@ -138,7 +138,10 @@ impl<'a> Table<'a> {
             host.claims.extend(claims::of_lvm(lvm));
             host.claims.extend(outputs.running.iter().map(|name| Claim::running(name)));
             host.heard.extend(outputs.witnesses());
-            host.silent.extend(outputs.silent.into_iter().chain(lvm.is_down.then_some(Witness::Lvmlockd)));
+            host.silent.extend(outputs.silent);
+            if lvm.is_down {
+                host.silent.insert(Witness::Lvmlockd);
+            }
             host.is_lvmlockd_down |= lvm.is_down;
             host.seen.extend(&outputs.seen);
             host.dates.extend(&outputs.dates);

@@ -187,7 +187,8 @@ impl Hosts {
         all
     }
 
-    /// Adds a log that lies in a folder. One that is large or cannot be read is only listed: the user has not asked for it.
+    /// Adds a log that lies in a folder. One that is large or cannot be read is only listed: the user has not asked for
+    /// it.
     fn search_log(&mut self, source: &Source, news: &mut dyn FnMut(&str)) {
         if self.read_logs.contains(&source.name) {
             return;

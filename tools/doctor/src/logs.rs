@@ -276,8 +276,8 @@ pub(crate) fn findings(logs: &[Log], files: &[File], detail: Detail) -> Vec<Find
     found
 }
 
-/// Finds trouble that is among the events of two logs, and returns its index in each. The journal lacks sanlock's joins,
-/// so an outage that is over in sanlock.log need not look so there.
+/// Finds trouble that is among the events of two logs, and returns its index in each. The journal lacks sanlock's
+/// joins, so an outage that is over in sanlock.log need not look so there.
 fn same_event(own: &[Vec<&Explanation>], journal: &[Vec<&Explanation>]) -> Option<(usize, usize)> {
     let is_same = |one: &Explanation, other: &Explanation| (&one.line, one.clock) == (&other.line, other.clock);
     let mut alike = None;

@@ -2,8 +2,8 @@
 //! the index says, and no other lease is there.
 //!
 //! The volume begins with nine leases, so that their records fill more than a sector of 512 bytes. The first and the
-//! last are removed and added, and so is the lease of a job. The first machine starts and stops between operations. Each
-//! operation may crash with any subset of a write's sectors on disk. Then a rebuild follows, which may crash, too.
+//! last are removed and added, and so is the lease of a job. The first machine starts and stops between operations.
+//! Each operation may crash with any subset of a write's sectors on disk. Then a rebuild follows, which may crash, too.
 //!
 //! `xleases` is the volume of an oVirt storage domain with the leases of virtual machines and storage jobs. A *rebuild*
 //! makes index and leases agree again. The times that `Format` and `Rebuild` write are always 0 here, so that they make

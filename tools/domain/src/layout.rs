@@ -188,7 +188,8 @@ impl Domain {
         let sizes = if *version < 5 { String::new() } else { format!("ALIGNMENT={align}\nBLOCK_SIZE={sector}") };
         let text = format!(
             "CLASS=Data\nDESCRIPTION={description}\nIOOPTIMEOUTSEC=10\nLEASERETRIES=3\nLEASETIMESEC=60\nLOCKPOLICY=\n\
-             LOCKRENEWALINTERVALSEC=5\nPOOL_UUID=\nREMOTE_PATH={remote_path}\nROLE=Regular\nSDUUID={uuid}\nTYPE={kind}\n\
+             LOCKRENEWALINTERVALSEC=5\nPOOL_UUID=\nREMOTE_PATH={remote_path}\nROLE=Regular\nSDUUID={uuid}\n\
+             TYPE={kind}\n\
              VERSION={version}\n{sizes}"
         );
         Metadata::read(&text).domain_text()
@@ -201,7 +202,8 @@ impl Domain {
             if self.version < 5 { format!("MTIME=0\nSIZE={}", EXTENT / 512) } else { format!("SEQ=0\nCAP={EXTENT}") };
         let text = format!(
             "CTIME={time}\nDESCRIPTION={{\"DiskAlias\":\"{alias}\"}}\nDISKTYPE=DATA\nDOMAIN={uuid}\nFORMAT=RAW\nGEN=0\n\
-             IMAGE={image}\nLEGALITY=LEGAL\nPUUID=00000000-0000-0000-0000-000000000000\nTYPE={kind}\nVOLTYPE=LEAF\n{size}"
+             IMAGE={image}\nLEGALITY=LEGAL\nPUUID=00000000-0000-0000-0000-000000000000\nTYPE={kind}\nVOLTYPE=LEAF\n\
+             {size}"
         );
         Metadata::read(&text).volume_text()
     }

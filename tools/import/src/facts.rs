@@ -174,7 +174,8 @@ impl<'a> Facts<'a> {
         lockspaces.filter_map(move |joined| joined.keys.get(key)?.parse().ok())
     }
 
-    /// Returns the io_timeout with which the host last lost leases, or else the one that its logs state last. In seconds.
+    /// Returns the io_timeout with which the host last lost leases, or else the one that its logs state last. In
+    /// seconds.
     pub(crate) fn logged_io_timeout(&self) -> Option<u64> {
         let at_loss = self.boots().rev().find_map(|(_, boot)| {
             let lost = boot.failing.iter().filter(|one| one.lost.is_some());
@@ -268,7 +269,8 @@ impl<'a> Facts<'a> {
                 failures.push(Failure { guessed: true, ..Failure::new(host, begins.0, begins, ends) });
             }
         }
-        // If no other log shows the loss, take the first kill path of LVM. It runs 8 io_timeouts after the last renewal.
+        // If no other log shows the loss, take the first kill path of LVM. It runs 8 io_timeouts after the last
+        // renewal.
         if let Some((lost, _)) = self.records.lvm.kills.first().filter(|_| self.records.daemon_log.is_none()) {
             let io_timeout = self.lockspace_values("io_timeout").chain(self.logged_io_timeout()).next();
             let io_timeout = io_timeout.map_or(USUAL_IO_TIMEOUT, |seconds| seconds as f64);
@@ -315,7 +317,9 @@ impl<'a> Facts<'a> {
                 .iter()
                 .any(|(at, sign)| *sign != Watchdog::Booted && (last_line - INCIDENT..*booted).contains(at));
             // Most reboots are intended. So a reset needs a lost lease or a report about the watchdog.
-            (lost_recently || watchdog_reported).then_some(())?;
+            if !lost_recently && !watchdog_reported {
+                return None;
+            }
             // The reset came after the last line, and at most five minutes before the boot.
             let earliest = last_line.max(booted - 300.0).min(*booted);
             let daemon_back = booted + new.starts.first().map_or(new.lines.0, |start| start.at as f64);
@@ -463,8 +467,8 @@ impl<'a> Facts<'a> {
     }
 }
 
-/// Converts renewals that failed for another cause than an outage into a failure. `host` is the index of the host in the
-/// incident, and `clock` the time of the boot by the wall clock.
+/// Converts renewals that failed for another cause than an outage into a failure. `host` is the index of the host in
+/// the incident, and `clock` the time of the boot by the wall clock.
 fn rejection_failure(host: usize, clock: f64, boot: &Boot, rejection: &Rejection) -> Failure {
     let (at, period) = (clock + rejection.at, 2.0 * boot.assumed_io_timeout());
     let renewal = rejection.since.map_or(at - period - 1.0, |since| clock + since);

@@ -72,9 +72,11 @@ impl Image {
 /// Returns a sentence for each feature of the leases on a disk that a scenario does not simulate.
 pub fn not_simulated(disk: &Disk) -> impl Iterator<Item = &'static str> + use<> {
     // A dump does not show the flags of resources.
-    let mut resources = disk.resources.iter().filter(|it| !it.is_free_slot() && !disk.volumes[it.volume].is_dump());
-    let is_mixed =
-        resources.any(|it| (it.leader.flags & CAW != 0) != format_of(disk, &name_text(&it.leader.space_name)).is_caw());
+    let mut resources =
+        disk.resources.iter().filter(|resource| !resource.is_free_slot() && !disk.volumes[resource.volume].is_dump());
+    let is_mixed = resources.any(|resource| {
+        (resource.leader.flags & CAW != 0) != format_of(disk, &name_text(&resource.leader.space_name)).is_caw()
+    });
     is_mixed
         .then_some(
             "A lockspace on the disk has classic and compare-and-write leases. The simulated ones are all alike.",
@@ -82,12 +84,16 @@ pub fn not_simulated(disk: &Disk) -> impl Iterator<Item = &'static str> + use<> 
         .into_iter()
 }
 
-/// Returns the kind of lease that a lockspace has on a disk: that of its host ids, or else that of its resources. Classic
-/// leases that expire behave alike in all formats, so they get that of sanlock 3.
+/// Returns the kind of lease that a lockspace has on a disk: that of its host ids, or else that of its resources.
+/// Classic leases that expire behave alike in all formats, so they get that of sanlock 3.
 pub(crate) fn format_of(disk: &Disk, lockspace: &str) -> LeaseFormat {
     let of_host_ids =
         disk.lockspaces.iter().filter(|space| name_text(&space.name) == lockspace).map(|space| space.flags);
-    let leaders = disk.resources.iter().map(|it| &it.leader).filter(|it| name_text(&it.space_name) == lockspace);
+    let leaders = disk
+        .resources
+        .iter()
+        .map(|resource| &resource.leader)
+        .filter(|leader| name_text(&leader.space_name) == lockspace);
     let flags = of_host_ids.chain(leaders.map(|leader| leader.flags & CAW)).next().unwrap_or(0);
     format_with(flags & CAW != 0, flags & NO_TIMEOUT == 0)
 }

@@ -363,14 +363,14 @@ impl Incident {
         let mut all = collection
             .hosts
             .iter()
-            .flat_map(|host| host.records.without_timeout().into_iter().map(|it| (&host.label, it)));
+            .flat_map(|host| host.records.without_timeout().into_iter().map(|name| (&host.label, name)));
         let Some((label, name)) = all.find(|(_, name)| played.contains(name)) else { return Ok(()) };
         if self.failures.is_empty() {
             return Ok(());
         }
         Err(format!(
-            "{label}: expected a lockspace whose leases time out, found NO_TIMEOUT in {name:?}: an outage costs no lease \
-             there, and the import cannot replay that (`leaselab tune` says more)"
+            "{label}: expected a lockspace whose leases time out, found NO_TIMEOUT in {name:?}: an outage costs no \
+             lease there, and the import cannot replay that (`leaselab tune` says more)"
         ))
     }
 

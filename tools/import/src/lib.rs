@@ -173,8 +173,8 @@ pub fn import_with_hosts(
     }
     // `telling` counts the lines about leases, storage or a watchdog.
     if files.files.iter().all(|file| file.telling == 0) && images.is_empty() {
-        let expected = "expected output of `sanlock client status`, `host_status` or `renewal`, `lvmlockctl -i`, sanlock.log, vdsm.log, a \
-                        journal or a <lease> of `virsh dumpxml`";
+        let expected = "expected output of `sanlock client status`, `host_status` or `renewal`, `lvmlockctl -i`, \
+                        sanlock.log, vdsm.log, a journal or a <lease> of `virsh dumpxml`";
         if let Some((name, log)) = files.files.iter().find_map(|file| Some((&file.name, file.other_log?))) {
             return Err(NotImported(format!("{name}: {expected}, found {}, which is not read", log.name())));
         }

@@ -44,7 +44,9 @@ pub(crate) fn take_pool_leases(disk: &Disk, leases: &mut [DiskLease]) -> Vec<Poo
     volumes.retain(|index| !leases[*index].holders.is_empty());
     let is_hosted = disk.lockspaces.iter().any(|space| name_text(&space.name) == HOSTED) && volumes.len() == 1;
     let mut roles = machines.into_iter().map(|lease| (Role::Machine, lease)).collect::<Vec<_>>();
-    roles.extend(is_hosted.then(|| (Role::HostedEngine, volumes[0])));
+    if is_hosted {
+        roles.push((Role::HostedEngine, volumes[0]));
+    }
     // Each domain has a pool manager's lease, but only that of the master domain is held. Prefer that one.
     match managers.into_iter().min_by_key(|index| leases[*index].holders.is_empty()) {
         Some(lease) if !roles.is_empty() => roles.push((Role::PoolManager, lease)),

@@ -56,7 +56,8 @@ pub(crate) fn scenario(incident: &Incident) -> String {
             ignoring_hosts.join(", ")
         );
     }
-    // The first renewal follows a join of two io_timeouts, and the run ends 10 s after the last event. A pool gets ten minutes, for a failure that the user adds.
+    // The first renewal follows a join of two io_timeouts, and the run ends 10 s after the last event. A pool gets ten
+    // minutes, for a failure that the user adds.
     let last_event = write_events(incident, &mut text).max(if incident.pool.is_empty() { 0.0 } else { 570.0 });
     let join = 2.0 * incident.hosts.iter().map(|host| host.io_timeout).fold(10, u64::max) as f64;
     // lvmlockd starts one group after the other, and the first renewal for events is a round later.
@@ -69,7 +70,11 @@ pub(crate) fn scenario(incident: &Incident) -> String {
                  [expect]\nbeyond = true\n";
     } else if incident.hosts.windows(2).any(|pair| pair[0].watchdog != pair[1].watchdog) {
         text += "\n# The fault model asks for one timeout of all watchdogs.\n[expect]\nbeyond = true\n";
-    } else if incident.failures.iter().any(|it| matches!(it.kind, FailureKind::Rejected(cause) if cause.is_answer())) {
+    } else if incident
+        .failures
+        .iter()
+        .any(|failure| matches!(failure.kind, FailureKind::Rejected(cause) if cause.is_answer()))
+    {
         text += "\n# In the fault model, only its own host writes a host id lease.\n[expect]\nbeyond = true\n";
     }
     text
@@ -169,9 +174,10 @@ impl Incident {
     /// seconds.
     fn format_time(&self, at: f64) -> String {
         let seconds = at.rem_euclid(86_400.0) as u64;
-        match at > 1e10 {
-            true => format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60),
-            false => format!("{at}"),
+        if at > 1e10 {
+            format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
+        } else {
+            format!("{at}")
         }
     }
 
@@ -257,7 +263,8 @@ fn opening_comment(incident: &Incident) -> String {
         limits += "#\n# The logs have words that leaselab does not know. More may have happened than is played here.\n";
     }
     if !incident.is_lvm() && incident.lockspaces.iter().any(|name| name.starts_with(inputs::lvm::PREFIX)) {
-        limits += "#\n# Volume groups are played as plain lockspaces, because there are other lockspaces or too many groups.\n\
+        limits += "#\n# Volume groups are played as plain lockspaces, because there are other lockspaces or too many \
+                   groups.\n\
                    # Unlike a process, an active volume does not end when its host loses the lease.\n";
     }
     if !incident.is_lvm() && incident.formats.iter().any(|format| !format.has_timeout()) {
@@ -484,7 +491,10 @@ fn write_machines(incident: &Incident, text: &mut String) {
     text.push_str("[manager]\nstarts = false\n");
     let disks = (0..incident.vms.len()).map(|vm| incident.disk_of_vm(vm)).collect::<Vec<_>>();
     if disks.iter().any(Option::is_some) {
-        text.push_str("\n# A process ends when its I/O is over. So VMs whose ends are known have disks of their own, which fail then.\n");
+        text.push_str(
+            "\n# A process ends when its I/O is over. So VMs whose ends are known have disks of their own, \
+            which fail then.\n",
+        );
         text.push_str("[[storage]]\nname = \"SD1\"\n");
     }
     for disk in VmDisk::ALL.iter().filter(|disk| disks.contains(&Some(**disk))) {
@@ -684,8 +694,8 @@ impl EventWriter<'_> {
         }
     }
 
-    /// Makes the run last until the host of a failure has lost its leases, its processes were killed, and other hosts can
-    /// take over.
+    /// Makes the run last until the host of a failure has lost its leases, its processes were killed, and other hosts
+    /// can take over.
     fn outlast(&mut self, failure: &Failure) {
         let host = &self.incident.hosts[failure.host];
         let dead = host.setting().lost_after() + host.grace() as f64 + host.setting().watchdog;
@@ -716,14 +726,15 @@ impl EventWriter<'_> {
             let first = incident.first_renewal(incident.failures.first().map_or(0, |first| first.host));
             // The host must have joined and acquired its leases first.
             let at = departure.at.max(incident.first_renewal(departure.host).at + SETTLED);
-            let (comment, key, name, verb) = match incident.is_lvm() {
+            let (comment, key, name, verb) = if incident.is_lvm() {
                 // After a loss, the kill command or a person drops the locks once the volumes are out of use.
-                true if incident.failures.iter().any(|it| it.host == departure.host && it.lost.is_some()) => continue,
-                true => ("The locks are dropped.", "group", incident.group_name(departure.lockspace), "drop-group"),
-                false => {
-                    let comment = "An agent leaves the lockspace, though it is in use.";
-                    (comment, "lockspace", &*incident.lockspaces[departure.lockspace], "leave")
+                if incident.failures.iter().any(|failure| failure.host == departure.host && failure.lost.is_some()) {
+                    continue;
                 }
+                ("The locks are dropped.", "group", incident.group_name(departure.lockspace), "drop-group")
+            } else {
+                let comment = "An agent leaves the lockspace, though it is in use.";
+                (comment, "lockspace", &*incident.lockspaces[departure.lockspace], "leave")
             };
             let what = format!("{key} = {}\ndo = \"{verb}\"", toml_string(name));
             self.write_after_renewal(comment, &first, (at, at + 1.0), departure.host, &what);
@@ -774,8 +785,8 @@ impl EventWriter<'_> {
         self.write_event(comment, &format!("after = \"renewal\"\nof = {of}\nnth = {nth}\nat = \"{at}\""), host, what);
     }
 
-    /// Writes the event that kills or stalls a daemon or resets a host within `begins`, and the event that starts it again within
-    /// `ends`. `None`: it does not start again in the run.
+    /// Writes the event that kills or stalls a daemon or resets a host within `begins`, and the event that starts it
+    /// again within `ends`. `None`: it does not start again in the run.
     fn write_restart(&mut self, failure: &Failure, anchor: &Anchor<'_>, begins: Between, ends: Option<Between>) {
         let (comment, down, up) = match failure.kind {
             FailureKind::Reset => ("The host is reset. Its log says when it booted.", "\"power-loss\"", "\"power-on\""),

@@ -168,8 +168,8 @@ impl Advice {
         let may = self.likely_enough(outage);
         let why = if outage.most().is_none() { ", for no line shows its end" } else { "" };
         Some(format!(
-            "No io_timeout is sure to survive an outage of {lasts}{why}. If it was over within {:.0} s, io_timeout {may} \
-             is enough.",
+            "No io_timeout is sure to survive an outage of {lasts}{why}. If it was over within {:.0} s, io_timeout \
+             {may} is enough.",
             Setting::new(f64::from(may)).survives()
         ))
     }

@@ -344,9 +344,12 @@ fn outages_in_log(kind: Kind, watched: &Watched) -> Vec<Outage> {
         let clock = if is_date(since) { Clock::Dates } else { Clock::Uptime };
         Outage::new(kind, (since - begin_delay, since), (least.max(since), end), clock)
     };
-    let reported = watched.broken.iter().map(|(since, until)| match until.is_finite() {
-        true => outage(*since, (until - end_delay, Some(*until))),
-        false => outage(*since, (last_line, None)),
+    let reported = watched.broken.iter().map(|(since, until)| {
+        if until.is_finite() {
+            outage(*since, (until - end_delay, Some(*until)))
+        } else {
+            outage(*since, (last_line, None))
+        }
     });
     // These failures still lasted when the host went down.
     let cut = watched.cut.iter().map(|(since, until)| outage(*since, (*until, None)));

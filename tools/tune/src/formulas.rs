@@ -111,8 +111,8 @@ impl Setting {
         ((self.longest_queue() - NOTICED) / POLLING_INTERVAL).max(0.0) as u32
     }
 
-    /// Returns the `no_path_retry` to use with a polling `interval`. As vdsm recommends, multipath then queues I/O for 8
-    /// io_timeouts, unless that is longer than [`Setting::longest_queue`].
+    /// Returns the `no_path_retry` to use with a polling `interval`. As vdsm recommends, multipath then queues I/O for
+    /// 8 io_timeouts, unless that is longer than [`Setting::longest_queue`].
     pub fn fitting_retries(&self, interval: f64) -> u32 {
         (self.lost_after().min(self.longest_queue() - NOTICED) / interval).max(0.0) as u32
     }

@@ -139,7 +139,8 @@ fn scenario(
     let text = format!(
         "# The owner of a lease fails.\n[cluster]\nhosts = 2\nio_timeout = {n}\nstarts = \"0s..1s\"\nwatchdog = {}\n\
          test_interval = {}\nkill_grace = {}\n\
-         [[lockspace]]\nformat = \"sanlock-5\"\nleases = \"{}\"\ntimeout = {timeout}\n[workload]\nprocesses = 0\n{}{}{failure}\
+         [[lockspace]]\nformat = \"sanlock-5\"\nleases = \"{}\"\ntimeout = {timeout}\n[workload]\nprocesses = 0\n\
+         {}{}{failure}\
          [run]\nduration = \"{}s\"\nheal = false\n",
         if watchdog { setting.watchdog.to_string() } else { "false".to_owned() },
         setting.test_interval(),

@@ -181,7 +181,8 @@ pub fn silent(collection: &Collection, evidence: &[Evidence], outages: &Outages)
         };
         let name = file.map_or(String::new(), |file| format!("{}: ", file.name));
         return Err(format!(
-            "{}expected sanlock.log, vdsm.log, the system's log or journal, output of `sanlock client renewal` or of fio, found {found}",
+            "{}expected sanlock.log, vdsm.log, the system's log or journal, output of `sanlock client renewal` or of \
+             fio, found {found}",
             shown(&name)
         ));
     }

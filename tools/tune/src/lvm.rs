@@ -37,11 +37,12 @@ pub fn fencing_caution() -> String {
 pub fn fencing_needs() -> String {
     format!(
         "`leaselab explain {}` has the steps for fencing. {} It needs sanlock 4.2, and nowatchdog LVM 2.03.42. An \
-         array that forgets its reservations lets a fenced host write (lvm-fenced-keys-forgotten). After a crash of lvmlockd, only a \
-         reboot helps: a plain start of the group defeats fencing (lvm-fenced-wrong-generation), and after an adoption LVM \
-         refuses all activations and changes on that host. With notimeout,nowatchdog, shared activations, as in a live \
-         migration, are not safe in sanlock 5.1.1 (lvm-sharer-not-fenced), and a fenced host keeps its volumes active \
-         without being able to write. The runs have none of these faults; the names in brackets are scenarios that do.",
+         array that forgets its reservations lets a fenced host write (lvm-fenced-keys-forgotten). After a crash of \
+         lvmlockd, only a reboot helps: a plain start of the group defeats fencing (lvm-fenced-wrong-generation), and \
+         after an adoption LVM refuses all activations and changes on that host. With notimeout,nowatchdog, shared \
+         activations, as in a live migration, are not safe in sanlock 5.1.1 (lvm-sharer-not-fenced), and a fenced host \
+         keeps its volumes active without being able to write. The runs have none of these faults; the names in \
+         brackets are scenarios that do.",
         SET_UP_FENCING.name,
         SET_UP_FENCING.scope()
     )
@@ -107,8 +108,10 @@ fn scenario(setting: &Setting, outage: Option<f64>) -> Result<Scenario, String> 
     let failure =
         outage.map_or("do = \"power-loss\"".to_owned(), |lasts| format!("do = \"cut\"\nlasts = \"{lasts}s\""));
     let text = format!(
-        "# A host with an active volume fails.\n[cluster]\nhosts = 2\nio_timeout = {}\nstarts = \"0s..1s\"\nwatchdog = {}\n\
-         test_interval = {}\nkill_grace = {}\n[[volume_group]]\nadopt = true\n[[volume]]\non = \"A\"\nstandby = [\"A\", \"B\"]\n\
+        "# A host with an active volume fails.\n[cluster]\nhosts = 2\nio_timeout = {}\nstarts = \"0s..1s\"\n\
+         watchdog = {}\n\
+         test_interval = {}\nkill_grace = {}\n[[volume_group]]\nadopt = true\n[[volume]]\non = \"A\"\n\
+         standby = [\"A\", \"B\"]\n\
          [[event]]\nat = \"{first}s..{last}s\"\nhost = \"A\"\n{failure}\n[run]\nduration = \"{}s\"\nheal = false\n",
         setting.io_timeout,
         setting.watchdog,

@@ -139,10 +139,10 @@ impl Finding {
             Finding::NoTimeout { lockspace, longest } => {
                 let outage = longest.as_ref().map(|outage| format!(" Its storage was away for {}.", length(outage)));
                 format!(
-                    "Lockspace {lockspace} of {host} has NO_TIMEOUT.{} Whatever the io_timeout, an outage costs no lease \
-                     there, and sanlock ends no process for it. The watchdog still resets the host, unless it joined \
-                     without one. The leases of a dead host stay its own until it is declared dead, which is safe only \
-                     after fencing. So the figures of `tune` do not apply to this lockspace.",
+                    "Lockspace {lockspace} of {host} has NO_TIMEOUT.{} Whatever the io_timeout, an outage costs no \
+                     lease there, and sanlock ends no process for it. The watchdog still resets the host, unless it \
+                     joined without one. The leases of a dead host stay its own until it is declared dead, which is \
+                     safe only after fencing. So the figures of `tune` do not apply to this lockspace.",
                     outage.unwrap_or_default()
                 )
             }
@@ -154,7 +154,8 @@ impl Finding {
 fn next_step(cause: Cause) -> &'static str {
     match cause {
         Cause::Replaced(_) => {
-            "No io_timeout helps. Look for a second host with this host id, and for a disk that was restored or formatted."
+            "No io_timeout helps. Look for a second host with this host id, and for a disk that was restored or \
+             formatted."
         }
         Cause::DeclaredDead => "No io_timeout helps. Find out who ran `sanlock client set_host`.",
         Cause::OtherFormat => "No io_timeout helps. Look for a host with a newer sanlock that formatted the lockspace.",

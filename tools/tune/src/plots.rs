@@ -70,7 +70,8 @@ pub(crate) fn by_length(answer: &Answer, outages: &Outages) -> Html {
         "<figure><figcaption><h2>With io_timeout {}, no outage of up to {} seconds costs a lease</h2>\
          <p class=key>What an outage of the storage does, by its length, with each io_timeout</p></figcaption>{}\
          <p class='key below'><span><i class='sw safe'></i>no lease is lost</span> \
-         <span><i class='sw may'></i>it depends on the moment</span> <span><i class='sw gone'></i>leases are lost</span></p></figure>\n",
+         <span><i class='sw may'></i>it depends on the moment</span> <span><i class='sw gone'></i>leases are \
+         lost</span></p></figure>\n",
         chosen.setting.io_timeout,
         chosen.survives.round(),
         window.frame("keep", 0.0, |at| format!("{at} s"), own.chain(lanes).chain(line).collect())
@@ -109,11 +110,13 @@ pub(crate) fn by_price(answer: &Answer) -> Html {
     });
     let line = known.iter().map(|(row, rate)| format!("{},{} ", x(row.next_owner[0]), y(*rate))).collect::<String>();
     html!(
-        "<figure><figcaption><h2>A longer timeout loses fewer leases, but a crash takes longer to recover from</h2></figcaption>\
+        "<figure><figcaption><h2>A longer timeout loses fewer leases, but a crash takes longer to recover \
+         from</h2></figcaption>\
          <div class=plot role=img aria-label='The table below has these numbers'>\
          <span class=ok style='top:{}%'><em>limit: {}</em></span><span class=yt>A host loses its leases</span>\
          <span class=xt>from a crash to the next owner</span><svg viewBox='0 0 100 100' preserveAspectRatio=none>\
-         <polyline points='{}' fill=none stroke=currentColor vector-effect='non-scaling-stroke'/></svg>{}</div></figure>\n",
+         <polyline points='{}' fill=none stroke=currentColor \
+         vector-effect='non-scaling-stroke'/></svg>{}</div></figure>\n",
         y(answer.accepted),
         how_often(answer.accepted),
         line,

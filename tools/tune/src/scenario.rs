@@ -109,7 +109,8 @@ impl Trial {
         let last = default_label(self.hosts - 1);
         let rest = format!(
             "{}{}\
-             # No setting survives this outage. The host loses its leases, but must not be reset, as it is if I/O waits too long.\n\
+             # No setting survives this outage. The host loses its leases, but must not be reset, as it is if I/O \
+             waits too long.\n\
              [[event]]\nat = \"{second}s..{end}s\"\nhost = \"{last}\"\ndo = \"cut\"\nlasts = \"{long}s\"\n\n\
              [expect]\nnever = [\"kill\", \"reset\"]\nkills_allowed_on = [\"{last}\"]\n",
             self.clients(Aim::Gate),
@@ -200,14 +201,16 @@ impl Trial {
         let clients = if self.is_for_lvm { self.volumes(aim) } else { self.vms(aim) };
         clients
             + "[workload]\n\
-               # No administrator asks for host_status. In a long outage, sanlock 3.8.5 can list a healthy host as dead there.\n\
+               # No administrator asks for host_status. In a long outage, sanlock 3.8.5 can list a healthy host as \
+               dead there.\n\
                inquire = \"0s\"\n\n"
     }
 
     fn volumes(&self, aim: Aim) -> String {
         let mut text = format!(
             "[[volume_group]]\nname = \"vg0\"\n\
-             # Whether lvmlockctl_kill_command is set. Without it, each outage that outlasts the locks resets the host.\n\
+             # Whether lvmlockctl_kill_command is set. Without it, each outage that outlasts the locks resets the \
+             host.\n\
              kill_command = {}\n\n",
             aim == Aim::Gate
         );
@@ -237,7 +240,8 @@ impl Trial {
             let host = default_label(index);
             let _ = write!(
                 text,
-                "[[resource]]\nname = \"{name}\"\n\n[[vm]]\nname = \"{name}\"\non = \"{host}\"\nlease = \"{name}\"\n{limit}\n"
+                "[[resource]]\nname = \"{name}\"\n\n[[vm]]\nname = \"{name}\"\non = \"{host}\"\nlease = \"{name}\"\n\
+                 {limit}\n"
             );
         }
         text

@@ -97,12 +97,12 @@ fn lengthen(scenario: &mut Scenario, micros: u64) {
 /// * Each run is extended by the time of a join and a takeover with the slowest timeouts of all. Otherwise a long
 ///   timeout would look harmless because the run ends first.
 /// * The liveness phase is left out, because it repairs faults early and keeps a host down.
-/// * An incident loses the events that followed from its outage: the reset of a host without storage, and the leaving of
-///   lockspaces. With other settings they need not happen, and the simulated watchdog decides about a reset.
+/// * An incident loses the events that followed from its outage: the reset of a host without storage, and the leaving
+///   of lockspaces. With other settings they need not happen, and the simulated watchdog decides about a reset.
 /// * If the logs bound the length of all outages, one without an end in the script gets that length.
 pub fn make_comparable(variants: &mut [Scenario]) {
     let settings = variants.iter().map(setting);
-    let extra_seconds = settings.map(|it| 12.0 * it.io_timeout + it.watchdog).fold(0.0, f64::max);
+    let extra_seconds = settings.map(|setting| 12.0 * setting.io_timeout + setting.watchdog).fold(0.0, f64::max);
     for variant in variants {
         lengthen(variant, extra_seconds as u64 * SECOND);
         variant.run.heal = false;

@@ -1,5 +1,5 @@
-//! The *statement*: what the user has said about the cluster. `tune` and `scenario new` take it from the same options, and
-//! write it into their files in the same way.
+//! The *statement*: what the user has said about the cluster. `tune` and `scenario new` take it from the same options,
+//! and write it into their files in the same way.
 
 use crate::formulas::Setting;
 use crate::wait::{Wait, fitting_mount, longest};
@@ -54,7 +54,8 @@ impl Statement {
     /// Returns the tables that carry the statement in a scenario. `wait` has the other lines of its `[[storage]]`.
     pub fn tables(&self, wait: &str) -> String {
         format!(
-            "[[storage]]\n{wait}# How long a host needs to use the storage again when it is back.\nreconnect = \"0s..{}s\"\n\n\
+            "[[storage]]\n{wait}# How long a host needs to use the storage again when it is back.\n\
+             reconnect = \"0s..{}s\"\n\n\
              # Advice about this file fits this cluster.\n[site]\nproduct = \"{}\"\nstorage = \"{}\"\n\n",
             self.reconnect_seconds(),
             self.site.product.id(),

@@ -1,11 +1,13 @@
-//! The *wait for storage*: how long a host lets the I/O of a VM wait for a silent storage. It must outlast the outages that the leases
-//! survive, or the VM gets errors. It must also end before the watchdog fires, because a VM cannot be killed meanwhile.
+//! The *wait for storage*: how long a host lets the I/O of a VM wait for a silent storage. It must outlast the outages
+//! that the leases survive, or the VM gets errors. It must also end before the watchdog fires, because a VM cannot be
+//! killed meanwhile.
 
 use crate::formulas::{POLLING_INTERVAL, Setting};
 use crate::multipath::Retries;
 use scenarios::{Mount, Range};
 
-/// NFS 4.2 fails no I/O before so many seconds, the server's lease time. With a wait at least as long, it behaves as NFS 3.
+/// NFS 4.2 fails no I/O before so many seconds, the server's lease time. With a wait at least as long, it behaves as
+/// NFS 3.
 const VERSION_4_WAIT: f64 = 90.0;
 /// A mount gives up so many seconds before the earliest reset, which leaves the VM time to end.
 const MARGIN: f64 = 10.0;

@@ -32,8 +32,8 @@ const WITH_FENCING: &[RangeInclusive<u32>] = &[37..=u32::MAX];
 pub static START_LOCKS: Procedure = Procedure {
     name: "start-locks",
     purpose: "Start the lock services and the locks of a group on this host.",
-    caution: "With an active volume, a start can free its lock. If the check fails after a crash of lvmlockd alone, adopt \
-        the locks. After a crash of sanlock, reboot the host. After a loss of storage, first deactivate the \
+    caution: "With an active volume, a start can free its lock. If the check fails after a crash of lvmlockd alone, \
+        adopt the locks. After a crash of sanlock, reboot the host. After a loss of storage, first deactivate the \
         volumes. The group that has the global lock must be started, too.",
     releases: ANY_RELEASE,
     tried: &["2.03.16", "2.03.31"],
@@ -79,8 +79,8 @@ pub static ENABLE_ADOPTION: Procedure = Procedure {
 pub static ADOPT_BY_OPTION: Procedure = Procedure {
     name: "adopt-by-option",
     purpose: "After a crash of lvmlockd, let a new one adopt the locks that the old one has recorded.",
-    caution: "The old lvmlockd must have run with `--adopt 1` (enable-adoption), which hangs in LVM 2.03.25 to 2.03.40. \
-        If a step fails, or the group fences, deactivate the volumes and reboot the host.",
+    caution: "The old lvmlockd must have run with `--adopt 1` (enable-adoption), which hangs in LVM 2.03.25 to \
+        2.03.40. If a step fails, or the group fences, deactivate the volumes and reboot the host.",
     releases: WITH_ADOPT_OPTION,
     tried: &["2.03.16"],
     is_for_all_hosts: false,
@@ -97,8 +97,8 @@ pub static ADOPT_BY_COMMAND: Procedure = Procedure {
     name: "adopt-by-command",
     purpose: "After a crash of lvmlockd, adopt the lock of each active volume.",
     caution: "lvmlockd must start without its option `--adopt`. Run `lvchange` for each volume that is active on this \
-        host, with `-asy` for a shared one. If a step fails, or the group fences, deactivate the volumes and reboot the \
-        host.",
+        host, with `-asy` for a shared one. If a step fails, or the group fences, deactivate the volumes and reboot \
+        the host.",
     releases: &[25..=u32::MAX],
     tried: &["2.03.31"],
     is_for_all_hosts: false,
@@ -166,9 +166,9 @@ pub static REMOVE_AND_DROP: Procedure = Procedure {
 pub static NEW_TIMEOUT: Procedure = Procedure {
     name: "new-timeout",
     purpose: "Change the io_timeout of all shared groups.",
-    caution: "While hosts have different io_timeouts, two can own one lease. So no host may go past the wait before all \
-        have reached it. Change multipath's `no_path_retry` there, too. If your unit gives lvmlockd other options, add \
-        them to the file.",
+    caution: "While hosts have different io_timeouts, two can own one lease. So no host may go past the wait before \
+        all have reached it. Change multipath's `no_path_retry` there, too. If your unit gives lvmlockd other options, \
+        add them to the file.",
     releases: ANY_RELEASE,
     tried: &["2.03.16", "2.03.31"],
     is_for_all_hosts: true,

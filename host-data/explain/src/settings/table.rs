@@ -157,8 +157,8 @@ pub static OVIRT_TIMEO: Setting = Setting {
     place: "the domain's Custom Connection Parameters",
     before_value: "Timeout ",
     means: "This sets NFS's `timeo` for a storage domain of oVirt, in tenths of a second; 100 by default.",
-    set_in: "It is the field Timeout in the domain's Custom Connection Parameters, with the domain in maintenance. oVirt's \
-        engine refuses `timeo` as a mount option.",
+    set_in: "It is the field Timeout in the domain's Custom Connection Parameters, with the domain in maintenance. \
+        oVirt's engine refuses `timeo` as a mount option.",
     overridden_by: "`nfs_mount_options` of vdsm.conf counts only if oVirt's engine sends no version, timeout or \
         retransmissions, and by default it sends a version. For the hosted engine's domain, `mnt_options` counts.",
     takes_effect: "It counts when a host next mounts the domain. vdsm does not mount again what is mounted.",
@@ -190,8 +190,8 @@ pub static HOSTED_ENGINE_MOUNT_OPTIONS: Setting = Setting {
     means: "This sets the mount options of the hosted engine's domain. vdsm appends them to its own, so here \
         `timeo` and `retrans` count.",
     set_in: "It is set in `/etc/ovirt-hosted-engine/hosted-engine.conf` of each host that has an agent.",
-    overridden_by: "A host without an agent mounts the domain with the values of oVirt's engine. A host that is deployed again \
-        gets the copy on the shared storage.",
+    overridden_by: "A host without an agent mounts the domain with the values of oVirt's engine. A host that is \
+        deployed again gets the copy on the shared storage.",
     takes_effect: "It counts when the agent next mounts the domain, as after a reboot.",
     shown_by: IN_MOUNTS,
     source: "ovirt-hosted-engine-ha, `lib/storage_server.py`; vdsm, `NFSConnection`.",

@@ -1,7 +1,7 @@
 //! The table of all result codes, signals, messages and questions that can be explained.
 //!
-//! `leaselab explain` and the page `docs/reference/messages.md` use it, and summaries of runs take the meaning of result codes
-//! from it. `template.rs` describes the syntax of the texts, and `pattern.rs` that of the patterns.
+//! `leaselab explain` and the page `docs/reference/messages.md` use it, and summaries of runs take the meaning of
+//! result codes from it. `template.rs` describes the syntax of the texts, and `pattern.rs` that of the patterns.
 //!
 //! Each [`Entry`] has a `Key` that recognises it, and the texts that explain it. The files of this folder list the
 //! entries, and build them with the `const` methods of `Entry`.

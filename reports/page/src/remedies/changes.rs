@@ -357,8 +357,8 @@ impl Queue {
         Queue::of(scenario, |step| seconds / step, fails_late)
     }
 
-    /// Gives each storage that `is_unfit` another wait. `steps` returns its length in steps of so many seconds. The words
-    /// are about the first storage.
+    /// Gives each storage that `is_unfit` another wait. `steps` returns its length in steps of so many seconds. The
+    /// words are about the first storage.
     fn of(
         scenario: &Scenario,
         steps: impl Fn(u64) -> u64,

@@ -278,8 +278,8 @@ impl<'a> Search<'a> {
         left.pop().filter(|_| left.is_empty() && (self.go_on)())
     }
 
-    /// Whether most seeds violate the property in spite of a change. If two weak points each suffice, no change cures the
-    /// run, but one that only shifts its I/O can make the replay look cured.
+    /// Whether most seeds violate the property in spite of a change. If two weak points each suffice, no change cures
+    /// the run, but one that only shifts its I/O can make the replay look cured.
     fn mostly_fails_with(&self, change: &Change) -> bool {
         let half = FIRST_RUNS / 2;
         self.series(change, Measure::Violated(self.property)).count_until_above(FIRST_RUNS, half).found > half
@@ -338,8 +338,8 @@ impl<'a> Search<'a> {
 
     /// Whether this run keeps the rule with a change of the engine.
     fn prevents(&self, change: &Change) -> bool {
-        // libvirt and vdsm decide which actions are chosen, and the actions of a blocked cluster lack those that end the
-        // blockade. So a replay cannot show that such a violation is gone.
+        // libvirt and vdsm decide which actions are chosen, and the actions of a blocked cluster lack those that end
+        // the blockade. So a replay cannot show that such a violation is gone.
         let needs_seed =
             matches!(self.property, Property::OneCopy | Property::Image | Property::Xlease | Property::Progress);
         let is_gone_from_seed = || {

@@ -11,9 +11,9 @@ use model::setup::Host;
 use text::number::length;
 
 /// What a reader must know of Disk Paxos to follow the steps.
-const HOW_IT_WORKS: &str = "The hosts choose each new owner of a lease by a ballot on the shared disk (Disk Paxos), and \
-    count the owners as version 1, 2, 3 and so on. Each host writes its vote into a sector of its own. If it finds a vote \
-    for the same version, it must vote alike. It then writes the winner into the lease's owner record.";
+const HOW_IT_WORKS: &str = "The hosts choose each new owner of a lease by a ballot on the shared disk (Disk Paxos), \
+    and count the owners as version 1, 2, 3 and so on. Each host writes its vote into a sector of its own. If it finds \
+    a vote for the same version, it must vote alike. It then writes the winner into the lease's owner record.";
 
 /// Why it matters that a version was decided or granted wrongly, although no two hosts have used the lease yet.
 const HARM: &str = "Each version of a lease must be given out once, and to one host. Otherwise nothing keeps two hosts \
@@ -93,8 +93,8 @@ impl Failure<'_> {
                 "Here a late write put an outdated owner record back, and a host believed it.".to_owned()
             }
             Flaw::EarlierGeneration(host, _) => format!(
-                "A host that rejoins counts as a new one. Here {} had to follow its vote from before, and took that win \
-                 for its own. To all others, that owner is gone and the lease is free.",
+                "A host that rejoins counts as a new one. Here {} had to follow its vote from before, and took that \
+                 win for its own. To all others, that owner is gone and the lease is free.",
                 self.names().host(host)
             ),
             Flaw::OldVersion => "Here a host held a ballot for a version that was already over.".to_owned(),

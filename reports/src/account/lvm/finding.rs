@@ -29,6 +29,25 @@ pub(in crate::account) fn describe_failover(finding: &mut Finding, case: &Case<'
     }
 }
 
+/// A host has lost its locks or its power while it had a volume.
+struct Loss {
+    at: Instant,
+    /// The fault that has led to the loss, or else the loss itself.
+    cause: Fact,
+    lock: ResourceIx,
+    /// The time in which the host had the volume.
+    old: Span,
+    /// The next time in which a host had it. `None`: no host activated it again within the scenario.
+    next: Option<Span>,
+}
+
+impl Loss {
+    /// Returns when the volume was active again, or [`Instant::NEVER`].
+    fn until(&self) -> Instant {
+        self.next.map_or(Instant::NEVER, |span| span.from)
+    }
+}
+
 /// Puts better words into a finding. A `describe_` method that returns `None` has changed nothing.
 struct Writer<'a> {
     finding: &'a mut Finding,
@@ -84,7 +103,22 @@ impl Writer<'_> {
 
     /// Describes the first time that a host lost its locks or its power while it had a volume.
     fn describe_first_loss(&mut self) -> Option<()> {
-        let facts = &self.record.facts;
+        let loss = self.first_loss()?;
+        let Loss { lock, old, next, .. } = loss;
+        self.set_headline(&loss);
+        let (who, fate) = (self.names.host(old.host), self.fate_of_old_host(&loss));
+        let had = format!("{who:#} had {} active.", self.names.in_full(lock));
+        self.finding.lead =
+            vec![format!("{} in this run. {had} {fate}", crate::outcome::nothing_broken(self.case.wanted))];
+        self.finding.hosts =
+            [old.host].into_iter().chain(next.map(|span| span.host).filter(|host| *host != old.host)).collect();
+        self.finding.subject = old.subject();
+        let steps = self.steps_of(&loss);
+        self.set_steps(steps);
+        Some(())
+    }
+
+    fn first_loss(&self) -> Option<Loss> {
         let all =
             self.volumes().flat_map(|lock| self.record.holdings(lock.into()).into_iter().map(move |span| (lock, span)));
         let all = all.collect::<Vec<_>>();
@@ -92,12 +126,22 @@ impl Writer<'_> {
             matches!(fact.kind, Kind::LeasesLost | Kind::Reset | Kind::PowerLost | Kind::Fenced)
                 && self.is_of_scenario(fact.at)
         };
-        let (loss, &(lock, old)) = facts.iter().filter(is_loss).find_map(|loss| {
+        let (loss, &(lock, old)) = self.record.facts.iter().filter(is_loss).find_map(|loss| {
             let is_hit =
                 |(_, span): &&(_, Span)| Some(span.host) == loss.host && (span.from..=span.to).contains(&loss.at);
             Some((loss, all.iter().find(is_hit)?))
         })?;
-        // The cause is the host's last fault, unless that is too long ago.
+        let cause = self.last_fault_before(loss).unwrap_or(loss);
+        let next = self
+            .record
+            .holdings(lock.into())
+            .into_iter()
+            .find(|span| span.from > cause.at && self.is_of_scenario(span.from));
+        Some(Loss { at: loss.at, cause: cause.clone(), lock, old, next })
+    }
+
+    /// Returns the last fault of the host that has the `loss`. `None` if it had none, or if that is too long ago.
+    fn last_fault_before(&self, loss: &Fact) -> Option<&Fact> {
         let is_fault = |fact: &&Fact| {
             matches!(
                 fact.kind,
@@ -105,8 +149,12 @@ impl Writer<'_> {
             ) && fact.host == loss.host
                 && (fact.at..fact.at.after_micros(300 * SECOND)).contains(&loss.at)
         };
-        let cause = facts.iter().rfind(is_fault).unwrap_or(loss);
-        let (volume, who) = (self.names.guarded(lock), self.names.host(old.host));
+        self.record.facts.iter().rfind(is_fault)
+    }
+
+    /// Sets the severity, the kind and the headline, which say whether a host took the volume over.
+    fn set_headline(&mut self, loss: &Loss) {
+        let (cause, volume) = (&loss.cause, self.names.guarded(loss.lock));
         let hit = self.record.hosts_hit([cause]);
         let happened = match cause.kind {
             Kind::StorageLost => self.names.lost_storage(&hit),
@@ -114,12 +162,7 @@ impl Writer<'_> {
             Kind::ServicesKilled | Kind::DaemonKilled => format!("a lock service ended on {}", self.names.hosts(&hit)),
             _ => format!("{} failed", self.names.hosts(&hit)),
         };
-        let next = self
-            .record
-            .holdings(lock.into())
-            .into_iter()
-            .find(|span| span.from > cause.at && self.is_of_scenario(span.from));
-        let (severity, kind, headline) = match next {
+        let (severity, kind, headline) = match loss.next {
             Some(next) => {
                 let (new, waited) = (self.names.host(next.host), self.record.clock.between(cause.at, next.from));
                 (Severity::Good, "Failover", format!("{new:#} activated {volume} {waited} after {happened}"))
@@ -127,22 +170,38 @@ impl Writer<'_> {
             None => (Severity::Warning, "Outage", format!("No host took {volume} over after {happened}")),
         };
         (self.finding.severity, self.finding.kind, self.finding.headline) = (severity, kind, headline);
+    }
 
-        // Say how the old host has lost the volume.
-        let until = next.map_or(Instant::NEVER, |span| span.from);
-        let of_old = |kind: Kind| {
-            facts
-                .iter()
-                .find(|fact| (fact.kind, fact.host) == (kind, loss.host) && (cause.at..=until).contains(&fact.at))
-        };
-        let (closing, fenced) = (self.record.closing(old).filter(|fact| fact.at <= until), of_old(Kind::Fenced));
-        let is_refusal = |fact: &&Fact| matches!(fact.kind, Kind::CommandFailed(_)) && fact.subject == old.subject();
-        let refusals = facts.iter().filter(is_refusal).filter(|fact| fact.at > loss.at && next.is_none());
-        let refusal = refusals.clone().find(|fact| fact.kind == Kind::CommandFailed(Outcome::FencingFailed));
-        let fate = match (closing.as_ref().map(|fact| (fact.kind, self.time(fact.at))), fenced) {
+    /// Returns the old host's first fact of this kind between the cause and the next activation.
+    fn fact_of_old_host(&self, loss: &Loss, kind: Kind) -> Option<&Fact> {
+        let (host, times) = (Some(loss.old.host), loss.cause.at..=loss.until());
+        self.record.facts.iter().find(|fact| (fact.kind, fact.host) == (kind, host) && times.contains(&fact.at))
+    }
+
+    /// Returns the fact with which the old host ceased to have the volume. `None`: not before the next activation.
+    fn closing(&self, loss: &Loss) -> Option<Fact> {
+        self.record.closing(loss.old).filter(|fact| fact.at <= loss.until())
+    }
+
+    /// Returns the failed command that shows why no host took the volume over: a failed fencing, or else the first.
+    fn refusal(&self, loss: &Loss) -> Option<&Fact> {
+        let is_refusal =
+            |fact: &&Fact| matches!(fact.kind, Kind::CommandFailed(_)) && fact.subject == loss.old.subject();
+        let mut refusals =
+            self.record.facts.iter().filter(is_refusal).filter(|fact| fact.at > loss.at && loss.next.is_none());
+        let failed_fencing = refusals.clone().find(|fact| fact.kind == Kind::CommandFailed(Outcome::FencingFailed));
+        failed_fencing.or(refusals.next())
+    }
+
+    /// Says how the old host has lost the volume.
+    fn fate_of_old_host(&self, loss: &Loss) -> String {
+        let (closing, fenced) = (self.closing(loss), self.fact_of_old_host(loss, Kind::Fenced));
+        let has_fencing_failed =
+            self.refusal(loss).is_some_and(|fact| fact.kind == Kind::CommandFailed(Outcome::FencingFailed));
+        match (closing.map(|fact| (fact.kind, self.time(fact.at))), fenced) {
             (Some((Kind::Reset, time)), _) => format!("Its watchdog reset it at {time}."),
             (Some((Kind::PowerLost, time)), None) => format!("It went off at {time}."),
-            _ if refusal.is_some() => "It could not be fenced (cut off) from all disks of the group.".to_owned(),
+            _ if has_fencing_failed => "It could not be fenced (cut off) from all disks of the group.".to_owned(),
             (Some((Kind::PowerLost, time)), Some(fenced)) => {
                 format!("It went off at {time}, and was fenced (cut off from the disks) at {}.", self.time(fenced.at))
             }
@@ -153,22 +212,22 @@ impl Writer<'_> {
             (None, None) => {
                 "It was neither reset nor cut off from the disks, and the volume stayed active there.".to_owned()
             }
-        };
-        let had = format!("{who:#} had {} active.", self.names.in_full(lock));
-        self.finding.lead =
-            vec![format!("{} in this run. {had} {fate}", crate::outcome::nothing_broken(self.case.wanted))];
-        self.finding.hosts =
-            [old.host].into_iter().chain(next.map(|span| span.host).filter(|host| *host != old.host)).collect();
-        self.finding.subject = old.subject();
+        }
+    }
+
+    /// Returns the facts that lead from the cause of a loss to the next activation.
+    fn steps_of(&self, loss: &Loss) -> Vec<Fact> {
+        let old = loss.old;
+        let of_old = |kind: Kind| self.fact_of_old_host(loss, kind);
         let given_up = of_old(Kind::KillPath).or(of_old(Kind::LeasesLost));
         let stuck =
             [Outcome::Hangs, Outcome::GroupNotFound].into_iter().find_map(|why| of_old(Kind::CommandFailed(why)));
         let stuck =
             stuck.filter(|fact| fact.subject.is_none_or(|subject| Some(subject) == old.subject()) && fact.at < old.to);
-        let told = [Some(cause), given_up, fenced, of_old(Kind::Stopped), stuck, refusal.or(refusals.clone().next())];
-        let opening = next.and_then(|span| self.record.opening(span));
-        self.set_steps(told.into_iter().flatten().cloned().chain(closing).chain(opening));
-        Some(())
+        let steps =
+            [Some(&loss.cause), given_up, of_old(Kind::Fenced), of_old(Kind::Stopped), stuck, self.refusal(loss)];
+        let opening = loss.next.and_then(|span| self.record.opening(span));
+        steps.into_iter().flatten().cloned().chain(self.closing(loss)).chain(opening).collect()
     }
 
     /// Says where the volumes were active in a run in which no host lost one.

@@ -115,7 +115,9 @@ impl LvmNarrator {
             }
             Event::Chosen(Action::Exit { process, .. }) => {
                 // lvmlockd closes a connection only after it has stopped the group, or has failed to start it.
-                self.started.remove(&(host, names.0.lvm.group_of(process)?)).then_some(())?;
+                if !self.started.remove(&(host, names.0.lvm.group_of(process)?)) {
+                    return None;
+                }
                 self.uses_of(host).for_each(|used| used.is_orphan = true);
                 let mut fact = self.kill_fact(names, at, host, "lvmlockd");
                 if self.unread.contains(&host) && self.active(names, host, None).is_some() {
@@ -240,14 +242,14 @@ impl LvmNarrator {
         let is_volume = |lock| names.0.lvm.lock(lock).kind == LockKind::Volume;
         match step {
             LvmStep::Open { lock, mode } => {
-                let (was_open, it) = (self.uses.contains_key(&(host, lock)), names.guarded(lock));
+                let (was_open, guarded) = (self.uses.contains_key(&(host, lock)), names.guarded(lock));
                 self.uses.entry((host, lock)).or_default();
                 let text = match (is_volume(lock), was_open, mode) {
-                    (false, ..) => format!("{who:#} began to change {it}"),
-                    (true, false, Mode::Exclusive) => format!("{who:#} activated {it} exclusively"),
-                    (true, false, Mode::Shared) => format!("{who:#} activated {it} in shared mode"),
-                    (true, true, Mode::Exclusive) => format!("{who:#} had {it} exclusively from here on"),
-                    (true, true, Mode::Shared) => format!("{who:#} began to share {it}"),
+                    (false, ..) => format!("{who:#} began to change {guarded}"),
+                    (true, false, Mode::Exclusive) => format!("{who:#} activated {guarded} exclusively"),
+                    (true, false, Mode::Shared) => format!("{who:#} activated {guarded} in shared mode"),
+                    (true, true, Mode::Exclusive) => format!("{who:#} had {guarded} exclusively from here on"),
+                    (true, true, Mode::Shared) => format!("{who:#} began to share {guarded}"),
                 };
                 Some(
                     about(lock, Kind::Activated, text)
@@ -257,10 +259,11 @@ impl LvmNarrator {
             LvmStep::Close { lock } => {
                 let used = self.uses.remove(&(host, lock)).filter(|_| is_volume(lock))?;
                 let text = format!("{who:#} deactivated {}", names.guarded(lock));
-                Some(match used.is_orphan {
-                    true => about(lock, Kind::Hazard(Hazard::OrphanLeft), text)
-                        .with_detail("The new lvmlockd did not know its lock, so sanlock kept that as an orphan."),
-                    false => about(lock, Kind::Deactivated, text),
+                Some(if used.is_orphan {
+                    about(lock, Kind::Hazard(Hazard::OrphanLeft), text)
+                        .with_detail("The new lvmlockd did not know its lock, so sanlock kept that as an orphan.")
+                } else {
+                    about(lock, Kind::Deactivated, text)
                 })
             }
             LvmStep::Register { disk, key } => {

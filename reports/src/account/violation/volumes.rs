@@ -25,7 +25,7 @@ impl Draft<'_> {
             Kind::Activated | Kind::LateWrites(_) | Kind::Joined | Kind::Rejoined => false,
             // These only follow from a lost storage.
             Kind::FailedIo | Kind::LeasesLost => {
-                recent().all(|it| (it.kind, it.host) != (Kind::StorageLost, fact.host))
+                recent().all(|other| (other.kind, other.host) != (Kind::StorageLost, fact.host))
             }
             _ => !is_routine(fact),
         };
@@ -42,14 +42,15 @@ impl Draft<'_> {
         };
         let (first, second) =
             (self.record.holding(lock.into(), old, write.at)?, self.record.holding(lock.into(), new, since)?);
-        let (it, old_host, new_host) = (self.names.guarded(lock), self.names.host(old), self.names.host(new));
+        let (guarded, old_host, new_host) = (self.names.guarded(lock), self.names.host(old), self.names.host(new));
         let is_volume = self.names.0.lvm.lock(lock).kind == LockKind::Volume;
-        let (opened, property) = match is_volume {
-            true => ("activated it", Property::ActiveVolume),
-            false => ("begun to change it", Property::GroupMetadata),
+        let (opened, property) = if is_volume {
+            ("activated it", Property::ActiveVolume)
+        } else {
+            ("begun to change it", Property::GroupMetadata)
         };
         let wrote = if self.is_incident { "may have written" } else { "wrote" };
-        self.finding.headline = format!("{old_host:#} {wrote} to {it} after {new_host} had {opened}");
+        self.finding.headline = format!("{old_host:#} {wrote} to {guarded} after {new_host} had {opened}");
         self.call_split_brain();
         (self.finding.hosts, self.finding.subject) = (vec![old, new], write.subject);
 
@@ -94,7 +95,8 @@ impl Draft<'_> {
         Some(())
     }
 
-    /// Says what has ended the time in which two hosts had a volume. `None` if the run shows nothing after its beginning.
+    /// Says what has ended the time in which two hosts had a volume. `None` if the run shows nothing after its
+    /// beginning.
     fn end_sentence(&self, &Overlap { from: since, ended }: &Overlap) -> Option<String> {
         let RunRecord { clock, end: known_until, facts, .. } = self.record;
         if ended.to != Instant::NEVER {
@@ -125,9 +127,10 @@ impl Draft<'_> {
         let is_volume = self.names.0.lvm.lock(lock).kind == LockKind::Volume;
         let property = if is_volume { Property::ActiveVolume } else { Property::GroupMetadata };
         let (old, new) = (self.names.host(write.host?), self.names.host(series.other.0));
-        let (time, it, harm) = (self.time(write.at), self.names.guarded(lock), rule(property).harm());
-        let text =
-            format!("Worse followed ({property}): at {time}, {old} wrote to {it}, which {new} had taken over. {harm}");
+        let (time, guarded, harm) = (self.time(write.at), self.names.guarded(lock), rule(property).harm());
+        let text = format!(
+            "Worse followed ({property}): at {time}, {old} wrote to {guarded}, which {new} had taken over. {harm}"
+        );
         self.finding.lead.insert(0, text);
         self.finding.steps.push(write.clone());
         Some(())
@@ -136,14 +139,14 @@ impl Draft<'_> {
     /// Describes a lock that two hosts held, without a late write.
     pub(super) fn describe_two_holders(&mut self, lock: ResourceIx) -> Option<()> {
         let &[one, two] = &self.finding.hosts[..] else { return None };
-        let (one, two, it) = (self.names.host(one), self.names.host(two), self.names.lease(lock));
-        self.finding.headline = format!("{one:#} and {two} held {it} at once");
+        let (one, two, lease) = (self.names.host(one), self.names.host(two), self.names.lease(lock));
+        self.finding.headline = format!("{one:#} and {two} held {lease} at once");
         self.call_split_brain();
-        self.moment.text = format!("{one:#} and {two} both held {it}.");
+        self.moment.text = format!("{one:#} and {two} both held {lease}.");
         self.harm = "";
         self.lead = format!(
-            "At {}, lvmlockd on {one} and on {two} both held {it}. A lock exists to prevent exactly this. Up to {}, no \
-             write of one host followed the other's use of it, but nothing ruled that out.",
+            "At {}, lvmlockd on {one} and on {two} both held {lease}. A lock exists to prevent exactly this. Up to \
+             {}, no write of one host followed the other's use of it, but nothing ruled that out.",
             self.time(self.at),
             self.time(self.record.end)
         );

@@ -42,7 +42,7 @@ pub(super) fn choose<'a>(
         named.copied().map(reaching).collect::<Vec<_>>()
     };
     let of_functions = of_reports(changed.iter().flat_map(|item| item.reports.clone()).collect());
-    let neighbours = sources::items().filter(|item| changed.iter().any(|it| it.file == item.file));
+    let neighbours = sources::items().filter(|item| changed.iter().any(|changed_item| changed_item.file == item.file));
     let mut of_files = of_reports(neighbours.flat_map(|item| item.reports).collect());
     // The code of LVM has no marks.
     if changed.iter().any(|item| item.file.contains("/lvm/")) {

@@ -34,7 +34,7 @@ fn merged(old: &[String], new: &[String]) -> Vec<String> {
     let (mut lines, mut next) = (Vec::new(), 0);
     let added = |line: &String| format!("+ {line}{}", if old.contains(line) { "; in another place" } else { "" });
     for line in old {
-        match new[next..].iter().position(|it| it == line) {
+        match new[next..].iter().position(|new_line| new_line == line) {
             Some(count) => {
                 lines.extend(new[next..next + count].iter().map(added));
                 lines.push(format!("  {line}"));

@@ -38,7 +38,8 @@ impl Compared {
     /// Whether the run has a violation, and the baseline's run has the same one or the same events.
     pub(super) fn fails_as_baseline(&self) -> bool {
         let own = &self.made.result.failures;
-        !own.is_empty() && self.baseline.as_ref().is_ok_and(|it| it.failures == *own || self.difference.is_none())
+        !own.is_empty()
+            && self.baseline.as_ref().is_ok_and(|baseline| baseline.failures == *own || self.difference.is_none())
     }
 }
 
@@ -86,7 +87,7 @@ impl EngineBaseline {
         let (mut all, mut suspects, mut recorded) = (Vec::new(), Vec::new(), Vec::new());
         for (run, baseline) in made.iter().zip(results) {
             // A digest counts coverage marks, too, so another one is not yet a difference.
-            if let Some(other) = baseline.as_ref().ok().filter(|it| it.conduct != run.result.conduct) {
+            if let Some(other) = baseline.as_ref().ok().filter(|other| other.conduct != run.result.conduct) {
                 suspects.push((all.len(), other.conduct));
                 recorded.push((&run.planned, self.record(&run.planned)));
             }

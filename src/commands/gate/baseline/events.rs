@@ -108,8 +108,9 @@ impl Recording {
         if let Some(task) = task_of(event) {
             // A task reads and waits for many reasons. Its previous step tells them apart.
             let mut earlier = self.events[..index].iter().rev().map(|(_, earlier)| earlier);
-            let previous = earlier
-                .find(|it| !matches!(it, Event::Chosen(_)) && task_of(it) == Some(task) && it.host() == event.host());
+            let previous = earlier.find(|step| {
+                !matches!(step, Event::Chosen(_)) && task_of(step) == Some(task) && step.host() == event.host()
+            });
             let after = previous.map_or(String::new(), |previous| format!(" after its {}", kind_of(previous)));
             kind = format!("{kind} of the {} task{after}", variant(&task).to_lowercase());
         }

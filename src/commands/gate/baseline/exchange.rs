@@ -129,7 +129,7 @@ impl Program {
             let SharedScenario { scenario, fingerprint } = &*run.shared;
             let is_new = previous.replace(fingerprint) != Some(fingerprint);
             let scenario = is_new.then(|| (scenario.name.clone(), scenario.text.clone()));
-            let (profile, wanted) = (run.profile.to_string(), run.wanted.map(|it| it.id().to_owned()));
+            let (profile, wanted) = (run.profile.to_string(), run.wanted.map(|property| property.id().to_owned()));
             input.extend_from_slice(
                 line(&Question::Run { scenario, profile, seed: run.seed, wanted, topic }).as_bytes(),
             );

@@ -58,12 +58,13 @@ impl EngineBaseline {
 
     /// Describes a group by the run that differs soonest.
     pub(super) fn finding_of_group(&self, group: &[Member<'_>]) -> Result<Finding, Misuse> {
-        let (example, difference) = group.iter().min_by_key(|(_, it)| it.position).expect("a group has a run");
+        let (example, difference) =
+            group.iter().min_by_key(|(_, difference)| difference.position).expect("a group has a run");
         // A refactoring moves the aim, and must not undo an acceptance.
         let is_only_aimed = group.iter().all(|(run, _)| run.is_aimed);
         let counting = || group.iter().filter(|(run, _)| run.is_aimed == is_only_aimed);
         let fingerprints =
-            [0, 1].map(|side| fingerprint(counting().map(|(_, it)| it.fingerprints[side].to_le_bytes())));
+            [0, 1].map(|side| fingerprint(counting().map(|(_, counted)| counted.fingerprints[side].to_le_bytes())));
         let (planned, position) = (&example.made.planned, difference.position);
         let mut finding = self.finding(&difference.headline, planned, fingerprints);
 
@@ -80,12 +81,13 @@ impl EngineBaseline {
                 && (!line.is_routine || line.is_compared && line.position == position)
         };
         let [(common, own), (_, other)] = [&own, &other]
-            .map(|lines| lines.iter().filter(is_shown).partition::<Vec<_>, _>(|it| it.position < position));
+            .map(|lines| lines.iter().filter(is_shown).partition::<Vec<_>, _>(|line| line.position < position));
         let common = &common[common.len().saturating_sub(before)..];
         // Where a task acts later, clients may fill the time until then.
         let [own, other] = [&own, &other].map(|lines| {
-            let start =
-                lines.iter().position(|it| is_full || it.actor == difference.actor || it.micros == difference.micros);
+            let start = lines
+                .iter()
+                .position(|line| is_full || line.actor == difference.actor || line.micros == difference.micros);
             let rest = &lines[start.unwrap_or(0)..];
             &rest[..rest.len().min(after)]
         });

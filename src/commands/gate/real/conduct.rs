@@ -114,11 +114,14 @@ impl Conduct {
         };
         let mut details = vec![format!("This build: {}. The baseline: {}.", words(own), words(other))];
         let totals = COMPARED.iter().filter_map(|(kind, noun)| {
-            let [own, other] = [self, baseline].map(|run| run.0.iter().filter(|it| it.kind == *kind).count() as u64);
+            let [own, other] =
+                [self, baseline].map(|run| run.0.iter().filter(|deed| deed.kind == *kind).count() as u64);
             (own != other).then(|| format!("{} instead of {other}", counted(own, noun)))
         });
         let totals = totals.collect::<Vec<_>>();
-        details.extend((!totals.is_empty()).then(|| format!("The whole run has {}.", totals.join(", "))));
+        if !totals.is_empty() {
+            details.push(format!("The whole run has {}.", totals.join(", ")));
+        }
         let article = if first.kind == Kind::Answer { "An" } else { "A" };
         let lines = position.map_or(self.0.len(), |position| position + 1);
         Some(Difference { headline: format!("{article} {noun} {how}"), details, lines })

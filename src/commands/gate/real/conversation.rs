@@ -12,12 +12,9 @@ const WORDS_IN_NAME: usize = 3;
 
 /// Returns the name of a conversation. It depends only on the title, so it stays when other conversations are added.
 pub(super) fn name(conversation: &Conversation) -> String {
-    let words = conversation.title.split(|it: char| !it.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+    let words = conversation.title.split(|char: char| !char.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
     let name = words.clone().take(WORDS_IN_NAME).fold("conversation".to_owned(), |name, word| name + "-" + word);
-    match words.count() > WORDS_IN_NAME {
-        true => format!("{name}-{:04x}", fingerprint([conversation.title]) >> 48),
-        false => name,
-    }
+    if words.count() > WORDS_IN_NAME { format!("{name}-{:04x}", fingerprint([conversation.title]) >> 48) } else { name }
 }
 
 impl RealGate {

@@ -46,7 +46,7 @@ impl RealGate {
         let own = remembered(drill, &report);
         // The drill without the trouble compares the transcripts.
         let needs_baseline = !drill.has_trouble() || !report.findings.is_empty();
-        let baseline = self.baseline.as_ref().filter(|_| needs_baseline).map(|it| it.drilled(drill, &own));
+        let baseline = self.baseline.as_ref().filter(|_| needs_baseline).map(|baseline| baseline.drilled(drill, &own));
         let is_known = |found: &DrillFinding| match &baseline {
             Some((expected, _)) => expected.failures.contains(&signature(drill, found)),
             None => found.is_known,

@@ -197,8 +197,10 @@ impl RealGate {
 
     /// Returns the command that repeats only the check with this name. `scenario` is the one that it runs, if any.
     fn command(&self, name: &str, scenario: Option<&Scenario>) -> String {
-        let is_named = |it: &&Scenario| is_own(it) || it.name == canary::NAME || !self.invocation.changes().is_empty();
-        let file = scenario.filter(is_named).map(|it| format!(" {}", self.invocation.words(it)));
+        let is_named = |candidate: &&Scenario| {
+            is_own(candidate) || candidate.name == canary::NAME || !self.invocation.changes().is_empty()
+        };
+        let file = scenario.filter(is_named).map(|candidate| format!(" {}", self.invocation.words(candidate)));
         let baseline = self.baseline.as_ref().map_or("", |baseline| &baseline.option);
         format!(
             "leaselab gate{}{}{baseline} --only {}",

@@ -61,7 +61,10 @@ impl Check {
 
 /// Returns the name of a run, as one word.
 pub(super) fn name_of_run(scenario: &Scenario, seed: u64) -> String {
-    format!("{}:{seed}", scenario.name.replace(|it: char| it.is_whitespace() || it.is_control() || it == '#', "_"))
+    format!(
+        "{}:{seed}",
+        scenario.name.replace(|char: char| char.is_whitespace() || char.is_control() || char == '#', "_")
+    )
 }
 
 /// The scenarios from which a gate chooses.
@@ -83,8 +86,10 @@ impl Plan {
     pub(super) fn new(scenarios: Vec<Scenario>, is_catalogue: bool, build: &Sanlock) -> Plan {
         let drills = drills().into_iter().filter(|drill| drill.suits(build)).collect();
         let (profile, mut conversations) = (profile_like(&build.external()), conversations());
-        conversations.extend(conversations_of_sanlock_5().into_iter().filter(|it| it.profiles()[0] == profile));
-        conversations.retain(|it| build.has_index() || !it.needs_index());
+        conversations.extend(
+            conversations_of_sanlock_5().into_iter().filter(|conversation| conversation.profiles()[0] == profile),
+        );
+        conversations.retain(|conversation| build.has_index() || !conversation.needs_index());
         let series = usize::from(is_catalogue) * if profile == ProfileName::Sanlock51 { 2 } else { 1 };
         let templates = [generated_template(), generated_template_5()].into_iter().take(series);
         let templates = templates.map(|template| Scenario { external: Some(build.external()), ..template }).collect();
@@ -136,12 +141,13 @@ impl Plan {
     /// Returns endless further runs for a budget: the next seed of each scenario in turn, and after each a generated
     /// scenario.
     pub(super) fn further(&self) -> impl Iterator<Item = Check> + Send {
-        let seeds = (SEEDS.end..).flat_map(|seed| self.scenarios.iter().map(move |it| Check::run(it, seed)));
+        let seeds =
+            (SEEDS.end..).flat_map(|seed| self.scenarios.iter().map(move |scenario| Check::run(scenario, seed)));
         seeds.zip(GENERATED_DEEP..).flat_map(|(check, seed)| [check].into_iter().chain(self.generated(seed)))
     }
 
-    /// Returns the run of the scenario that this seed draws in the first series. `None` without a template, if it is left
-    /// out, or if it is among the close cases of the plan.
+    /// Returns the run of the scenario that this seed draws in the first series. `None` without a template, if it is
+    /// left out, or if it is among the close cases of the plan.
     fn generated(&self, seed: u64) -> Option<Check> {
         let is_close = close_case_seeds().take(CLOSE_DEEP).any(|close| close == seed);
         self.drawn(self.templates.first().filter(|_| !is_close)?, seed).map(Check::Run)
@@ -149,7 +155,9 @@ impl Plan {
 
     /// Returns the runs of the close cases with these numbers. The series of the build share them.
     fn close_cases(&self, numbers: Range<usize>) -> impl Iterator<Item = Seed> {
-        let all = close_case_seeds().take(CLOSE_DEEP).flat_map(|seed| self.templates.iter().map(move |it| (it, seed)));
+        let all = close_case_seeds()
+            .take(CLOSE_DEEP)
+            .flat_map(|seed| self.templates.iter().map(move |template| (template, seed)));
         all.take(numbers.end).skip(numbers.start).filter_map(|(template, seed)| self.drawn(template, seed))
     }
 
@@ -164,16 +172,21 @@ impl Plan {
     pub(super) fn named(&self, name: &str) -> Result<Check, Misuse> {
         let run = name.rsplit_once(':').and_then(|(scenario, seed)| {
             let seed = seed.parse().ok()?;
-            let listed = self.scenarios.iter().find(|it| name_of_run(it, seed) == name).cloned();
+            let listed = self.scenarios.iter().find(|listed| name_of_run(listed, seed) == name).cloned();
             let drawn = || {
                 let template = self.template_of(&generated_named(scenario)?)?;
                 Some(Arc::new(generated_like(template, seed_of_generated(scenario)?)))
             };
             Some(Check::run(&listed.or_else(drawn)?, seed))
         });
-        let held =
-            || self.conversations.iter().copied().find(|it| conversation::name(it) == name).map(Check::Conversation);
-        let drilled = || self.drills.iter().find(|it| drill::name(it) == name).cloned().map(Check::Drill);
+        let held = || {
+            self.conversations
+                .iter()
+                .copied()
+                .find(|recorded| conversation::name(recorded) == name)
+                .map(Check::Conversation)
+        };
+        let drilled = || self.drills.iter().find(|planned| drill::name(planned) == name).cloned().map(Check::Drill);
         run.or_else(held).or_else(drilled).ok_or_else(|| {
             let mut names = self.conversations.iter().map(conversation::name).collect::<Vec<_>>();
             names.extend(self.drills.iter().map(drill::name));
@@ -194,12 +207,14 @@ impl Plan {
     }
 }
 
-/// Whether the engine can tell what is known of 3.8.5 in a generated scenario. It cannot if a client lists leases with a
-/// name that fills its field, or if a value (LVB) lies in the next area: real daemons then violate I-ANS and I-LVB where
-/// it does not.
+/// Whether the engine can tell what is known of 3.8.5 in a generated scenario. It cannot if a client lists leases with
+/// a name that fills its field, or if a value (LVB) lies in the next area: real daemons then violate I-ANS and I-LVB
+/// where it does not.
 fn can_be_judged(scenario: &Scenario) -> bool {
     let resources = scenario.resources.iter().map(|resource| &resource.name);
-    let has_full_name = resources.chain(scenario.lockspaces.iter().map(|it| &it.name)).any(|it| it.len() == NAME_BYTES);
+    let has_full_name = resources
+        .chain(scenario.lockspaces.iter().map(|lockspace| &lockspace.name))
+        .any(|name| name.len() == NAME_BYTES);
     let inquires = scenario.workload.inquire.high > 0
         || scenario.script.iter().any(|event| matches!(event.command, Command::Client(_, ClientCommand::Inquire)));
     !(has_full_name && inquires) && scenario.resources.iter().all(|resource| resource.geometry.lvb_fits())

@@ -104,7 +104,10 @@ impl RealGate {
         });
 
         // Ask the reference. A baseline that lacks a setting of the scenario leaves that to the engine.
-        let of_baseline = self.baseline.as_ref().map(|it| (it, with_programs(scenario, Some(it.programs.external()))));
+        let of_baseline = self
+            .baseline
+            .as_ref()
+            .map(|baseline| (baseline, with_programs(scenario, Some(baseline.programs.external()))));
         let of_baseline = of_baseline.filter(|(_, scenario)| Case::new(scenario, profile, seed).lacks().is_none());
         let (baseline, reference) = of_baseline.unzip();
         let reference = reference.unwrap_or_else(|| with_programs(scenario, None));
@@ -157,7 +160,7 @@ impl RealGate {
         }
         let new = new.filter(|_| late_crash.is_none());
         if let Some(new) = new {
-            let earlier = own.run.failures[..new].iter().filter_map(|it| Property::from_id(it.property()?));
+            let earlier = own.run.failures[..new].iter().filter_map(|failure| Property::from_id(failure.property()?));
             (outcome.verdict, outcome.passed) = (own.run.failures[new].clone(), earlier.collect());
         }
         let scenario = Arc::clone(&planned.scenario);
@@ -169,7 +172,9 @@ impl RealGate {
 fn is_witnessed(failure: &Verdict, of_engine: &Scenario, profile: ProfileName) -> bool {
     let shown = |seed| signatures(&WholeRun::of(&Case::new(of_engine, profile, seed), &interrupt::may_go_on));
     let witnesses = of_engine.expected(profile).witnesses().iter();
-    let mut seeds = witnesses.filter(|it| Some(it.property.id()) == failure.property()).filter_map(|it| it.seed);
+    let mut seeds = witnesses
+        .filter(|witness| Some(witness.property.id()) == failure.property())
+        .filter_map(|witness| witness.seed);
     seeds.any(|seed| shown(seed).contains(&failure.signature()))
 }
 

@@ -52,7 +52,8 @@ impl RealGate {
         text
     }
 
-    /// Describes the worst red finding, and counts all findings by their headlines. With `--only`, describes each in full.
+    /// Describes the worst red finding, and counts all findings by their headlines. With `--only`, describes each in
+    /// full.
     pub(in crate::commands::gate) fn findings_text(&self, results: &Results, is_verbose: bool) -> String {
         if !self.only.is_empty() {
             return results.findings.iter().map(|finding| format!("\n{}", finding.text(None))).collect();

@@ -55,8 +55,8 @@ impl RealGate {
         checked
     }
 
-    /// Judges each of the user's own files by its `[expect]`: what a release is known to do may still be forbidden there.
-    /// That verdict replaces the one about the build, unless the build has a new failure.
+    /// Judges each of the user's own files by its `[expect]`: what a release is known to do may still be forbidden
+    /// there. That verdict replaces the one about the build, unless the build has a new failure.
     fn judge_own_files<'a>(&'a self, checked: &mut Vec<GateCheck<'a>>) {
         let own = self.plan.scenarios.iter().map(Arc::as_ref).filter(|scenario| is_own(scenario));
         for verdict in run_own_files(own, self.options, &self.invocation) {

@@ -78,7 +78,8 @@ impl Accepted {
         reason: Option<&str>,
     ) -> Result<(), Misuse> {
         let accepted = || findings.iter().filter(|finding| finding.standing == Standing::Accepted);
-        let is_outdated = |entry: &Entry| was_checked(&entry.name) && !accepted().any(|it| is_about(entry, it));
+        let is_outdated =
+            |entry: &Entry| was_checked(&entry.name) && !accepted().any(|finding| is_about(entry, finding));
         let kept = self.lines.iter().filter(|(_, entry)| !entry.as_ref().is_some_and(is_outdated));
         let reason = reason.map_or(String::new(), |text| format!(" {REASON} {}", shown(text)));
         let added = accepted().filter(|finding| !self.names(finding)).map(|finding| {

@@ -44,7 +44,9 @@ impl Cache {
         let Some(root) = given.map(Path::to_owned).or_else(usual) else { return Cache::default() };
         let folder = root.join(format!("{:016x}", fingerprint([programs])));
         let path = folder.join("runs");
-        if std::fs::create_dir_all(&folder).is_err() || path.symlink_metadata().is_ok_and(|it| !it.is_file()) {
+        if std::fs::create_dir_all(&folder).is_err()
+            || path.symlink_metadata().is_ok_and(|metadata| !metadata.is_file())
+        {
             return Cache::default();
         }
         let entry = |line: &str| {

@@ -80,7 +80,7 @@ impl Finding {
 
     /// Returns the name of the finding's page in the folder of `--report`.
     pub(in crate::commands::gate) fn page_file(&self) -> String {
-        format!("{}.html", self.name.replace(|it: char| !it.is_alphanumeric() && it != '-', "_"))
+        format!("{}.html", self.name.replace(|char: char| !char.is_alphanumeric() && char != '-', "_"))
     }
 
     /// Returns the finding as a whole HTML page.
@@ -95,12 +95,12 @@ impl Finding {
         let block = |lines: &[String]| match lines {
             [] => Html::default(),
             _ => {
-                let text = lines.iter().flat_map(|it| it.lines()).map(|line| format!("{}\n", shown(line)));
+                let text = lines.iter().flat_map(|text| text.lines()).map(|line| format!("{}\n", shown(line)));
                 html!("<pre style='white-space:pre-wrap;overflow-wrap:anywhere'>{}</pre>", text.collect::<String>())
             }
         };
         // A stack or a report of a sanitizer must keep its lines.
-        let (lead, reports) = self.details.iter().cloned().partition::<Vec<_>, _>(|it| !it.contains('\n'));
+        let (lead, reports) = self.details.iter().cloned().partition::<Vec<_>, _>(|detail| !detail.contains('\n'));
         let body = html!(
             "{}{}{}{}",
             section("See it yourself", command(&self.command)),
@@ -115,14 +115,17 @@ impl Finding {
 
 /// Returns the findings of all checks that have found something new, the worst first.
 pub(in crate::commands::gate) fn listed(findings: &[Finding]) -> Vec<&Finding> {
-    let mut listed = findings.iter().filter(|it| it.standing < Standing::Known).collect::<Vec<_>>();
+    let mut listed = findings.iter().filter(|finding| finding.standing < Standing::Known).collect::<Vec<_>>();
     listed.sort_by_key(|finding| finding.standing);
     listed
 }
 
 /// Returns the findings for the report, each with its whole transcript up to the difference.
 pub(in crate::commands::gate) fn in_full(findings: &[&Finding]) -> String {
-    findings.iter().map(|it| "\n".to_owned() + &Finding { aftermath: Vec::new(), ..(*it).clone() }.text(None)).collect()
+    findings
+        .iter()
+        .map(|finding| "\n".to_owned() + &Finding { aftermath: Vec::new(), ..(*finding).clone() }.text(None))
+        .collect()
 }
 
 /// Returns the section of the index page that links to the pages of the findings. Empty without findings.

@@ -1,7 +1,7 @@
 //! Reads from the name of a logical volume what Incus or CloudStack uses it for. No output says more.
 //!
-//! Incus calls a volume `TYPE_[PROJECT_]NAME[-SNAPSHOT][.block|.iso]`, and doubles each hyphen of a name. CloudStack calls
-//! a disk by its UUID, and a template `template-UUID`.
+//! Incus calls a volume `TYPE_[PROJECT_]NAME[-SNAPSHOT][.block|.iso]`, and doubles each hyphen of a name. CloudStack
+//! calls a disk by its UUID, and a template `template-UUID`.
 
 use lease_core::printable::shown;
 

@@ -24,8 +24,8 @@ enum Cover {
 }
 
 impl<'a> Host<'a> {
-    /// Returns its locks of volumes by UUID: those of sanlock, which are the ones that count, or else those of lvmlockd.
-    /// `None`: neither has answered.
+    /// Returns its locks of volumes by UUID: those of sanlock, which are the ones that count, or else those of
+    /// lvmlockd. `None`: neither has answered.
     fn volume_locks(&self, lockspace: &str) -> Option<BTreeMap<&'a str, Terms>> {
         let witness = [Witness::Sanlock, Witness::Lvmlockd].into_iter().find(|witness| self.heard.contains(witness))?;
         let locks = self.leases(witness).filter(|(key, _)| key.0 == lockspace && is_volume_lock(*key));

@@ -95,7 +95,8 @@ pub(super) fn check_new_formats(disk: &Disk, found: &mut Vec<Finding>) {
     }
 }
 
-/// Reports that the leases of a lockspace do not expire or need COMPARE AND WRITE, and the hosts that were declared dead.
+/// Reports that the leases of a lockspace do not expire or need COMPARE AND WRITE, and the hosts that were declared
+/// dead.
 pub(super) fn check_flags(space: &Lockspace, found: &mut Vec<Finding>) {
     let name = lockspace_label(&space.name);
     if space.flags & NO_TIMEOUT != 0 {

@@ -112,8 +112,8 @@ impl QueueChecker<'_> {
         )
     }
 
-    /// Adds a finding if I/O to this storage fails in an outage that the leases survive. That is a choice with the usual
-    /// io_timeout, but it defeats the purpose of a raised one.
+    /// Adds a finding if I/O to this storage fails in an outage that the leases survive. That is a choice with the
+    /// usual io_timeout, but it defeats the purpose of a raised one.
     fn check_early_failure(&mut self, which: &str, located: &Located<Retry>) {
         let times = if let Retry::Times(times) = located.value { times } else { 0 };
         if !self.setting.gives_up_early(times, self.interval) {

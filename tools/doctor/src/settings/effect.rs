@@ -209,8 +209,8 @@ fn shows_nfs(in_effect: &Storage) -> bool {
     in_effect.mounts.iter().any(|mount| mount.is_nfs)
 }
 
-/// Joins the findings about what is in effect with those about the files. If the former are `complete`, a problem of the
-/// files is one of the future, and only a note. But a daemon that will not start again stays wrong.
+/// Joins the findings about what is in effect with those about the files. If the former are `complete`, a problem of
+/// the files is one of the future, and only a note. But a daemon that will not start again stays wrong.
 fn merged(mut in_effect: Vec<Finding>, of_files: Vec<Finding>, is_complete: bool) -> Vec<Finding> {
     let mut others = Vec::new();
     for finding in of_files {

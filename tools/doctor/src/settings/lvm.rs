@@ -21,8 +21,8 @@ pub(super) struct Lvm {
 }
 
 impl Lvm {
-    /// Returns the files and the settings of lvmlockd. Both are empty if nothing shows that the host uses it: most hosts
-    /// have LVM's files, and many have the unit.
+    /// Returns the files and the settings of lvmlockd. Both are empty if nothing shows that the host uses it: most
+    /// hosts have LVM's files, and many have the unit.
     pub(super) fn read(folder: &mut Folder) -> (Vec<File>, Option<Lvm>) {
         let names = [["lvm/lvm.conf", "lvm.conf"], ["lvm/lvmlocal.conf", "lvmlocal.conf"]];
         let mut files = names.iter().filter_map(|names| folder.open(names)).collect::<Vec<_>>();

@@ -1,8 +1,9 @@
-//! Reads the configuration of a host as far as leases depend on it: multipath, sanlock and wdmd, vdsm, libvirt, lvmlockd
-//! and NFS mounts. Each file is read in the same way as its own program reads it.
+//! Reads the configuration of a host as far as leases depend on it: multipath, sanlock and wdmd, vdsm, libvirt,
+//! lvmlockd and NFS mounts. Each file is read in the same way as its own program reads it.
 //!
 //! Findings about a line have the place `file:line`. wdmd is sanlock's daemon that pings the watchdog, and a *drop-in*
-//! is a file in a `.d` folder that adds to a main file. `effect.rs` judges the timeouts, because outputs may show other values.
+//! is a file in a `.d` folder that adds to a main file. `effect.rs` judges the timeouts, because outputs may show other
+//! values.
 
 mod arrays;
 pub(crate) mod effect;
@@ -86,6 +87,66 @@ pub struct Configuration {
     pub findings: Vec<Finding>,
 }
 
+/// The settings of the programs that use or grant leases. `None`: nothing shows that the host has the program.
+struct Programs {
+    vdsm: Option<Vdsm>,
+    sanlock: Option<Sanlock>,
+    libvirt: Option<Libvirt>,
+    lvm: Option<Lvm>,
+}
+
+impl Programs {
+    /// Returns libvirt's settings if sanlock is its lock manager.
+    fn libvirt_with_sanlock(&self) -> Option<&Libvirt> {
+        self.libvirt.as_ref().filter(|libvirt| libvirt.uses_sanlock)
+    }
+
+    /// Returns the io_timeouts of the volume groups and of all other lockspaces, in seconds. `None`: the host joins no
+    /// such lockspace.
+    fn io_timeouts(&self) -> (Option<u64>, Option<u64>) {
+        // The program that joins a lockspace may pass an io_timeout to sanlock. vdsm always does. Otherwise sanlock's
+        // own setting counts, or its default of 10 s.
+        let own = self.sanlock.as_ref().and_then(Sanlock::io_timeout).map_or(10, |seconds| seconds as u64);
+        let of_libvirt = self.libvirt_with_sanlock().map(|libvirt| &libvirt.io_timeout);
+        let or_own = |stated: &Option<Stated>| stated.as_ref().map_or(own, |stated| stated.seconds);
+        let of_machines = self.vdsm.as_ref().map(Vdsm::io_timeout).or(of_libvirt.map(or_own));
+        let of_groups = self.lvm.as_ref().map(|lvm| or_own(&lvm.io_timeout));
+        // On a host of LVM alone, sanlock's own io_timeout counts only through lvmlockd.
+        (of_groups, of_machines.or(of_groups.is_none().then_some(own)))
+    }
+
+    /// Returns the io_timeouts that a line states.
+    fn stated(&self) -> Vec<Stated> {
+        let of_vdsm = self.vdsm.as_ref().and_then(|vdsm| vdsm.io_timeout.clone());
+        let of_libvirt = self.libvirt_with_sanlock().and_then(|libvirt| libvirt.io_timeout.clone());
+        let of_lvm = self.lvm.as_ref().and_then(|lvm| lvm.io_timeout.clone());
+        [of_vdsm, of_libvirt, of_lvm].into_iter().flatten().collect()
+    }
+
+    /// Returns what must agree with other hosts, or differ from them. `hosted` has the file of the hosted engine.
+    fn peer(&self, label: String, hosted: &[File]) -> Peer {
+        let host_ids = [
+            (Scope::LVM, self.lvm.as_ref().and_then(|lvm| lvm.host_id)),
+            (Scope::Program("libvirt's lockspace"), self.libvirt.as_ref().and_then(|libvirt| libvirt.host_id)),
+            (
+                Scope::Program("the hosted engine"),
+                lvm::last_number(hosted, "host_id").and_then(|id| id.value.parse().ok()),
+            ),
+        ];
+        let (of_groups, of_others) = self.io_timeouts();
+        let io_timeouts = [(Scope::LVM, of_groups), (Scope::Program("the lockspaces"), of_others)];
+        Peer {
+            label,
+            host_name: self.sanlock.as_ref().and_then(|sanlock| sanlock.word("our_host_name")).map(str::to_owned),
+            host_ids: host_ids.into_iter().filter_map(|(scope, id)| Some((scope, id?))).collect(),
+            io_timeouts: io_timeouts.into_iter().filter_map(|(scope, seconds)| Some((scope, seconds?))).collect(),
+            // The watchdog's default is 60 s.
+            watchdog: Some(self.sanlock.as_ref().map_or(60.0, Sanlock::watchdog) as u64),
+            ..Peer::default()
+        }
+    }
+}
+
 impl Configuration {
     /// Reads the configuration below a folder: `/etc`, a copy of it, the root of an unpacked support archive, or a
     /// folder with copies of single files. Checks it, and notes which files were read and which are missing.
@@ -96,87 +157,23 @@ impl Configuration {
     pub fn read(folder: &Path) -> Result<Configuration, NoSettings> {
         let mut files = Folder::find(folder)?;
         let mut all = Configuration { path: files.real_path(), home: files.home(), ..Configuration::default() };
-        let (read, vdsm) = Vdsm::read(&mut files);
-        let vdsm_files = all.register_files("vdsm", read);
-        let (read, sanlock) = Sanlock::read(&mut files);
-        let sanlock_files = all.register_files("sanlock", read);
-        let (read, libvirt) = Libvirt::read(&mut files, vdsm.is_some());
-        let libvirt_files = all.register_files("libvirt", read);
-        let (read, lvm) = Lvm::read(&mut files);
-        let lvm_files = all.register_files("lvmlockd", read);
-
-        // The program that joins a lockspace may pass an io_timeout to sanlock. vdsm always does. Otherwise sanlock's
-        // own setting counts, or its default of 10 s. The watchdog's default is 60 s.
-        let own = sanlock.as_ref().and_then(Sanlock::io_timeout).map_or(10, |seconds| seconds as u64);
-        let of_libvirt = libvirt.as_ref().filter(|libvirt| libvirt.uses_sanlock).map(|libvirt| &libvirt.io_timeout);
-        let or_own = |stated: &Option<Stated>| stated.as_ref().map_or(own, |stated| stated.seconds);
-        let of_machines = vdsm.as_ref().map(Vdsm::io_timeout).or(of_libvirt.map(or_own));
-        let of_groups = lvm.as_ref().map(|lvm| or_own(&lvm.io_timeout));
-        // On a host of LVM alone, sanlock's own io_timeout counts only through lvmlockd.
-        let of_others = of_machines.or(of_groups.is_none().then_some(own));
-        all.io_timeouts = [of_groups, of_others].into_iter().flatten().collect();
-        all.stated.extend(vdsm.as_ref().and_then(|vdsm| vdsm.io_timeout.clone()));
-        all.stated.extend(of_libvirt.cloned().flatten());
-        all.stated.extend(lvm.as_ref().and_then(|lvm| lvm.io_timeout.clone()));
-
+        let (programs, program_files) = all.read_programs(&mut files);
         let hosted = Vec::from_iter(files.open(&["ovirt-hosted-engine/hosted-engine.conf", "hosted-engine.conf"]));
-        let host_ids = [
-            (Scope::LVM, lvm.as_ref().and_then(|lvm| lvm.host_id)),
-            (Scope::Program("libvirt's lockspace"), libvirt.as_ref().and_then(|libvirt| libvirt.host_id)),
-            (
-                Scope::Program("the hosted engine"),
-                lvm::last_number(&hosted, "host_id").and_then(|id| id.value.parse().ok()),
-            ),
-        ];
-        let (nfs_files, mounts) = nfs::read(&mut files);
-        all.storage.own_disks.add_mounts(&mounts);
-        all.storage.mounts = mounts;
-        all.storage.mounts.extend(hosted.iter().filter_map(nfs::of_hosted_engine));
+        all.peer = programs.peer(name_of(files.name()), &hosted);
+        let nfs_files = all.read_mounts(&mut files, &hosted);
         let hosted_files = all.register_files("the hosted engine", hosted);
-        let io_timeouts = [(Scope::LVM, of_groups), (Scope::Program("the lockspaces"), of_others)];
-        all.peer = Peer {
-            label: name_of(files.name()),
-            host_name: sanlock.as_ref().and_then(|sanlock| sanlock.word("our_host_name")).map(str::to_owned),
-            host_ids: host_ids.into_iter().filter_map(|(scope, id)| Some((scope, id?))).collect(),
-            io_timeouts: io_timeouts.into_iter().filter_map(|(scope, seconds)| Some((scope, seconds?))).collect(),
-            watchdog: Some(sanlock.as_ref().map_or(60.0, Sanlock::watchdog) as u64),
-            ..Peer::default()
-        };
-
         let read = all.read_multipath(&mut files);
         let multipath_files = all.register_files("multipath", read);
-        if let Some(vdsm) = vdsm {
-            all.storage.possible_mounts = vdsm.possible_mounts();
-            all.storage.has_possible_mount = vdsm.own_nfs_timeouts().is_some();
-            all.storage.own_disks.wwids.clone_from(&vdsm.blacklist);
-            all.of_lines.extend(vdsm.findings());
-        }
-        all.refuses_caw = sanlock.as_ref().and_then(|sanlock| sanlock.word("use_compare_and_write")) == Some("no");
-        all.of_lines.extend(sanlock.into_iter().flat_map(Sanlock::findings));
-        all.of_lines.extend(libvirt.into_iter().flat_map(|libvirt| libvirt.found));
-        all.of_lines.extend(lvm.into_iter().flat_map(|lvm| lvm.found));
+        all.add_programs(programs);
         let mounted = files.place_of("/proc/mounts").and_then(|path| files.read(path));
         all.mounted = mounted.as_ref().and_then(report::mounts).unwrap_or_default();
-        let has_problem = effect::Host::of(&all).findings().iter().any(|finding| finding.weight != Weight::Note);
-        // Each Linux host has an fstab. So an fstab alone does not show that the host uses leases.
-        let has_lease_files = all.files > 0 || !files.unreadable.is_empty();
-        if !has_lease_files && !has_problem {
-            let expected = "expected the configuration of a host (multipath.conf, sanlock/sanlock.conf, \
-                default/sanlock, vdsm/vdsm.conf or libvirt/qemu.conf)";
-            return Err(NoSettings(format!("{}: {expected}, found none of these files", name_of(folder))));
-        }
-        all.read = [multipath_files, sanlock_files, vdsm_files, libvirt_files, lvm_files, hosted_files].concat();
-        // If all files are without settings, somebody has probably failed to copy them.
-        if !all.has_settings && files.unreadable.is_empty() && !has_problem {
-            let expected = "expected the settings of a host, found none in";
-            return Err(NoSettings(format!("{}: {expected} {}", name_of(folder), all.read.join(", "))));
-        }
+        all.read = [multipath_files, program_files, hosted_files].concat();
+        all.check_has_settings(folder, &files.unreadable)?;
+
         // The files with mounts are counted only here, so that an fstab does not count as settings above.
         let nfs_files = all.register_files("NFS", nfs_files);
         all.read.extend(nfs_files);
-        let is_unreadable = |name: &str| files.unreadable.iter().any(|file| file.place.ends_with(name));
-        let is_read = |name: &str| all.read.iter().any(|read| read.strip_suffix(EMPTY).unwrap_or(read) == name);
-        all.missing = MAIN.into_iter().filter(|name| !is_read(name) && !is_unreadable(name)).collect();
+        all.missing = all.missing_files(&files.unreadable);
         all.of_lines.extend(files.unreadable);
         all.findings = effect::Host::of(&all).findings();
         all.findings.sort();
@@ -210,6 +207,73 @@ impl Configuration {
             extent = format!("{extent}. It did not find {}", self.missing.join(", "));
         }
         extent + "."
+    }
+
+    /// Reads the files of vdsm, sanlock, libvirt and lvmlockd. Returns their settings, and their names for the user.
+    fn read_programs(&mut self, folder: &mut Folder) -> (Programs, Vec<String>) {
+        let (read, vdsm) = Vdsm::read(folder);
+        let vdsm_files = self.register_files("vdsm", read);
+        let (read, sanlock) = Sanlock::read(folder);
+        let sanlock_files = self.register_files("sanlock", read);
+        let (read, libvirt) = Libvirt::read(folder, vdsm.is_some());
+        let libvirt_files = self.register_files("libvirt", read);
+        let (read, lvm) = Lvm::read(folder);
+        let lvm_files = self.register_files("lvmlockd", read);
+        (Programs { vdsm, sanlock, libvirt, lvm }, [sanlock_files, vdsm_files, libvirt_files, lvm_files].concat())
+    }
+
+    /// Reads the configured mounts, and adds that of the `hosted` engine. Returns the other files with mounts.
+    fn read_mounts(&mut self, folder: &mut Folder, hosted: &[File]) -> Vec<File> {
+        let (files, mounts) = nfs::read(folder);
+        self.storage.own_disks.add_mounts(&mounts);
+        self.storage.mounts = mounts;
+        self.storage.mounts.extend(hosted.iter().filter_map(nfs::of_hosted_engine));
+        files
+    }
+
+    /// Takes over the settings of the programs, and the findings about their lines.
+    fn add_programs(&mut self, programs: Programs) {
+        let (of_groups, of_others) = programs.io_timeouts();
+        self.io_timeouts = [of_groups, of_others].into_iter().flatten().collect();
+        self.stated = programs.stated();
+        let Programs { vdsm, sanlock, libvirt, lvm } = programs;
+        if let Some(vdsm) = vdsm {
+            self.storage.possible_mounts = vdsm.possible_mounts();
+            self.storage.has_possible_mount = vdsm.own_nfs_timeouts().is_some();
+            self.storage.own_disks.wwids.clone_from(&vdsm.blacklist);
+            self.of_lines.extend(vdsm.findings());
+        }
+        self.refuses_caw = sanlock.as_ref().and_then(|sanlock| sanlock.word("use_compare_and_write")) == Some("no");
+        self.of_lines.extend(sanlock.into_iter().flat_map(Sanlock::findings));
+        self.of_lines.extend(libvirt.into_iter().flat_map(|libvirt| libvirt.found));
+        self.of_lines.extend(lvm.into_iter().flat_map(|lvm| lvm.found));
+    }
+
+    /// Checks that `folder` has something to report: settings, an unreadable file, or a problem.
+    fn check_has_settings(&self, folder: &Path, unreadable: &[Finding]) -> Result<(), NoSettings> {
+        let has_problem = effect::Host::of(self).findings().iter().any(|finding| finding.weight != Weight::Note);
+        if has_problem || !unreadable.is_empty() {
+            return Ok(());
+        }
+        // Each Linux host has an fstab. So an fstab alone does not show that the host uses leases.
+        if self.files == 0 {
+            let expected = "expected the configuration of a host (multipath.conf, sanlock/sanlock.conf, \
+                default/sanlock, vdsm/vdsm.conf or libvirt/qemu.conf)";
+            return Err(NoSettings(format!("{}: {expected}, found none of these files", name_of(folder))));
+        }
+        // If all files are without settings, somebody has probably failed to copy them.
+        if !self.has_settings {
+            let expected = "expected the settings of a host, found none in";
+            return Err(NoSettings(format!("{}: {expected} {}", name_of(folder), self.read.join(", "))));
+        }
+        Ok(())
+    }
+
+    /// Returns the main files that were not read, and are not `unreadable` either.
+    fn missing_files(&self, unreadable: &[Finding]) -> Vec<&'static str> {
+        let is_unreadable = |name: &str| unreadable.iter().any(|file| file.place.ends_with(name));
+        let is_read = |name: &str| self.read.iter().any(|read| read.strip_suffix(EMPTY).unwrap_or(read) == name);
+        MAIN.into_iter().filter(|name| !is_read(name) && !is_unreadable(name)).collect()
     }
 
     /// Counts the files of a program, and adds a note for each file whose encoding or line ends the program itself

@@ -1,5 +1,5 @@
-//! Judges how long the storage of a host holds I/O back in an outage: multipath's queue, and the timeouts of NFS. The same
-//! checks serve for what the files configure and for what is in effect.
+//! Judges how long the storage of a host holds I/O back in an outage: multipath's queue, and the timeouts of NFS. The
+//! same checks serve for what the files configure and for what is in effect.
 
 use super::arrays;
 use super::multipath::{Map, Multipath};
@@ -7,7 +7,8 @@ use super::nfs::Mount;
 use crate::findings::{Finding, Weight};
 use tune::formulas::Setting;
 
-/// The timeouts of a host's lockspaces. Queued I/O must end in time for the shortest, and NFS must wait for the longest.
+/// The timeouts of a host's lockspaces. Queued I/O must end in time for the shortest, and NFS must wait for the
+/// longest.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) struct Limits {
     pub(super) shortest: Setting,
@@ -46,8 +47,8 @@ impl Storage {
         self.mounts.iter().filter_map(|mount| mount.check(limits)).collect()
     }
 
-    /// Returns findings about the possible mounts. One that fails early is left out with the usual io_timeout, or each host
-    /// of oVirt would get that note, whatever its storage.
+    /// Returns findings about the possible mounts. One that fails early is left out with the usual io_timeout, or each
+    /// host of oVirt would get that note, whatever its storage.
     pub(super) fn check_possible_mounts(&self, limits: Limits) -> Vec<Finding> {
         let found = self.possible_mounts.iter().filter_map(|mount| mount.check(limits));
         let wrong = found.filter(|finding| finding.weight == Weight::Wrong);

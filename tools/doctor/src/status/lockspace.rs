@@ -1,7 +1,7 @@
 //! Judges a host's own place in a lockspace, by the output of `sanlock client status`.
 //!
-//! A fresh renewal does not show health. If the storage comes back too late, sanlock renews a lockspace that it has given
-//! up for as long as a process uses it.
+//! A fresh renewal does not show health. If the storage comes back too late, sanlock renews a lockspace that it has
+//! given up for as long as a process uses it.
 
 use super::daemon::number;
 use super::leases::label;

@@ -1,5 +1,5 @@
-//! Names lockspaces, leases and hosts in the words that their users know. lvmlockd calls the lockspace of a volume group
-//! `lvm_GROUP`.
+//! Names lockspaces, leases and hosts in the words that their users know. lvmlockd calls the lockspace of a volume
+//! group `lvm_GROUP`.
 
 use inputs::status::{Lease, Seen};
 use lease_core::printable::shown;

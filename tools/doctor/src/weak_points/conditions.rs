@@ -126,7 +126,8 @@ fn settings(disk: &Disk, hosts: &Hosts) -> BTreeMap<String, Settings> {
     by_place
 }
 
-/// Returns the settings with which the hosts will join lvmlockd's lockspaces, or all others. `None`: they will join none.
+/// Returns the settings with which the hosts will join lvmlockd's lockspaces, or all others. `None`: they will join
+/// none.
 fn configured(hosts: &Hosts, is_of_lvm: bool) -> Option<Settings> {
     let mut settings = Settings { is_of_lvm, ..Settings::default() };
     let all = hosts.configurations.iter().flat_map(|configuration| &configuration.peer.io_timeouts);

@@ -68,8 +68,8 @@ fn add_silent_hosts(failures: &mut Vec<Failure>, facts: &[Facts<'_>], hosts: &[H
     }
 }
 
-/// Returns the outages that decide which io_timeout is recommended. They are read as `tune` reads them, so both give the
-/// same advice. An outage that the user has `stated` replaces those of its host at that time.
+/// Returns the outages that decide which io_timeout is recommended. They are read as `tune` reads them, so both give
+/// the same advice. An outage that the user has `stated` replaces those of its host at that time.
 pub(super) fn deciding_outages(
     files: &Collection,
     facts: &[Facts<'_>],

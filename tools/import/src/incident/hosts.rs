@@ -39,7 +39,9 @@ pub(super) fn collect_hosts(
         let id_by_lock = || {
             let mut own = facts.lvm_locks().filter(|(_, lock)| !lock.shared && !lock.waits);
             own.find_map(|(lease, _)| {
-                let on_disk = disk_leases.iter().find(|it| (&*it.lockspace, &*it.name) == lease && !it.shared)?;
+                let on_disk = disk_leases
+                    .iter()
+                    .find(|candidate| (&*candidate.lockspace, &*candidate.name) == lease && !candidate.shared)?;
                 Some(on_disk.holders.first()?.0.0).filter(|id| !taken.contains(id))
             })
         };

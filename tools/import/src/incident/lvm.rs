@@ -62,7 +62,8 @@ pub(super) fn groups(
         let shown = all_files(collection).flat_map(|lvm| &lvm.locks.groups);
         let shown = shown.filter(|group| group.lockspace.as_ref() == Some(lockspace));
         let locks = || shown.clone().flat_map(|group| &group.locks);
-        let fences = shown.clone().any(|group| !group.fenced.is_empty()) || locks().any(|it| it.fence_owner.is_some());
+        let fences =
+            shown.clone().any(|group| !group.fenced.is_empty()) || locks().any(|lock| lock.fence_owner.is_some());
         let args = lock_args(collection, lockspace);
         let has_lease = |name: &str| {
             let mut records = collection.hosts.iter().map(|host| &host.records);
@@ -73,7 +74,7 @@ pub(super) fn groups(
         // A host without a kill command decides, because it is the one that is reset.
         let kill_commands = all_files(collection).filter_map(|lvm| lvm.kill_commands.get(lockspace).copied());
         let statuses = collection.hosts.iter().flat_map(|host| &host.records.answers.statuses);
-        let mut joined = statuses.flat_map(|status| &status.lockspaces).filter(|it| it.name == *lockspace);
+        let mut joined = statuses.flat_map(|status| &status.lockspaces).filter(|space| space.name == *lockspace);
         Group {
             is_kind_known: disk.lockspaces.iter().any(|space| name_text(&space.name) == *lockspace)
                 || joined.any(|joined| joined.keys.contains_key("caw"))
@@ -96,13 +97,16 @@ impl Incident {
     /// Adds the volumes that no host holds, marks those that several hosts claim alone, and gives all the names that
     /// `lvs` lists.
     pub(super) fn complete_volumes(&mut self, collection: &Collection, facts: &[Facts<'_>], disk: &[DiskLease]) {
-        let shown = || facts.iter().enumerate().flat_map(|(host, it)| it.lvm_locks().map(move |lock| (host, lock)));
-        let listed = || all_files(collection).flat_map(|lvm| &lvm.volumes).filter(|(_, it)| it.name != LOCK_VOLUME);
+        let shown =
+            || facts.iter().enumerate().flat_map(|(host, of_host)| of_host.lvm_locks().map(move |lock| (host, lock)));
+        let listed =
+            || all_files(collection).flat_map(|lvm| &lvm.volumes).filter(|(_, volume)| volume.name != LOCK_VOLUME);
         let on_disk = disk.iter().map(|lease| (&*lease.lockspace, &*lease.name));
         let in_lvs = listed().filter_map(|(uuid, volume)| Some((volume.lockspace.as_deref()?, &**uuid)));
-        let mut known = self.resources.iter().map(|it| (it.lockspace, it.name.clone())).collect::<BTreeSet<_>>();
+        let mut known =
+            self.resources.iter().map(|resource| (resource.lockspace, resource.name.clone())).collect::<BTreeSet<_>>();
         for (lockspace, name) in on_disk.chain(shown().map(|(_, (lease, _))| lease)).chain(in_lvs) {
-            let Some(lockspace) = self.lockspaces.iter().position(|it| it == lockspace) else { continue };
+            let Some(lockspace) = self.lockspaces.iter().position(|played| played == lockspace) else { continue };
             if name == METADATA || GLOBAL.contains(&name) || !known.insert((lockspace, name.to_owned())) {
                 continue;
             }
@@ -121,9 +125,9 @@ impl Incident {
                 held.iter().any(|one| held.iter().any(|other| one.0 != other.0 && conflict(one.1, other.1)));
             let name = all_files(collection).find_map(|lvm| lvm.volumes.get(&resource.name));
             let active = name.map(|volume| Thing::Volume(&volume.name, Activity::Active));
-            let users = claims
-                .iter()
-                .filter(|of_host| of_host.iter().any(|it| it.lockspace == lease.0 && Some(it.thing) == active));
+            let users = claims.iter().filter(|of_host| {
+                of_host.iter().any(|claim| claim.lockspace == lease.0 && Some(claim.thing) == active)
+            });
             resource.is_contested |= held.iter().any(|(_, terms)| !terms.shared && !terms.waits) && users.count() > 1;
             // Names are cut to the length of a lease's name, and must still differ.
             if let Some(name) = name.map(|volume| truncate_bytes(&volume.name, 48))

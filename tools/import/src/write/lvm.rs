@@ -9,8 +9,10 @@ use std::fmt::Write as _;
 /// The size of a group's lock volume in a scenario, in areas.
 pub(super) const AREAS: u64 = 1_024;
 
-/// The workload: hosts start their groups and activate their volumes at once, so all are active before the first failure.
-pub(super) const WORKLOAD: &str = "\n# The pauses before a host starts its groups, and between two attempts to activate a volume.\n\
+/// The workload: hosts start their groups and activate their volumes at once, so all are active before the first
+/// failure.
+pub(super) const WORKLOAD: &str = "\n# The pauses before a host starts its groups, and between two attempts to \
+                                   activate a volume.\n\
                                    [workload]\nrejoin = \"0s\"\nretry = \"500ms..1s\"\n";
 
 impl Incident {
@@ -24,7 +26,8 @@ impl Incident {
         format!("{}/{}", self.group_name(resource.lockspace), resource.name)
     }
 
-    /// Whether each group has a `[[storage]]` with its name. A reservation covers a whole disk, so groups cannot share one.
+    /// Whether each group has a `[[storage]]` with its name. A reservation covers a whole disk, so groups cannot share
+    /// one.
     pub(super) fn has_storage_per_group(&self) -> bool {
         self.groups.len() > 1 && self.groups.iter().any(|group| group.persist == Some(true))
     }
@@ -60,7 +63,8 @@ impl Incident {
         first.filter(|claim| !claim.shared && !self.resources[resource].is_metadata)
     }
 
-    /// Whether the key `standby` stands for a claim: the host wants an active volume alone, and no log says when it asked.
+    /// Whether the key `standby` stands for a claim: the host wants an active volume alone, and no log says when it
+    /// asked.
     fn stands_by(&self, claim: &Claim) -> bool {
         claim.asked.is_some() && claim.attempts.is_empty() && !claim.shared && self.holder_of(claim.resource).is_some()
     }
@@ -87,8 +91,10 @@ pub(super) fn write_groups(incident: &Incident, text: &mut String) {
             (!format.is_caw() && group.is_kind_known, "nocaw"),
         ];
         if !format.is_caw() && !group.is_kind_known {
-            *text += "# No file tells the kind of lease, so the profile decides: compare-and-write under sanlock_5_1, and\n\
-                      # classic under sanlock_3_8_5. `sanlock client status -D` shows it. Add caw or nocaw to lock_args.\n";
+            *text += "# No file tells the kind of lease, so the profile decides: compare-and-write under sanlock_5_1, \
+                      and\n\
+                      # classic under sanlock_3_8_5. `sanlock client status -D` shows it. Add caw or nocaw to \
+                      lock_args.\n";
         }
         let choices = choices.iter().filter(|(is_on, _)| *is_on).map(|(_, word)| *word).collect::<Vec<_>>().join(",");
         let mut write_key = |key: &str, value: &dyn std::fmt::Display, is_known: bool, where_to_look: &str| {
@@ -132,8 +138,8 @@ pub(super) fn write_groups(incident: &Incident, text: &mut String) {
         let (name, group) = (toml_string(&volume.name), toml_string(incident.group_name(volume.lockspace)));
         let _ = writeln!(text, "\n[[volume]]\nname = {name}\ngroup = {group}");
         if volume.is_contested {
-            *text += "# By lvmlockctl, a host has it exclusively and another one has it, too. If these outputs are of one \
-                      moment,\n# both can write. The scenario does not repeat that.\n";
+            *text += "# By lvmlockctl, a host has it exclusively and another one has it, too. If these outputs are of \
+                      one moment,\n# both can write. The scenario does not repeat that.\n";
         }
         if let Some(holder) = incident.holder_of(index) {
             let _ = writeln!(text, "on = {}", toml_string(incident.label(holder.host)));
