@@ -5,7 +5,8 @@ use crate::support::{folder, json, leaselab_in, printed, read, root, sample, she
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
-const OF_TWO_USERS: [&str; 4] = ["two-owners", "two-copies", "active-without-lock", "volume-unprotected"];
+const OF_TWO_USERS: [&str; 5] =
+    ["two-writers", "two-owners", "two-copies", "active-without-lock", "volume-unprotected"];
 const OF_A_LOSS: [&str; 5] = ["lockspace-lost", "lease-lost", "lease-corrupt", "watchdog-failed", "lvm-kill"];
 /// Runs that end without two users and without lost locks, but with something else to report.
 const UNWELL: &[(&str, &str)] = &[

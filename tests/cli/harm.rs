@@ -45,7 +45,7 @@ fn answer(folder: &Path, line: &str, status: i32) -> String {
 #[test]
 fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
     let (mut resets, mut kills, mut tenths) = (0, [0; 3], [const { Vec::new() }; 3]);
-    let (seeds, mut shared) = (depth(150, 500), 0);
+    let (seeds, mut shared) = (depth(150, 1_100), 0);
     for seed in 0..seeds {
         let scenario = generated(seed);
         let case = Case::new(&scenario, ProfileName::Hardened, seed);

@@ -2,6 +2,7 @@
 
 use crate::support::{folder, leaselab, leaselab_in, read, sample, stdout, unwrapped};
 use model::Action;
+use model::history::Property;
 use model::lvm::LvmStep;
 use page::remedies::Remedies;
 use page::{Explorer, Recording, RunPage};
@@ -38,6 +39,8 @@ fn each_page_names_group_volume_and_host_and_no_other_user_of_sanlock() {
         let explorer = Explorer { recordings, divergence: None, engine: None };
         let page = RunPage { head: &run, account: &account, remedies: &remedies, evidence: &[], again: "", explorer };
         let (page, text) = (page.text().to_lowercase(), account.text());
+        // The rule about volumes names the disk of a VM as its exception.
+        let page = page.replace(&Property::ActiveVolume.title().to_lowercase(), "");
         let foreign = page.split(|char: char| !char.is_alphanumeric()).find(|word| FOREIGN.contains(word));
         assert_eq!(foreign, None, "{}", scenario.name);
         assert!(

@@ -17,7 +17,7 @@ use std::process::Command;
 const OF_SCENARIOS: &str = "
 I-EX      daemon-crash sanlock_3_8_5 0 Two hosts owned the same lease for 77 seconds
 I-WD      alarm-without-fencing hardened 41 Host A used its lease at least 15 min too long
-I-AGREE   add-and-remove-races sanlock_3_8_5 312 The disk named two owners for lease R1
+I-AGREE   add-and-remove-races sanlock_3_8_5 312 Two ballots chose different owners for lease R1
 I-GEN     one-host-id-for-all sanlock_3_8_5 324 Host B joined and could not be told from an earlier owner of its id
 I-DUR     vote-of-an-earlier-life sanlock_3_8_5 100 Host A was given lease R1, and the disk did not say so
 I-RESIDUE release-meets-an-error sanlock_3_8_5 30 Lease R1 looked taken by host A, which did not use it

@@ -73,7 +73,7 @@ fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
         run(&folder, &format!("{} --quick --fail-fast", gates[0]), 1);
         check(
             &run(&folder, &format!("{} --quick", gates[1]), 0),
-            &["only on the hosts that the file does not expect"],
+            &["only on the hosts on which the file allows them"],
             &[],
         );
     }

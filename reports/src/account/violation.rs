@@ -9,7 +9,7 @@ use super::facts::{Fact, Kind, Role};
 use super::headlines::headline;
 use super::observer::RunRecord;
 use super::periods::{Outage, Overlap};
-use super::steps::{Focus, add_faults, causes};
+use super::steps::{FAULTS_MAX, Focus, add_faults, causes};
 use super::words::instant_of;
 use super::{Clock, Finding, Names, Phrase, Severity, Span, State, Subject, rule};
 use crate::outcome::OWN_FAILURE;
@@ -220,7 +220,7 @@ impl Draft<'_> {
     }
 
     /// Does what [`Draft::finish`] does, with the steps of a failed ballot. They tell the late writes that matter, so
-    /// only the faults since the first of these steps are added, unless an earlier one has made a host rejoin.
+    /// no others are added. Of many faults, only those since the first of these steps count, unless a host has rejoined.
     fn finish_with_ballot(mut self, failure: &Failure<'_>, violation: &Violation) -> Finding {
         if let Some(wrong) = failure.wrong_version(violation.symptom) {
             self.lead = format!("At {}, version {}.", self.time(self.at), wrong.event);
@@ -239,7 +239,8 @@ impl Draft<'_> {
         finding.steps.extend([moment].into_iter().chain(first).chain(end).chain(steps));
         finding.steps.extend(chosen.into_iter().flatten().filter(|fact| fact.kind != Kind::LateIo));
         let mut faults = record.facts.clone();
-        faults.retain(|fact| fact.at >= since && fact.role != Role::OddIo);
+        let are_few = faults.iter().filter(|fact| fact.role == Role::Fault && fact.at <= at).count() <= FAULTS_MAX;
+        faults.retain(|fact| (are_few || fact.at >= since) && fact.role != Role::OddIo);
         add_faults(&mut finding, &faults, at, Some(violation.property));
         finding
     }
