@@ -55,6 +55,13 @@ fn locks(here: &Path, host: &str) -> Locks {
             _ => {}
         }
     }
+    // With compare-and-write, a join is complete before the hosts are listed.
+    if locks == Locks::Lost && has_asked {
+        let is_joined = |line: &str| line.starts_with("s ") && !line.ends_with(" ADD") && !line.ends_with(" REM");
+        if read(&here.join(host).join(format!("{host}.status"))).lines().any(is_joined) {
+            return Locks::Regained;
+        }
+    }
     locks
 }
 

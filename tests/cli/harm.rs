@@ -9,7 +9,7 @@ use crate::support::{
 use model::history::Symptom;
 use scenarios::{Case, ProfileName, RunRequest, Scenario, Verdict, generated, simulate};
 use std::path::{Path, PathBuf};
-use text::number::counted;
+use text::number::{counted, grouped};
 
 /// A scenario, a line of `[expect]` that it breaks, the symptom, and words of the answer.
 pub(crate) const FORBIDDEN: [(&str, &str, Symptom, &str); 10] = [
@@ -69,7 +69,7 @@ fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
     let harm = json(&folder.join("it.json"))["harm"][0].take();
     let says = |words: String| assert!(text.contains(&words) && page.contains(&words), "{words}\n{text}\n{page}");
     assert_eq!(harm["resets"], resets);
-    says(format!("Two hosts wrote to a shared volume in {} of {seeds}", counted(shared, "run")));
+    says(format!("Two hosts wrote to a shared volume in {} of {}", counted(shared, "run"), grouped(seeds)));
     says(format!("The watchdog reset {}", counted(resets, "host")));
     let kinds = [("vms", "VM", "VM"), ("volumes", "volume", "active volume"), ("leases", "lease", "program")];
     for (((key, noun, victim), kills), mut tenths) in kinds.into_iter().zip(kills).zip(tenths) {

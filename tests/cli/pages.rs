@@ -108,7 +108,9 @@ fn each_property_has_its_headline_and_its_steps_on_the_first_screen() {
         let command = format!("simulate {scenario} --profile {profile} --seed {seed}");
         let (terminal, page) = with_headline(all_agree(&folder, &command, id), &command, &headline.join(" "));
         let up_to_steps = terminal.split_inclusive("\n\n").take(2).collect::<String>();
-        assert!(up_to_steps.contains("\n  3. ") && up_to_steps.lines().count() <= 24, "{terminal}");
+        // A failed ballot also has the paragraph that says how ballots work.
+        let most = if up_to_steps.contains("(Disk") { 30 } else { 24 };
+        assert!(up_to_steps.contains("\n  3. ") && up_to_steps.lines().count() <= most, "{terminal}");
         let (plain, technical) = page.split_once("See it yourself").expect("it says how");
         assert!(
             technical.contains(&format!("The rule is {id}:")) && !plain.contains(id) && !plain.contains("process 0"),

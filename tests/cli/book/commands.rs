@@ -78,12 +78,14 @@ pub(crate) fn run(folder: &Path, arguments: &str) -> String {
     // A test must not depend on the settings of its computer.
     let local = arguments.replace("--etc /etc", "--etc node1/etc");
     let output = leaselab(folder, &local.replace(SANLOCK_5, &format!("'{}'", root().join(SANLOCK_5).display())));
-    // These are wrapped only on a terminal, as is the line `found:` of a replay. `status` imitates sanlock, and `-` prints a file.
+    // These are wrapped only on a terminal, as are the verdicts of a replay and of a gate. `status` imitates sanlock, and
+    // `-` prints a file.
     let may_be_wide = arguments
         .split(' ')
         .any(|word| ["doctor", "list", "status", "--verbose", "--root-causes", "-"].contains(&word));
     for line in output.lines().filter(|line| !may_be_wide && line.chars().count() > 80) {
-        assert!(line.contains("leaselab ") || line.starts_with("found: "), "leaselab {arguments}: too wide: {line}");
+        let is_verdict = line.starts_with("found: ") || line.starts_with("RED after ");
+        assert!(line.contains("leaselab ") || is_verdict, "leaselab {arguments}: too wide: {line}");
     }
     output
 }
@@ -147,7 +149,7 @@ fn follow_prose(folder: &Path, prose: &str) {
         let row = prose.lines().find(|line| line.starts_with('|') && line.contains(&format!("`{code}`")));
         for pair in row.unwrap_or_default().split([' ', '.']).collect::<Vec<_>>().windows(2) {
             let promise = match pair {
-                [count, "steps"] => format!(" {count} steps"),
+                [count, "steps"] if count.parse::<u32>().is_ok() => format!(" {count} steps"),
                 [property, _] if property.starts_with("I-") => format!("{property} is violated"),
                 _ => continue,
             };
@@ -202,7 +204,14 @@ fn follow(page: &Page) {
 #[test]
 fn the_commands_of_the_book_work() {
     let is_followed = |page: &&Page| is_deep() || QUICK_PAGES.contains(&&*page.name);
-    Page::all().iter().filter(is_followed).for_each(follow);
+    // All pages take minutes, so one run names each that fails.
+    let mut failed = Vec::new();
+    for page in Page::all().iter().filter(is_followed) {
+        if std::panic::catch_unwind(|| follow(page)).is_err() {
+            failed.push(page.name.clone());
+        }
+    }
+    assert!(failed.is_empty(), "the commands of {failed:?} do not work");
 }
 
 #[test]
