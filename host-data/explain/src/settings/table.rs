@@ -311,7 +311,7 @@ pub static ENGINE_VDS_TIMEOUT: Setting = Setting {
     key: "vdsTimeout",
     synonyms: &[],
     program: "oVirt",
-    place: "engine-config, on the machine of oVirt's engine",
+    place: "engine-config of oVirt's engine",
     before_value: "vdsTimeout=",
     means: "This sets how many seconds oVirt's engine waits for an answer from vdsm on a host; 180 by default. With \
         a longer io_timeout, it may have to be longer, too. leaselab has not tested that, and advises no value.",
