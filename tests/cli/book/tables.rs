@@ -84,7 +84,7 @@ pub(crate) fn check_weak_points() {
 pub(crate) fn check_machines() {
     let page = Page::read("docs/findings/vms.md");
     for row in page.table("Without leases") {
-        check(&format!("check {}", row[2]), &format!(" {} steps", row[1]));
+        check(&format!("check {} --verbose", row[2]), &format!(" {} steps", row[1]));
     }
     for row in page.table("What leases do not prevent") {
         check(&format!("simulate {} --profile sanlock_3_8_5", row[0]), "is violated");
