@@ -28,7 +28,7 @@ pub(crate) fn longest(micros: Range) -> f64 {
 }
 
 /// Returns the mount that fits some timeouts. Its `timeo` is the io_timeout, as vdsm's documentation asks. It waits
-/// as long as the leases last, and for [`VERSION_4_WAIT`], unless the watchdog could fire before.
+/// as long as the leases last, and for `VERSION_4_WAIT`, unless the watchdog could fire before.
 pub fn fitting_mount(setting: &Setting) -> Mount {
     let with = |retrans| Mount::soft(10 * setting.io_timeout as u32, retrans);
     let ends_in_time =
