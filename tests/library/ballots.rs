@@ -1,4 +1,4 @@
-//! A violation that comes from a ballot is told by its votes and by the writes that destroyed them, and no other is.
+//! The steps of a failed ballot show its votes, and the writes that destroyed them. Other violations blame no ballot.
 
 use model::history::Property;
 use reports::account::{Account, Fact, Observer};

@@ -261,7 +261,7 @@ impl Configuration {
                 default/sanlock, vdsm/vdsm.conf or libvirt/qemu.conf)";
             return Err(NoSettings(format!("{}: {expected}, found none of these files", name_of(folder))));
         }
-        // If all files are without settings, somebody has probably failed to copy them.
+        // If no file has a setting, the files were probably not copied.
         if !self.has_settings {
             let expected = "expected the settings of a host, found none in";
             return Err(NoSettings(format!("{}: {expected} {}", name_of(folder), self.read.join(", "))));
