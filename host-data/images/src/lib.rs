@@ -173,7 +173,7 @@ pub fn show<S: Read + Seek>(
 
     let length = source.seek(SeekFrom::End(0)).map_err(read_error)?;
     if target.offset >= length {
-        let expected = format_args!("an area at byte {}", target.offset);
+        let expected = format!("an area at byte {}", target.offset);
         return Err(ImageError::new(&file, expected, format_args!("the end of the file at byte {length}")));
     }
     if !target.offset.is_multiple_of(MIB) {
@@ -223,7 +223,7 @@ fn given_sizes(file: &impl fmt::Display, how: Show) -> Result<Option<Sizes>, Ima
 /// Returns the error for sector and area sizes (`-Z` and `-A`) that are no valid pair.
 pub(crate) fn wrong_sizes(file: impl fmt::Display, sector: Option<u32>, align: u64) -> ImageError {
     let sector = sector.map_or("none".to_string(), |sector| sector.to_string());
-    let found = format_args!("{sector}/{}M", align / MIB).to_string();
+    let found = format!("{sector}/{}M", align / MIB);
     ImageError::new(file, "sector/align sizes of 512/1M, 4096/1M, 4096/2M, 4096/4M or 4096/8M (-Z and -A)", found)
 }
 
@@ -250,7 +250,7 @@ fn sizes_on_disk(file: &impl fmt::Display, offset: u64, probe: &[u8]) -> Result<
         (4096, 0) => 8 * MIB,
         (512 | 4096, bits) => MIB << bits.trailing_zeros(),
         _ => {
-            let expected = format_args!("a sector size of 512 or 4096 at byte {}", offset + 12);
+            let expected = format!("a sector size of 512 or 4096 at byte {}", offset + 12);
             return Err(ImageError::new(file, expected, sector));
         }
     };
@@ -438,7 +438,7 @@ impl Fresh {
             [lockspace, resource, offset] => (lockspace, resource, offset, "0"),
             [lockspace, resource, offset, num_hosts] => (lockspace, resource, offset, num_hosts),
             _ => {
-                let found = format_args!("{} parts", parts.len()).to_string();
+                let found = format!("{} parts", parts.len());
                 return Err(ImageError::new(text, "LS:RES:OFFSET[:num_hosts]", found));
             }
         };
@@ -566,7 +566,7 @@ pub fn layout(path: &Path, areas: &[Fresh], geometry: Geometry) -> Result<Vec<Ra
     for area in areas {
         let start = area.offset();
         if !start.is_multiple_of(u64::from(geometry.sector())) {
-            let expected = format_args!("offsets that are multiples of {}", geometry.sector());
+            let expected = format!("offsets that are multiples of {}", geometry.sector());
             return Err(ImageError::new(file, expected, start));
         }
         // Offsets in files are signed numbers.
@@ -578,7 +578,7 @@ pub fn layout(path: &Path, areas: &[Fresh], geometry: Geometry) -> Result<Vec<Ra
     ranges.sort_unstable();
     for pair in ranges.windows(2) {
         if pair[0].1 > pair[1].0 {
-            let found = format_args!("{}..{} and {}..{}", pair[0].0, pair[0].1, pair[1].0, pair[1].1).to_string();
+            let found = format!("{}..{} and {}..{}", pair[0].0, pair[0].1, pair[1].0, pair[1].1);
             return Err(ImageError::new(file, "areas that do not overlap", found));
         }
     }

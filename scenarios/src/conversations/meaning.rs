@@ -133,8 +133,9 @@ fn fields(content: &str) -> Vec<(Field, String)> {
     let words = content.split(' ').collect::<Vec<_>>();
     let flag = |field, word| words.contains(&word).then_some((field, "set"));
     let after = |field, word| words.iter().skip_while(|it| **it != word).nth(1).map(|value| (field, *value));
-    let all = match words[..] {
-        [version, ballots, "for", owner, ..] if let Some((promised, voted)) = ballots.split_once('/') => vec![
+    let ballots = words.get(1).and_then(|ballots| ballots.split_once('/'));
+    let all = match (&words[..], ballots) {
+        (&[version, _, "for", owner, ..], Some((promised, voted))) => vec![
             Some((("the version (lver)", VOTE), version)),
             Some((("the promised ballot (mbal)", VOTE), promised)),
             Some((("the ballot of the vote (bal)", VOTE), voted)),
@@ -143,7 +144,7 @@ fn fields(content: &str) -> Vec<(Field, String)> {
             flag(("the mark \"released\"", RELEASED), "released"),
             after(("the generation in the mark \"shared\"", SHARED), "by"),
         ],
-        [name, version, owner, state @ ("held" | "free"), ..] => vec![
+        (&[name, version, owner, state @ ("held" | "free"), ..], _) => vec![
             Some((("the name", ""), name)),
             Some((("the version (lver)", OWNER), version)),
             Some((("the owner (host id.generation)", OWNER), owner)),
@@ -152,7 +153,7 @@ fn fields(content: &str) -> Vec<(Field, String)> {
             after(("a lowered num_hosts", VOTE), "hosts"),
             flag(("the flag for a short hold", ""), "short"),
         ],
-        ["bytes", ..] => return vec![(("the content (offset:byte)", VALUE), format!("\"{content}\""))],
+        (["bytes", ..], _) => return vec![(("the content (offset:byte)", VALUE), format!("\"{content}\""))],
         _ => return vec![(("the content", ""), format!("\"{content}\""))],
     };
     all.into_iter().flatten().map(|(field, value)| (field, value.to_owned())).collect()

@@ -45,9 +45,10 @@ impl Accepted {
             let words = words.collect::<Vec<_>>();
             let mut rest = line.split_whitespace().skip(words.len());
             let has_reason = rest.next() == Some(REASON) && rest.next().is_some_and(|word| word != "#");
-            match words[..] {
-                [] => Ok((line.to_owned(), None)),
-                [name, expected, found] if let (Some(expected), Some(found)) = (hex(expected), hex(found)) => Ok((
+            let fingerprints = [1, 2].map(|index| words.get(index).copied().and_then(hex));
+            match (&words[..], fingerprints) {
+                ([], _) => Ok((line.to_owned(), None)),
+                (&[name, _, _], [Some(expected), Some(found)]) => Ok((
                     line.to_owned(),
                     Some(Entry {
                         name: name.to_owned(),
