@@ -3,8 +3,8 @@
 mod commands;
 mod figures;
 mod links;
+mod repeats;
 mod tables;
-mod words;
 
 pub(crate) use commands::desk;
 

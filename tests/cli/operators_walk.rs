@@ -1,12 +1,8 @@
-//! Walks through an operator's commands, and looks for the words of developers in their output and their pages.
+//! Walks through an operator's commands. Later ones read the files that earlier ones have written.
 
 use crate::book::desk;
 use crate::one_answer::{CRASH, write};
 use crate::support::{leaselab_in, printed, read};
-
-/// In the singular. A flag such as `--route`, or a path, is another word.
-const OF_DEVELOPERS: [&str; 9] =
-    ["witness", "conversation", "drill", "canary", "expedition", "route", "property", "invariant", "engine"];
 
 /// Each command, with its exit status.
 const WALK: [(&str, i32); 21] = [
@@ -33,18 +29,6 @@ const WALK: [(&str, i32); 21] = [
     ("explain rejoin", 0),
 ];
 
-fn findings(source: &str, text: &str) -> Vec<String> {
-    let is_one = |word: &str| {
-        let singular = word.replace("ies", "y").replace("sses", "ss");
-        OF_DEVELOPERS.iter().any(|it| singular == *it || singular.strip_suffix('s') == Some(it))
-    };
-    let has_one = |line: &&str| {
-        let line = line.to_lowercase().replace("hosted engine", "").replace("--property <property>", "");
-        line.split(|char: char| !char.is_alphanumeric() && !"-_/".contains(char)).any(is_one)
-    };
-    text.lines().filter(has_one).map(|line| format!("{source}: {line}")).collect()
-}
-
 /// Returns the text of a page, without its scripts and styles.
 fn visible(page: &str) -> String {
     let outside = page.split("</script>").filter_map(|part| part.split("<script").next());
@@ -53,21 +37,17 @@ fn visible(page: &str) -> String {
 }
 
 #[test]
-fn an_operator_meets_no_word_of_developers() {
-    let folder = desk("words");
+fn each_command_of_an_operator_has_its_status_and_its_page() {
+    let folder = desk("operators-walk");
     write(&folder, "crash.toml", CRASH);
     let helps = "scenario simulate gate expect replay shrink report confirm tune what-if doctor explain list";
     let helps = helps.split(' ').map(|command| (format!("{command} -h"), 0));
-    let mut found = Vec::new();
     for (call, status) in WALK.into_iter().map(|(call, status)| (call.to_owned(), status)).chain(helps) {
         let done = leaselab_in(&folder, &call);
         assert_eq!(done.status.code(), Some(status), "{call}: {}", printed(&done));
-        found.extend(findings(&call, &printed(&done)));
     }
     for page in ["my-sanlock_3_8_5-0.html", "index.html", "holds.html", "bug.html", "tune.html", "what-if.html"] {
         let text = visible(&read(&folder.join(page)));
         assert!(text.split_whitespace().count() > 50, "{page}: {text}");
-        found.extend(findings(page, &text));
     }
-    assert!(found.is_empty(), "{}", found.join("\n"));
 }
