@@ -44,6 +44,9 @@ pub mod action;
 #[doc(hidden)]
 pub mod checker;
 pub mod clock;
+#[cfg(test)]
+#[path = "../../tests/support/depth.rs"]
+mod depth;
 mod earliest;
 pub mod event;
 #[doc(hidden)]

@@ -1,4 +1,4 @@
-//! Tests the searches of the model checker through the public items of the crate.
+//! Tests the world and the model checker through the public items of the crate.
 
 #[path = "../../tests/support/depth.rs"]
 mod depth;
@@ -6,3 +6,4 @@ mod explorer;
 mod old_names;
 mod search;
 mod toy;
+mod world;

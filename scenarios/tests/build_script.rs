@@ -15,8 +15,8 @@ fn a_compiled_build_script_reads_the_catalogue_of_another_folder() {
     let compiled = Command::new("rustc")
         .args(["--edition=2024", "-o"])
         .arg(&program)
-        .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios/build.rs"))
-        .env("CARGO_MANIFEST_DIR", concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios"))
+        .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("build.rs"))
+        .env("CARGO_MANIFEST_DIR", env!("CARGO_MANIFEST_DIR"))
         .status();
     assert!(compiled.expect("rustc runs").success());
     let run =

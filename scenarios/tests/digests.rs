@@ -2,7 +2,7 @@
 //! the first seed, and the deep one also the first 25.
 //!
 //! A change that should not affect runs must not change a digest. If a change is meant to affect an engine or the
-//! world, record the digests again and state the reason: `cargo test --workspace --test scenarios -- --ignored write`.
+//! world, record the digests again and state the reason: `cargo test -p scenarios --test main -- --ignored write`.
 
 use crate::depth::is_deep;
 use scenarios::{Scenario, catalogue, simulate};
@@ -12,8 +12,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// A file of digests, and the number of seeds in each digest.
 type Recorded = (&'static str, u64);
 
-const QUICK: Recorded = ("scenarios/tests/data/digests-quick.txt", 1);
-const DEEP: Recorded = ("scenarios/tests/data/digests.txt", 25);
+const QUICK: Recorded = ("tests/data/digests-quick.txt", 1);
+const DEEP: Recorded = ("tests/data/digests.txt", 25);
 
 fn digests(stories: &[Scenario], seeds: u64) -> String {
     let digest = |story: &Scenario| {

@@ -128,9 +128,9 @@ const KNOWN_STEPS: [(&str, u64); 8] = [
 /// `tests/interop` does the same for the excuses of real daemons.
 #[test]
 fn each_excuse_of_the_engine_is_needed_and_no_other() {
-    let own = Excuse::ALL.iter().filter_map(|excuse| {
-        std::fs::read_to_string(format!("scenarios/tests/data/excuses/{}.toml", excuse.name())).ok()
-    });
+    let own = Excuse::ALL
+        .iter()
+        .filter_map(|excuse| std::fs::read_to_string(format!("tests/data/excuses/{}.toml", excuse.name())).ok());
     let known = NEEDING.iter().map(|name| Scenario::named(name).expect("it is in the catalogue"));
     let mut excused = Excused::default();
     for scenario in own.map(|text| parse(&text)).chain(known) {

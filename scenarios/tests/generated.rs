@@ -102,7 +102,7 @@ fn a_record_makes_a_host_wait_for_an_owner_that_is_gone() {
 
 #[test]
 fn what_generated_scenarios_have_found_is_fixed() {
-    for file in std::fs::read_dir("scenarios/tests/data/found").unwrap() {
+    for file in std::fs::read_dir("tests/data/found").unwrap() {
         let path = file.unwrap().path();
         let text = std::fs::read_to_string(&path).unwrap();
         let scenario = Scenario::parse("found", &path.display().to_string(), &text).unwrap();

@@ -5,7 +5,7 @@ use scenarios::{Case, Claim, ProfileName, Scenario, Shrunk, Trace, is_minimal, r
 use std::path::Path;
 
 fn kept(name: &str) -> Trace {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/traces").join(name);
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/traces").join(name);
     let text = std::fs::read_to_string(&file).expect("a trace");
     Trace::parse(name, &text).unwrap_or_else(|bad| panic!("{bad}"))
 }

@@ -1,5 +1,4 @@
-//! Finds tests that never run. To save time, Cargo builds no unit tests and no doc tests of some crates, and looks for
-//! no test programs in others. A test there would pass unseen for ever.
+//! Finds tests that never run. Most crates have one test program, so Cargo ignores a file in `tests/` that no `mod` names.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -72,7 +71,7 @@ fn unrun(running: &BTreeSet<PathBuf>, has_test: fn(&str) -> bool) -> Vec<PathBuf
 fn each_test_is_in_a_test_program() {
     let has_test = |text: &str| text.lines().any(|line| line.trim() == "#[test]");
     let files = unrun(&files_with_running("test"), has_test);
-    assert!(files.is_empty(), "add a `mod` to a test program, such as the crate's tests/unit.rs, for {files:?}");
+    assert!(files.is_empty(), "add a `mod` to a test program, such as the crate's tests/main.rs, for {files:?}");
 }
 
 #[test]
