@@ -19,7 +19,7 @@ const SIMULATED: [&str; 7] = [
     "model/src/pool",
     "model/src/world",
     "model/src/xleases",
-    "scenarios/src/run",
+    "scenarios/run/src",
 ];
 
 /// Returns the name of the function, constant or type that begins in a line.

@@ -6,7 +6,7 @@
 
 pub(crate) mod runs;
 
-use crate::{Case, Fault, Outcome, Scenario};
+use crate::{Case, Outcome};
 
 #[deprecated(since = "0.2.0", note = "use `IoOutcome`")]
 pub use crate::IoOutcome as IoFate;
@@ -29,20 +29,6 @@ pub fn goes_wrong(case: &Case<'_>, part: u64, parts: u64, tries: u64) -> u64 {
 #[deprecated(since = "0.2.0", note = "use `run_case_dyn`")]
 pub fn run_heard(case: &Case<'_>, sink: &mut dyn model::Sink) -> Outcome {
     crate::run_case_dyn(case, sink)
-}
-
-impl Scenario {
-    #[doc(hidden)]
-    #[deprecated(since = "0.2.0", note = "use `with_behaviours`")]
-    pub fn with_decisions(&self, more: &Decisions) -> Result<Scenario, String> {
-        self.with_behaviours(more)
-    }
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.2.0", note = "use `may_inject`")]
-    pub fn lets_strike(&self, fault: Fault) -> bool {
-        self.may_inject(fault)
-    }
 }
 
 // The names of the first release.

@@ -1,6 +1,5 @@
 //! Tests scenario files, runs and traces through the public items of the crate.
 
-mod build_script;
 mod conversations;
 #[path = "../../tests/support/depth.rs"]
 mod depth;

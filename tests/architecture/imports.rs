@@ -80,7 +80,9 @@ fn circles(modules: &BTreeMap<Module, String>) -> BTreeSet<[String; 2]> {
 fn no_modules_import_each_other() {
     for (folder, lowest, line) in [
         ("model/src", "instant", "use crate::world::World;"),
-        ("scenarios/src", "run::steps", "use super::{queue, actors::Simulation};"),
+        ("scenarios/file/src", "random", "use crate::scenario::Scenario;"),
+        ("scenarios/src", "trace", "use crate::study::request::Study;"),
+        ("scenarios/run/src", "steps", "use super::{queue, actors::Simulation};"),
     ] {
         let mut modules = BTreeMap::new();
         read(&Path::new(env!("CARGO_MANIFEST_DIR")).join(folder), &Vec::new(), &mut modules);

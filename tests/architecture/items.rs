@@ -11,6 +11,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 const CRATES: [&str; 5] = ["lease-core", "sim-disk", "model", "scenarios", "reports"];
+/// The crates whose items count only where `scenarios` exports them, with their folders.
+const PARTS: [(&str, &str); 2] = [("scenario_file", "scenarios/file/src"), ("scenario_run", "scenarios/run/src")];
 const LIST: &str = "tests/architecture/items.txt";
 const RENEW: &str = "UPDATE_EXPECT=1 cargo test --workspace --test architecture public_items";
 
@@ -44,6 +46,10 @@ fn public_items_are_on_the_list() {
         let folder = root.join(name).join("src");
         let text = std::fs::read_to_string(folder.join("lib.rs")).expect("each crate is a library");
         crates.read(&[name.replace('-', "_")], &text, &folder);
+    }
+    for (name, folder) in PARTS {
+        let text = std::fs::read_to_string(root.join(folder).join("lib.rs")).expect("each crate is a library");
+        crates.read_part(name, &text, &root.join(folder));
     }
     let (items, list) = (crates.public_items(), std::fs::read_to_string(root.join(LIST)).expect("it is there"));
 

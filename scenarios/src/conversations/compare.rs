@@ -5,11 +5,11 @@
 use super::command::{Areas, Line, MIB};
 use super::drawn::drawn_with;
 use super::engines::Engines;
-use crate::file::profile::ProfileName;
-use crate::run::panics::quietly;
 use lease_core::format::LeaseFormat;
 use lease_core::profile::Formats;
 use model::external::External;
+use scenario_file::profile::ProfileName;
+use scenario_run::panics::quietly;
 
 /// A conversation in whose last line the engine and a real sanlock differ. The difference needs all of its lines.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -9,8 +9,8 @@
 mod dead_marks;
 
 use super::command::Client;
-use crate::file::random::RandomStream;
 use lease_core::format::LeaseFormat;
+use scenario_file::random::RandomStream;
 
 /// The main subject of a conversation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -4,11 +4,12 @@
 use super::bench::Bench;
 use super::command::{Areas, Client, ELSEWHERE, HOST_IDS, Issuer, Line, Step, name};
 use super::text::{self, calls_text, event_text, listed, resource_text};
-use crate::file::behaviours::Behaviours;
-use crate::file::profile::ProfileName;
 use lease_core::api::{ReceivedEvent, Request};
 use lease_core::format::{Geometry, HostEvent, LeaseFormat};
 use model::external::External;
+use scenario_file::behaviours::Behaviours;
+use scenario_file::behaviours::daemon_profiles;
+use scenario_file::profile::ProfileName;
 use std::collections::BTreeSet;
 
 /// Returns which of a line's two expected answers applies to this profile: 0 for that of sanlock, 1 for that of
@@ -42,7 +43,7 @@ impl Engines {
         real: Option<&External>,
         areas: Areas,
     ) -> Engines {
-        let (engine, _) = Behaviours::default().profiles(profile);
+        let (engine, _) = daemon_profiles(&Behaviours::default(), profile);
         let mut bench = Bench::joined(engine, format, real);
         for word in ["R1", "R2"] {
             let (resource, place) = areas.resource(word);

@@ -31,12 +31,12 @@ pub(crate) use text::{answer_in_words, sector_text};
 pub use text::{calls_text, event_text, host_text, index_text, listed, resource_text};
 pub use timelines::{broken_timelines, broken_timelines_in, broken_timelines_with};
 
-use crate::file::profile::ProfileName;
-use crate::run::panics::quietly;
 use engines::answer_column;
 use lease_core::api::Request;
 use lease_core::format::LeaseFormat;
 use model::external::External;
+use scenario_file::profile::ProfileName;
+use scenario_run::panics::quietly;
 use std::fmt;
 
 /// Special cases that were written by hand, and conversations that were drawn at random.

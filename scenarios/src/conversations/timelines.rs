@@ -7,14 +7,14 @@
 //! miss a manager that fences too early or tries one host too many. The rules count single actions.
 
 use super::Different;
-use crate::file::profile::ProfileName;
-use crate::file::scenario::Scenario;
-use crate::file::timers::SECOND;
-use crate::run::case::Case;
-use crate::run::request::RunRequest;
 use model::external::External;
 use model::history::Property;
 use model::{Action, Event, Instant, Sink};
+use scenario_file::profile::ProfileName;
+use scenario_file::scenario::Scenario;
+use scenario_file::timers::SECOND;
+use scenario_run::case::Case;
+use scenario_run::request::RunRequest;
 use std::ops::RangeInclusive;
 
 const TEXT: &str = include_str!("../../conversations/timelines.txt");

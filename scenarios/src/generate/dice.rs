@@ -1,6 +1,6 @@
 //! The random choices of the generator.
 
-use crate::file::random::{RandomStream, Range};
+use scenario_file::random::{RandomStream, Range};
 use std::cell::RefCell;
 
 /// A second, in the milliseconds in which the generator counts all times.

@@ -7,7 +7,7 @@ use super::dice::{Dice, SECOND};
 use super::draft::{Draft, Table};
 use super::focus::Focus;
 use super::leases::Leases;
-use crate::file::cluster::HOST_NAME_MAX;
+use scenario_file::cluster::HOST_NAME_MAX;
 
 /// The size of the field for the name of a lockspace or a resource.
 const AREA_NAME_MAX: usize = 48;

@@ -6,7 +6,7 @@ use super::cluster::Host;
 use super::dice::SECOND;
 use super::draft::Table;
 use super::focus::Focus;
-use crate::file::faults::{Fault, Trigger};
+use scenario_file::faults::{Fault, Trigger};
 
 /// When an event happens: so many milliseconds after a moment.
 #[derive(Clone, Copy)]

@@ -35,14 +35,14 @@ pub(crate) mod shrink;
 mod vms;
 mod workload;
 
-use crate::file::behaviours::Behaviours;
-use crate::file::scenario::Scenario;
 pub use close_cases::close_case_seeds;
 use cluster::Cluster;
 use dice::Dice;
 use draft::{Draft, Table};
 use focus::Focus;
 use leases::Leases;
+use scenario_file::behaviours::Behaviours;
+use scenario_file::scenario::Scenario;
 
 /// The name of all generated scenarios together, and the beginning of the name of each.
 const NAME: &str = "generated";

@@ -8,16 +8,18 @@
 //! without it. Otherwise it keeps the tactics of the route, and tries other random choices after its last branch.
 
 use super::draft::{Draft, Table, duration};
-use crate::file::behaviours::Behaviours;
-use crate::file::cluster::default_label;
-use crate::file::durations::parse_duration;
-use crate::file::profile::ProfileName;
-use crate::file::released::translated;
-use crate::file::route::Route;
-use crate::file::scenario::Scenario;
-use crate::run::case::Case;
-use crate::run::request::RunRequest;
-use crate::run::simulate::{Outcome, Verdict};
+use scenario_file::behaviours::Behaviours;
+use scenario_file::cluster::default_label;
+use scenario_file::durations::parse_duration;
+use scenario_file::profile::ProfileName;
+use scenario_file::released::translated;
+use scenario_file::route::{Branch, Route};
+use scenario_file::scenario::Scenario;
+use scenario_run::case::Case;
+use scenario_run::outcome::needs_seed;
+use scenario_run::outcome::without_digits;
+use scenario_run::request::RunRequest;
+use scenario_run::simulate::{Outcome, Verdict};
 
 /// The shrinker ends after about so many actions, which take a few seconds.
 const ACTIONS: u64 = 3_000_000;
@@ -178,9 +180,9 @@ impl Shrinker<'_> {
                 return;
             }
         }
-        for index in (0..self.route.branches.len()).rev() {
+        for index in (0..Branch::all_of(&self.route).len()).rev() {
             let mut route = self.route.clone();
-            route.branches.remove(index);
+            Branch::all_of_mut(&mut route).remove(index);
             self.try_run(&scenario, self.outcome.seed, route);
         }
     }
@@ -191,7 +193,7 @@ impl Shrinker<'_> {
         let (seed, route) = (self.outcome.seed, self.route.clone());
         let others = (0..self.other_seeds).map(|other| {
             let mut route = route.clone();
-            route.branches.last_mut().into_iter().for_each(|last| last.noise = other as u32);
+            Branch::all_of_mut(&mut route).last_mut().into_iter().for_each(|last| last.noise = other as u32);
             (if route.is_plain() { other } else { seed }, route)
         });
         let mut runs = [(seed, route.clone())].into_iter().chain(others);
@@ -209,7 +211,7 @@ impl Shrinker<'_> {
         let outcome = self.run(&case);
         // If a replay needs the seed, nothing else makes its trace shorter.
         let is_found = is_same_failure(&outcome.verdict, &self.outcome.verdict)
-            && (outcome.actions <= self.actions_max || !outcome.verdict.needs_seed())
+            && (outcome.actions <= self.actions_max || !needs_seed(&outcome.verdict))
             && (!self.blames_engine || self.hardened_holds(&case));
         if is_found {
             (self.outcome, self.route) = (outcome, route);
@@ -282,7 +284,7 @@ impl Shrinker<'_> {
 fn is_same_failure(one: &Verdict, other: &Verdict) -> bool {
     match (one, other) {
         // One symptom stands for all rules of an audit.
-        _ if other.needs_seed() => one.without_digits() == other.without_digits(),
+        _ if needs_seed(other) => without_digits(one) == without_digits(other),
         (Verdict::Violated(one), Verdict::Violated(other)) => one.symptom == other.symptom,
         (Verdict::Asserted { .. }, Verdict::Asserted { .. }) => one.property() == other.property(),
         _ => false,

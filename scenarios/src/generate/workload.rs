@@ -5,8 +5,8 @@ use super::dice::SECOND;
 use super::draft::Table;
 use super::focus::Focus;
 use super::leases::Leases;
-use crate::file::faults::{Fault, Trigger};
 use model::limits::Budget;
+use scenario_file::faults::{Fault, Trigger};
 
 /// The keys that give some requests an option, each with the focus that has it more often.
 const OPTIONS: [(&str, Focus); 10] = [

@@ -19,7 +19,7 @@ mod script;
 mod search;
 mod situation;
 
-use crate::file::scenario::Scenario;
+use scenario_file::scenario::Scenario;
 use script::Sequence;
 pub use search::{Found, Lengths, Search};
 

@@ -1,9 +1,9 @@
 //! The name of a sequence, and the text of its scenario.
 
 use super::alphabet::{Actor, Effect, Letter, When, letters};
-use crate::file::reader::BadScenario;
-use crate::file::scenario::Scenario;
 use model::Instant;
+use scenario_file::reader::BadScenario;
+use scenario_file::scenario::Scenario;
 use std::fmt::Write as _;
 
 const PREFIX: &str = "sequence-";

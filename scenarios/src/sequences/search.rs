@@ -3,14 +3,14 @@
 use super::alphabet::{Letter, PAUSE};
 use super::script::{KINDS, LATENCY, Sequence, Step};
 use super::situation::Situation;
-use crate::file::profile::ProfileName;
-use crate::run::actors::Simulation;
-use crate::run::case::Case;
-use crate::run::outcome::Verdict;
 use crate::study::parallel::map_in_parallel;
 use lease_core::api::{DiskId, Task};
 use model::Instant;
 use model::excuse::Excused;
+use scenario_file::profile::ProfileName;
+use scenario_run::actors::Simulation;
+use scenario_run::case::Case;
+use scenario_run::outcome::Verdict;
 use std::collections::BTreeSet;
 
 /// A step that is still under way after so many I/Os waits for something else.
@@ -147,7 +147,7 @@ fn observe(simulation: &mut Simulation<'_>, sequence: &Sequence, overlaps: bool)
 }
 
 fn run_before(simulation: &mut Simulation<'_>, time: Instant) {
-    while simulation.verdict.is_none() && simulation.queue.scheduled().any(|(_, at, _)| at < time) {
+    while simulation.verdict.is_none() && simulation.has_entry_before(time) {
         simulation.run_until(simulation.actions + 1);
     }
 }

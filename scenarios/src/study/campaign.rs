@@ -1,15 +1,15 @@
 //! Campaigns: many seeds of one scenario, and the sum of their results.
 
-use crate::file::faults::{Fired, PerFault};
-use crate::file::profile::ProfileName;
-use crate::file::scenario::Scenario;
-use crate::run::case::Case;
-use crate::run::simulate::Outcome;
 use crate::study::waits::Waits;
 use crate::trace::bisect::Divergence;
 use lease_core::api::Coverage;
 use model::Instant;
 use model::history::Counts;
+use scenario_file::faults::{Fired, PerFault};
+use scenario_file::profile::ProfileName;
+use scenario_file::scenario::Scenario;
+use scenario_run::case::Case;
+use scenario_run::simulate::Outcome;
 use std::collections::BTreeMap;
 use std::ops::Range;
 

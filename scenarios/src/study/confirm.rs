@@ -2,9 +2,6 @@
 //! That may take many runs, which is why it is a study. Compares the answers and sectors of a run of each daemon.
 
 use crate::conversations::{answer_in_words, sector_text};
-use crate::run::case::Case;
-use crate::run::request::RunRequest;
-use crate::run::simulate::Verdict;
 use crate::trace::record::record;
 use crate::trace::replay::{Player, replay};
 use crate::trace::transfer::transfer;
@@ -14,6 +11,9 @@ use lease_core::format::SectorKind;
 use model::external::External;
 use model::setup::{Host, Process, Setup};
 use model::{Action, Event, Instant, Sink};
+use scenario_run::case::Case;
+use scenario_run::request::RunRequest;
+use scenario_run::simulate::Verdict;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A violation is refuted only if the real sanlock has repeated this many different runs of the engine that have the

@@ -1,7 +1,7 @@
 //! Estimates the probability of a violation that is too rare for plain seeds, by splitting runs that come near one.
 //!
 //! The method is RESTART (M. and J. Villén-Altamirano, 1991). The level of a run counts the conditions of a split brain
-//! that hold ([`crate::run::guided::situation`]). Whenever it rises to a level, it is copied, and each copy goes on
+//! that hold ([`scenario_run::guided::situation`]). Whenever it rises to a level, it is copied, and each copy goes on
 //! with new random choices until it falls below that level again. A violation then counts only as one part in so many
 //! as there are runs at its level. So the estimate is unbiased for any property and any levels. Good levels only make
 //! it more exact.
@@ -9,12 +9,12 @@
 //! The runs of one seed form a *tree*. Its trunk is the plain run of that seed, and trees are independent of each
 //! other, so the interval follows from their differences. No fault is forced: all runs have the scenario's own rates.
 
-use crate::file::random::RandomStream;
-use crate::file::route::{Branch, Route};
-use crate::run::actors::Simulation;
-use crate::run::case::Case;
-use crate::run::guided::situation::DANGER_MAX;
-use crate::run::outcome::Verdict;
+use scenario_file::random::RandomStream;
+use scenario_file::route::{Branch, Route};
+use scenario_run::actors::Simulation;
+use scenario_run::case::Case;
+use scenario_run::guided::situation::DANGER_MAX;
+use scenario_run::outcome::Verdict;
 
 /// The number of levels, with level 0.
 const LEVELS: usize = DANGER_MAX as usize + 1;
@@ -128,7 +128,7 @@ impl Growth<'_> {
                 self.tree.work[above] += COPY_ACTIONS * self.splitting.weight(above - 1);
                 for _ in 1..self.splitting.copies[above] {
                     let branch = Branch { after: simulation.actions, tactic: 0, noise: self.dice.bits32() };
-                    self.follow(simulation.branching(branch), &route.then(branch), above)?;
+                    self.follow(simulation.branching(branch), &branch.appended_to(route), above)?;
                 }
             }
             level = reached;

@@ -2,23 +2,24 @@
 //!
 //! One *expedition* has a fixed amount of work, and depends only on its number. So expeditions take the place of seeds
 //! in a campaign, on any number of threads and computers. An expedition begins runs from seeds of its own, each with a
-//! tactic ([`crate::run::guided::tactic`]). For each situation ([`crate::run::guided::situation`]) it remembers a way
+//! tactic ([`scenario_run::guided::tactic`]). For each situation ([`scenario_run::guided::situation`]) it remembers a way
 //! that leads there. Most of its runs continue such a way with new choices, and prefer situations that were seldom
 //! seen.
 //!
 //! Guided runs are no sample. They say that a violation can happen, and nothing about how often.
 
-use crate::file::random::RandomStream;
-use crate::file::route::{Branch, Route};
-use crate::file::scenario::Scenario;
-use crate::run::actors::Simulation;
-use crate::run::case::Case;
-use crate::run::context::Phase;
-use crate::run::guided::situation::{DANGER_MAX, mix};
-use crate::run::outcome::{Guidance, Outcome, Verdict};
 use crate::study::campaign::Campaign;
 use model::Instant;
 use model::excuse::Excused;
+use scenario_file::random::RandomStream;
+use scenario_file::route::{Branch, Route};
+use scenario_file::scenario::Scenario;
+use scenario_run::actors::Simulation;
+use scenario_run::case::Case;
+use scenario_run::context::Phase;
+use scenario_run::guided::situation::{DANGER_MAX, mix};
+use scenario_run::outcome::new_guidance;
+use scenario_run::outcome::{Outcome, Verdict};
 use std::borrow::Cow;
 use std::cell::OnceCell;
 use std::rc::Rc;
@@ -142,7 +143,7 @@ pub(super) fn run_expedition<'s>(
     let total = Outcome { stopped, actions: it.work, ..it.total.expect("an expedition has at least one run") };
     // The caller may have stopped the last run in its middle.
     let runs = it.runs - u64::from(stopped && found.is_none());
-    let guidance = |route, is_known| Some(Guidance { runs, route, is_known });
+    let guidance = |route, is_known| Some(new_guidance(runs, route, is_known));
     let Some((Outcome { seed, scenario, verdict, passed, .. }, route, is_known)) = found else {
         return Outcome { seed: number, guidance: guidance(Route::default(), false), ..total };
     };
@@ -158,7 +159,7 @@ impl<'a> Expedition<'a> {
     /// Begins a run from a new seed. Some keep the faults of the scenario, because a tactic may be blind to a bug.
     fn begin(&mut self, case: &'a Case<'a>) -> (Rc<Way<'a>>, Simulation<'a>) {
         let is_plain = self.dice.one_in(PLAIN_ONE_IN);
-        let route = Route::default().then(self.draw_branch(0, is_plain.then_some(0)));
+        let route = self.draw_branch(0, is_plain.then_some(0)).appended_to(&Route::default());
         let simulation = Simulation::unobserved(case, &route);
         (Rc::new(Way { case, route, origin: None }), simulation)
     }
@@ -182,7 +183,7 @@ impl<'a> Expedition<'a> {
         let way = Rc::clone(&cell.way);
         let mut simulation = match (&cell.copy, &way.origin) {
             (Some(copy), _) => Simulation::clone(copy),
-            (None, Some(origin)) => origin.branching(*way.route.branches.last().expect("a way has a branch")),
+            (None, Some(origin)) => origin.branching(*Branch::all_of(&way.route).last().expect("a way has a branch")),
             (None, None) => Simulation::unobserved(way.case, &way.route),
         };
         let before = simulation.actions;
@@ -193,10 +194,10 @@ impl<'a> Expedition<'a> {
             cell.copy = Some(Rc::new(simulation.clone()));
         }
         let (origin, after) = (cell.copy.clone(), cell.after);
-        let old = way.route.branches.last().map(|branch| branch.tactic).filter(|_| self.dice.one_in(2));
+        let old = Branch::all_of(&way.route).last().map(|branch| branch.tactic).filter(|_| self.dice.one_in(2));
         let branch = self.draw_branch(after, old);
         simulation.add_branch(branch);
-        (Rc::new(Way { case: way.case, route: way.route.then(branch), origin }), simulation)
+        (Rc::new(Way { case: way.case, route: branch.appended_to(&way.route), origin }), simulation)
     }
 
     /// Lets a run go on, and notes its situations. A run from a branch mostly ends when it shows nothing new any more.
@@ -239,7 +240,7 @@ impl<'a> Expedition<'a> {
         self.excused.add(simulation.world.history().excused());
         let outcome = simulation.outcome();
         match &mut self.total {
-            Some(total) => total.add_guided(&outcome),
+            Some(total) => add_run(total, &outcome),
             none => {
                 *none =
                     Some(Outcome { verdict: Verdict::Holds, passed: Vec::new(), losses: Vec::new(), ..outcome.clone() })
@@ -268,4 +269,16 @@ impl<'a> Expedition<'a> {
         }
         false
     }
+}
+
+/// Adds what another run of the same expedition has exercised.
+fn add_run(total: &mut Outcome, other: &Outcome) {
+    total.digest = total.digest.rotate_left(1) ^ other.digest;
+    total.micros += other.micros;
+    total.host_micros += other.host_micros;
+    total.killed += other.killed;
+    total.counts.add(&other.counts);
+    total.fired.add(&other.fired);
+    total.happened.iter_mut().zip(&other.happened).for_each(|(sum, happened)| *sum |= happened);
+    total.coverage.iter_mut().zip(&other.coverage).for_each(|(sum, count)| *sum += count);
 }

@@ -1,9 +1,9 @@
 //! Estimates from which moment a violation was certain. Repeats a run up to some action, and continues many times with
 //! new random choices. The result is a hint, not a proof: earlier choices may matter only together with later ones.
 
-use crate::run::actors::Simulation;
-use crate::run::case::Case;
-use crate::run::context::RandomStreams;
+use scenario_run::actors::Simulation;
+use scenario_run::case::Case;
+use scenario_run::context::RandomStreams;
 
 /// Repeats the run of a case `tries` times. Each repetition shares the fraction `part / parts` of the original's
 /// actions, and then makes new random choices. Returns how many repetitions violate the same invariant as the original.

@@ -6,11 +6,11 @@
 //! because it varies most. A mutant can be searched for several times, in campaigns with different seeds. The result of
 //! a search depends only on the mutant and on the number of the campaign. Time only decides when the search gives up.
 
-use crate::file::profile::ProfileName;
-use crate::file::scenario::{Expected, Scenario};
-use crate::run::case::Case;
-use crate::run::request::RunRequest;
 use lease_core::mutants::Mutant;
+use scenario_file::profile::ProfileName;
+use scenario_file::scenario::{Expected, Scenario};
+use scenario_run::case::Case;
+use scenario_run::request::RunRequest;
 
 /// The number of seeds in a campaign. The next campaign begins with the seed after them.
 const SEEDS_OF_A_CAMPAIGN: u64 = 1_000_000;

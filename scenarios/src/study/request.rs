@@ -4,18 +4,18 @@
 //! they have begun. So when a campaign ends, it has run all seeds from the first one to some last one. Only
 //! [`Study::go_on`] stops seeds before their end. A campaign that counts violations then leaves out all later seeds, too.
 
-use crate::file::scenario::Scenario;
 use crate::generate::generated_like;
-use crate::run::case::Case;
-use crate::run::outcome::Verdict;
-use crate::run::report::RunReport;
-use crate::run::request::RunRequest;
 use crate::study::campaign::{Campaign, SAMPLED_ONE_IN, Summary, SummaryBuilder, Unrepeatable};
 use crate::study::guided::run_expedition;
 use crate::trace::bisect::first_divergence;
 use model::excuse::Excused;
 use model::history::Property;
 use model::{Instant, Sink};
+use scenario_file::scenario::Scenario;
+use scenario_run::case::Case;
+use scenario_run::outcome::Verdict;
+use scenario_run::report::RunReport;
+use scenario_run::request::RunRequest;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -205,19 +205,21 @@ impl<'a> Study<'a> {
     }
 
     /// See [`Study::past_expected`]. `first` is the report of the case, up to its first violation.
-    fn look_past_expected(&self, case: Case<'_>, first: RunReport) -> RunReport {
+    fn look_past_expected(&self, case: Case<'_>, mut first: RunReport) -> RunReport {
         let expected = case.scenario.expected(case.profile);
         let Verdict::Violated(violation) = &first.outcome.verdict else { return first };
         if !expected.names(violation.property.id()) {
             return first;
         }
         if !case.scenario.limits_harm() || expected.names(Property::Up.id()) {
-            return RunReport { is_expected: true, ..first };
+            first.is_expected = true;
+            return first;
         }
         let case = Case { wanted: Some(Property::Up), ..case };
         let mut whole = RunRequest::of(&case).go_on(|at| (self.go_on)(case.seed, at)).run();
         if whole.outcome.verdict.holds() && !whole.outcome.stopped {
-            return RunReport { outcome: first.outcome, is_expected: true, ..whole };
+            (whole.outcome, whole.is_expected) = (first.outcome, true);
+            return whole;
         }
         whole.outcome.passed = vec![violation.property];
         whole

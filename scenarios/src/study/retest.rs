@@ -7,10 +7,6 @@
 //! The violation of an audit depends on the seed, and any change may lead that seed another way. So if it no longer
 //! shows the violation, a guided search looks for it in the scenario of the trace.
 
-use crate::file::profile::ProfileName;
-use crate::file::scenario::Scenario;
-use crate::run::case::Case;
-use crate::run::simulate::Verdict;
 use crate::study::campaign::Campaign;
 use crate::study::confirm::{Conclusion, confirm};
 use crate::study::guided::run_expedition;
@@ -20,6 +16,11 @@ use crate::trace::transfer::transfer_to;
 use crate::trace::{Claim, Origin, Replay, Trace};
 use model::external::External;
 use model::history::Property;
+use scenario_file::profile::ProfileName;
+use scenario_file::scenario::Scenario;
+use scenario_run::case::Case;
+use scenario_run::outcome::needs_seed;
+use scenario_run::simulate::Verdict;
 use std::borrow::Cow;
 
 /// For how many seeds of a real sanlock [`confirm`] searches if the run of the trace does not show the violation.
@@ -112,6 +113,6 @@ fn search_for_audit<'a>(case: &Case<'a>, go_on: &dyn Fn() -> bool) -> Option<Cas
     let campaign =
         Campaign { scenario, profile, seeds: 0..1, jobs: 1, stop_at_violation: true, prepare: Some(&prepare) };
     let found = run_expedition(&campaign, 0, &|_| Cow::Borrowed(scenario), &mut Default::default(), &|_, _| go_on());
-    let route = found.guidance.filter(|_| found.verdict.needs_seed())?.route;
+    let route = found.guidance.filter(|_| needs_seed(&found.verdict))?.route;
     Some(Case { route, ..campaign.case(scenario, found.seed) })
 }

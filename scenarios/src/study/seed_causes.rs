@@ -9,13 +9,6 @@
 //! The analysis never reads a clock. It calls `go_on` before each seed of a campaign and before each candidate of a
 //! shrinking.
 
-use crate::file::behaviours::Behaviours;
-use crate::file::profile::ProfileName;
-use crate::file::scenario::Scenario;
-use crate::run::case::Case;
-use crate::run::panics::all_quietly;
-use crate::run::request::RunRequest;
-use crate::run::simulate::Outcome;
 use crate::study::campaign::{Campaign, Summary};
 use crate::study::request::Study;
 use crate::study::root_causes::{Evidence, Fix, Names, Round, analyse, minimal_fixing_set};
@@ -24,6 +17,13 @@ use crate::trace::replay::replay;
 use crate::trace::shrink::shrink;
 use crate::trace::{Claim, Trace};
 use model::history::Property;
+use scenario_file::behaviours::Behaviours;
+use scenario_file::profile::ProfileName;
+use scenario_file::scenario::Scenario;
+use scenario_run::case::Case;
+use scenario_run::panics::all_quietly;
+use scenario_run::request::RunRequest;
+use scenario_run::simulate::Outcome;
 use std::collections::BTreeMap;
 use std::ops::Range;
 

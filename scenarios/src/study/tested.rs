@@ -1,11 +1,11 @@
 //! The one judge of "was this tested?". Runs without a violation prove a scenario's limits on harm only if its VMs have
 //! run, its faults have happened, and their consequences are over. A *blind spot* is a way in which the runs fall short of that.
 
-use crate::file::reader::{BadScenario, MistakeKind};
-use crate::file::scenario::Scenario;
-use crate::run::report::{OnItsWay, RunReport};
 use lease_core::printable::shown;
 use model::holders::Protected;
+use scenario_file::reader::{BadScenario, MistakeKind};
+use scenario_file::scenario::Scenario;
+use scenario_run::report::{OnItsWay, RunReport};
 use serde::{Deserialize, Serialize};
 
 /// From this latency on, the storage counts as slow. In microseconds.
@@ -263,6 +263,7 @@ fn has_faults(scenario: &Scenario) -> bool {
 }
 
 /// Returns the blind spots of one run, each once.
+#[warn(clippy::wildcard_enum_match_arm)]
 fn spots_of_run(scenario: &Scenario, report: &RunReport) -> Vec<(SpotKind, String)> {
     let event = |index: usize| format!("{} (line {})", scenario.script[index].word, scenario.script[index].line);
     let mut blind_spots = Vec::new();
@@ -273,6 +274,7 @@ fn spots_of_run(scenario: &Scenario, report: &RunReport) -> Vec<(SpotKind, Strin
             OnItsWay::End(index) => (SpotKind::LateEnd, event(usize::from(index))),
             OnItsWay::Downtime(it) => (SpotKind::StillDown, name(scenario, it)),
             OnItsWay::Consequences => (SpotKind::NotCalm, String::new()),
+            _ => unreachable!("clippy asks for an arm for each reason"),
         });
     }
     for index in &report.missed_events {

@@ -2,7 +2,7 @@
 //! counts in steps of a tenth of a second. So their sum does not depend on the order of the runs, or on how the runs
 //! were divided among computers.
 
-use crate::run::losses::Wait;
+use scenario_run::losses::Wait;
 use std::collections::BTreeMap;
 
 /// The length of a step, in microseconds.

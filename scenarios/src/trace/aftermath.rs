@@ -5,7 +5,6 @@
 //! allows: after a signal, after the end of its daemon, or when it has held its lease long enough. An
 //! active volume of LVM is written every few seconds, until a kill command closes it.
 
-use crate::run::case::Case;
 use crate::trace::BadTrace;
 use crate::trace::replay::{Player, action_due};
 use crate::trace::run::Run;
@@ -13,6 +12,7 @@ use lease_core::api::{DiskId, Signal};
 use model::lvm::{LvmStep, WriteStage};
 use model::setup::{Host, LockKind, Process, ResourceIx};
 use model::{Action, Event, Instant, Sink, World};
+use scenario_run::case::Case;
 use sim_disk::{Ending, IoId, Landing, Sampling};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -9,9 +9,9 @@
 //! The search trusts neither run. If a run does not depend on its seed alone, it may differ at another place each time,
 //! or not at all. So the search is repeated a few times before it reports that the difference did not come back.
 
-use crate::run::digest::Digest;
 use model::setup::Setup;
 use model::{Event, Instant, Sink};
+use scenario_run::digest::Digest;
 use std::fmt;
 
 /// How many events there are between two checkpoints.

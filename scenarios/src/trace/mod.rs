@@ -50,19 +50,20 @@ pub mod status;
 pub(crate) mod transfer;
 pub(crate) mod world_text;
 
-use crate::file::profile::ProfileName;
-use crate::file::released;
-use crate::file::route::Route;
-use crate::file::scenario::Scenario;
-use crate::run::case::Case;
-use crate::run::marks::Mark;
-use crate::run::simulate::Verdict;
 use crate::trace::read::{Reader, lines_of};
 use lease_core::mutants::Mutant;
 use model::history::Property;
 use model::limits::Budget;
 use model::setup::Setup;
 use model::{Action, Instant, Limits};
+use scenario_file::profile::ProfileName;
+use scenario_file::released;
+use scenario_file::route::Route;
+use scenario_file::scenario::Scenario;
+use scenario_file::scenario::has_caw_by_default;
+use scenario_run::case::Case;
+use scenario_run::marks::Mark;
+use scenario_run::simulate::Verdict;
 use std::fmt;
 
 /// The only version of the format that this program writes and reads.
@@ -289,7 +290,7 @@ impl fmt::Display for Head<'_> {
         if let Some(mutant) = head.mutant {
             writeln!(f, "mutant {}", mutant.name())?;
         }
-        if head.scenario.has_caw_by_default(head.profile) {
+        if has_caw_by_default(&head.scenario, head.profile) {
             writeln!(f, "leases caw")?;
         }
         writeln!(f, "seed {}", head.seed)?;
@@ -321,29 +322,6 @@ impl fmt::Display for Trace {
             writeln!(f, "{}", self.line_text(line))?;
         }
         writeln!(f, "end")
-    }
-}
-
-impl Mark {
-    /// Returns the mark as a trace writes it, without its time.
-    fn text(self, setup: &Setup) -> String {
-        match self {
-            Mark::Heal => "heal".to_owned(),
-            Mark::Late(resource) => format!("late {}", setup.resource_word(resource)),
-            Mark::Restless => "restless".to_owned(),
-            Mark::Rest => "rest".to_owned(),
-        }
-    }
-
-    /// Parses a mark without its time. `None`: the text is no mark.
-    fn parse(text: &str, setup: &Setup) -> Option<Mark> {
-        let late = || setup.resource_by_word(text.strip_prefix("late ")?).map(Mark::Late);
-        match text {
-            "heal" => Some(Mark::Heal),
-            "restless" => Some(Mark::Restless),
-            "rest" => Some(Mark::Rest),
-            _ => late(),
-        }
     }
 }
 

@@ -4,11 +4,6 @@
 //! choices (actions with their times), marks (points at which a phase begins or the world is checked) and notes
 //! (comments for people). The parent module shows the format.
 
-use crate::file::released;
-use crate::file::route::Route;
-use crate::file::scenario::Scenario;
-use crate::run::case::Case;
-use crate::run::marks::Mark;
 use crate::trace::record::{Detail, stream_lines};
 use crate::trace::run::Run;
 use crate::trace::{BEYOND, BadTrace, Claim, Head, Line, Replay, Trace, VERSION, WITHIN, parse_limits, parse_moment};
@@ -17,6 +12,12 @@ use model::external::External;
 use model::history::Property;
 use model::setup::Setup;
 use model::{Action, Instant};
+use scenario_file::released;
+use scenario_file::route::Route;
+use scenario_file::scenario::Scenario;
+use scenario_file::scenario::has_caw_by_default;
+use scenario_run::case::Case;
+use scenario_run::marks::Mark;
 use std::borrow::Cow;
 use std::io::{self, Write};
 
@@ -231,9 +232,9 @@ impl<'a> Reader<'a> {
         }
         if has_caw {
             scenario = scenario.with_leases_of(crate::ProfileName::Sanlock51);
-        } else if scenario.has_caw_by_default(profile) {
+        } else if has_caw_by_default(&scenario, profile) {
             // Up to 0.3.0, such groups had classic leases under each profile.
-            scenario = scenario.with_classic_groups().map_err(|what| self.error_at(limits_line, what))?;
+            scenario = released::with_classic_groups(&scenario).map_err(|what| self.error_at(limits_line, what))?;
         }
 
         let mut case = Case::new(&scenario, profile, seed).with(mutant);

@@ -4,13 +4,14 @@
 //! phase begins or the world is checked). Only the mark of rest, the final check of a quiet world, is an event of the
 //! world. The other marks arrive separately, and are inserted between the choices.
 
-use crate::run::actors::Simulation;
-use crate::run::case::Case;
-use crate::run::marks::PlacedMark;
-use crate::run::simulate::{Outcome, Verdict};
 use crate::trace::{Claim, Line, Mark, Replay, Trace};
 use model::setup::Setup;
 use model::{Event, Instant, Sink};
+use scenario_run::actors::Simulation;
+use scenario_run::case::Case;
+use scenario_run::marks::PlacedMark;
+use scenario_run::outcome::needs_seed;
+use scenario_run::simulate::{Outcome, Verdict};
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -207,7 +208,7 @@ impl Trace {
             lines: Vec::new(),
             setup: case.setup.clone(),
             route: case.route.clone(),
-            replay: if verdict.needs_seed() { Replay::BySeed } else { Replay::ByActions },
+            replay: if needs_seed(verdict) { Replay::BySeed } else { Replay::ByActions },
             origin: super::Origin::Recorded,
         }
     }

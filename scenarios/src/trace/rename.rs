@@ -8,9 +8,6 @@
 
 mod scenario;
 
-use crate::file::cluster::default_label;
-use crate::file::scenario::Scenario;
-use crate::run::case::Case;
 use crate::trace::run::Run;
 use crate::trace::{BadTrace, Head, Line, Trace};
 use lease_core::api::{DiskId, IndexOperation, Killpath, Request};
@@ -18,6 +15,9 @@ use lease_core::format::{Name, RINDEX_LEASE, RindexEntry, Sector, SectorKind, ch
 use model::Action;
 use model::pool::{PoolStep, PoolTask};
 use model::setup::Setup;
+use scenario_file::cluster::default_label;
+use scenario_file::scenario::Scenario;
+use scenario_run::case::Case;
 use sim_disk::Bytes;
 use std::cell::RefCell;
 use std::collections::BTreeMap;

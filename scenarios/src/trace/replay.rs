@@ -15,13 +15,6 @@
 //! The audits are part of the simulator, which a replay of choices does not run. So the trace of their violation is
 //! replayed by its seed ([`Replay::BySeed`]), and its choices only explain it.
 
-use crate::run::case::Case;
-use crate::run::digest::Digest;
-use crate::run::marks::{Mark, PlacedMark, late_recovery};
-use crate::run::outcome::wanted_violation;
-use crate::run::panics;
-use crate::run::request::RunRequest;
-use crate::run::simulate::{Outcome, Verdict};
 use crate::trace::read::{Reader, TraceFile, lines_of};
 use crate::trace::record::{Detail, MarkInserter, Recorder, record_with, stream_lines};
 use crate::trace::run::Run;
@@ -32,6 +25,14 @@ use model::illegal::{Due, Illegal};
 use model::setup::{ResourceIx, Setup};
 use model::world::World;
 use model::{Action, Event, Instant, Remark, Sink};
+use scenario_run::case::Case;
+use scenario_run::digest::Digest;
+use scenario_run::marks::{Mark, PlacedMark, late_recovery};
+use scenario_run::outcome::verdict_of_panic;
+use scenario_run::outcome::wanted_violation;
+use scenario_run::panics;
+use scenario_run::request::RunRequest;
+use scenario_run::simulate::{Outcome, Verdict};
 use std::collections::VecDeque;
 use std::fmt;
 use std::sync::Arc;
@@ -541,7 +542,7 @@ impl<'a, S: Sink> Player<'a, S> {
             }
             Ok(Err(why)) => Err(why),
             Err(what) => {
-                self.verdict = Some(Verdict::of_panic_in(&self.world, at, what));
+                self.verdict = Some(verdict_of_panic(&self.world, at, what));
                 Ok(())
             }
         }
@@ -591,7 +592,7 @@ impl<'a, S: Sink> Player<'a, S> {
                 let (world, replay_sink) = (&mut self.world, &mut self.replay_sink);
                 match panics::quietly(|| world.check_quiescent(at, replay_sink)) {
                     Ok(()) => self.end_if_violated(),
-                    Err(what) => self.verdict = Some(Verdict::of_panic_in(&self.world, at, what)),
+                    Err(what) => self.verdict = Some(verdict_of_panic(&self.world, at, what)),
                 }
             }
         }

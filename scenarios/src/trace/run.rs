@@ -4,10 +4,10 @@
 //! The head of a trace has the scenario, the seed and the result. Its lines are choices (actions with their times),
 //! marks (points at which a phase begins or the world is checked), and notes for people.
 
-use crate::run::case::Case;
-use crate::run::request::RunRequest;
 use crate::trace::record::{Detail, stream_lines};
 use crate::trace::{BadTrace, Head, Line, Trace};
+use scenario_run::case::Case;
+use scenario_run::request::RunRequest;
 use std::io::{self, Write};
 
 /// A run whose lines can be read as often as needed.

@@ -1,6 +1,6 @@
 //! Shrinking: finds a run with the same violation that has fewer steps, takes less time and has rounder numbers.
 //!
-//! [`plan`] describes a run in three parts: commands (decisions such as requests and faults), the steps of each I/O
+//! A [`Plan`] describes a run in three parts: commands (decisions such as requests and faults), the steps of each I/O
 //! (*moves*, together its *fate*), and the times of *routines* (wake-ups of a daemon's threads, and tests of wdmd). An
 //! I/O that the plan leaves out succeeds at once by default, and such a routine runs as late as it may.
 //!
@@ -28,13 +28,9 @@
 
 mod causes;
 mod lvm;
-mod plan;
 mod walk;
 
 use crate::generate::shrink::shrink_scenario;
-use crate::run::case::Case;
-use crate::run::marks::Mark;
-use crate::run::simulate::Verdict;
 use crate::trace::record::record;
 use crate::trace::replay::{replay, replay_and_record};
 use crate::trace::{Claim, Line, Replay, Trace};
@@ -43,7 +39,11 @@ use lvm::Conduct;
 use model::Instant;
 use model::history::Property;
 use model::setup::Host;
-use plan::{Command, IoKind, Nth, Plan, StepKind};
+use scenario_run::case::Case;
+use scenario_run::decisions::{Command, IoKind, Move, Nth, Plan, StepKind, Timed};
+use scenario_run::marks::Mark;
+use scenario_run::outcome::without_digits;
+use scenario_run::simulate::Verdict;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -340,7 +340,7 @@ impl<'a> Search<'a> {
                 (new.symptom, &new.hosts, new.subject) == (old.symptom, &old.hosts, old.subject)
             }
             // An assertion has nothing but its message.
-            (new @ Verdict::Asserted { .. }, old) => new.without_digits() == old.without_digits(),
+            (new @ Verdict::Asserted { .. }, old) => without_digits(new) == without_digits(old),
             _ => false,
         };
         is_same
@@ -694,8 +694,8 @@ fn shortenings(gap: u64) -> impl Iterator<Item = u64> {
 
 /// Returns whether an I/O with these steps succeeded within a second and without a fault: it read or wrote all its
 /// sectors in one step, and then completed.
-fn is_usual(name: &Nth<IoKind>, moves: &[plan::Timed<plan::Move>]) -> bool {
-    use plan::Move::{Complete, Land, Sample};
+fn is_usual(name: &Nth<IoKind>, moves: &[Timed<Move>]) -> bool {
+    use scenario_run::decisions::Move::{Complete, Land, Sample};
     let is_prompt = moves.iter().all(|timed| timed.after < 1_000_000);
     let has_succeeded = match moves {
         [first, second] => {

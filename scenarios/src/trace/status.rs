@@ -5,7 +5,6 @@
 //! engine: when something was last tried, its result, and the history of renewals. These are collected during the
 //! replay.
 
-use crate::run::case::Case;
 use crate::trace::replay::{Player, Replayed};
 use crate::trace::run::Run;
 use crate::trace::{BadTrace, Line};
@@ -18,6 +17,7 @@ use model::action::Part;
 use model::setup::{Host, Process};
 use model::world::World;
 use model::{Action, Event, HostClock, Instant, Sink};
+use scenario_run::case::Case;
 use std::collections::{BTreeMap, VecDeque};
 
 /// How many renewals the daemon remembers (`renewal_history_size`).

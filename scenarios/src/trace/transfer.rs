@@ -9,9 +9,6 @@
 
 pub(crate) mod whole;
 
-use crate::run::case::Case;
-use crate::run::marks::Mark;
-use crate::run::outcome::Verdict;
 use crate::trace::record::record_while;
 use crate::trace::replay::{Player, replay_and_record};
 use crate::trace::{Claim, Line, Replay, Trace};
@@ -21,6 +18,9 @@ use model::history::Property;
 use model::setup::{Host, Process};
 use model::world::PendingWake;
 use model::{Action, Event, Illegal, Instant, Sink};
+use scenario_run::case::Case;
+use scenario_run::marks::Mark;
+use scenario_run::outcome::Verdict;
 use sim_disk::{Ending, IoId, Landing, PathId, PathState, Sampling};
 use std::collections::{BTreeMap, BTreeSet};
 

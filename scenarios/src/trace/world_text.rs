@@ -1,7 +1,6 @@
 //! Describes as text the world of a recorded run at some time: its hosts, their processes, and its disks. It replays
 //! the trace up to that time. `leaselab replay --at` prints this.
 
-use crate::run::case::Case;
 use crate::trace::replay::Player;
 use crate::trace::run::Run;
 use crate::trace::{BadTrace, Trace};
@@ -12,6 +11,7 @@ use model::Instant;
 use model::action::Part;
 use model::setup::{Host, Setup};
 use model::world::{Use, World};
+use scenario_run::case::Case;
 use sim_disk::Io;
 use std::fmt::Write;
 

@@ -43,6 +43,8 @@ struct Members {
 pub(super) struct Crates {
     modules: BTreeMap<Words, Vec<Entry>>,
     members: Vec<Members>,
+    /// The crates whose items are public only where another crate exports them.
+    parts: BTreeSet<String>,
     /// The body of the last rule of each macro.
     macros: BTreeMap<String, Vec<Token>>,
 }
@@ -52,6 +54,11 @@ impl Crates {
     pub(super) fn read(&mut self, module: &[String], mut text: &str, folder: &Path) {
         self.add(module, &tokens(&mut text), folder);
         assert!(text.is_empty(), "{}: a bracket closes that was not seen to open", module.join("::"));
+    }
+
+    pub(super) fn read_part(&mut self, name: &str, text: &str, folder: &Path) {
+        self.parts.insert(name.to_owned());
+        self.read(&[name.to_owned()], text, folder);
     }
 
     fn add(&mut self, module: &[String], tokens: &[Token], folder: &Path) {
@@ -151,6 +158,7 @@ impl Crates {
             "crate" => Some(module[..1].to_vec()),
             "super" => Some(module[..module.len() - 1].to_vec()),
             "self" => Some(module),
+            _ if self.parts.contains(word) => Some(vec![word.clone()]),
             _ => {
                 let found = self.resolve(&module, std::slice::from_ref(word), open);
                 found.iter().find(|it| matches!(it.meaning, Meaning::Module)).map(|it| it.path())
@@ -167,7 +175,7 @@ impl Crates {
             }
         }
         let mut exports = Vec::new();
-        for root in self.modules.keys().filter(|module| module.len() == 1) {
+        for root in self.modules.keys().filter(|module| module.len() == 1 && !self.parts.contains(&module[0])) {
             self.collect_exports(root, &root[0], false, &mut exports);
         }
         // An item counts once, under its shortest documented path.

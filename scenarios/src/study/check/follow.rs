@@ -2,10 +2,6 @@
 //! simplified. To carry out the actions of its path in the simulator's full world confirms the violation, and gives a
 //! run that can be replayed and explained like any other.
 
-use crate::file::check::CheckPlan;
-use crate::run::case::Case;
-use crate::run::panics::quietly;
-use crate::run::simulate::Verdict;
 use crate::trace::record::{Detail, Recorder};
 use crate::trace::replay::{Replayed, replay_and_record};
 use crate::trace::{Claim, Trace};
@@ -13,6 +9,11 @@ use model::checker::plan::Plan;
 use model::checker::search::Path;
 use model::checker::{Finding, FollowError, Searched, Space};
 use model::{Limits, Sink, World};
+use scenario_file::check::CheckPlan;
+use scenario_file::scenario::extras_of;
+use scenario_run::case::Case;
+use scenario_run::panics::quietly;
+use scenario_run::simulate::Verdict;
 use std::sync::Arc;
 
 /// Follows a path of a state space in the simulator's world, and records a trace. `sink` receives all events.
@@ -27,7 +28,7 @@ pub fn follow<S: Space>(
     sink: &mut dyn Sink,
 ) -> Result<(Replayed, Trace), FollowError> {
     let mut world = World::new(Arc::new(case.setup.clone()), case.limits)
-        .with_registered_requests(case.scenario.extras().asks_on_registered)
+        .with_registered_requests(extras_of(case.scenario).asks_on_registered)
         .watching(case.wanted);
     let mut nobody = ();
     let mut recorder = Recorder::new(&case.setup, Detail::Binding, &mut nobody);

@@ -2,12 +2,12 @@
 //! anonymising a run that concerns its scenario. [`Renaming`] maps each old name to a new one.
 
 use super::Renaming;
-use crate::file::parse::parse_hex;
-use crate::file::scenario::Scenario;
 use crate::trace::BadTrace;
 use lease_core::api::DiskId;
 use model::Action;
 use model::setup::Setup;
+use scenario_file::parse::parse_hex;
+use scenario_file::scenario::Scenario;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -22,7 +22,7 @@ const ANY_PLACE: &str = " place=d0:0";
 pub(super) fn renamed(old: &Scenario, setup: &Setup) -> Result<(Scenario, Renaming), BadTrace> {
     let bad = |what: &str| BadTrace { file: old.file.clone(), line: 1, what: what.to_owned() };
     // Keys of earlier releases get their current names first, so that the rewriter knows them.
-    let (current, _) = crate::file::released::translated(&old.text);
+    let (current, _) = scenario_file::released::translated(&old.text);
     let document = DeTable::parse(&current).map_err(|error| bad(error.message()))?;
     let tables = document.get_ref();
     let rewriter = Rewriter {

@@ -5,12 +5,12 @@
 //! only the causes that the original has: its named faults, and its *odd* I/Os. An I/O is odd if it fails or is slow
 //! while no named fault affects its host.
 
-use super::plan::IoKind;
-use crate::run::named_faults::NamedFault;
 use lease_core::api::DiskId;
 use model::action::Part;
 use model::setup::Host;
 use model::{Action, Event, Instant};
+use scenario_run::decisions::IoKind;
+use scenario_run::named_faults::NamedFault;
 use sim_disk::{Ending, IoId, PathState};
 use std::collections::{BTreeMap, BTreeSet};
 

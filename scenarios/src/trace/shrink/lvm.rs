@@ -6,11 +6,11 @@
 //! too: without its deactivation, the stop of a group gives up the lock of an active volume. So a candidate may have
 //! only the *breaches* of the original: the steps that leave an active volume without its lock.
 
-use super::plan::{Command, StepKind};
 use lease_core::api::{Mode, Request};
 use model::lvm::LvmStep;
 use model::setup::{Host, LvmSetup, ResourceIx, Setup};
 use model::{Action, Event};
+use scenario_run::decisions::{Command, StepKind};
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::{Discriminant, discriminant};
 

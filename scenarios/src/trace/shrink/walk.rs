@@ -6,10 +6,6 @@
 
 use super::causes::{CauseWatch, Causes};
 use super::lvm::{Conduct, must_wait, shows_conduct};
-use super::plan::{Command, Counts, IoKind, Move, Nth, Plan, Routine, StepKind, Timed};
-use crate::run::case::Case;
-use crate::run::marks::Mark;
-use crate::run::simulate::Verdict;
 use crate::trace::replay::{Player, action_due};
 use crate::trace::{Claim, Line};
 use lease_core::api::DiskId;
@@ -17,6 +13,10 @@ use model::illegal::{Due, Illegal};
 use model::setup::Host;
 use model::world::World;
 use model::{Action, Event, Instant, Sink};
+use scenario_run::case::Case;
+use scenario_run::decisions::{Command, Counts, IoKind, Move, Nth, Plan, Routine, StepKind, Timed};
+use scenario_run::marks::Mark;
+use scenario_run::simulate::Verdict;
 use sim_disk::{Ending, IoId, Landing, PathId, PathState, Sampling};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -220,8 +220,8 @@ impl<'a> Walk<'a> {
         Walk {
             player: Player::new(case, sink),
             known: BTreeMap::new(),
-            ios: Counts::new(),
-            routines: Counts::new(),
+            ios: Counts::default(),
+            routines: Counts::default(),
             serial: 0,
             exact: Plan::default(),
             order: 0,
@@ -303,9 +303,8 @@ impl<'a> Walk<'a> {
     /// Names the run of a routine at `at`. Adds it to the exact plan with its delay, and to `ran` with its time. `from`
     /// is the time since which the routine could run; `None` counts as no delay.
     fn note_routine(&mut self, routine: Routine, from: Option<Instant>, at: Instant) {
-        let name = self.routines.take_name(routine);
         let after = at.micros_since(from.unwrap_or(at));
-        self.exact.routines.insert(name, Timed { after, order: self.order, what: () });
+        let name = self.exact.add_routine(routine, Timed { after, order: self.order, what: () }, &mut self.routines);
         self.ran.push((name, at));
     }
 
@@ -494,23 +493,8 @@ impl PlanWalk<'_, '_> {
         if let Some((key, _)) = self.moves.first_key_value() {
             offer(key.0, key.1, Next::Move(*key));
         }
-        // Offer the routines for which the plan has a time. The others run when they are due.
-        if !self.plan.routines.is_empty() {
-            for host in world.hosts().filter(|host| world.is_up(*host)) {
-                let wakes = world.pending_wakes(host).map(|wake| {
-                    (Routine::Wake(host, wake.task), wake.from, wake.until, Action::Wake { host, task: wake.task })
-                });
-                let test = world.test_due(host);
-                let test = test.map(|(from, until)| (Routine::Test(host), from, until, Action::Test { host }));
-                for (routine, from, until, action) in wakes.chain(test) {
-                    let Some(timed) = self.plan.routines.get(&self.walk.routines.peek(routine)) else { continue };
-                    // The planned delay counts from the start of the routine's range, and must stay within it.
-                    let at = from.after_micros(timed.after).min(until).max(world.now());
-                    if world.may(at, &action) != Err(Illegal::Stalled) {
-                        offer(at, timed.order, Next::Routine(action));
-                    }
-                }
-            }
+        if let Some((at, order, action)) = self.plan.first_routine(world, &self.walk.routines) {
+            offer(at, order, Next::Routine(action));
         }
         if let (at, Some(due)) = world.horizon() {
             offer(at, DUE, Next::Due(due));

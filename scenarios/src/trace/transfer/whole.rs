@@ -2,14 +2,14 @@
 //! daemon can be given the same choices, and the run need not be made a second time for that.
 
 use super::{RunLog, Step, closest_run};
-use crate::run::actors::Simulation;
-use crate::run::case::Case;
-use crate::run::marks::{Mark, PlacedMark};
-use crate::run::request::SLICE;
-use crate::run::simulate::{Outcome, Verdict};
 use crate::trace::Claim;
 use model::excuse::Excused;
 use model::{Event, Instant, Sink};
+use scenario_run::actors::Simulation;
+use scenario_run::case::Case;
+use scenario_run::marks::{Mark, PlacedMark};
+use scenario_run::request::SLICE;
+use scenario_run::simulate::{Outcome, Verdict};
 
 /// A run that no violation has ended.
 #[derive(Clone, Debug)]

@@ -1,0 +1,387 @@
+//! The `[check]` table of a scenario, and its description in words. The table defines a state space (a *world*) that
+//! the model checker searches completely. A `Plan` has the kind of that space and its faults. The other tables define
+//! the cluster.
+//!
+//! ```toml
+//! [check]
+//! world = "ballots"          # or "host-ids", "leases", "machines", "contender", "cluster", "pool", "lvm": see model::checker
+//! crashes = "unlimited"      # or a number; each key has a default
+//! without = ["memory"]       # reductions to switch off; the default is none
+//! unique = { hardened = 499_429 }  # the number of states
+//! ```
+//!
+//! [`model::checker`] searches the state space. This module also provides the limits under which the simulator follows
+//! a path that was found.
+
+mod lvm;
+mod read;
+
+use crate::cluster::{HostPlan, LockspacePlan, ResourcePlan};
+use crate::profile::ProfileName;
+use crate::vms::VmPlan;
+use model::Limits;
+use model::checker::plan::{BallotPlan, BrokenDisk, ClusterPlan, Plan, PoolPlan, Starts, TimedPlan};
+use model::manager::{PowerManagement, Unanswered};
+use model::setup::{HostSetup, Setup};
+
+/// A state space to search completely.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct CheckPlan {
+    /// The kind of the state space, and its faults.
+    pub plan: Plan,
+    /// The maximum number of different states to visit. `None`: all.
+    pub states: Option<u64>,
+    /// Whether the search takes so long that it only runs if a user requests it by name.
+    pub long: bool,
+    /// Whether the simulator can follow the path to a violation. The simulator cannot if the clocks of two hosts would
+    /// have to change places on the path.
+    pub followed: bool,
+    /// The duration of a tick, in seconds of a real cluster.
+    pub tick: u64,
+    /// The number of different states under each profile, in the order of [`ProfileName::ALL`]. `None`: unknown.
+    pub unique: [Option<u64>; ProfileName::ALL.len()],
+    /// The same under `sanlock_5_1`.
+    pub unique_5_1: Option<u64>,
+}
+
+impl CheckPlan {
+    /// Returns the number of different states under this profile, if it is known.
+    pub fn unique(&self, profile: ProfileName) -> Option<u64> {
+        if profile == ProfileName::Sanlock51 {
+            return self.unique_5_1;
+        }
+        ProfileName::ALL.iter().zip(self.unique).find(|(known, _)| **known == profile).and_then(|(_, count)| count)
+    }
+
+    /// Returns whether the state space is about host ids alone. Two hosts may then have the same host id.
+    pub(crate) fn is_about_host_ids(&self) -> bool {
+        matches!(self.plan, Plan::HostIds(_))
+    }
+
+    pub(crate) fn is_about_machines(&self) -> bool {
+        matches!(self.plan, Plan::Machines(_) | Plan::Cluster(_) | Plan::Pool(_))
+    }
+
+    pub(crate) fn is_about_volumes(&self) -> bool {
+        matches!(self.plan, Plan::Lvm(_))
+    }
+
+    pub(crate) const fn profiles(&self) -> &'static [ProfileName] {
+        profiles_of(&self.plan)
+    }
+
+    /// Checks that the cluster fits the state space: the numbers of hosts, machines and resources, the kind of lease,
+    /// and that no timeout is a range. If not, returns what was expected and what was found.
+    pub(crate) fn check_cluster(
+        &self,
+        hosts: &[HostPlan],
+        lockspaces: &[LockspacePlan],
+        resources: &[ResourcePlan],
+        vms: &[VmPlan],
+    ) -> Result<(), (String, String)> {
+        // `take_group` has checked a volume group. Nothing in it depends on a timeout.
+        if self.is_about_volumes() {
+            return Ok(());
+        }
+        let leased = vms.iter().filter(|vm| vm.lease.is_some()).count();
+        // A cluster without leases has no resources and no time, so only its hosts and its machine matter.
+        if matches!(self.plan, Plan::Cluster(_)) {
+            let found = format!("{} hosts and {} VMs", hosts.len(), vms.len());
+            return match (hosts.len(), vms) {
+                (2, [vm]) if vm.on == 0 => Ok(()),
+                (2, [_]) => Err(("the VM on the first host in such a world".to_owned(), "another one".to_owned())),
+                _ => Err(("two hosts and one [[vm]] in such a world".to_owned(), found)),
+            };
+        }
+        if self.is_about_machines() && (vms.len(), leased) != (1, 1) {
+            let found = format!("{}, {leased} of them with a lease", vms.len());
+            return Err(("one [[vm]] with a lease in such a world".to_owned(), found));
+        }
+        let count = hosts.len();
+        let (fewest, allowed_hosts) = if matches!(self.plan, Plan::Ballots(_)) { (2, "2 or 3") } else { (1, "1 to 3") };
+        if !(fewest..=3).contains(&count) {
+            return Err((format!("{allowed_hosts} hosts in such a world"), count.to_string()));
+        }
+        // A pool also has the lease of its pool manager.
+        if resources.len() != 1 && !matches!(self.plan, Plan::Pool(_)) {
+            return Err(("one resource at most".to_owned(), resources.len().to_string()));
+        }
+        let num_hosts = resources[0].num_hosts;
+        if matches!(self.plan, Plan::Ballots(_)) && num_hosts != count as u64 {
+            return Err((format!("[[resource]] num_hosts = {count}, the number of hosts"), num_hosts.to_string()));
+        }
+        if let Plan::Ballots(plan) = self.plan {
+            let is_watched = hosts.iter().any(|host| host.use_watchdog && host.join_watchdog);
+            plan.check_leases(lockspaces[usize::from(resources[0].lockspace)].format, is_watched)?;
+        }
+        for host in hosts {
+            let numbers = [host.io_timeout, host.watchdog.unwrap_or(host.io_timeout)];
+            if numbers.iter().any(|range| range.low != range.high) || host.drift_ppm.low != host.drift_ppm.high {
+                let expected =
+                    "single numbers for io_timeout, watchdog and drift_ppm, for there is no seed to draw from";
+                return Err((expected.to_owned(), format!("a range on host {}", host.label)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a copy of this plan in which the reductions with these names are switched off. Clears
+    /// [`CheckPlan::followed`] if the simulator can no longer follow a path then.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message if there is no reduction of such a name.
+    pub fn without_reductions(&self, names: &[String]) -> Result<CheckPlan, String> {
+        use model::checker::plan::Reductions;
+        let mut check = self.clone();
+        for name in names {
+            if !check.plan.do_without(name) {
+                return Err(format!("expected a reduction ({}), found {name:?}", Reductions::NAMES.join(", ")));
+            }
+            // These reductions merge several steps into one. Without them, a path contains the single steps, which the
+            // simulator cannot follow.
+            check.followed &= !matches!(name.as_str(), "completion" | "partial_order");
+        }
+        Ok(check)
+    }
+
+    /// Returns the limits under which the simulator follows a path of this state space: they allow the faults that the
+    /// state space has, and no others. `beyond`: whether the scenario leaves the fault model.
+    pub fn limits(&self, beyond: bool) -> Limits {
+        let unlimited_if = |yes: bool| if yes { u32::MAX } else { 0 };
+        // `None` means "without limit".
+        let count = |number: Option<u8>| number.map_or(u32::MAX, u32::from);
+        let calm = Limits { within_fault_model: !beyond, ..Limits::CALM };
+        match &self.plan {
+            Plan::Ballots(plan) => {
+                let late = count(plan.late_writes);
+                let torn = if plan.torn_blocks { late } else { 0 };
+                let damage = unlimited_if(plan.broken.is_some());
+                // A late write may end with an error, land after a crash, or land torn, so it may cost each of these.
+                let errors = late.saturating_add(count(plan.errors));
+                let stalls = if plan.silent_hosts { u32::MAX } else { calm.stalls };
+                Limits { crashes: count(plan.crashes), ghosts: late, errors, stalls, torn, damage, ..calm }
+            }
+            Plan::HostIds(plan) | Plan::Leases(plan) | Plan::Machines(plan) => Limits {
+                crashes: u32::MAX,
+                daemon_kills: unlimited_if(plan.daemon_kills),
+                stalls: unlimited_if(plan.stalls || plan.pauses_with_clock),
+                ghosts: unlimited_if(plan.late_renewals || plan.late_for_ever),
+                clock_faults: unlimited_if(plan.pauses_with_clock || plan.lost_ticks > 0),
+                ..calm
+            },
+            Plan::Pool(_) => calm,
+            // The path fails for the length of a request that is to fail.
+            Plan::Lvm(plan) => {
+                let cuts = unlimited_if(plan.cuts || plan.errors);
+                Limits { crashes: unlimited_if(plan.power_losses), cuts, errors: cuts, ..calm }
+            }
+            Plan::Cluster(_) => Limits { crashes: u32::MAX, cuts: u32::MAX, ..calm },
+        }
+    }
+
+    /// Describes the state space in lines: its hosts and faults, its tick, and its limit of states if it has one.
+    pub fn words(&self, setup: &Setup) -> Vec<String> {
+        let hosts = setup.hosts.iter().map(|host| host.label.as_str()).collect::<Vec<_>>().join(", ");
+        let mut words = match &self.plan {
+            Plan::Ballots(plan) => {
+                let world = format!("world: ballots; hosts {hosts}; {}", describe_ballot_faults(plan));
+                vec![world, "tick: none, there is no time".to_owned()]
+            }
+            Plan::HostIds(plan) => {
+                vec![
+                    format!("world: host ids; hosts {hosts}; {}", describe_timed_faults(plan)),
+                    self.describe_tick(setup),
+                ]
+            }
+            Plan::Leases(plan) => vec![
+                format!("world: leases with watchdog; hosts {hosts}; {}", describe_timed_faults(plan)),
+                self.describe_tick(setup),
+            ],
+            Plan::Machines(plan) => vec![
+                format!(
+                    "world: a VM with its lease and watchdog; hosts {hosts}; {}; writes of the guest take any \
+                     time; the memory of a stopped VM moves to another host",
+                    describe_timed_faults(plan)
+                ),
+                self.describe_tick(setup),
+            ],
+            Plan::Pool(plan) => vec![
+                format!("world: a pool with ideal leases; hosts {hosts}; {}", describe_pool_faults(*plan)),
+                "tick: none, everything takes any time".to_owned(),
+            ],
+            Plan::Lvm(plan) => vec![
+                format!("world: a volume group with ideal leases; hosts {hosts}; {}", lvm::describe(plan)),
+                "tick: none, everything takes any time".to_owned(),
+            ],
+            Plan::Cluster(plan) => vec![
+                format!("world: a VM without a lease; hosts {hosts}; {}", describe_cluster_faults(plan)),
+                "tick: none, everything takes any time".to_owned(),
+            ],
+        };
+        words.extend(self.bound_words());
+        words
+    }
+
+    /// Describes the limit of states in one line. `None`: the search has no such limit.
+    pub fn bound_words(&self) -> Option<String> {
+        self.states.map(|states| format!("bound: not more than {states} states"))
+    }
+
+    /// Describes the length of a tick, and the timeouts in ticks: once if all hosts agree, else for each host.
+    fn describe_tick(&self, setup: &Setup) -> String {
+        let numbers = |host: &HostSetup| {
+            let parameters = &host.config.parameters;
+            let timeout = host.memberships.first().map_or(0, |member| u64::from(member.io_timeout));
+            format!(
+                "io_timeout {timeout}, renewal every {}, failure after {}, watchdog {}, wdmd test every {}, kill grace {}",
+                parameters.renewal_interval(timeout),
+                parameters.failure_age(timeout),
+                parameters.watchdog_fire_timeout,
+                host.test_interval,
+                parameters.kill_grace,
+            )
+        };
+        let per_host = setup.hosts.iter().map(numbers).collect::<Vec<_>>();
+        let timeouts = match per_host.iter().all(|other| *other == per_host[0]) {
+            true => per_host[0].clone(),
+            false => {
+                let each =
+                    setup.hosts.iter().zip(per_host).map(|(host, timeouts)| format!("{}: {timeouts}", host.label));
+                each.collect::<Vec<_>>().join("; ")
+            }
+        };
+        format!("tick: {} s; in ticks: {timeouts}", self.tick)
+    }
+}
+
+/// Checks that a cluster fits the world of a contender. If not, returns what was expected and what was found.
+pub(crate) fn check_contender_cluster(
+    hosts: &[HostPlan],
+    lockspaces: &[LockspacePlan],
+    resources: &[ResourcePlan],
+) -> Result<(), (String, String)> {
+    if hosts.len() != 2 {
+        return Err(("2 hosts in such a world: the owner and the contender".to_owned(), hosts.len().to_string()));
+    }
+    if lockspaces.len() != 1 {
+        return Err(("one lockspace in such a world".to_owned(), lockspaces.len().to_string()));
+    }
+    // With a watchdog, the owner of such a lease would be reset although the world lets it go on for ever.
+    if !lockspaces[0].format.has_timeout() && hosts[0].join_watchdog {
+        return Err(("watchdog = false on the owner of leases without a timeout".to_owned(), "a watchdog".to_owned()));
+    }
+    if resources[0].geometry != lockspaces[0].geometry {
+        return Err(("a resource with the sizes of its lockspace".to_owned(), "other sizes".to_owned()));
+    }
+    Ok(())
+}
+
+/// Returns the profiles under which this kind of state space can be searched.
+const fn profiles_of(plan: &Plan) -> &'static [ProfileName] {
+    match plan {
+        // A pool can do without leases only if no machine starts.
+        Plan::Pool(PoolPlan { starts: Starts::Never, .. }) => &ProfileName::ALL,
+        Plan::Pool(_) | Plan::Lvm(_) => &ProfileName::ENGINES,
+        Plan::Cluster(_) => &[ProfileName::WithoutLeases],
+        Plan::Ballots(_) | Plan::HostIds(_) | Plan::Leases(_) | Plan::Machines(_) => &ProfileName::ENGINES,
+    }
+}
+
+/// Describes in one line the acquires and faults in a state space of ballots.
+fn describe_ballot_faults(plan: &BallotPlan) -> String {
+    // In all counts of the plan, `None` means "without limit".
+    let count = |number: Option<u8>, one: &str, many: &str| match number {
+        None => format!("{many} without limit"),
+        Some(1) => format!("1 {one}"),
+        Some(number) => format!("{number} {many}"),
+    };
+    let acquires = match plan.acquires {
+        None => "acquires without limit".to_owned(),
+        Some(number) => {
+            format!("each host asks {}", if number == 1 { "once".into() } else { format!("{number} times") })
+        }
+    };
+    let late = match plan.late_writes {
+        Some(0) => "no late write".to_owned(),
+        number => {
+            let torn = if plan.torn_blocks { ", blocks also torn" } else { "" };
+            let late = count(number, "late write", "late writes");
+            format!("{late}, one at a time, landing at any later moment or never{torn}")
+        }
+    };
+    let crashes = match plan.crashes {
+        Some(0) => "no crash".to_owned(),
+        number => format!("{}, with rejoins", count(number, "crash", "crashes")),
+    };
+    let broken = match plan.broken {
+        None => "",
+        Some(BrokenDisk::LosesWrites) => "; the disk loses writes that completed",
+        Some(BrokenDisk::GhostsForEver) => "; late writes of a life before land during the next, too",
+        Some(BrokenDisk::ErasedBlocks) => "; somebody erases blocks",
+        Some(BrokenDisk::Initialised) => "; somebody initialises the resource, the leader first",
+    };
+    let errors = format!("; {}, landed or not", count(plan.errors, "failing I/O", "failing I/Os"));
+    let more = [
+        (plan.errors != Some(0), errors.as_str()),
+        (plan.shared, "; clients also share the lease"),
+        (plan.conversions, "; clients convert their holds"),
+        (plan.silent_hosts, "; hosts stop renewing while their clients go on"),
+    ];
+    let more = more.iter().filter(|(applies, _)| *applies).map(|(_, words)| *words).collect::<String>();
+    format!("{acquires}; {crashes}; {late}{more}{broken}")
+}
+
+/// Describes in one line what may happen in the state space of a pool.
+fn describe_pool_faults(plan: PoolPlan) -> String {
+    let starts = match plan.starts {
+        Starts::Never => "",
+        Starts::Guarded => "; a VM starts at any time, unless a task is about to overwrite its lease",
+        Starts::Always => "; a VM starts at any time",
+    };
+    let people = if plan.false_confirmations { "; people say that a host was rebooted, and it was not" } else { "" };
+    format!("the pool manager adds and removes two leases, and ends between any two writes{starts}{people}")
+}
+
+/// Describes in one line what may go wrong in the state space of a cluster without leases.
+fn describe_cluster_faults(plan: &ClusterPlan) -> String {
+    let power_management = match plan.power_management {
+        PowerManagement::None => "no power management",
+        PowerManagement::Honest => "power management switches silent hosts off",
+        PowerManagement::Lies => "power management says that silent hosts are off, and they run",
+    };
+    let unanswered = match plan.unanswered_start {
+        Unanswered::Unknown => "a start without an answer may have succeeded",
+        Unanswered::Failed => "a start without an answer is taken for failed",
+    };
+    // Each phrase, and whether it applies.
+    let words = [
+        (true, "hosts, links and paths fail at any moment, and come back"),
+        (true, power_management),
+        (true, unanswered),
+        (plan.false_confirmations, "people say that a host was rebooted, and it was not"),
+        (plan.old_database, "the manager's database is restored from an old copy"),
+        (plan.migrations, "the VM is moved, and the last answer may be lost"),
+    ];
+    words.into_iter().filter(|(applies, _)| *applies).map(|(_, words)| words).collect::<Vec<_>>().join("; ")
+}
+
+fn describe_timed_faults(plan: &TimedPlan) -> String {
+    let whose = if plan.role { "the first host alone has faults" } else { "every host has faults" };
+    let mut words = vec![whose, "crashes and rejoins without limit"];
+    let faults = [
+        (plan.jitter, "clocks advance in any order within a tick"),
+        (plan.slow_io, "joins and renewals take any time"),
+        (plan.stalls, "daemons and wdmd stall for any time"),
+        (plan.daemon_kills, "daemons are killed"),
+        (plan.late_renewals, "renewal writes land late"),
+        (plan.pauses_with_clock, "hosts stand still together with their clocks"),
+        (plan.late_for_ever, "writes of an earlier life land at any later time"),
+    ];
+    words.extend(faults.iter().filter(|(on, _)| *on).map(|(_, words)| *words));
+    let mut words = words.join("; ");
+    if plan.lost_ticks > 0 {
+        words += &format!("; a clock loses up to {} ticks", plan.lost_ticks);
+    }
+    words
+}

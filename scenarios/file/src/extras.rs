@@ -1,0 +1,48 @@
+//! The facts of a scenario file for which the released types have no field. `Scenario` can get none. But programs cannot
+//! name the type of the manager's settings, so the reader stores these facts there. Only `extras_of` reads them.
+
+use crate::forbidden::Forbidden;
+use crate::mount::Mount;
+use crate::random::Range;
+use crate::site::SiteTable;
+use model::checker::contender::ContenderPlan;
+use model::setup::{DISKS_MAX, HostSet, LOCKSPACES_MAX};
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Extras {
+    /// Whether processes send their requests about leases on their registered connections, and not on second ones.
+    pub asks_on_registered: bool,
+    /// Whether a process asks for no lease after a join until all joined hosts list its host in `host_status`.
+    pub waits_until_listed: bool,
+    pub forbidden: Forbidden,
+    pub(crate) site: SiteTable,
+    /// Set in `world = "contender"`. `CheckPlan::plan` then says what the paths of that world do in the simulator.
+    pub contender: Option<ContenderPlan>,
+    /// The hosts to which the file gives a `name`.
+    pub named_hosts: HostSet,
+    /// How long a host needs to use each storage again when it is back. `None`: no time.
+    pub reconnects: ByIndex<Range, DISKS_MAX>,
+    pub mounts: ByIndex<Mount, DISKS_MAX>,
+    /// The io_timeout of each lockspace that has its own, in seconds.
+    pub io_timeouts: ByIndex<u8, LOCKSPACES_MAX>,
+}
+
+/// A value that each storage or lockspace may have. `Extras` must be `Copy`, so it can have no vector.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ByIndex<T, const COUNT: usize>([Option<T>; COUNT]);
+
+impl<T: Copy, const COUNT: usize> Default for ByIndex<T, COUNT> {
+    fn default() -> Self {
+        ByIndex([None; COUNT])
+    }
+}
+
+impl<T: Copy, const COUNT: usize> ByIndex<T, COUNT> {
+    pub fn get(&self, index: usize) -> Option<T> {
+        self.0[index]
+    }
+
+    pub(crate) fn set(&mut self, index: usize, value: Option<T>) {
+        self.0[index] = value;
+    }
+}

@@ -1,0 +1,99 @@
+//! The mount options of NFS, and what Linux does with them while the server is away.
+//!
+//! The times were measured with Linux 6.1 on emulated hosts: see "NFS" in `docs/guides/real-cluster.md`.
+
+use crate::random::Range;
+use crate::reader::{BadScenario, Reader};
+use std::fmt;
+
+/// The keys of `[[storage]]` that are mount options.
+const KEYS: [&str; 5] = ["timeo", "retrans", "soft", "hard", "vers"];
+/// The unit of `timeo`, in microseconds.
+const TENTH: u64 = 100_000;
+/// With NFS 4, a connection outlasts a silent server by the server's lease time. Linux's server has 90 s.
+const CONNECTION_MICROS: u64 = 90_000_000;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Mount {
+    /// In tenths of a second.
+    pub timeo: u32,
+    pub retrans: u32,
+    pub is_soft: bool,
+    /// Whether it is NFS 4.2, and not NFS 3.
+    pub is_version_4: bool,
+}
+
+impl Mount {
+    /// How vdsm mounts a storage domain by default.
+    pub const VDSM: Mount = Mount::soft(100, 3);
+
+    pub const fn soft(timeo: u32, retrans: u32) -> Mount {
+        Mount { timeo, retrans, is_soft: true, is_version_4: false }
+    }
+
+    pub const fn hard(timeo: u32, retrans: u32) -> Mount {
+        Mount { is_soft: false, ..Mount::soft(timeo, retrans) }
+    }
+
+    pub const fn with_version_4(self) -> Mount {
+        Mount { is_version_4: true, ..self }
+    }
+
+    /// Returns how long an I/O waits for the server at least. `None`: it never fails.
+    pub fn fails_after(self) -> Option<Range> {
+        self.is_soft.then(|| Range::exactly(u64::from(self.timeo) * TENTH * u64::from(self.retrans + 1)))
+    }
+
+    /// Returns how long an I/O waits that is in flight when the server falls silent, in microseconds. `None`: for ever.
+    pub fn first_failure(self) -> Option<u64> {
+        self.waits(0)
+    }
+
+    /// Returns how long an I/O waits that is issued when the server has been silent for some time, in microseconds.
+    pub fn waits(self, silent_micros: u64) -> Option<u64> {
+        let timeout = self.fails_after()?.low;
+        // NFS 4 ignores each timeout that finds the connection still open.
+        let connected = if self.is_version_4 { CONNECTION_MICROS.saturating_sub(silent_micros) } else { 0 };
+        Some(connected.next_multiple_of(timeout).max(timeout))
+    }
+
+    /// Returns how long a host needs to use a server in its own subnet again.
+    pub fn reconnect(self) -> Range {
+        Range::secs(0, 10)
+    }
+
+    /// Reads the mount options of a storage. `None`: it has none.
+    pub(crate) fn read(
+        table: &mut Reader<'_>,
+        is_nfs: bool,
+        has_fails_after: bool,
+    ) -> Result<Option<Mount>, BadScenario> {
+        let stated = KEYS.into_iter().find_map(|key| Some((key, table.position(key)?)));
+        let (says_soft, says_hard) = (table.has("soft"), table.has("hard"));
+        let timeo = table.number("timeo")?.map_or(Mount::VDSM.timeo, |found| found.value as u32);
+        let retrans = table.number("retrans")?.map_or(Mount::VDSM.retrans, |found| found.value as u32);
+        let is_hard = table.flag_or("hard", false)?;
+        let is_soft = table.flag_or("soft", !is_hard)?;
+        let version = table.word("vers", &[("3", false), ("4.2", true)])?;
+        let Some((key, at)) = stated else { return Ok(None) };
+        if !is_nfs {
+            return Err(table.error(at, key, "kind = \"nfs\"", "another kind"));
+        }
+        if has_fails_after {
+            return Err(table.error(at, key, "either this key or fails_after", "both"));
+        }
+        if says_soft && says_hard && is_soft == is_hard {
+            return Err(table.error(at, key, "a mount that is either soft or hard", "the same value for both keys"));
+        }
+        Ok(Some(Mount { timeo, retrans, is_soft, is_version_4: version.is_some_and(|found| found.value) }))
+    }
+}
+
+impl fmt::Display for Mount {
+    /// Writes the options as `mount -o` takes them.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (kind, version) = (if self.is_soft { "soft" } else { "hard" }, if self.is_version_4 { "4.2" } else { "3" });
+        write!(f, "{kind},timeo={},retrans={},vers={version}", self.timeo, self.retrans)
+    }
+}

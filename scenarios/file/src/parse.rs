@@ -1,0 +1,584 @@
+//! Reads scenario files, and reports every mistake that can be found before the run.
+//!
+//! A file may begin with a comment that describes the scenario. Tables follow, all of which are optional:
+//!
+//! ```toml
+//! # Host A loses power while it holds the lease.
+//!
+//! [cluster]
+//! hosts = 3              # A, B, C with the ids 1, 2, 3; or one [[host]] table each
+//! io_timeout = "10..20"  # any number or duration may be a range: each seed draws from it
+//!
+//! [[resource]]
+//! name = "R1"            # add sector = "4096" and align = "8M" if its sizes differ from the [disk]
+//!
+//! [workload]
+//! hold = "5s..60s"
+//!
+//! [faults.cut]
+//! every = "60s..300s"
+//! lasts = "10s..100s"
+//!
+//! [[event]]
+//! after = "grant"
+//! at = "5s"              # after the grant
+//! host = "A"
+//! do = "power-loss"
+//! lasts = "60s..300s"
+//!
+//! [run]
+//! duration = "300s"
+//!
+//! [expect]
+//! hardened = "holds"
+//! sanlock_3_8_5 = "holds"
+//! ```
+
+mod areas;
+mod cast;
+mod events;
+mod hosts;
+mod keys;
+mod lvm;
+mod pool;
+mod requests;
+mod script;
+
+use crate::behaviours::Behaviours;
+use crate::check::{CheckPlan, check_contender_cluster};
+use crate::cluster::HostPlan;
+use crate::extras::Extras;
+use crate::faults::{Fault, FaultWish, Mix, PerFault, Trigger, current_name};
+use crate::forbidden::Forbidden;
+use crate::incident::{IncidentClock, LoggedOutage};
+use crate::known::KNOWN_BUGS;
+use crate::lvm::LvmPlan;
+use crate::nearest::nearest;
+use crate::profile::ProfileName;
+use crate::random::Range;
+use crate::reader::{BadScenario, Located, MistakeKind, Names, Reader, Source, line_ends};
+use crate::records::RecordPlan;
+use crate::scenario::{Expected, RunPlan, Scenario, Style, Witness, Workload, needs_sanlock_5, possible_profiles};
+use crate::site::SiteTable;
+use crate::vms;
+use crate::{language, released, typography};
+use cast::{Cast, Plans};
+use lease_core::format::XleasesIndex;
+use model::history::Property;
+use model::limits::Budget;
+use model::setup::{Host, HostSet};
+pub use script::parse_hex;
+use std::cell::RefCell;
+use std::path::Path;
+
+type Read<T> = Result<T, BadScenario>;
+
+/// EIO: the error of all I/O on a failing path.
+const EIO: u16 = 5;
+
+impl Scenario {
+    /// Reads a scenario file that is in UTF-8.
+    ///
+    /// # Errors
+    ///
+    /// Returns one line that states the place, what was expected and what was found.
+    #[deprecated = "read the file and give its text to Scenario::parse"]
+    pub fn load(path: &Path) -> Result<Scenario, BadScenario> {
+        let file = path.display().to_string();
+        let text = std::fs::read_to_string(path).map_err(|error| BadScenario {
+            kind: MistakeKind::Other,
+            file: file.clone(),
+            line: 1,
+            what: format!("expected a readable scenario file, found: {error}"),
+        })?;
+        let name = path.file_stem().map_or_else(|| file.clone(), |stem| stem.to_string_lossy().into_owned());
+        Scenario::parse(&name, &file, &text)
+    }
+
+    /// Reads a scenario from its text. First repairs typographic quotation marks and spaces, and translates the words
+    /// of earlier versions. `file` only appears in errors and remarks.
+    ///
+    /// # Errors
+    ///
+    /// Returns one line that states the place, what was expected and what was found.
+    pub fn parse(name: &str, file: &str, text: &str) -> Result<Scenario, BadScenario> {
+        let unfenced = typography::without_fence(text);
+        let plain = typography::plain(&unfenced);
+        let (text, outdated) = released::translated(&plain);
+        let (text, remarks) = (&*text, RefCell::default());
+        let source = Source { file, text, ends: &line_ends(text), remarks: &remarks };
+        remarks.borrow_mut().extend(outdated.into_iter().map(|(at, remark)| source.error_at(at, remark)));
+        // A failed download or copy must not pass as a scenario in which nothing goes wrong.
+        if text.trim().is_empty() {
+            return Err(source.error_at(0, "expected a scenario (leaselab scenario new writes one), found nothing"));
+        }
+        let story = opening_comment(text);
+        let mut reader = Reader::file(source)?;
+        let scenario = read_scenario(&mut reader, name, file, text, story)?;
+        reader.finish()?;
+        // Traces and parts of campaigns contain the text and are compared by it, so the stored text is the one before
+        // the translation.
+        Ok(Scenario { remarks: remarks.into_inner(), text: plain.to_string(), ..scenario })
+    }
+}
+
+/// Returns the comment at the beginning of a file, without its number signs. Empty if there is none.
+fn opening_comment(text: &str) -> String {
+    let lines = text.lines().skip_while(|line| line.trim().is_empty()).take_while(|line| line.starts_with('#'));
+    lines.map(|line| line.trim_start_matches('#').trim()).collect::<Vec<_>>().join("\n").trim().to_owned()
+}
+
+/// Reads all tables of a file, each after those that it refers to. `story` is the opening comment.
+fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, story: String) -> Read<Scenario> {
+    let has_check = reader.has("check");
+    let has_vms = reader.has("vm");
+
+    // Read `[expect]` first: it states whether the scenario leaves the fault model, and other tables may then contain
+    // more values.
+    let expect = reader.table("expect", |table| read_expect_table(table, has_check, has_vms))?;
+    let beyond = expect.beyond;
+
+    // The state space comes next, because it also changes what other tables may contain.
+    let mut manager = reader.table("manager", vms::read_manager)?;
+    let mut extras = Extras { forbidden: expect.forbidden, ..Extras::default() };
+    let mut check = match has_check {
+        true => Some(
+            reader.table("check", |table| Ok((table.at(), CheckPlan::read(table, beyond, &manager, &mut extras)?)))?,
+        ),
+        false => None,
+    };
+    let shared_host_ids =
+        extras.contender.is_some() || check.as_ref().is_some_and(|(_, check)| check.is_about_host_ids());
+    let allowed = Allowances { beyond, has_check, shared_host_ids };
+
+    // The cluster: disks, areas, hosts and machines.
+    let geometry = reader.table("disk", areas::read_disk)?;
+    let storages = vms::read_storages(reader, &mut extras)?;
+    let (groups, of_groups) = lvm::read_groups(reader, geometry, &storages)?;
+    let lockspaces =
+        if groups.is_empty() { areas::read_lockspaces(reader, geometry, &storages, &mut extras)? } else { of_groups };
+    let (by_name, named) = (hosts::are_called_by_name(text), &mut extras.named_hosts);
+    let (mut hosts, release) = hosts::read_hosts(reader, allowed, geometry.max_hosts(), &lockspaces, by_name, named)?;
+    let release = lvm::check_release(reader, release, &groups, &lockspaces)?;
+    let (lvm, mut resources) = match groups.is_empty() {
+        true => (LvmPlan::default(), areas::read_resources(reader, geometry, &lockspaces, &hosts, beyond)?),
+        false => lvm::read_volumes(reader, groups, release, &lockspaces, &mut hosts, &storages)?,
+    };
+    let indices = areas::read_indices(reader, geometry, &lockspaces, &resources)?;
+    // No state space has a resource index, and only some have machines, volume groups or a second disk.
+    if has_check && !indices.is_empty() {
+        return Err(reader.error(0, "[[index]]", "none in a scenario for model checking", "one"));
+    }
+    let is_about_machines = check.as_ref().is_some_and(|(_, check)| check.is_about_machines());
+    let is_about_volumes = check.as_ref().is_some_and(|(_, check)| check.is_about_volumes());
+    if let Some((at, check)) = &mut check {
+        check
+            .take_group(&lvm, hosts.len(), storages.len())
+            .map_err(|(expected, found)| reader.error(*at, "[check]", expected, found))?;
+    }
+    if has_check && (has_vms && !is_about_machines || storages.len() > 1 && !is_about_volumes) {
+        let expected = "neither [[vm]] nor several [[storage]] in a scenario for model checking";
+        return Err(reader.error(0, "[check]", expected, "them"));
+    }
+    if has_check && reader.has("record") {
+        return Err(reader.error(0, "[[record]]", "none in a world that is decided completely", "one"));
+    }
+    let leases = areas::resource_names(&lockspaces, &resources);
+    let records = reader.array("record", |_, table| RecordPlan::read(table, &lockspaces, &resources, &leases))?;
+    let mut vms = vms::read_vms(reader, &hosts, &storages, &leases)?;
+
+    // What happens at random.
+    let workload = reader.table("workload", |table| {
+        let connection = table.word("connection", &[("second", false), ("registered", true)])?;
+        extras.asks_on_registered = connection.map_or(!lvm.is_empty(), |found| found.value);
+        extras.waits_until_listed = table.flag("waits_until_listed")?;
+        if extras.waits_until_listed && (has_vms || !lvm.is_empty()) {
+            let expected = "a file without [[vm]] and [[volume_group]], for only plain processes wait so";
+            return Err(table.error(table.at(), "waits_until_listed", expected, "one with them"));
+        }
+        read_workload(table, has_vms, !lvm.is_empty())
+    })?;
+    extras.site = reader.table("site", SiteTable::read)?;
+    extras.forbidden.kills_allowed_on = hosts_among(reader, "kills_allowed_on", &expect.kills_allowed_on, &hosts)?;
+    manager.settings.extras = extras;
+    let (latency, mix, faults) = reader.table("faults", |table| read_faults(table, beyond, &hosts, has_vms, &lvm))?;
+
+    // The hosted engine and the pool. The pool moves the leases of machines into its `xleases` volume.
+    let plans = Plans {
+        hosts: &hosts,
+        lockspaces: &lockspaces,
+        resources: &resources,
+        indices: &indices,
+        storages: &storages,
+        vms: &vms,
+        pool: None,
+        hosted: None,
+        lvm: &lvm,
+    };
+    let cast = || Cast::new(plans, geometry.sector(), beyond);
+    let hosted = reader.optional("hosted_engine", |table| cast().read_hosted_engine(table))?;
+    let pool = reader.optional("pool", |table| cast().read_pool(table, geometry, hosted))?;
+    if let Some(pool) = pool {
+        for (slot, lease) in pool::indexed_leases(pool.lease, &resources, &vms, hosted).into_iter().enumerate() {
+            resources[lease].offset = pool.offset + XleasesIndex::lease_offset(geometry, slot);
+        }
+    }
+    // The agents of the hosted engine start its machine. The manager only watches it.
+    hosted.into_iter().for_each(|hosted| vms[usize::from(hosted.vm)].is_external = true);
+
+    // The script, which may refer to all of the above.
+    let plans = Plans {
+        hosts: &hosts,
+        lockspaces: &lockspaces,
+        resources: &resources,
+        indices: &indices,
+        storages: &storages,
+        vms: &vms,
+        pool,
+        hosted,
+        lvm: &lvm,
+    };
+    let mut procedures = Vec::new();
+    let script = Cast::new(plans, geometry.sector(), beyond).read_script(reader, &mut procedures)?;
+
+    // The frame of a run.
+    let is_incident = reader.has("incident");
+    let (clock, logged_outages) =
+        reader.table("incident", |table| Ok((IncidentClock::read(table, &hosts)?, LoggedOutage::read_all(table)?)))?;
+    let incident = is_incident.then_some(clock);
+    let limits = reader.table("limits", read_limits)?;
+    let is_new = needs_sanlock_5(&hosts, &lockspaces, &script);
+    let profiles = possible_profiles(check.as_ref().map(|(_, check)| check), has_vms, is_new).collect::<Vec<_>>();
+    let no_healing = if has_vms { Some("[[vm]]") } else { lvm.limits_downtime().then_some("active_within") };
+    let (run, profile) =
+        reader.table("run", |table| Ok((read_run(table, no_healing)?, read_profile(table, &profiles)?)))?;
+    refuse_profile_keys(reader, &["profile", "engine"])?;
+
+    // The cluster and the expected results must fit the state space.
+    if let Some((at, check)) = &check {
+        check
+            .check_cluster(&hosts, &lockspaces, &resources, &vms)
+            .and_then(|()| {
+                extras.contender.map_or(Ok(()), |_| check_contender_cluster(&hosts, &lockspaces, &resources))
+            })
+            .map_err(|(expected, found)| reader.error(*at, "[check]", expected, found))?;
+        let sanlock_5_1 = expect.sanlock_5_1.as_ref().unwrap_or(&expect.sanlock);
+        let results = [&expect.sanlock, sanlock_5_1, &expect.hardened, &expect.without_leases];
+        if check.states.is_none() && results.contains(&&Expected::HoldsWithinBound) {
+            let expected = "states = N, for \"holds within the bound\" is expected";
+            return Err(reader.error(*at, "[check]", expected, "no bound"));
+        }
+    }
+    Ok(Scenario {
+        // The name appears within lines of output and in names of files.
+        name: name.replace(char::is_control, "_"),
+        file: file.to_owned(),
+        text: text.to_owned(),
+        story,
+        external: None,
+        incident,
+        logged_outages,
+        beyond,
+        geometry,
+        hosts,
+        lockspaces,
+        resources,
+        indices,
+        records,
+        storages,
+        manager,
+        vms,
+        pool,
+        hosted,
+        lvm: LvmPlan { procedures, ..lvm },
+        workload,
+        latency,
+        mix,
+        faults,
+        script,
+        limits,
+        run,
+        profile,
+        check: check.map(|(_, check)| check),
+        behaviours: reader.table("behaviours", Behaviours::read)?,
+        expect_sanlock: expect.sanlock,
+        expect_sanlock_5_1: expect.sanlock_5_1,
+        expect_hardened: expect.hardened,
+        expect_without_leases: expect.without_leases,
+        bugs: expect.bugs,
+        pinned: expect.pinned,
+        remarks: Vec::new(),
+    })
+}
+
+/// What the file being read may contain, although an ordinary scenario may not.
+#[derive(Clone, Copy)]
+struct Allowances {
+    /// Whether the scenario leaves the fault model.
+    beyond: bool,
+    /// Whether the file defines a state space to search completely. Its numbers are small, and its times are in ticks.
+    has_check: bool,
+    /// Whether hosts may have the same host id.
+    shared_host_ids: bool,
+}
+
+/// The contents of `[expect]`. [`Scenario`] describes the fields.
+struct ExpectTable {
+    beyond: bool,
+    bugs: Vec<String>,
+    /// This field and the next three: the expected result under each profile.
+    sanlock: Expected,
+    sanlock_5_1: Option<Expected>,
+    hardened: Expected,
+    without_leases: Expected,
+    pinned: Vec<u64>,
+    forbidden: Forbidden,
+    /// The labels of hosts, which are not yet known when this table is read.
+    kills_allowed_on: Vec<Located<String>>,
+}
+
+/// Returns the hosts with the labels that `key` lists.
+fn hosts_among(reader: &Reader<'_>, key: &str, listed: &[Located<String>], hosts: &[HostPlan]) -> Read<HostSet> {
+    let mut found = HostSet::default();
+    for label in listed {
+        match hosts.iter().position(|host| host.label == label.value) {
+            Some(index) => found.insert(Host(index as u8)),
+            None => return Err(reader.unknown_word(key, label, hosts.iter().map(|host| host.label.as_str()))),
+        }
+    }
+    Ok(found)
+}
+
+/// Reads the table `[expect]`. `has_check` and `has_vms`: whether the file has `[check]`, and virtual machines.
+fn read_expect_table(table: &mut Reader<'_>, has_check: bool, has_vms: bool) -> Read<ExpectTable> {
+    Ok(ExpectTable {
+        beyond: table.flag("beyond")?,
+        bugs: read_bugs(table)?,
+        sanlock: read_expectation(table, "sanlock_3_8_5", has_check)?,
+        sanlock_5_1: {
+            let is_stated = table.has("sanlock_5_1");
+            Some(read_expectation(table, "sanlock_5_1", has_check)?).filter(|_| is_stated)
+        },
+        hardened: read_expectation(table, "hardened", has_check)?,
+        // Only virtual machines can run without leases.
+        without_leases: if has_vms { read_expectation(table, "without_leases", has_check)? } else { Expected::Holds },
+        // A search has no seeds. The upper end is the largest integer of TOML.
+        pinned: if has_check { Vec::new() } else { table.number_list("pinned", Range::new(0, i64::MAX as u64))? },
+        forbidden: if has_check { Forbidden::default() } else { Forbidden::read(table)? },
+        kills_allowed_on: if has_check { Vec::new() } else { table.texts("kills_allowed_on")?.unwrap_or_default() },
+    })
+}
+
+/// Reads the table `[run]`. `no_healing` names what rules out a liveness phase (`heal`), in which all faults end and each
+/// lease must be granted again.
+fn read_run(table: &mut Reader<'_>, no_healing: Option<&str>) -> Read<RunPlan> {
+    Ok(RunPlan {
+        duration: table.durations_or_default("duration")?,
+        heal: match (table.flag_or("heal", no_healing.is_none())?, no_healing) {
+            (true, Some(what)) => return Err(table.error(table.at(), "heal", format!("false beside {what}"), "true")),
+            (heal, _) => heal,
+        },
+        bound: table.durations("bound")?.map(|found| found.value.high),
+    })
+}
+
+/// Reads `[run] profile`, which must be one of the `possible` ones. `None`: the file names no profile.
+fn read_profile(table: &mut Reader<'_>, possible: &[ProfileName]) -> Read<Option<ProfileName>> {
+    refuse_profile_keys(table, &["engine"])?;
+    let words = possible.iter().map(|profile| (profile.id(), *profile)).collect::<Vec<_>>();
+    Ok(table.word("profile", &words)?.map(|found| found.value))
+}
+
+/// Fails if a table has one of these keys, with which a user has tried to name the engine. The error says how to do it.
+fn refuse_profile_keys(table: &Reader<'_>, keys: &[&'static str]) -> Read<()> {
+    let Some((key, at)) = keys.iter().find_map(|key| Some((key, table.position(key)?))) else { return Ok(()) };
+    Err(table.error(at, key, "the key profile in the table [run]", "this key"))
+}
+
+/// Reads the expected result for the profile `key`. The default is that all invariants hold. `has_check`: whether the
+/// file has a `[check]` table.
+fn read_expectation(table: &mut Reader<'_>, key: &'static str, has_check: bool) -> Read<Expected> {
+    // A simulation can name a seed for each violation: `{ I-EX = 17 }`. All other forms are texts.
+    if !has_check && table.holds_table(key) {
+        let (at, witnesses) = table.table(key, |table| Ok((table.at(), read_witnesses(table)?)))?;
+        return match witnesses.is_empty() {
+            true => Err(table.error(at, key, "a rule with a seed that violates it: { I-EX = 17 }", "none")),
+            false => Ok(Expected::Violated(witnesses)),
+        };
+    }
+    let Some(found) = table.text(key)? else { return Ok(Expected::Holds) };
+    match found.value.split_once(' ') {
+        None if found.value == "holds" => Ok(Expected::Holds),
+        Some(("holds", "within the bound")) if has_check => Ok(Expected::HoldsWithinBound),
+        Some(("violated", id)) if Property::from_id(id).is_some() => {
+            // A simulation without a seed has to search for one. The remark says how to avoid that.
+            if !has_check {
+                let advice = "a seed that shows it is found at once ({ I-EX = 17 }; `leaselab expect FILE` writes it)";
+                table.remark_at(found.at, format!("{key}: {:?} is searched for; {advice}", found.value));
+            }
+            let property = Property::from_id(id).into_iter();
+            Ok(Expected::Violated(property.map(|property| Witness { property, seed: None }).collect()))
+        }
+        _ => {
+            let expected = match has_check {
+                true => "\"holds\" or a rule: \"violated I-EX\"",
+                false => "\"holds\" or rules, each with a seed that violates it: { I-EX = 17 }",
+            };
+            Err(table.error(found.at, key, expected, format!("{:?}", found.value)))
+        }
+    }
+}
+
+/// Reads `{ I-EX = 421, I-ZOMBIE = 102 }`: each property with a seed that violates it.
+fn read_witnesses(table: &mut Reader<'_>) -> Read<Vec<Witness>> {
+    let mut witnesses = Vec::new();
+    for property in Property::ALL {
+        if let Some(seed) = table.number_within(property.id(), Range::new(0, language::OPEN))? {
+            witnesses.push(Witness { property: *property, seed: Some(seed.value) });
+        }
+    }
+    Ok(witnesses)
+}
+
+/// Reads the table `[workload]`: what client processes and agents do at random. Virtual machines (`has_vms`) and
+/// volume groups (`has_lvm`) rule out client processes.
+fn read_workload(table: &mut Reader<'_>, has_vms: bool, has_lvm: bool) -> Read<Workload> {
+    let styles = [("contend", Style::Contend), ("failover", Style::Failover), ("own", Style::Own)];
+    Ok(Workload {
+        hold: table.durations_or_default("hold")?,
+        idle: table.durations_or_default("idle")?,
+        retry: table.durations_or_default("retry")?,
+        respawn: table.durations_or_default("respawn")?,
+        term_exit: table.durations_or_default("term_exit")?,
+        kill_exit: table.durations_or_default("kill_exit")?,
+        orphan_exit: table.durations_or_default("orphan_exit")?,
+        rejoin: table.durations_or_default("rejoin")?,
+        reboot: table.durations_or_default("reboot")?,
+        inquire: match has_lvm {
+            true => table.durations("inquire")?.map_or(Range::exactly(0), |found| found.value),
+            false => table.durations_or_default("inquire")?,
+        },
+        index: table.durations_or_default("index")?,
+        processes: match table.range_of_numbers("processes")? {
+            Some(found) if (has_vms || has_lvm) && found.value.high > 0 => {
+                let expected = if has_vms { "0 beside [[vm]]" } else { "0 beside [[volume_group]]" };
+                return Err(table.error(found.at, "processes", expected, found.value.high));
+            }
+            Some(found) => found.value,
+            None => Range::exactly(if has_vms || has_lvm { 0 } else { table.row("processes").default_number() }),
+        },
+        style: table.word_or_default("style", &styles)?,
+        // In all keys `.._one_in`, 0 means never.
+        zero_hold_one_in: table.number_or_default("zero_hold_one_in")?,
+        shared_one_in: table.number_or_default("shared_one_in")?,
+        convert_one_in: table.number_or_default("convert_one_in")?,
+        value_one_in: table.number_or_default("value_one_in")?,
+        persistent_one_in: table.number_or_default("persistent_one_in")?,
+        nowait_one_in: table.number_or_default("nowait_one_in")?,
+        version_one_in: table.number_or_default("version_one_in")?,
+        request_one_in: table.number_or_default("request_one_in")?,
+        event_one_in: table.number_or_default("event_one_in")?,
+        killpath_one_in: table.number_or_default("killpath_one_in")?,
+        restrict_one_in: table.number_or_default("restrict_one_in")?,
+    })
+}
+
+type ReadFaults = (Range, Mix, PerFault<Option<FaultWish>>);
+
+/// Reads the table `[faults]`. Returns the latency of an I/O without a fault, how each seed selects its faults, and the
+/// parameters of each enabled fault.
+fn read_faults(
+    table: &mut Reader<'_>,
+    beyond: bool,
+    hosts: &[HostPlan],
+    has_vms: bool,
+    lvm: &LvmPlan,
+) -> Read<ReadFaults> {
+    let latency = table.durations_or_default("latency")?;
+    let mixes = [("uniform", Mix::Uniform), ("swarm", Mix::Swarm), ("turns", Mix::Turns)];
+    let mix = table.word_or_default("mix", &mixes)?;
+    let mut faults = PerFault::all(None);
+    let labels = hosts.iter().map(|host| host.label.as_str()).collect::<Names<'_>>();
+    // Each remaining key must be the table of a fault that this scenario may have.
+    for (name, mut table) in table.tables(language::FAULT)? {
+        let Some(fault) = Fault::named(&name.value) else {
+            let known = Fault::ALL.iter().map(|fault| fault.id()).collect::<Vec<_>>();
+            let expected = match current_name(&name.value) {
+                Some(new) => format!("[faults.{new}], as it is called now"),
+                None => format!("latency, mix or a fault ({})", known.join(", ")),
+            };
+            let near = nearest(&name.value, known).map(|near| format!(" (did you mean {near:?}?)"));
+            return Err(table.error(name.at, "", expected, format!("{:?}{}", name.value, near.unwrap_or_default())));
+        };
+        if fault.beyond() && !beyond {
+            let found = "none: this fault breaks an assumption of all leases (leaselab explain beyond)";
+            return Err(table.error(name.at, "", "beyond = true under [expect]", found));
+        }
+        if fault.is_about_vms() && !has_vms {
+            return Err(table.error(name.at, "", "a [[vm]] in the file for this fault", "none"));
+        }
+        if fault.is_about_lvm() && lvm.is_empty() {
+            return Err(table.error(name.at, "", "a [[volume_group]] in the file for this fault", "none"));
+        }
+        faults.set(fault, Some(read_fault_wish(&mut table, fault, &labels)?));
+        table.finish()?;
+    }
+    Ok((latency, mix, faults))
+}
+
+/// Reads the table `[faults.NAME]` of one fault: how often it happens, how long it lasts, and to which hosts. `labels`
+/// has the labels of all hosts.
+fn read_fault_wish(table: &mut Reader<'_>, fault: Fault, labels: &Names<'_>) -> Read<FaultWish> {
+    let rate = match fault.trigger() {
+        Trigger::Timed => table.durations("every")?,
+        Trigger::Io | Trigger::Ghost | Trigger::Client => table.range_of_numbers("one_in")?,
+    };
+    // Only `every` can be zero here, because the bounds of `one_in` begin at 1.
+    if let Some(Located { value: Range { low: 0, .. }, at }) = rate {
+        return Err(table.error(at, "every", "more than nothing", "zero"));
+    }
+    let lasts = table.durations("lasts")?.map_or(fault.usual_length(), |found| found.value);
+    let profiles = ProfileName::ALL.map(|profile| (profile.id(), profile));
+    // Files of earlier versions contain this key. Today, each fault happens under all profiles, so that no profile has
+    // an advantage.
+    let only = if table.has("only") { table.word("only", &profiles)? } else { None };
+    if let Some(only) = &only {
+        table.remark_at(only.at, format!("only: the fault does not strike other engines than {}", only.value));
+    }
+    let only = only.map(|found| found.value);
+    let mut affected = HostSet::ALL;
+    if let Some(listed) = table.texts("hosts")? {
+        affected = HostSet::default();
+        for label in listed {
+            match labels.index(&label.value) {
+                Some(index) => affected.insert(Host(index as u8)),
+                None => return Err(table.unknown_word("hosts", &label, labels.iter())),
+            }
+        }
+    }
+    let rate = rate.map_or(fault.usual_rate(), |found| found.value);
+    Ok(FaultWish { rate, lasts, hosts: affected, only })
+}
+
+/// Reads the table `[limits]`: each kind of fault (`Budget`) that the file limits, and how many of them a run may have.
+fn read_limits(table: &mut Reader<'_>) -> Read<Vec<(Budget, u32)>> {
+    let mut limits = Vec::new();
+    for budget in Budget::ALL {
+        if let Some(found) = table.number(budget.name())? {
+            limits.push((budget, found.value as u32));
+        }
+    }
+    Ok(limits)
+}
+
+/// Reads `[expect] bugs`. Each name must be one of [`KNOWN_BUGS`].
+fn read_bugs(table: &mut Reader<'_>) -> Read<Vec<String>> {
+    let mut bugs = Vec::new();
+    for bug in table.texts("bugs")?.unwrap_or_default() {
+        if !KNOWN_BUGS.iter().any(|(id, _)| *id == bug.value) {
+            return Err(table.error(bug.at, "bugs", "names of known bugs, such as B51", format!("{:?}", bug.value)));
+        }
+        bugs.push(bug.value);
+    }
+    Ok(bugs)
+}

@@ -1,0 +1,306 @@
+//! Gives a scenario other settings or behaviours. They are written into the text of its file, which is then read again,
+//! so they are checked like the values of any file.
+//!
+//! A *setting* is a key of the hosts, the lockspaces, the volume groups or the machines' manager, or multipath's
+//! `no_path_retry`, a mount option of NFS, or `reconnect`.
+
+mod lvm;
+mod storage;
+mod times;
+mod watchdog;
+
+use crate::behaviours::Behaviours;
+use crate::profile::ProfileName;
+use crate::reader::MistakeKind;
+use crate::released::translated;
+use crate::retries::{self, Retries};
+use crate::scenario::Scenario;
+use std::fmt;
+use std::str::FromStr;
+use toml::{Table, Value};
+
+/// The settings of hosts. All others, except those of lockspaces and `no_path_retry`, are keys of `[manager]`.
+const OF_HOSTS: [&str; 3] = ["io_timeout", "watchdog", "kill_grace"];
+/// The settings of lockspaces, which choose the kind of lease.
+const OF_LOCKSPACES: [&str; 2] = ["leases", "timeout"];
+/// Other names of settings, as the options of LVM spell them, each with the key that it stands for.
+const OTHER_NAMES: [(&str, &str); 4] = [
+    ("sanlock-timeout", "io_timeout"),
+    ("sanlock_timeout", "io_timeout"),
+    ("setlockargs", "lock_args"),
+    ("lvmlockctl_kill_command", "kill_command"),
+];
+
+/// Settings as a user writes them: `io_timeout=20,no_path_retry=32`. The default changes nothing.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Settings(pub Vec<(String, String)>);
+
+impl Settings {
+    /// Returns the value of a key, under any of its names. `None`: the settings leave the key as it is.
+    pub fn value(&self, key: &str) -> Option<&str> {
+        self.0.iter().find(|(name, _)| key_of(name) == key).map(|(_, value)| value.as_str())
+    }
+}
+
+/// Returns the key of a scenario file for which the name of a setting stands.
+fn key_of(name: &str) -> &str {
+    OTHER_NAMES.iter().find(|(other, _)| *other == name).map_or(name, |(_, key)| key)
+}
+
+impl FromStr for Settings {
+    type Err = String;
+
+    /// Parses `key=value` pairs that are separated by commas. Each key may appear once. The value of `lock_args` has
+    /// commas of its own.
+    fn from_str(text: &str) -> Result<Settings, String> {
+        let mut settings = Vec::<(String, String)>::new();
+        for part in text.split(',') {
+            if let Some((_, words)) = settings.last_mut().filter(|(key, _)| key_of(key) == "lock_args")
+                && !part.contains('=')
+            {
+                words.extend([",", part.trim()]);
+                continue;
+            }
+            let pair = part.split_once('=').map(|(key, value)| (key.trim().to_owned(), value.trim().to_owned()));
+            let is_new_with_value = |(key, value): &(String, String)| {
+                !value.is_empty() && settings.iter().all(|(other, _)| key_of(other) != key_of(key))
+            };
+            settings
+                .push(pair.filter(is_new_with_value).ok_or("expected each key once, as in io_timeout=20,watchdog=30")?);
+        }
+        Ok(Settings(settings))
+    }
+}
+
+impl fmt::Display for Settings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = self.0.iter().map(|(key, value)| format!("{key}={value}")).collect::<Vec<_>>().join(",");
+        // Without settings, the scenario stays "as it is".
+        f.write_str(if text.is_empty() { "as it is" } else { &text })
+    }
+}
+
+impl Scenario {
+    /// Returns the text of the file as a table, in today's words.
+    #[doc(hidden)]
+    pub fn table(&self) -> Result<Table, String> {
+        translated(&self.text).0.parse::<Table>().map_err(|error| error.message().to_owned())
+    }
+
+    /// Returns the scenario with the behaviours `more` added to its table `[behaviours]`.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message of one line if there is no such behaviour, or if the scenario's table `[behaviours]` is
+    /// written in a form that cannot be replaced line by line, such as an inline table.
+    pub fn with_behaviours(&self, more: &Behaviours) -> Result<Scenario, String> {
+        for name in more.with.iter().chain(&more.without) {
+            Behaviours::known(name).map_err(|error| error.to_string())?;
+        }
+        let behaviours = self.behaviours.merged_with(more);
+
+        // Copy the text without its table `[behaviours]`.
+        let mut text = String::new();
+        let mut is_in_table = false;
+        for line in translated(&self.text).0.lines() {
+            if line.starts_with('[') {
+                is_in_table = line.trim_end().starts_with("[behaviours]");
+            }
+            if !is_in_table {
+                text += line;
+                text.push('\n');
+            }
+        }
+        // Neither the scenario nor the caller names a behaviour.
+        if behaviours == Behaviours::default() {
+            return Ok(self.clone());
+        }
+
+        // Append the merged table, and parse the text again.
+        text = format!("{}\n\n[behaviours]\n", text.trim_end());
+        for (key, names) in [("with", &behaviours.with), ("without", &behaviours.without)] {
+            if !names.is_empty() {
+                text += &format!("{key} = {names:?}\n");
+            }
+        }
+        // This fails if the text has its behaviours in another form, such as an inline table, which was not removed.
+        match Scenario::parse(&self.name, &self.file, &text) {
+            Ok(scenario) if scenario.behaviours == behaviours => Ok(scenario),
+            _ => Err(format!("{}: expected [behaviours] as a table with lines of its own", self.file)),
+        }
+    }
+
+    /// Returns the scenario with these settings on all hosts, lockspaces and volume groups, on all multipath storage,
+    /// and in the manager.
+    ///
+    /// # Errors
+    ///
+    /// Returns one line if a key or a value is invalid, or if the scenario has nothing that the key could change.
+    pub fn with_settings(&self, settings: &Settings) -> Result<Scenario, String> {
+        self.changed(settings, Purpose::Plain)
+    }
+
+    /// Like [`Scenario::with_settings`], for runs whose harm is compared: as in [`Scenario::to_judge_with`], fixed times
+    /// wait for slower joins, wdmd follows the watchdog, and the events keep their lines. The caller moves the outages and
+    /// lengthens the runs, because it must do that alike for all settings.
+    #[doc(hidden)]
+    pub fn to_compare_with(&self, settings: &Settings) -> Result<Scenario, String> {
+        Ok(self.changed(settings, Purpose::Comparison)?.with_lines_of(self))
+    }
+
+    /// Like [`Scenario::with_settings`], for runs that get a verdict: the scenario keeps all that it demands, and its times
+    /// follow the timeouts. Its opening
+    /// comment names the settings, and its events keep their lines in the user's file.
+    #[doc(hidden)]
+    pub fn to_judge_with(&self, settings: &Settings) -> Result<Scenario, String> {
+        Ok(self.changed(settings, Purpose::Verdict)?.with_lines_of(self))
+    }
+
+    fn with_lines_of(mut self, original: &Scenario) -> Scenario {
+        if self.script.len() == original.script.len() {
+            self.script.iter_mut().zip(&original.script).for_each(|(new, old)| new.line = old.line);
+        }
+        self
+    }
+
+    /// Writes the present io_timeout into the lockspace of the hosted engine, if no lease needs the hosts' own there. Its
+    /// agent joins it, and knows nothing of vdsm's setting.
+    fn keep_io_timeout_of_hosted_engine(&self, file: &mut Table) {
+        let Some(hosted) =
+            self.hosted.filter(|hosted| self.resources.iter().all(|lease| lease.lockspace != hosted.lockspace))
+        else {
+            return;
+        };
+        if let Some(lockspace) = tables_mut(file, "lockspace").nth(hosted.lockspace.into()) {
+            lockspace.entry("io_timeout").or_insert((self.hosts[0].io_timeout.low.max(3) as i64).into());
+        }
+    }
+
+    fn changed(&self, settings: &Settings, purpose: Purpose) -> Result<Scenario, String> {
+        let mut file = self.table()?;
+        let known = [&OF_HOSTS[..], &OF_LOCKSPACES].concat().join(", ");
+        for (name, text) in &settings.0 {
+            let key = key_of(name);
+            // The value is a number, a boolean, or else a text.
+            let value = text.parse().map(Value::Integer).or_else(|_| text.parse().map(Value::Boolean));
+            let value = value.unwrap_or_else(|_| Value::from(text.as_str()));
+            if key == "io_timeout" {
+                self.keep_io_timeout_of_hosted_engine(&mut file);
+            }
+            if storage::KEYS.contains(&key) {
+                storage::set(&mut file, key, value)?;
+            } else if OF_HOSTS.contains(&key) {
+                // A key of a single host would override that of `[cluster]`.
+                tables_mut(&mut file, "host").for_each(|host| drop(host.remove(key)));
+                table_mut(&mut file, "cluster").insert(key.to_owned(), value);
+            } else if !self.lvm.is_empty() {
+                lvm::set(&mut file, key, text, value)?;
+            } else if OF_LOCKSPACES.contains(&key) {
+                set_kind(&mut file, key, &value);
+            } else if key == retries::KEY && (purpose == Purpose::Verdict || !self.vms.is_empty()) {
+                set_retries(&mut file, text)?;
+            } else if self.vms.is_empty() {
+                return Err(format!("expected one of {known} for a scenario without [[vm]], found {key:?}"));
+            } else {
+                table_mut(&mut file, "manager").insert(key.to_owned(), value);
+            }
+        }
+        if !self.lvm.is_empty() && !settings.0.is_empty() {
+            lvm::finish(&mut file, settings)?;
+            if purpose != Purpose::Verdict {
+                tables_mut(&mut file, "volume").for_each(|volume| drop(volume.remove("active_within")));
+            }
+        }
+        // The table has lost all comments, but a scenario must begin with one.
+        let rest_of_story = self.story.lines().skip(1).flat_map(|line| [line, "\n"]).collect::<String>();
+        let story = match purpose {
+            Purpose::Plain | Purpose::Comparison => self.title().to_owned(),
+            Purpose::Verdict => format!("{}\n{rest_of_story}\nChanged with --set {settings}.", self.title()),
+        };
+        let parse = |file: &Table| Scenario::parse(&self.name, &self.file, &format!("{}{file}", as_comment(&story)));
+        let changed = parse(&file).map_err(|bad| match bad.kind {
+            // An unknown key was taken for one of `[manager]`, so the error lists only the keys of that table.
+            MistakeKind::UnknownKey => {
+                format!("none of {known}, no_path_retry, {}; {}", storage::KEYS.join(", "), bad.what)
+            }
+            MistakeKind::Other => bad.what,
+        })?;
+        if purpose == Purpose::Plain {
+            return Ok(changed);
+        }
+        watchdog::follow(&mut file, settings, &changed);
+        match purpose {
+            // The times of an incident are those of its logs.
+            _ if self.incident.is_some() => {}
+            Purpose::Verdict => times::fit(&mut file, self, &changed),
+            _ => times::wait_for_joins(&mut file, self, &changed),
+        }
+        parse(&file).map_err(|bad| bad.what)
+    }
+}
+
+/// What a scenario with other settings is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    /// As for a comparison, but nothing follows the settings.
+    Plain,
+    /// Its harm is measured. Limits of downtime would end its runs early, and a setting without effect would mislead.
+    Comparison,
+    /// It is judged, perhaps as one of many that get the same settings.
+    Verdict,
+}
+
+fn as_comment(text: &str) -> String {
+    text.lines().map(|line| format!("# {line}").trim_end().to_owned() + "\n").collect()
+}
+
+/// Gives all lockspaces of a file a key that chooses their kind of lease.
+fn set_kind(file: &mut Table, key: &str, value: &Value) {
+    // A file without `[[lockspace]]` has one by default.
+    file.entry("lockspace").or_insert_with(|| Value::Array(vec![Table::new().into()]));
+    let needs_sanlock_5 = value.as_str() == Some("caw") || value.as_bool() == Some(false);
+    for lockspace in tables_mut(file, "lockspace") {
+        lockspace.insert(key.to_owned(), value.clone());
+        if needs_sanlock_5 {
+            lockspace.remove("format");
+        }
+    }
+    if needs_sanlock_5 {
+        forget_sanlock_3(file);
+    }
+}
+
+/// Removes what a file says about sanlock 3.8.5, which does not hold for leases that this release cannot use. A file
+/// that names it as its profile names sanlock 5 instead.
+fn forget_sanlock_3(file: &mut Table) {
+    let old = ProfileName::Sanlock385.id();
+    table_mut(file, "expect").remove(old);
+    if let Some(profile) = table_mut(file, "run").get_mut("profile").filter(|profile| profile.as_str() == Some(old)) {
+        *profile = ProfileName::Sanlock51.id().into();
+    }
+}
+
+/// Applies multipath's `no_path_retry` (a number, `fail` or `queue`) to all multipath storage of a file: it decides
+/// when I/O on a lost path fails.
+fn set_retries(file: &mut Table, text: &str) -> Result<(), String> {
+    Retries::parse(text).ok_or_else(|| format!("no_path_retry: expected a number, fail or queue, found {text:?}"))?;
+    let value = text.parse().map_or_else(|_| Value::from(text), Value::Integer);
+    table_mut(file, "cluster").insert(retries::KEY.to_owned(), value);
+    // A file without `[[storage]]` has one of the kind multipath.
+    if tables_mut(file, "storage").next().is_none() {
+        return Ok(());
+    }
+    let is_multipath = |storage: &&mut Table| storage.get("kind").is_none_or(|kind| kind.as_str() == Some("multipath"));
+    let mut storages = tables_mut(file, "storage").filter(is_multipath).peekable();
+    storages.peek().ok_or("no_path_retry: expected a [[storage]] of the kind multipath, found none")?;
+    storages.for_each(|storage| storage.retain(|key, _| key != retries::KEY && key != "fails_after"));
+    Ok(())
+}
+
+pub(super) fn table_mut<'a>(file: &'a mut Table, name: &str) -> &'a mut Table {
+    file.entry(name).or_insert_with(|| Table::new().into()).as_table_mut().expect("the file was read as a scenario")
+}
+
+pub(super) fn tables_mut<'a>(file: &'a mut Table, name: &str) -> impl Iterator<Item = &'a mut Table> {
+    file.get_mut(name).and_then(Value::as_array_mut).into_iter().flatten().filter_map(Value::as_table_mut)
+}

@@ -1,0 +1,106 @@
+//! The *site*: the real cluster that a scenario stands for, as its user has stated it. It changes no run, but advice
+//! fits it.
+
+use crate::profile::ProfileName;
+use crate::reader::{BadScenario, Reader};
+
+/// The program that uses sanlock.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Product {
+    Ovirt,
+    /// oVirt with a hosted engine.
+    OvirtHosted,
+    Libvirt,
+    Lvm,
+}
+
+impl Product {
+    pub const ALL: [Product; 4] = [Product::Ovirt, Product::OvirtHosted, Product::Libvirt, Product::Lvm];
+
+    /// Returns the value in a file and on the command line.
+    pub fn id(self) -> &'static str {
+        match self {
+            Product::Ovirt => "ovirt",
+            Product::OvirtHosted => "ovirt-hosted",
+            Product::Libvirt => "libvirt",
+            Product::Lvm => "lvm",
+        }
+    }
+}
+
+/// How the hosts reach their storage.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Transport {
+    Nfs,
+    Iscsi,
+    FibreChannel,
+}
+
+impl Transport {
+    pub const ALL: [Transport; 3] = [Transport::Nfs, Transport::Iscsi, Transport::FibreChannel];
+
+    /// Returns the value in a file and on the command line.
+    pub fn id(self) -> &'static str {
+        match self {
+            Transport::Nfs => "nfs",
+            Transport::Iscsi => "iscsi",
+            Transport::FibreChannel => "fc",
+        }
+    }
+
+    /// Returns how long a host is assumed to need until it uses a storage that is back, in seconds. `None`: its mount
+    /// decides.
+    pub fn usual_reconnect_seconds(self) -> Option<u32> {
+        match self {
+            Transport::Nfs => None,
+            // The longest that the new login and multipathd's test of the path took on emulated hosts.
+            Transport::Iscsi => Some(15),
+            // multipathd's polling interval. This was not measured.
+            Transport::FibreChannel => Some(5),
+        }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Site {
+    pub product: Product,
+    pub storage: Transport,
+    pub hosts: usize,
+    /// The profile of its release of sanlock.
+    pub profile: ProfileName,
+}
+
+impl Site {
+    pub fn new(product: Product, storage: Transport, hosts: usize, profile: ProfileName) -> Site {
+        Site { product, storage, hosts, profile }
+    }
+
+    /// Returns the release of sanlock, as `--release` takes it.
+    pub fn release(&self) -> &'static str {
+        if self.profile == ProfileName::Sanlock51 { "5.1.1" } else { "3.8.5" }
+    }
+
+    /// Returns the options that state this site to `tune` and to `scenario new`.
+    pub fn options(&self) -> String {
+        let (product, storage) = (self.product.id(), self.storage.id());
+        format!("--product {product} --storage {storage} --hosts {} --release {}", self.hosts, self.release())
+    }
+}
+
+/// The table `[site]`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct SiteTable {
+    pub(crate) product: Option<Product>,
+    pub(crate) storage: Option<Transport>,
+}
+
+impl SiteTable {
+    pub(crate) fn read(table: &mut Reader<'_>) -> Result<SiteTable, BadScenario> {
+        let product = table.word("product", &Product::ALL.map(|product| (product.id(), product)))?;
+        let storage = table.word("storage", &Transport::ALL.map(|storage| (storage.id(), storage)))?;
+        Ok(SiteTable { product: product.map(|found| found.value), storage: storage.map(|found| found.value) })
+    }
+}

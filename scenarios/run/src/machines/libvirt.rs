@@ -1,0 +1,208 @@
+//! libvirt: starts, stops and ends the process of a machine, and acquires and releases its lease.
+
+use crate::context::Context;
+use crate::machines::copies::{CopyState, HasMachines, StopReason};
+use crate::queue::Entry;
+use lease_core::Refusal;
+use lease_core::api::{Answer, Request, Signal, Terms};
+use lease_core::numbers::Lver;
+use model::setup::{Host, Process};
+use model::{Action, Illegal};
+use scenario_file::behaviours::has_safe_variant;
+use scenario_file::behaviours::{DRAINED_RELEASE, RESUMED_VERSION};
+use scenario_file::timers::{PERIOD, SECOND};
+
+/// Starts a process for the machine, which acquires its lease if it has one.
+pub(crate) fn create(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) -> Result<(), Illegal> {
+    cx.act(Action::Spawn { host, process })?;
+    let copy = cx.actors.machines_mut().copy(host, process);
+    (copy.ran, copy.is_shut_down) = (false, false);
+    // Version 0: a new process accepts any version of the lease.
+    ask_for_lease(cx, host, process, Lver(0));
+    Ok(())
+}
+
+/// Asks for the lease of a machine, so that its CPUs may run. A machine without a lease goes on at once, and a request
+/// that cannot be sent counts as refused. If `lver` is not zero, the lease must still have this version.
+pub(crate) fn ask_for_lease(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process, lver: Lver) {
+    let setup = &cx.case.setup;
+    let Some(lease) = setup.vms[usize::from(process.0)].lease else { return on_lease_granted(cx, host, process) };
+    let area = &setup.resources[usize::from(lease.0)];
+    let lockspace = setup.lockspaces[usize::from(area.lockspace.0)].name;
+    let terms = Terms { lver, ..Terms::default() };
+    let request = Request::Acquire { lockspace, resource: area.name, place: area.place, terms };
+    // Set this before asking, because the answer may come within the same step.
+    cx.actors.machines_mut().copy(host, process).state = CopyState::Asking;
+    if cx.act(Action::Ask { host, process: Some(process), request }).is_err() {
+        on_lease_refused(cx, host, process);
+    }
+}
+
+/// Notes that a machine has its lease or needs none, and schedules the start of its CPUs.
+fn on_lease_granted(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) {
+    let copy = cx.actors.machines_mut().copy(host, process);
+    copy.state = CopyState::Granted;
+    let next = copy.next;
+    cx.schedule(next, cx.now);
+}
+
+/// Keeps a machine stopped that did not get its lease. If its CPUs have never run, ends the process.
+fn on_lease_refused(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) {
+    let copy = *cx.actors.machines_mut().copy(host, process);
+    if copy.ran {
+        // The machine stays stopped until the agent destroys it.
+        let until = cx.now.after_micros(PERIOD);
+        cx.actors.machines_mut().copy(host, process).state =
+            CopyState::Stopped { since: cx.now, until, reason: StopReason::LeaseRefused };
+        cx.schedule(copy.next, until);
+    } else {
+        let _ = end(cx, host, process);
+    }
+}
+
+/// Handles the daemon's answer to a machine that asks for its lease, and notes the version that it got. Ignores all
+/// other answers, such as that to a release.
+pub(crate) fn on_answer(
+    cx: &mut Context<'_, impl HasMachines>,
+    host: Host,
+    process: Process,
+    request: &Request,
+    result: &Result<Answer, Refusal>,
+) {
+    if !matches!(request, Request::Acquire { .. })
+        || cx.actors.machines_mut().copy(host, process).state != CopyState::Asking
+    {
+        return;
+    }
+    match result {
+        Ok(answer) => {
+            if let Answer::Acquired { lver } = answer {
+                cx.actors.machines_mut().copy(host, process).lver = *lver;
+            }
+            on_lease_granted(cx, host, process);
+        }
+        Err(_) => on_lease_refused(cx, host, process),
+    }
+}
+
+/// Schedules the end of a machine's process for now. [`exit`] then waits for its I/O. Returns an error if the host has
+/// no such process.
+pub(crate) fn end(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) -> Result<(), Illegal> {
+    let copy = *cx.actors.machines_mut().copy(host, process);
+    if copy.state == CopyState::Absent {
+        return Err(Illegal::NoSuchProcess);
+    }
+    cx.schedule(copy.death, cx.now);
+    Ok(())
+}
+
+/// Shuts a machine down for a person. Its guest starts no more writes. The agent reports a normal end, which does not
+/// count as a loss.
+pub(crate) fn shut_down(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) -> Result<(), Illegal> {
+    end(cx, host, process)?;
+    cx.run_sink.note_stop_on_purpose(cx.now, process);
+    let copy = cx.actors.machines_mut().copy(host, process);
+    copy.is_shut_down = true;
+    if copy.state == CopyState::Running {
+        copy.state = CopyState::Ending;
+    }
+    Ok(())
+}
+
+/// Ends the process of a machine, and reports that to the manager. While its I/O is in flight or its host is stalled,
+/// tries again later.
+pub(crate) fn exit(cx: &mut Context<'_, impl HasMachines>, entry: Entry, host: Host, process: Process) {
+    match cx.act(Action::Exit { host, process }) {
+        Err(Illegal::IoOfProcess) => cx.schedule(entry, cx.now.after_micros(SECOND)),
+        Err(illegal @ (Illegal::Stalled | Illegal::Overdue { .. } | Illegal::TooEarly { .. })) => {
+            cx.retry_if_refused(entry, host, Err(illegal));
+        }
+        // After any other refusal, the process counts as gone.
+        Ok(()) | Err(_) => {
+            forget_copy(cx, host, process);
+            cx.actors.machines_mut().send_report(host, process);
+        }
+    }
+}
+
+/// Marks a machine as absent from a host, and cancels what its process had scheduled.
+pub(crate) fn forget_copy(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) {
+    let copy = cx.actors.machines_mut().copy(host, process);
+    (copy.state, copy.writes) = (CopyState::Absent, 0);
+    let (next, death) = (copy.next, copy.death);
+    cx.queue.cancel(next);
+    cx.queue.cancel(death);
+}
+
+/// Schedules the end of a machine's process after a signal of the daemon, unless the process ends earlier anyway.
+pub(crate) fn on_signal(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process, signal: Signal) {
+    let delay = cx.draw_exit_delay(signal);
+    let death = cx.actors.machines_mut().copy(host, process).death;
+    let at = cx.now.after_micros(delay);
+    if cx.queue.due(death).is_none_or(|due| at < due) {
+        cx.schedule(death, at);
+    }
+}
+
+/// Stops the CPUs of a running machine on purpose, so that this does not count as a loss. libvirt then releases its
+/// lease, unless the guest has suspended itself (`by_guest`).
+pub(crate) fn suspend(
+    cx: &mut Context<'_, impl HasMachines>,
+    host: Host,
+    process: Process,
+    by_guest: bool,
+) -> Result<(), Illegal> {
+    if cx.actors.machines_mut().copy(host, process).state != CopyState::Running {
+        return Err(Illegal::NoSuchProcess);
+    }
+    cx.act(Action::StopCpus { host, process })?;
+    cx.actors.machines_mut().copy(host, process).state =
+        if by_guest { CopyState::Asleep } else { CopyState::Suspended };
+    cx.run_sink.note_stop_on_purpose(cx.now, process);
+    if !by_guest {
+        on_cpus_stopped(cx, host, process);
+    }
+    Ok(())
+}
+
+/// Resumes a suspended machine, which first acquires its lease again. A sleeping guest has kept its lease.
+pub(crate) fn resume(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) -> Result<(), Illegal> {
+    match cx.actors.machines().state(host, process.0) {
+        CopyState::Suspended => ask_for_lease(cx, host, process, version_of_memory(cx, host, process)),
+        CopyState::Asleep => on_lease_granted(cx, host, process),
+        _ => return Err(Illegal::NoSuchProcess),
+    }
+    Ok(())
+}
+
+/// Returns the version that the lease must have if a machine continues with the memory of this copy: the version that
+/// the copy had. Zero: libvirt does not check the version.
+pub(crate) fn version_of_memory(cx: &Context<'_, impl HasMachines>, host: Host, process: Process) -> Lver {
+    match is_safe(cx, RESUMED_VERSION) {
+        true => cx.actors.machines().copies[usize::from(host.0)][usize::from(process.0)].lver,
+        false => Lver(0),
+    }
+}
+
+/// Returns whether libvirt has the safe variant of the behaviour with this name, under the profile of the run.
+pub(crate) fn is_safe(cx: &Context<'_, impl HasMachines>, behaviour: &str) -> bool {
+    has_safe_variant(&cx.case.scenario.behaviours, behaviour, cx.case.profile)
+}
+
+/// Releases the lease of a machine whose CPUs have stopped. With the safe variant of `drained_release`, does nothing
+/// while a write is in flight: the end of the last write then releases the lease.
+pub(crate) fn on_cpus_stopped(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) {
+    if cx.actors.machines_mut().copy(host, process).writes == 0 || !is_safe(cx, DRAINED_RELEASE) {
+        release(cx, host, process);
+    }
+}
+
+pub(crate) fn release(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) {
+    let setup = &cx.case.setup;
+    let Some(lease) = setup.vms[usize::from(process.0)].lease else { return };
+    let area = &setup.resources[usize::from(lease.0)];
+    let lockspace = setup.lockspaces[usize::from(area.lockspace.0)].name;
+    let request = Request::Release { lockspace, resource: area.name };
+    // If this fails, libvirt only logs a warning.
+    let _ = cx.act(Action::Ask { host, process: Some(process), request });
+}

@@ -1,0 +1,117 @@
+//! Live migrations: a running or suspended machine moves to another host.
+//!
+//! Its memory is copied while it runs. Then the guest's last writes end, the CPUs stop, and libvirt releases the lease.
+//! libvirt on the other host acquires the lease and starts the CPUs there. If that fails, or the answer is lost, the
+//! machine continues on the old host.
+
+use crate::context::Context;
+use crate::machines::copies::{CopyState, HasMachines};
+use crate::machines::libvirt;
+use crate::messages::Reply;
+use crate::queue::Entry;
+use crate::steps::{Migration, QueuedStep, VmStep};
+use model::setup::{Host, Process};
+use model::{Action, Illegal};
+use scenario_file::random::Range;
+use scenario_file::timers::SECOND;
+
+/// Starts the machine's process on the new host, and schedules the first [`step`] for the time when the memory has been
+/// copied. `lasts`: how long the copying of the memory takes, in microseconds. `None`: 5 to 30 s.
+pub(crate) fn begin(
+    cx: &mut Context<'_, impl HasMachines>,
+    migration: Migration,
+    lasts: Option<u64>,
+) -> Result<(), Illegal> {
+    let Migration { vm, from, to, .. } = migration;
+    if !matches!(cx.actors.machines_mut().copy(from, vm).state, CopyState::Running | CopyState::Suspended) {
+        return Err(Illegal::NoSuchProcess);
+    }
+    cx.act(Action::Spawn { host: to, process: vm })?;
+    let copy = cx.actors.machines_mut().copy(to, vm);
+    (copy.state, copy.ran, copy.is_shut_down) = (CopyState::Incoming, false, false);
+    let takes = lasts.unwrap_or_else(|| cx.dice.vms.within(Range::secs(5, 30)));
+    cx.schedule_once(QueuedStep::Vm(VmStep::Migrate(migration)), cx.now.after_micros(takes));
+    Ok(())
+}
+
+/// Takes the next step of a migration, once the memory was copied. The guest's last writes end, the CPUs stop, and the
+/// new host acquires the lease and starts the CPUs. The states of the old and the new copy decide the step. An arm that
+/// returns has arranged another step. After any other arm, the migration is over, and its entry is deleted.
+pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, migration: Migration) {
+    let Migration { vm, from, to, answer_lost, post_copy } = migration;
+    let soon = cx.now.after_micros(SECOND / 10);
+    match (cx.actors.machines_mut().copy(from, vm).state, cx.actors.machines_mut().copy(to, vm).state) {
+        // The guest starts no more writes, and the migration waits for those in flight.
+        (CopyState::Running, CopyState::Incoming) => {
+            cx.actors.machines_mut().copy(from, vm).state = CopyState::Leaving;
+            return cx.schedule(entry, soon);
+        }
+        (CopyState::Leaving, CopyState::Incoming) if cx.actors.machines_mut().copy(from, vm).writes > 0 => {
+            return cx.schedule(entry, soon);
+        }
+        // The old host stops the CPUs, and releases the lease.
+        (CopyState::Leaving, CopyState::Incoming) => {
+            let result = cx.act(Action::StopCpus { host: from, process: vm });
+            if result.is_err() {
+                return cx.retry_if_refused(entry, from, result);
+            }
+            cx.actors.machines_mut().copy(from, vm).state = CopyState::HandedOver;
+            libvirt::release(cx, from, vm);
+            return cx.schedule(entry, soon);
+        }
+        // libvirt waits until the lease is free.
+        (CopyState::HandedOver, CopyState::Incoming) if waits_for_answer(cx, from, vm) => {
+            return cx.schedule(entry, soon);
+        }
+        // The new host takes the memory, and asks for the lease.
+        (CopyState::HandedOver, CopyState::Incoming) => {
+            match cx.act(Action::ReceiveMemory { host: to, process: vm, from }) {
+                Ok(()) => libvirt::ask_for_lease(cx, to, vm, libvirt::version_of_memory(cx, from, vm)),
+                // One of the hosts is stalled.
+                Err(Illegal::Stalled) => {}
+                result => return cx.retry_if_refused(entry, to, result),
+            }
+            return cx.schedule(entry, soon);
+        }
+        (CopyState::HandedOver, CopyState::Asking | CopyState::Granted) => return cx.schedule(entry, soon),
+        // The machine runs on the new host, and the old one learns that.
+        (CopyState::HandedOver, CopyState::Running) if !answer_lost => drop(libvirt::end(cx, from, vm)),
+        // The answer is lost. Each host has only a part of the memory, so libvirt ends both copies.
+        (CopyState::HandedOver, CopyState::Running) if post_copy => {
+            let _ = cx.act(Action::StopCpus { host: to, process: vm });
+            // Its process may still wait for a write, and must not be reported as running meanwhile.
+            cx.actors.machines_mut().copy(to, vm).state = CopyState::Ending;
+            libvirt::release(cx, to, vm);
+            let _ = (libvirt::end(cx, to, vm), libvirt::end(cx, from, vm));
+        }
+        // A suspended machine has no lease to hand over, and stays suspended. If the answer is lost, both copies
+        // remain.
+        (CopyState::Suspended, CopyState::Incoming) => {
+            match cx.act(Action::ReceiveMemory { host: to, process: vm, from }) {
+                Ok(()) => {}
+                Err(Illegal::Stalled | Illegal::IoOfProcess) => return cx.schedule(entry, soon),
+                result => return cx.retry_if_refused(entry, to, result),
+            }
+            let lver = cx.actors.machines_mut().copy(from, vm).lver;
+            let copy = cx.actors.machines_mut().copy(to, vm);
+            (copy.state, copy.lver, copy.ran) = (CopyState::Suspended, lver, true);
+            if !answer_lost {
+                cx.actors.machines_mut().outbox.push((to, Reply::Arrived(vm)));
+                let _ = libvirt::end(cx, from, vm);
+            }
+        }
+        (CopyState::HandedOver, _) => {
+            // The migration has failed, or its answer was lost. The machine continues on the old host.
+            libvirt::ask_for_lease(cx, from, vm, libvirt::version_of_memory(cx, from, vm));
+        }
+        // The old copy has ended or stopped meanwhile, so the new one is not needed.
+        (_, CopyState::Incoming) => drop(libvirt::end(cx, to, vm)),
+        _ => {}
+    }
+    cx.queue.remove(entry);
+}
+
+/// Returns whether the process waits for an answer of the lease daemon.
+fn waits_for_answer(cx: &Context<'_, impl HasMachines>, host: Host, vm: Process) -> bool {
+    cx.world.process(host, vm).is_some_and(|process| process.waiting > 0)
+}

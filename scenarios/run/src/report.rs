@@ -1,0 +1,79 @@
+//! All that is known of a finished run. Unlike [`Outcome`], which it contains, this type may grow.
+
+use crate::outcome::Outcome;
+use model::excuse::Excused;
+use model::harm::RunHarm;
+use model::history::Property;
+use model::holders::Protected;
+
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct RunReport {
+    pub outcome: Outcome,
+    /// Empty for an expedition of a guided search, whose runs are no sample.
+    pub harm: RunHarm,
+    /// Whether that harm is more than `never` and `max_downtime` allow. Unlike the verdict, this needs no checks.
+    pub breaks_limits: bool,
+    pub excused: Excused,
+    /// Whether a fault of the scenario has hit a host that held a lease or ran a VM.
+    pub has_hit_holder: bool,
+    /// The faults of the script, by their index, that have hit no such host. A cut must also hit its storage.
+    pub missed_events: Vec<u16>,
+    /// Whether `[limits]` has kept a fault from happening.
+    pub is_limited: bool,
+    /// The VMs, or the volumes, or else the leases, that no host has ever had.
+    pub unused: Vec<Protected>,
+    /// What was left open when the scenario ended. Empty if a violation has ended the run before.
+    pub on_its_way: Vec<OnItsWay>,
+    /// Whether `Study::past_expected` goes on after this run's violation.
+    pub is_expected: bool,
+}
+
+/// A reason why a longer run could have done more harm.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum OnItsWay {
+    /// The event with this index in the script was due only after the run's duration.
+    Event(u16),
+    /// The event with this index still lasted, and its end or a slow timer was still to come.
+    End(u16),
+    /// The script has told this to start, it has not, and the scenario limits downtime.
+    Start(Protected),
+    /// This was down, and had not yet reached the scenario's limit.
+    Downtime(Protected),
+    /// The cluster was not calm.
+    Consequences,
+}
+
+impl RunReport {
+    pub fn of_expedition(outcome: Outcome, excused: Excused) -> RunReport {
+        RunReport {
+            outcome,
+            harm: RunHarm::default(),
+            breaks_limits: false,
+            excused,
+            has_hit_holder: false,
+            missed_events: Vec::new(),
+            is_limited: false,
+            unused: Vec::new(),
+            on_its_way: Vec::new(),
+            is_expected: false,
+        }
+    }
+
+    /// Whether this is the report of one run that has reached its end.
+    pub fn is_whole_run(&self) -> bool {
+        self.outcome.guidance.is_none() && !self.outcome.stopped
+    }
+
+    /// Whether this is a violation at which a campaign may stop.
+    pub fn ends_campaign(&self) -> bool {
+        self.outcome.ends_campaign() && !self.is_expected
+    }
+
+    /// Returns the most harmful of the properties that the run has violated.
+    pub fn worst_violation(&self) -> Option<Property> {
+        let last = self.outcome.verdict.property().and_then(Property::from_id);
+        self.outcome.passed.iter().copied().chain(last).min_by_key(|property| property.rule().rank)
+    }
+}
