@@ -18,6 +18,9 @@ mod items_0_3_0;
 #[rustfmt::skip]
 #[path = "items/0.4.0.rs"]
 mod items_0_4_0;
+#[rustfmt::skip]
+#[path = "items/0.5.0.rs"]
+mod items_0_5_0;
 mod keys;
 #[allow(deprecated)]
 mod library;
