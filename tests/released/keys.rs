@@ -15,7 +15,7 @@ const DATA: [&str; 6] = ["fired", "enabled", "coverage", "after_seconds", "not_w
 /// Programs recognise the format by these keys, so their values must not change.
 const EXACT: [&str; 2] = ["format", "version"];
 /// The kinds of output whose calls take most of the time. Only the deep tests make them.
-const SLOW: [&str; 6] = ["tune-leases", "gate", "search", "estimate", "explain", "compare"];
+const SLOW: [&str; 7] = ["tune-leases", "tune-cluster", "gate", "search", "estimate", "explain", "compare"];
 
 fn kind(value: &Value) -> &'static str {
     match value {

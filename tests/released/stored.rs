@@ -9,7 +9,7 @@ use serde_json::Value;
 use std::path::Path;
 
 /// For each scenario, the command, its exit status, and the result.
-const STORIES: [(&str, i32, &str); 43] = [
+const STORIES: [(&str, i32, &str); 55] = [
     ("simulate every-key.toml --seed 1", 3, "not exercised"),
     ("simulate daemon-killed.toml", 0, "holds"),
     ("simulate daemon-killed.toml --profile sanlock_3_8_5", 0, "violated I-EX"),
@@ -54,6 +54,18 @@ const STORIES: [(&str, i32, &str); 43] = [
     ("simulate recipe-migration-in-outage.toml --seed 0", 1, "violated I-UP"),
     ("simulate recipe-package-upgrade.toml --seed 0", 1, "violated I-LV"),
     ("simulate recipe-wrong-confirmation.toml --seed 0", 1, "violated I-ONE"),
+    ("simulate nfs-4.toml --seed 0", 0, "holds"),
+    ("simulate recipe-incus-healing.toml --seed 0", 1, "violated I-LV"),
+    ("simulate recipe-lvm-rolling-reboot.toml --seed 0", 1, "violated I-UP"),
+    ("simulate site-libvirt.toml --seed 0", 0, "holds"),
+    ("simulate site-lvm.toml --seed 0", 0, "holds"),
+    ("simulate site-ovirt-hosted.toml --seed 0", 0, "holds"),
+    ("simulate site-ovirt.toml --seed 0", 0, "holds"),
+    ("simulate tuned-site.toml --seed 0", 0, "holds"),
+    ("check world-contender.toml", 0, "holds"),
+    ("simulate hard-mount.toml --seed 0", 0, "holds"),
+    ("simulate waits-until-listed.toml --profile sanlock_5_1 --seed 0", 0, "holds"),
+    ("check world-contender.toml --profile sanlock_5_1", 0, "violated I-EX"),
 ];
 
 fn json(path: &Path) -> Value {
@@ -90,12 +102,13 @@ const OF_REAL_DAEMON: &str = "real-daemon.trace";
 fn open_trace(name: &str, options: &str, folder: &Path) -> Vec<String> {
     STORED.give(name, folder);
     let verdict = if name == "other-verdict.trace" { [1, 1] } else { [0, 0] };
+    let host = if ["harm.trace", "vm-disk.trace", "recipe-incus-healing.html"].contains(&name) { "node1" } else { "A" };
     let calls = [
         (format!("replay {name} {options}"), verdict),
         // A changed engine may do the same in another order. A strict replay reports that.
         (format!("replay {name} --strict {options}"), [0, 1]),
         (format!("replay {name} --at 0 {options}"), [0, 1]),
-        (format!("status {name} --host {} --at 0 {options}", if name == "harm.trace" { "node1" } else { "A" }), [0, 1]),
+        (format!("status {name} --host {host} --at 0 {options}"), [0, 1]),
         (format!("report {name} -o {name}.html {options}"), [0, 1]),
     ];
     let failed = calls.into_iter().filter_map(|(words, statuses)| {
@@ -125,16 +138,21 @@ fn a_trace_replays_with_sanlock() {
 
 #[test]
 fn a_page_gives_its_trace_and_its_scenario() {
-    let (here, page) = (&folder("released-page"), "few-hosts.html");
-    let broken = open_trace(page, "", here);
-    assert!(broken.is_empty(), "{}", broken.join("\n"));
-    assert_eq!(call(&format!("scenario show {page}"), here).out.as_bytes(), STORED.bytes("few-hosts.toml"));
+    let here = &folder("released-page");
+    for name in ["few-hosts", "recipe-incus-healing"] {
+        let page = format!("{name}.html");
+        let broken = open_trace(&page, "", here);
+        assert!(broken.is_empty(), "{}", broken.join("\n"));
+        assert_eq!(call(&format!("scenario show {page}"), here).out.as_bytes(), STORED.bytes(&format!("{name}.toml")));
+    }
 }
 
 /// Only QEMU could write a new record, so this test reads stored ones, and writes them again.
 #[test]
 fn records_of_emulated_hosts_keep_their_keys_and_values() {
-    for name in ["adoption-by-option.json", "daemon-crash.19.json", "lvm-changes-at-once.json"] {
+    for name in
+        ["adoption-by-option.json", "daemon-crash.19.json", "lvm-changes-at-once.json", "outage-90-s-default.json"]
+    {
         let stored: Value = serde_json::from_slice(STORED.bytes(name)).expect("it is JSON");
         let record: cluster::Record = serde_json::from_value(stored.clone()).expect(name);
         let written = serde_json::to_value(record).expect("it has only texts and numbers");
@@ -149,7 +167,7 @@ fn records_of_emulated_hosts_keep_their_keys_and_values() {
 fn differences(before: &Value, now: &Value, path: &str, found: &mut Vec<String>) {
     match (before, now) {
         (Value::Object(before), Value::Object(now)) => {
-            for (key, value) in before.iter().filter(|(key, _)| *key != "why") {
+            for (key, value) in before.iter().filter(|(key, _)| !["why", "warnings"].contains(&key.as_str())) {
                 if let Some(other) = now.get(key) {
                     differences(value, other, &format!("{path}.{key}"), found);
                 }
@@ -168,7 +186,7 @@ fn differences(before: &Value, now: &Value, path: &str, found: &mut Vec<String>)
 #[test]
 fn parts_of_campaigns_are_merged_to_the_same_sums() {
     let all = folder("released-parts");
-    for kind in ["", "storm-", "pool-", "generated-", "guided-", "lvm-", "timed-"] {
+    for kind in ["", "storm-", "pool-", "generated-", "guided-", "lvm-", "timed-", "tested-"] {
         let words = format!("merge {kind}part1.json {kind}part2.json --json result.json");
         STORED.give(&words, &all);
         let done = call(&words, &all);

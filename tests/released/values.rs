@@ -61,7 +61,8 @@ fn messages_have_the_same_ids() {
     assert!(broken.is_empty(), "{}", broken.join("\n"));
 }
 
-/// The id of a name consists of its kind and the name, and `keys/names.tsv` holds the names.
+/// The id of a name consists of its kind and the name, and `keys/names.tsv` holds the names. `list --json` lacks the
+/// settings of hosts, so each of them has a row here.
 #[test]
 fn names_have_the_same_ids() {
     for row in sample(table("values/names.tsv"), 4) {
