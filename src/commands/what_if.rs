@@ -111,6 +111,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     let setup = Case::new(&work.variants[0], work.profile, arguments.seeds.start).setup;
     comparison.differences = Differences::of(&comparison.columns, &all_runs, &setup);
+    comparison.withdraw_refuted_advice();
 
     // The JSON always names the weak points of the kinds of lease.
     let kinds_of_lease = words::kinds_of_lease(&work, arguments.verbose);

@@ -163,3 +163,18 @@ fn a_fault_of_sanlocks_own_io_says_that_it_spares_the_vms() {
     std::fs::write(folder.join("cut.toml"), text).expect("it can be written");
     assert_eq!(leaselab_in(&folder, "simulate cut.toml --seeds 2").status.code(), Some(1));
 }
+
+#[test]
+fn a_rare_split_brain_keeps_a_setting_from_being_best_or_advised() {
+    for (file, setting, seeds) in
+        [("rare-split-brain", "io_timeout=29", "60..80"), ("split-brain-in-1000-runs", "io_timeout=20", "20..40")]
+    {
+        let folder = folder("pairs-split-brain");
+        let found = what_if(&folder, &format!("{DATA}/{file}.toml --set {setting} --seeds {seeds}"));
+        let seconds = columns(&found, "two_owners_seconds");
+        assert!(seconds[0]["value"].as_f64() < seconds[1]["value"].as_f64(), "{found}");
+        assert!(found["best"].is_null() && found["advice"].is_null(), "{found}");
+        let page = read(&folder.join("out.html"));
+        assert!(page.contains("more split brain") && !page.contains("Consider io_timeout"), "{file}");
+    }
+}

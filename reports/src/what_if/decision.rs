@@ -102,7 +102,7 @@ impl Comparison {
 
     /// Finds the best column. Settings that were not tested, can reset hosts, keep them from joining, or with which two
     /// hosts wrote to a volume, never are. Nor is an io_timeout that is too short for the outage, if one of those is
-    /// long enough.
+    /// long enough, or a setting that has shown more split brain than another.
     ///
     /// Two owners weigh most, then the scenario's limits, resets, kills, the advice, pauses and downtime. A difference
     /// counts only if it is clear in [`super::pairs`]. In an incident, only a choice that keeps the leases can be the
@@ -146,6 +146,9 @@ impl Comparison {
         let Some(best) = contest.candidates().min_by(|one, two| downtime(one).total_cmp(&downtime(two))) else {
             return Decision::Open;
         };
+        if self.has_more_split_brain(&columns[best]) {
+            return Decision::Open;
+        }
         if self.is_incident {
             let words = if columns[best].saves() {
                 format!("would have saved the {things}")
@@ -161,6 +164,31 @@ impl Comparison {
             Decision::Best(best, "is the only choice left".to_owned())
         } else {
             contest.words_for(best).map_or(Decision::Open, |words| Decision::Best(best, words))
+        }
+    }
+
+    /// Returns the columns whose runs could have shown a split brain.
+    fn telling_columns(&self) -> impl Iterator<Item = &Column> {
+        self.columns.iter().filter(|column| column.is_tested() && !self.keeps_hosts_out(column))
+    }
+
+    /// Whether a column has shown more split brain than another. The difference need not be clear: a split brain is
+    /// often too rare for that, and a single one can destroy data.
+    pub(super) fn has_more_split_brain(&self, column: &Column) -> bool {
+        self.telling_columns().any(|other| other.two_owners_seconds.value < column.two_owners_seconds.value)
+    }
+
+    /// Takes the calculated advice back if the runs speak against it: a column has more split brain, and no safer
+    /// column has an io_timeout from that column's to the recommended one.
+    #[doc(hidden)]
+    pub fn withdraw_refuted_advice(&mut self) {
+        let Some(advised) = self.advice.as_ref().map(|advice| advice.io_timeout) else { return };
+        let refutes = |worse: &Column| {
+            let between = advised.min(worse.io_timeout)..=advised.max(worse.io_timeout);
+            self.telling_columns().all(|other| self.has_more_split_brain(other) || !between.contains(&other.io_timeout))
+        };
+        if self.columns.iter().any(|column| self.has_more_split_brain(column) && refutes(column)) {
+            self.advice = None;
         }
     }
 

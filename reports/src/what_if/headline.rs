@@ -17,6 +17,7 @@ impl Comparison {
             (!column.is_tested(), "not tested"),
             (self.gives_up_timeout(column) && column.fences_itself, "relies on fencing"),
             (self.gives_up_timeout(column), "needs fencing"),
+            (self.has_more_split_brain(column), "more split brain"),
             (self.winner() == Some(index) && column.lost_leases.value >= 1.0, "least bad"),
             (self.winner() == Some(index), "best"),
         ];
@@ -147,6 +148,9 @@ impl Comparison {
             }
             (None, None) => "Do not choose a setting by these runs alone: none is clearly the best.".to_owned(),
         };
+        for column in self.columns.iter().filter(|column| !column.is_present() && self.has_more_split_brain(column)) {
+            text += &format!(" These runs speak against {}: it had more split brain.", column.settings);
+        }
         let advised = self.advice.iter().map(|advice| advice.io_timeout);
         let mut io_timeouts = self.columns.iter().map(|column| column.io_timeout).chain(advised);
         if io_timeouts.any(|seconds| seconds != self.io_timeout) {
