@@ -52,6 +52,8 @@ impl StatedCluster {
             return Err(Misuse::new("--storage: expected iscsi or fc, for shared LVM needs disks, found nfs"));
         }
         let site = Site::new(product, storage, hosts, release.unwrap_or(ProfileName::Sanlock385));
-        Ok(Some(Statement::new(site, reconnect)))
+        let mut statement = Statement::new(site, reconnect);
+        statement.is_release_assumed = release.is_none();
+        Ok(Some(statement))
     }
 }

@@ -555,6 +555,12 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         input: |_, evidence| tune_for("libvirt", if evidence { 75 } else { 400 }),
     },
     Advice {
+        words: "on each, and restart wdmd and sanlock",
+        evidence: "the advice counts on a watchdog timeout that the hosts are not known to have",
+        source: "sanlock reads sanlock.conf only when it starts",
+        input: |_, evidence| format!("tune --length 75s --watchdog {}", if evidence { 70 } else { 60 }),
+    },
+    Advice {
         words: "So first shut down the VMs and all else that uses the leases, and stop the lockspace",
         evidence: "the recommended io_timeout is not the present one",
         source: "the scenario mixed-io-timeouts",

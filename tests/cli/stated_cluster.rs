@@ -208,6 +208,84 @@ fn half_a_statement_and_an_impossible_one_are_refused() {
     assert!(leaselab("tune --length 90s --lvm").status.success());
 }
 
+/// Returns the answer of `tune` for two hosts, in one line.
+fn advice(folder: &Path, options: &str) -> String {
+    unwrapped(&run(folder, &format!("tune --hosts 2 {options}"), 0))
+}
+
+#[track_caller]
+fn assert_order(text: &str, parts: &[&str]) {
+    let mut rest = text;
+    for part in parts {
+        rest = rest.split_once(part).unwrap_or_else(|| panic!("expected {part:?} next in {text}")).1;
+    }
+}
+
+#[test]
+fn only_a_stated_release_ends_the_warning_of_sanlock_5() {
+    let (folder, options) = (folder("stated-release"), "--length 300s --product ovirt --storage fc");
+    let warning = "with sanlock 5.1.1, do not use an io_timeout above 29";
+    check(&advice(&folder, options), &["Set io_timeout to 52", warning], &[]);
+    check(&advice(&folder, &format!("{options} --release 3.8.5")), &[], &[warning]);
+}
+
+#[test]
+fn a_join_during_the_outage_needs_the_wait_at_each_boot() {
+    let options = "--length 100s --product libvirt --storage iscsi --release 5.1.1";
+    let has = ["also at each later boot", "of 24 simulated joins during the outage went wrong"];
+    check(&advice(&folder("stated-join"), options), &has, &[]);
+}
+
+#[test]
+fn the_watchdog_is_set_and_verified_while_all_hosts_are_out() {
+    let folder = folder("stated-watchdog");
+    for (product, seconds, leave, join) in [
+        ("ovirt", 180, "hosts into maintenance", "activate the hosts"),
+        ("ovirt-hosted", 20, "rem_lockspace", "reboot them"),
+        ("libvirt", 20, "rem_lockspace", "Start libvirt"),
+        ("lvm", 20, "tell you to wait", "the rest of those steps"),
+    ] {
+        let options = format!("--length {seconds}s --product {product} --storage iscsi --release 5.1.1 --watchdog 70");
+        let required = "`watchdog_fire_timeout = 70` in sanlock.conf (required)";
+        assert_order(
+            &advice(&folder, &options),
+            &[required, leave, "restart wdmd and sanlock", "`watchdog_fire_timeout=70`", join],
+        );
+    }
+}
+
+#[test]
+fn the_check_of_a_plan_fails_if_the_watchdog_was_not_raised() {
+    let folder = folder("stated-check");
+    let text = advice(&folder, "--length 180s --product ovirt --storage nfs --release 5.1.1 --watchdog 70");
+    check(&text, &["`sanlock client status -D > status` and `leaselab doctor --etc /etc status`"], &[]);
+    for (seconds, exit) in [(60, 1), (70, 0)] {
+        let status =
+            format!("daemon n1\n    use_watchdog=1\n    watchdog_fire_timeout={seconds}\n    version_str=5.1.1\n");
+        std::fs::write(folder.join("status"), status).expect("it can be written");
+        run(&folder, "doctor --etc ROOT/tests/data/settings/watchdog-not-raised status", exit);
+    }
+}
+
+#[test]
+fn another_watchdog_needs_a_sanlock_after_3_8_5() {
+    let folder = folder("stated-fixed-watchdog");
+    for cluster in ["", "--product ovirt --storage iscsi", "--product ovirt --storage iscsi --release 3.8.5"] {
+        let text = advice(&folder, &format!("--length 180s {cluster} --watchdog 120"));
+        check(
+            &text,
+            &["needs a sanlock after 3.8.5", "always 60 s", "`watchdog_fire_timeout = 120`"],
+            &["hosts with sanlock 3.8.5"],
+        );
+    }
+}
+
+#[test]
+fn a_queue_that_ends_within_the_outage_must_change() {
+    let text = advice(&folder("stated-fail"), "--length 40s --product lvm --storage iscsi --no-path-retry fail");
+    check(&text, &["`no_path_retry 16` under overrides (required)"], &["Nothing needs to change"]);
+}
+
 /// Returns the untested advice for three hosts.
 fn trial(product: Product, storage: Transport, profile: ProfileName, seconds: f64) -> Trial {
     let statement = Statement::new(Site::new(product, storage, 3, profile), None);

@@ -58,10 +58,11 @@ impl Study<'_> {
         };
 
         // With different watchdogs, the shortest one limits no_path_retry.
-        let logged_watchdog = answer::watchdogs(&measurements.evidence).map(|(shortest, _)| shortest);
-        let watchdog = arguments.watchdog.map(u32::from).or(logged_watchdog).unwrap_or(USUAL_WATCHDOG);
+        let (shortest, longest) = answer::watchdogs(&measurements.evidence).unwrap_or((USUAL_WATCHDOG, USUAL_WATCHDOG));
+        let watchdog = arguments.watchdog.map_or(shortest, u32::from);
+        let watchdog_to_set = arguments.watchdog.map(u32::from).filter(|stated| [shortest, longest] != [*stated; 2]);
         let calculated = answer::answer(&outages, current(&measurements, arguments), watchdog.into(), arguments.accept);
-        let mut answer = Answer { statement, reconnect, ..calculated };
+        let mut answer = Answer { statement, reconnect, watchdog_to_set, ..calculated };
         if has_other_causes || measurements.collection.files.iter().any(Extent::may_hide_failures) {
             answer.limit_to(&outages);
         }

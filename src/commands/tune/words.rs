@@ -33,6 +33,7 @@ pub(super) fn headline(study: &Study<'_>) -> Vec<String> {
     if let Some(warning) = words::timeout_warning(answer, outages) {
         sentences.push(warning);
     }
+    sentences.extend(words::fixed_watchdog_warning(answer));
     sentences
 }
 
@@ -202,7 +203,11 @@ fn assumptions(study: &Study<'_>) -> Vec<String> {
             assumed.push("that the lengths include the time to reconnect".to_owned());
         }
     } else if answer.recommended.is_some() {
-        assumed.push("sanlock 3.8.5".to_owned());
+        let is_usual = answer.current_row().setting.watchdog == f64::from(USUAL_WATCHDOG);
+        assumed.push(
+            if is_usual { "sanlock 3.8.5" } else { "a sanlock like 3.8.5 whose watchdog timeout can be set" }
+                .to_owned(),
+        );
         if !answer.is_for_lvm {
             assumed.push("no hosted engine in oVirt".to_owned());
         }

@@ -360,6 +360,10 @@ pub struct Answer {
     /// Whether the hosts use sanlock for shared LVM alone, so that the words leave out other products.
     #[serde(skip)]
     pub is_for_lvm: bool,
+    /// The watchdog timeout that the answer counts on, in seconds. `None`: the hosts have it by default, or by their
+    /// logs.
+    #[serde(skip)]
+    pub watchdog_to_set: Option<u32>,
     /// The user's cluster. `None`: it was not stated.
     #[serde(skip)]
     pub statement: Option<Statement>,
@@ -466,6 +470,7 @@ pub fn answer(outages: &Outages, current: Current, watchdog: f64, accepted: f64)
         survivor,
         settings: recommended.map(|io_timeout| Settings::of(&setting(io_timeout))),
         is_for_lvm: false,
+        watchdog_to_set: None,
         statement: None,
         reconnect: 0.0,
         plan: None,

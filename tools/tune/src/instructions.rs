@@ -117,8 +117,27 @@ fn introduction(answer: &Answer) -> String {
     format!("{STOP_FIRST} Then follow the line for your product on each host:")
 }
 
-/// Says for each product where to set the io_timeout. Empty without a recommendation.
+/// Says where to set sanlock's timeouts.
 fn of_sanlock(answer: &Answer, detail: Detail) -> Vec<String> {
+    let mut lines = of_io_timeout(answer, detail);
+    if let Some(seconds) = answer.watchdog_to_set {
+        lines.push(format!("With each product, the watchdog needs its timeout. {}", watchdog_step(seconds)));
+    }
+    lines
+}
+
+/// Says how to set the watchdog's timeout, and how to verify it.
+pub(crate) fn watchdog_step(seconds: u32) -> String {
+    format!(
+        "Only when `sanlock client status` lists no lockspace on any host, set `{}` in /etc/sanlock/sanlock.conf on \
+         each, and restart wdmd and sanlock. Go on only if `sanlock client status -D` shows \
+         `watchdog_fire_timeout={seconds}` on every host.",
+        table::WATCHDOG_TIMEOUT.line(seconds)
+    )
+}
+
+/// Says for each product where to set the io_timeout. Empty without a recommendation.
+fn of_io_timeout(answer: &Answer, detail: Detail) -> Vec<String> {
     let Some((io_timeout, fitting)) = answer.recommended.zip(answer.settings) else { return Vec::new() };
     let lvmlockd = table::LVMLOCKD_IO_TIMEOUT.line(io_timeout);
     if answer.is_for_lvm {

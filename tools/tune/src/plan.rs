@@ -13,6 +13,7 @@ use crate::scenario::Trial;
 use crate::statement::Statement;
 use crate::wait::Wait;
 use crate::words::price;
+use inputs::boot::USUAL_WATCHDOG;
 use scenarios::{Product, ProfileName, Transport};
 use serde_json::{Value, json};
 use settings::Entry;
@@ -35,6 +36,10 @@ pub struct Plan {
     needs_change: bool,
     /// Whether that is so for the io_timeout.
     changes_io_timeout: bool,
+    /// Whether it is so for the watchdog's timeout.
+    changes_watchdog: bool,
+    /// Whether the runs had a watchdog timeout that their release of sanlock cannot have.
+    needs_later_release: bool,
     /// Which wait for the storage is dangerous, in a sentence.
     caution: &'static str,
     steps: Vec<String>,
@@ -85,7 +90,11 @@ pub fn add_to(answer: &mut Answer, outages: &Outages, own: Option<Retries>, jobs
         (answer.why, plan.remedies) = (why, remedies);
     } else {
         plan.changes_io_timeout = answer.changes_io_timeout();
+        plan.changes_watchdog = trial.watchdog_to_set.is_some();
+        plan.needs_later_release =
+            statement.site.profile == ProfileName::Sanlock385 && trial.advised.0.watchdog != f64::from(USUAL_WATCHDOG);
         plan.needs_change = plan.changes_io_timeout
+            || plan.changes_watchdog
             || !proof.necessary.is_empty()
             || trial.today.1.can_reset_on_version_4(&trial.today.0);
         plan.entries = settings::entries(&statement, &trial, &proof.necessary);
@@ -124,6 +133,8 @@ impl Plan {
             assumed: None,
             needs_change: false,
             changes_io_timeout: false,
+            changes_watchdog: false,
+            needs_later_release: false,
             caution: "",
             steps: Vec::new(),
             limits: Vec::new(),
@@ -167,10 +178,14 @@ impl Plan {
     pub fn tested(&self, detail: Detail) -> Option<String> {
         let proof = self.proof.as_ref().filter(|_| self.is_safe())?;
         let Proof { hosts, joins, outages, host_losses, .. } = proof;
-        let mut text = format!(
-            "The advice was not tried on real hosts. It passed a simulation of {hosts} hosts with sanlock {}",
-            self.statement.site.release()
-        );
+        let release = self.statement.site.release();
+        let sanlock = if self.needs_later_release {
+            format!("a sanlock like {release} whose watchdog timeout can be set")
+        } else {
+            format!("sanlock {release}")
+        };
+        let mut text =
+            format!("The advice was not tried on real hosts. It passed a simulation of {hosts} hosts with {sanlock}");
         if detail == Detail::Verbose {
             text += &format!(" ({outages} outages, {host_losses} lost hosts and {joins} joins)");
         }
@@ -213,9 +228,10 @@ impl Plan {
             return "Nothing needs to change if each host has these settings:".to_owned();
         }
         let steps = if has_steps { "the steps below" } else { "the steps that tune prints without --scenario" };
-        if self.changes_io_timeout {
+        if self.changes_io_timeout || self.changes_watchdog {
+            let timeouts = if self.changes_watchdog { "timeouts" } else { "io_timeouts" };
             format!(
-                "Never change hosts one by one: while they have different io_timeouts, two can own one lease. Follow \
+                "Never change hosts one by one: while they have different {timeouts}, two can own one lease. Follow \
                  {steps} to make these settings:"
             )
         } else {

@@ -40,6 +40,10 @@ pub(crate) struct Proof {
     pub(crate) joins: u64,
     pub(crate) outages: u64,
     pub(crate) host_losses: u64,
+    /// The runs in which a host joins during the outage, and waits until all hosts list it. Zero if it need not wait.
+    pub(crate) joins_in_outage: u64,
+    /// How many of these runs fail without that wait.
+    pub(crate) failed_without_wait: usize,
     /// The longest time for which the VM or the volume of a lost host was down.
     pub(crate) failover_seconds_max: Option<f64>,
     pub(crate) failure: Option<Failure>,
@@ -68,6 +72,17 @@ impl Proof {
             return Ok(proof);
         }
 
+        if trial.is_exposed_to_newcomers() {
+            let failure = |waits| {
+                Runs::of(&trial.text_of_join_in_outage(waits), JOINS, jobs).map(|runs| runs.failure(Test::Join))
+            };
+            (proof.joins_in_outage, proof.failure) = (JOINS, failure(true)?);
+            if proof.failure.is_some() {
+                return Ok(proof);
+            }
+            proof.failed_without_wait = failure(false)?.map_or(0, |failure| failure.failed);
+        }
+
         let losses = Runs::of(&trial.text_of_host_loss(), HOST_LOSSES, jobs)?;
         (proof.host_losses, proof.failure) = (HOST_LOSSES, losses.failure(Test::HostLoss));
         proof.failover_seconds_max = losses.longest_downtime();
@@ -76,11 +91,16 @@ impl Proof {
     }
 }
 
-/// Returns the settings whose old value alone makes a run of the gate's scenario fail, as `gate --set` runs it.
+/// Returns the settings whose old value alone makes a run of the gate's scenario fail, as `gate --set` runs it. Also
+/// returns a `no_path_retry` that ends within the outage, because the runs do not count failed writes to a volume.
 fn necessary(trial: &Trial, scenario: &Scenario) -> Vec<Knob> {
     let advised = trial.choices_of(trial.advised);
     let mut necessary = Vec::new();
     for (knob, old) in trial.choices_of(trial.today).into_iter().filter(|old| !advised.contains(old)) {
+        if knob == Knob::Retries && trial.today.1.seconds() < trial.seen().min(trial.advised.1.seconds()) {
+            necessary.push(knob);
+            continue;
+        }
         let without = old.parse::<Settings>().and_then(|old| scenario.to_judge_with(&old));
         // No simulated host can have some old values, such as an io_timeout of 1.
         if !without.is_ok_and(|without| (0..OUTAGES).all(|seed| run(&without, seed).outcome.verdict.holds())) {

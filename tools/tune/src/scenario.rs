@@ -33,6 +33,8 @@ pub struct Trial {
     /// The recommended ones.
     pub advised: (Setting, Wait),
     pub(crate) hosts: usize,
+    /// See [`Answer::watchdog_to_set`].
+    pub(crate) watchdog_to_set: Option<u32>,
     statement: Option<Statement>,
     is_for_lvm: bool,
 }
@@ -52,6 +54,7 @@ impl Trial {
             today: (today, own.map_or(usual, |own| Wait::Multipath(own.in_scenario()))),
             advised: (advised, statement.map_or(Wait::of_multipath(&advised), |stated| stated.fitting_wait(&advised))),
             hosts: statement.map_or(USUAL_HOSTS, |stated| stated.site.hosts),
+            watchdog_to_set: answer.watchdog_to_set,
             statement,
             is_for_lvm: answer.is_for_lvm,
         })
@@ -161,6 +164,26 @@ impl Trial {
         }
         let advised = self.advised.0;
         self.with_hosts(2).file(4.0 * advised.period() + 2.0 * advised.watchdog, &rest)
+    }
+
+    /// Whether a host that has just joined can take a lease during the outage. lvmlockd does not wait for an owner.
+    pub(crate) fn is_exposed_to_newcomers(&self) -> bool {
+        self.profile() == ProfileName::Sanlock51 && !self.is_for_lvm
+    }
+
+    /// Returns a scenario in which host A loses its storage just as host B joins and wants its lease. `waits`: whether
+    /// B first waits until all hosts list it.
+    pub(crate) fn text_of_join_in_outage(&self, waits: bool) -> String {
+        let (first, last) = (self.first_fault() + self.spread(), self.first_fault() + 2.0 * self.spread());
+        let duration = (last + 2.0 * self.spread() + self.seen() + self.failover()).ceil();
+        let rest = format!(
+            "[[host]]\nstarts = \"0s\"\n\n[[host]]\nstarts = \"{first}s..{last}s\"\n\n\
+             [workload]\nprocesses = 1\nhold = \"{duration}s\"\nidle = \"0s..1s\"\nzero_hold_one_in = 0\n\
+             inquire = \"0s\"\nwaits_until_listed = {waits}\n\n\
+             [[event]]\nafter = \"join\"\nof = \"B\"\nat = \"0s\"\nhost = \"A\"\ndo = \"cut\"\nlasts = \"{}s\"\n",
+            self.seconds
+        );
+        self.with_hosts(2).file(duration, &rest)
     }
 
     /// Returns a whole file with the recommended settings, and the tables in `rest`.

@@ -13,12 +13,14 @@ pub struct Statement {
     pub site: Site,
     /// How long a host needs to use a storage that is back, in seconds. `None`: as usual for this storage.
     pub reconnect: Option<u32>,
+    /// Whether the release of `site` is only the default, so that the hosts may have another.
+    pub is_release_assumed: bool,
 }
 
 impl Statement {
     /// Creates a statement.
     pub fn new(site: Site, reconnect: Option<u32>) -> Statement {
-        Statement { site, reconnect }
+        Statement { site, reconnect, is_release_assumed: false }
     }
 
     /// Whether the hosts mount their storage. If not, they use multipath.

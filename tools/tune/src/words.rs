@@ -8,7 +8,9 @@ use crate::evidence::{Clock, Outage};
 use crate::formulas::Setting;
 use crate::multipath::Retries;
 use crate::wait::Wait;
+use inputs::boot::USUAL_WATCHDOG;
 use inputs::moment::date_words;
+use scenarios::ProfileName;
 use text::number::counted;
 
 /// Explains the setting that each answer is about.
@@ -303,14 +305,29 @@ pub fn certainty(answer: &Answer, outages: &Outages) -> Option<String> {
 }
 
 /// Warns if the answer shows or suggests an io_timeout that is not safe with sanlock 5.1.1. `None`: it does not, it is
-/// for LVM, or it has a plan, which knows the release.
+/// for LVM, or it has a plan for a release that the user has stated.
 pub fn timeout_warning(answer: &Answer, outages: &Outages) -> Option<String> {
     let shown = answer.rows.iter().map(|row| row.setting.io_timeout as u32);
     // Each table has the rows of `IO_TIMEOUTS`, for comparison only.
     let shown = shown.filter(|seconds| !IO_TIMEOUTS.contains(seconds));
     let suggested = outages.advice(answer.current.seconds).map(|advice| advice.longest_suggested());
     let all = shown.chain(suggested).chain(answer.recommended).chain([answer.current.seconds]);
-    all.max().filter(|_| !answer.is_for_lvm && answer.plan.is_none()).and_then(warning)
+    let knows_release = answer.plan.is_some() && answer.statement.is_some_and(|stated| !stated.is_release_assumed);
+    all.max().filter(|_| !answer.is_for_lvm && !knows_release).and_then(warning)
+}
+
+/// Warns that sanlock 3.8.5 cannot have the watchdog timeout of the advice. `None`: it can, or the hosts are known to
+/// have a later release.
+pub fn fixed_watchdog_warning(answer: &Answer) -> Option<String> {
+    let seconds = answer.watchdog_to_set.filter(|seconds| *seconds != USUAL_WATCHDOG)?;
+    let may_be_fixed = answer.statement.is_none_or(|stated| stated.site.profile == ProfileName::Sanlock385);
+    (may_be_fixed && answer.recommended.is_some()).then(|| {
+        format!(
+            "Warning: a watchdog timeout of {seconds} s needs a sanlock after 3.8.5. Up to that release it is always \
+             {USUAL_WATCHDOG} s, and settings for a longer one can reset hosts. For such a release, run tune without \
+             --watchdog."
+        )
+    })
 }
 
 /// What no setting protects with Incus.
@@ -326,5 +343,10 @@ pub fn product_warning(answer: &Answer) -> Option<String> {
 /// Returns all warnings that belong beside the recommendation.
 pub fn warnings(answer: &Answer, outages: &Outages) -> Vec<String> {
     let of_plan = answer.plan.iter().flat_map(|plan| plan.limits());
-    timeout_warning(answer, outages).into_iter().chain(product_warning(answer)).chain(of_plan).collect()
+    timeout_warning(answer, outages)
+        .into_iter()
+        .chain(fixed_watchdog_warning(answer))
+        .chain(product_warning(answer))
+        .chain(of_plan)
+        .collect()
 }

@@ -19,7 +19,7 @@ pub(super) struct Entry {
     instruction: String,
     /// What stands for the setting in a scenario.
     knobs: &'static [Knob],
-    /// Whether the gate's scenario fails with today's value in its place.
+    /// Whether the advice fails with today's value in its place.
     is_necessary: bool,
 }
 
@@ -55,6 +55,11 @@ pub(super) fn entries(statement: &Statement, trial: &Trial, necessary: &[Knob]) 
     });
     for entry in &mut entries {
         entry.is_necessary = entry.knobs.iter().any(|knob| necessary.contains(knob));
+    }
+    if let Some(seconds) = trial.watchdog_to_set {
+        // All other values were chosen for this one.
+        let entry = Entry::new(&table::WATCHDOG_TIMEOUT, seconds, &[], "Set `{}` in sanlock.conf");
+        entries.push(Entry { is_necessary: true, ..entry });
     }
     entries
 }

@@ -2,7 +2,7 @@
 
 use crate::evidence::USUAL_IO_TIMEOUT;
 use crate::formulas::Setting;
-use crate::instructions::OVIRT_UNTESTED;
+use crate::instructions::{OVIRT_UNTESTED, watchdog_step};
 use crate::proof::Proof;
 use crate::scenario::Trial;
 use crate::statement::Statement;
@@ -22,7 +22,8 @@ const LATE: f64 = 60.0;
 /// From this io_timeout on, lvmlockd can take a healthy host's lock on very slow storage, with sanlock 5.1.1.
 const SLOW_FOR_LVM: f64 = 20.0;
 
-const CHECK: &str = "Check the settings of each host with `leaselab doctor --etc /etc`.";
+/// Only the status shows the release of sanlock and the watchdog in effect, which decide whether an io_timeout is safe.
+const CHECK: &str = "Check each host with `sanlock client status -D > status` and `leaselab doctor --etc /etc status`.";
 
 /// Returns the steps in their order. `changes_io_timeout`: whether hosts must leave their lockspaces for a new
 /// io_timeout. `needs_change`: whether any of today's values must change.
@@ -30,15 +31,19 @@ pub(super) fn steps(statement: &Statement, trial: &Trial, changes_io_timeout: bo
     if !needs_change {
         return vec![format!("Nothing needs to change for this outage. {CHECK}")];
     }
-    if !changes_io_timeout && !statement.is_on_nfs() {
+    let watchdog = trial.watchdog_to_set.map(watchdog_step);
+    if !changes_io_timeout && watchdog.is_none() && !statement.is_on_nfs() {
         return vec![format!("On every host, {MULTIPATH}."), CHECK.to_owned()];
     }
     let mut steps = match statement.site.product {
-        Product::Lvm => of_lvm(),
-        Product::Libvirt => of_libvirt(statement, changes_io_timeout),
-        Product::OvirtHosted => of_hosted_engine(statement),
-        _ => of_ovirt(statement, changes_io_timeout),
+        Product::Lvm => of_lvm(watchdog),
+        Product::Libvirt => of_libvirt(statement, changes_io_timeout, watchdog),
+        Product::OvirtHosted => of_hosted_engine(statement, watchdog),
+        _ => of_ovirt(statement, changes_io_timeout, watchdog),
     };
+    if let Some(seconds) = trial.watchdog_to_set {
+        steps.insert(0, format!("Make sure that the watchdog device of each host supports a timeout of {seconds} s."));
+    }
     let is_lvm = statement.site.product == Product::Lvm;
     if statement.site.profile == ProfileName::Sanlock51 && (!is_lvm || trial.advised.0.io_timeout >= SLOW_FOR_LVM) {
         // The last step begins to use the leases.
@@ -53,13 +58,14 @@ const MULTIPATH: &str = "put multipath's values into a file in /etc/multipath/co
 const EACH_LOCKSPACE: &str = "each lockspace (a shared area of leases): run `sanlock client rem_lockspace -s \
     LOCKSPACE` for each line `s LOCKSPACE` that `sanlock client status` prints";
 
-fn of_ovirt(statement: &Statement, changes_io_timeout: bool) -> Vec<String> {
+fn of_ovirt(statement: &Statement, changes_io_timeout: bool, watchdog: Option<String>) -> Vec<String> {
     let mut steps = vec!["Shut down all VMs, and put all storage domains and hosts into maintenance.".to_owned()];
     steps.push(if statement.is_on_nfs() {
         "Edit each domain, and set its Timeout and Retransmissions.".to_owned()
     } else {
         format!("On every host, {MULTIPATH}.")
     });
+    steps.extend(watchdog);
     if changes_io_timeout {
         steps.push("On every host, edit vdsm.conf, and restart vdsmd.".to_owned());
     }
@@ -68,56 +74,62 @@ fn of_ovirt(statement: &Statement, changes_io_timeout: bool) -> Vec<String> {
     steps
 }
 
-fn of_hosted_engine(statement: &Statement) -> Vec<String> {
+fn of_hosted_engine(statement: &Statement, watchdog: Option<String>) -> Vec<String> {
     let (fields, files) = if statement.is_on_nfs() {
         (", and set their Timeout and Retransmissions", "vdsm.conf and hosted-engine.conf")
     } else {
         ("", "vdsm.conf and /etc/multipath/conf.d")
     };
-    vec![
+    let mut steps = vec![
         format!(
             "Shut down all VMs but the hosted engine. Put all storage domains but its own into maintenance{fields}."
         ),
         "Run `hosted-engine --set-maintenance --mode=global`, and then `hosted-engine --vm-shutdown`.".to_owned(),
-        format!(
-            "On all hosts, stop ovirt-ha-agent, ovirt-ha-broker and vdsmd, and leave {EACH_LOCKSPACE}. Only when all \
-             hosts have left, edit {files} on each, and reboot them."
-        ),
-        format!(
-            "{CHECK} Then run `hosted-engine --set-maintenance --mode=none`, activate the domains, and start the VMs."
-        ),
-    ]
+        format!("On all hosts, stop ovirt-ha-agent, ovirt-ha-broker and vdsmd, and leave {EACH_LOCKSPACE}."),
+    ];
+    steps.extend(watchdog);
+    steps.push(format!("Only when all hosts have left, edit {files} on each, and reboot them."));
+    steps.push(format!(
+        "{CHECK} Then run `hosted-engine --set-maintenance --mode=none`, activate the domains, and start the VMs."
+    ));
+    steps
 }
 
-fn of_libvirt(statement: &Statement, changes_io_timeout: bool) -> Vec<String> {
+fn of_libvirt(statement: &Statement, changes_io_timeout: bool, watchdog: Option<String>) -> Vec<String> {
     let edit = if changes_io_timeout { "When all hosts have left, set the io_timeout as listed above. " } else { "" };
     let storage = if statement.is_on_nfs() {
         "Unmount the export on every host, and mount it with the new options.".to_owned()
     } else {
         format!("On every host, {MULTIPATH}.")
     };
-    vec![
+    let mut steps = vec![
         "On all hosts, shut down the VMs, and stop libvirt's daemon with its sockets: any client would start it again, \
          and it would join with the old value."
             .to_owned(),
         "On all hosts, leave libvirt's lockspace (its shared area of leases) with `sanlock client rem_lockspace -s \
          LOCKSPACE`. Copy LOCKSPACE from its line `s LOCKSPACE` in `sanlock client status`.".to_owned(),
         storage,
+    ];
+    steps.extend(watchdog);
+    steps.extend([
         format!("{edit}Start libvirt, or your own script that joins the lockspace."),
         "Check `io_timeout=` in `sanlock client status -D`, and start the VMs.".to_owned(),
-    ]
+    ]);
+    steps
 }
 
-fn of_lvm() -> Vec<String> {
-    vec![
+fn of_lvm(watchdog: Option<String>) -> Vec<String> {
+    let mut steps = vec![
         format!(
             "On all hosts, follow the steps that `leaselab explain {}` prints, until they tell you to wait.",
             NEW_TIMEOUT.name
         ),
         format!("On every host, {MULTIPATH}."),
-        "When all hosts have come that far, take the rest of those steps.".to_owned(),
-        "Activate the volumes.".to_owned(),
-    ]
+    ];
+    steps.extend(watchdog);
+    steps.push("When all hosts have come that far, take the rest of those steps.".to_owned());
+    steps.push("Activate the volumes.".to_owned());
+    steps
 }
 
 /// Something that the settings cannot save.
@@ -138,6 +150,9 @@ impl Limit {
 pub(super) fn limits(statement: &Statement, trial: &Trial, proof: &Proof) -> Vec<Limit> {
     let ((advised, wait), seen) = (trial.advised, trial.seen());
     let mut limits = Vec::new();
+    if trial.is_exposed_to_newcomers() {
+        limits.push(limit_of_newcomers(proof));
+    }
     if wait.seconds() < seen {
         let seconds = wait.seconds();
         limits.push(Limit::new(format!(
@@ -170,6 +185,21 @@ pub(super) fn limits(statement: &Statement, trial: &Trial, proof: &Proof) -> Vec
         limits.extend(limits_of_lvm(trial));
     }
     limits
+}
+
+fn limit_of_newcomers(Proof { joins_in_outage, failed_without_wait, .. }: &Proof) -> Limit {
+    let mut text =
+        "With sanlock 5.1.1, a host that has just joined can take the lease of a host whose storage is away. \
+        If that host survives the outage, both keep the lease. So after each join, also at each later boot, start no \
+        VM there until `sanlock client host_status` lists the host on all hosts. Let no VM start automatically before."
+            .to_owned();
+    if *failed_without_wait > 0 {
+        text += &format!(
+            " Without that wait, {failed_without_wait} of {joins_in_outage} simulated joins during the outage went \
+             wrong, and with it none."
+        );
+    }
+    Limit::new(text)
 }
 
 fn limits_of_lvm(trial: &Trial) -> Vec<Limit> {
