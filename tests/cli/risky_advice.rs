@@ -531,13 +531,19 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         },
     },
     Advice {
-        words: "Shut down all VMs, and put all storage domains and hosts into maintenance",
+        words: "Shut down all VMs, and put all storage domains into maintenance",
         evidence: "a tested setting differs from today's",
         source: "the scenario mixed-io-timeouts",
         input: |_, evidence| tune_for("ovirt", if evidence { 75 } else { 20 }),
     },
     Advice {
-        words: "edit vdsm.conf, and restart vdsmd",
+        words: "Put all hosts into maintenance",
+        evidence: "a tested setting differs from today's",
+        source: "the scenario mixed-io-timeouts",
+        input: |_, evidence| tune_for("ovirt", if evidence { 75 } else { 20 }),
+    },
+    Advice {
+        words: ", and restart vdsmd",
         evidence: "a tested setting differs from today's",
         source: "vdsm, doc/io-timeouts.md",
         input: |_, evidence| tune_for("ovirt", if evidence { 75 } else { 400 }),

@@ -351,7 +351,8 @@ fn tune_recommends_from_an_assumption() {
             first shut down the VMs and all else that uses the leases, and stop the
             lockspace (the shared area of leases) on all hosts. Then follow the line for
             your product on each host:
-            * For oVirt, set `io_timeout = 13` under [sanlock] in vdsm.conf.
+            * For oVirt, set `io_timeout = 13` under [sanlock] in
+              /etc/vdsm/vdsm.conf.d/99-local.conf.
             * For LVM and Incus, start lvmlockd with `--sanlock-timeout 13`.
             * For libvirt with auto_disk_leases, set `io_timeout = 13` in qemu-sanlock.conf.
             * For libvirt with <lease> elements in the VMs' XML, add `-o 13` to your own
@@ -359,7 +360,9 @@ fn tune_recommends_from_an_assumption() {
             How long I/O waits for the storage must fit the io_timeout:
             * For NFS, mount with `soft,timeo=130,retrans=7`. In oVirt, set Timeout 130 and
               Retransmissions 7 in each storage domain's Custom Connection Parameters
-              instead.
+              instead. nfs(5) warns that `soft` can corrupt data silently. Use it only if
+              the mount holds nothing but leases and VM disks with `cache='none'` and
+              `error_policy='stop'`.
             * For multipath, set `no_path_retry 20` under overrides and `polling_interval 5`
               under defaults, in a file in /etc/multipath/conf.d. With `queue` or a
               no_path_retry above 23, a long outage can make the watchdog reset hosts. But
@@ -404,7 +407,8 @@ fn tune_recommends_from_logs() {
             first shut down the VMs and all else that uses the leases, and stop the
             lockspace (the shared area of leases) on all hosts. Then follow the line for
             your product on each host:
-            * For oVirt, set `io_timeout = 25` under [sanlock] in vdsm.conf.
+            * For oVirt, set `io_timeout = 25` under [sanlock] in
+              /etc/vdsm/vdsm.conf.d/99-local.conf.
             * For LVM and Incus, start lvmlockd with `--sanlock-timeout 25`.
             * For libvirt with auto_disk_leases, set `io_timeout = 25` in qemu-sanlock.conf.
             * For libvirt with <lease> elements in the VMs' XML, add `-o 25` to your own
@@ -412,7 +416,9 @@ fn tune_recommends_from_logs() {
             How long I/O waits for the storage must fit the io_timeout:
             * For NFS, mount with `soft,timeo=250,retrans=6`. In oVirt, set Timeout 250 and
               Retransmissions 6 in each storage domain's Custom Connection Parameters
-              instead.
+              instead. nfs(5) warns that `soft` can corrupt data silently. Use it only if
+              the mount holds nothing but leases and VM disks with `cache='none'` and
+              `error_policy='stop'`.
             * For multipath, set `no_path_retry 37` under overrides and `polling_interval 5`
               under defaults, in a file in /etc/multipath/conf.d. With `queue` or a
               no_path_retry above 37, a long outage can make the watchdog reset hosts. But

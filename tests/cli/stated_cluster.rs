@@ -44,8 +44,8 @@ fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
     assert_is_short(&text);
     let has = [
         "an outage of 100 s kills each VM",
-        "Set `io_timeout = 19` under [sanlock] in vdsm.conf (required)",
-        "`watchdog_interval = 38` under [spm] in vdsm.conf, since vdsm advises",
+        "Set `io_timeout = 19` under [sanlock] in /etc/vdsm/vdsm.conf.d/99-local.conf (required)",
+        "`watchdog_interval = 38` under [spm] in that file, since vdsm advises",
         "twice the io_timeout there (recommended)",
         // The engine refuses both as mount options.
         "Set Timeout 190 in each domain's Custom Connection Parameters (required)",
@@ -284,6 +284,44 @@ fn another_watchdog_needs_a_sanlock_after_3_8_5() {
 fn a_queue_that_ends_within_the_outage_must_change() {
     let text = advice(&folder("stated-fail"), "--length 40s --product lvm --storage iscsi --no-path-retry fail");
     check(&text, &["`no_path_retry 16` under overrides (required)"], &["Nothing needs to change"]);
+}
+
+#[test]
+fn hosts_leave_only_when_the_hosted_engine_is_down() {
+    let text = advice(&folder("stated-leave"), "--length 100s --product ovirt-hosted --storage nfs");
+    assert_order(
+        &text,
+        &[
+            "keep the other options",
+            "On the host that runs the hosted engine",
+            "--vm-shutdown",
+            "--vm-status",
+            "begins with `r`",
+            "rem_lockspace -s 'LOCKSPACE'",
+            "edit /etc/vdsm/vdsm.conf.d/",
+            "Give a new host the file",
+        ],
+    );
+}
+
+#[test]
+fn domains_are_edited_while_a_host_is_up() {
+    let text = advice(&folder("stated-domains"), "--length 100s --product ovirt --storage nfs");
+    assert_order(&text, &["domains into maintenance", "Edit each domain", "hosts into maintenance", "vdsm.conf.d/"]);
+}
+
+#[test]
+fn a_soft_mount_is_advised_only_with_its_risk() {
+    let folder = folder("stated-soft");
+    let risk = ["can corrupt data", "`cache='none'` and `error_policy='stop'`"];
+    let text = advice(&folder, "--length 100s --product libvirt --storage nfs");
+    check(&text, &risk, &["Do not mount"]);
+    assert_order(&text, &["fails in the end (recommended)", "begins with `r`", "'LOCKSPACE'", "NFS 4 fails no I/O"]);
+    std::fs::write(folder.join("sanlock.conf"), "use_watchdog = 1\n").expect("it can be written");
+    std::fs::write(folder.join("fstab"), "filer:/a /a nfs hard 0 0\n").expect("it can be written");
+    for command in ["tune --length 100s", "explain nfs-soft-or-hard", "doctor --etc ."] {
+        check(&run(&folder, command, 0), &risk, &[]);
+    }
 }
 
 /// Returns the untested advice for three hosts.

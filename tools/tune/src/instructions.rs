@@ -143,8 +143,11 @@ fn of_io_timeout(answer: &Answer, detail: Detail) -> Vec<String> {
     if answer.is_for_lvm {
         return vec![format!("Start lvmlockd with `{lvmlockd}`.")];
     }
-    let mut ovirt =
-        format!("For oVirt, set `{}` under [sanlock] in vdsm.conf.", table::VDSM_IO_TIMEOUT.line(io_timeout));
+    let mut ovirt = format!(
+        "For oVirt, set `{}` under [sanlock] in {}.",
+        table::VDSM_IO_TIMEOUT.line(io_timeout),
+        table::VDSM_FILE
+    );
     let mut lvm = format!("For LVM and Incus, start lvmlockd with `{lvmlockd}`.");
     if detail == Detail::Verbose {
         let interval = table::VDSM_WATCHDOG_INTERVAL.line(fitting.spm_watchdog_interval);
@@ -173,11 +176,12 @@ fn of_storage(answer: &Answer) -> Vec<String> {
     }
     let nfs = format!(
         "For NFS, mount with `soft,{},{}`. In oVirt, set {} and {} in each storage domain's Custom Connection \
-         Parameters instead.",
+         Parameters instead. {}",
         table::NFS_TIMEO.line(fitting.nfs_timeo),
         table::NFS_RETRANS.line(fitting.nfs_retrans),
         table::OVIRT_TIMEO.line(fitting.nfs_timeo),
-        table::OVIRT_RETRANS.line(fitting.nfs_retrans)
+        table::OVIRT_RETRANS.line(fitting.nfs_retrans),
+        table::SOFT_RISK
     );
     vec![nfs, of_multipath(answer, &fitting)]
 }

@@ -99,7 +99,7 @@ pub fn add_to(answer: &mut Answer, outages: &Outages, own: Option<Retries>, jobs
             || trial.today.1.can_reset_on_version_4(&trial.today.0);
         plan.entries = settings::entries(&statement, &trial, &proof.necessary);
         plan.assumed = own.is_none().then_some(trial.today.1);
-        plan.caution = settings::caution(&trial);
+        plan.caution = settings::caution(&statement, &trial);
         plan.steps = steps::steps(&statement, &trial, plan.changes_io_timeout, plan.needs_change);
         plan.limits = steps::limits(&statement, &trial, &proof);
         if matches!(outages, Outages::ToSurvive { .. }) && answer.recommended >= Some(answer.current.seconds) {

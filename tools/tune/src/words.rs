@@ -79,7 +79,7 @@ pub fn harm(answer: &Answer, outages: &Outages, own: Option<Retries>) -> Option<
         }
         let usual = answer.statement.map(|statement| statement.usual_wait(&today.setting));
         if let Some(endless) = usual.filter(|wait| wait.seconds().is_infinite()) {
-            return Some(format!("With {}, a long outage resets hosts", endless.words()));
+            return Some(format!("With {}, a long outage can reset hosts", endless.words()));
         }
         let wait = own.map(Wait::Multipath).or(usual).filter(|wait| wait.seconds() < seconds)?;
         return Some(format!("With {}, I/O can fail in an outage of {stated} s", wait.words()));

@@ -37,11 +37,12 @@ pub static VDSM_IO_TIMEOUT: Setting = Setting {
     key: "io_timeout",
     synonyms: &[],
     program: "oVirt",
-    place: "[sanlock] in vdsm.conf",
+    place: "[sanlock] in a file in vdsm.conf.d",
     before_value: "io_timeout = ",
     means: "This sets the io_timeout of all storage domains of a host, and so of the leases of all VMs; 10 by default.",
-    set_in: "It is set in the section `[sanlock]` of `/etc/vdsm/vdsm.conf`, from vdsm 4.40.39.",
-    overridden_by: "The files in `vdsm.conf.d` override it, and of those the last by name wins. sanlock.conf does not.",
+    set_in: "It is set in the section `[sanlock]` of a file `/etc/vdsm/vdsm.conf.d/*.conf`, from vdsm 4.40.39. \
+        oVirt's Reinstall replaces vdsm.conf itself. A new host needs the file before it is added.",
+    overridden_by: "A file with a later name overrides it. vdsm.conf and sanlock.conf do not.",
     takes_effect: "It counts when vdsm has restarted and then joins a domain. A domain that stays joined keeps its \
         value.",
     shown_by: IN_STATUS,
@@ -54,12 +55,12 @@ pub static VDSM_WATCHDOG_INTERVAL: Setting = Setting {
     key: "watchdog_interval",
     synonyms: &[],
     program: "oVirt",
-    place: "[spm] in vdsm.conf",
+    place: "[spm] in a file in vdsm.conf.d",
     before_value: "watchdog_interval = ",
     means: "This sets how often the pool manager asks sanlock whether it still has its lease; 20 s by default. vdsm \
         recommends twice the io_timeout. The question needs no I/O, so no value costs a lease.",
-    set_in: "It is set in the section `[spm]` of `/etc/vdsm/vdsm.conf`, and may have decimals.",
-    overridden_by: "The files in `vdsm.conf.d` override it. In another section, vdsm ignores it.",
+    set_in: "It is set in the section `[spm]` of a file `/etc/vdsm/vdsm.conf.d/*.conf`, and may have decimals.",
+    overridden_by: "A file with a later name overrides it. In another section, vdsm ignores it.",
     takes_effect: "It counts when vdsm has restarted and then becomes the pool manager.",
     shown_by: "No command is known to show it.",
     source: "vdsm, `storage/spwd.py` and `storage/sp.py`.",
@@ -226,6 +227,13 @@ pub static NFS_RETRANS: Setting = Setting {
     ..NFS_TIMEO
 };
 
+/// The warning that must accompany each advice to make a mount `soft`.
+pub const SOFT_RISK: &str = "nfs(5) warns that `soft` can corrupt data silently. Use it only if the mount holds \
+    nothing but leases and VM disks with `cache='none'` and `error_policy='stop'`.";
+
+/// The file for vdsm's settings. oVirt's Reinstall replaces vdsm.conf, and leaves this one alone.
+pub const VDSM_FILE: &str = "/etc/vdsm/vdsm.conf.d/99-local.conf";
+
 /// Whether NFS ever gives up.
 pub static NFS_SOFT: Setting = Setting {
     name: "nfs-soft-or-hard",
@@ -234,7 +242,9 @@ pub static NFS_SOFT: Setting = Setting {
     place: "mount option",
     before_value: "",
     means: "A `soft` mount fails an I/O in the end, and a `hard` one waits for ever. Linux's default is `hard`, and \
-        vdsm's is `soft`. A VM that waits for its I/O may not end in time, and the watchdog then resets the host.",
+        vdsm's is `soft`. A VM that waits for its I/O may not end in time, and the watchdog then resets the host. \
+        But nfs(5) warns that `soft` can corrupt data silently, so each disk there needs `cache='none'` and \
+        `error_policy='stop'`. NFS 4 fails no I/O while the server keeps its connection.",
     set_in: "It is a mount option, in `/etc/fstab` or a mount unit. With oVirt, it is an additional mount option of \
         the domain.",
     source: "nfs(5); vdsm, `NFSConnection`.",
@@ -266,7 +276,7 @@ pub static BOOT_DISK_RETRY: Setting = Setting {
     means: "A host that boots from the SAN must queue the I/O of its own disk for ever, or an outage breaks its \
         root file system. No lease or disk of a VM may be on that disk.",
     set_in: "It is `no_path_retry queue` with the disk's `wwid`, in the section `multipaths`. With oVirt, also list \
-        the `wwid` as `blacklist` in the section `[multipath]` of vdsm.conf.",
+        the `wwid` as `blacklist` in the section `[multipath]` of a file in `/etc/vdsm/vdsm.conf.d`.",
     overridden_by: "Nothing overrides it. Without it, the value in `overrides` counts for this disk, too.",
     takes_effect: "It counts after `multipathd reconfigure`, and during the boot when the initramfs has been built \
         again.",

@@ -419,10 +419,14 @@ impl Queue {
             ),
             None => format!("The hard mount lets I/O to storage {name} wait for ever"),
         };
-        let setting = format!(
+        let mut setting = format!(
             "the NFS mount options soft,timeo={timeo},retrans={retrans} (in the scenario file, `soft = true`, \
              `timeo = {timeo}` and `retrans = {retrans}`)"
         );
+        if !mount.is_soft {
+            // The caller ends the sentence.
+            setting += &format!(". {}", explain::settings::SOFT_RISK.trim_end_matches('.'));
+        }
         Some(Queue { scenario: with_settings(scenario, &pairs)?, before, setting })
     }
 }

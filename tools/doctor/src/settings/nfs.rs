@@ -7,7 +7,7 @@ use super::ini::Entry;
 use super::storage::Limits;
 use super::systemd;
 use crate::findings::Finding;
-use explain::settings::{HOSTED_ENGINE_MOUNT_OPTIONS, NFS_RETRANS, NFS_TIMEO, OVIRT_RETRANS, OVIRT_TIMEO};
+use explain::settings::{HOSTED_ENGINE_MOUNT_OPTIONS, NFS_RETRANS, NFS_TIMEO, OVIRT_RETRANS, OVIRT_TIMEO, SOFT_RISK};
 use lease_core::printable::shown;
 use tune::evidence::USUAL_IO_TIMEOUT;
 use tune::formulas::Setting;
@@ -141,9 +141,15 @@ impl Mount {
     fn advice(&self, setting: Setting) -> String {
         let scenarios::Mount { timeo, retrans, .. } = tune::wait::fitting_mount(&setting);
         let options = format!("{},{}", NFS_TIMEO.line(timeo), NFS_RETRANS.line(retrans));
-        let hosted = format!("{} in {}", HOSTED_ENGINE_MOUNT_OPTIONS.line(&options), HOSTED_ENGINE_MOUNT_OPTIONS.place);
+        let hosted = format!(
+            "{} in {}, beside the other options of that line",
+            HOSTED_ENGINE_MOUNT_OPTIONS.line(&options),
+            HOSTED_ENGINE_MOUNT_OPTIONS.place
+        );
         match self.mounter {
-            Mounter::System => format!("if leases are on this storage, mount it again with soft,{options}"),
+            Mounter::System => {
+                format!("if leases are on this storage, mount it again with soft,{options}. {SOFT_RISK}")
+            }
             Mounter::HostedEngine => {
                 format!("set {hosted}. More: `leaselab explain {}`", HOSTED_ENGINE_MOUNT_OPTIONS.name)
             }

@@ -65,7 +65,7 @@ pub(super) fn entries(statement: &Statement, trial: &Trial, necessary: &[Knob]) 
 }
 
 fn of_sanlock(statement: &Statement, io_timeout: u32) -> Vec<Entry> {
-    let entry = |setting, instruction| Entry::new(setting, io_timeout, &[Knob::IoTimeout], instruction);
+    let entry = |setting, instruction: &str| Entry::new(setting, io_timeout, &[Knob::IoTimeout], instruction);
     let join = format!(
         "With <lease> elements in the VMs' XML, add `-o {io_timeout}` to your own `sanlock client add_lockspace` \
          command"
@@ -77,12 +77,12 @@ fn of_sanlock(statement: &Statement, io_timeout: u32) -> Vec<Entry> {
             Entry::new(&table::ADD_LOCKSPACE_IO_TIMEOUT, io_timeout, &[Knob::IoTimeout], &join),
         ],
         _ => vec![
-            entry(&table::VDSM_IO_TIMEOUT, "Set `{}` under [sanlock] in vdsm.conf"),
+            entry(&table::VDSM_IO_TIMEOUT, &format!("Set `{{}}` under [sanlock] in {}", table::VDSM_FILE)),
             Entry::new(
                 &table::VDSM_WATCHDOG_INTERVAL,
                 2 * io_timeout,
                 &[],
-                "Set `{}` under [spm] in vdsm.conf, since vdsm advises twice the io_timeout there",
+                "Set `{}` under [spm] in that file, since vdsm advises twice the io_timeout there",
             ),
         ],
     }
@@ -104,14 +104,20 @@ fn of_multipath(retries: Retries) -> Vec<Entry> {
 fn of_mount(statement: &Statement, Mount { timeo, retrans, .. }: Mount) -> Vec<Entry> {
     if !statement.is_ovirt() {
         return vec![
-            Entry::new(&table::NFS_SOFT, "soft", &[Knob::Soft], "Mount with `{}`, so that I/O fails in the end"),
+            // It is never required: it has a risk of its own, and only the simulator has shown the reset with `hard`.
+            Entry::new(
+                &table::NFS_SOFT,
+                "soft",
+                &[],
+                "If the conditions below hold, mount with `{}`, so that I/O fails in the end",
+            ),
             Entry::new(
                 &table::NFS_TIMEO,
                 timeo,
                 &[Knob::Timeo],
-                &format!("Mount with `{{}}`, which is {} s", timeo / 10),
+                &format!("With `soft`, use `{{}}`, which is {} s", timeo / 10),
             ),
-            Entry::new(&table::NFS_RETRANS, retrans, &[Knob::Retrans], "Mount with `{}`"),
+            Entry::new(&table::NFS_RETRANS, retrans, &[Knob::Retrans], "With `soft`, use `{}`"),
         ];
     }
     let mut entries = vec![
@@ -120,14 +126,20 @@ fn of_mount(statement: &Statement, Mount { timeo, retrans, .. }: Mount) -> Vec<E
     ];
     if statement.site.product == Product::OvirtHosted {
         let (options, knobs) = (format!("timeo={timeo},retrans={retrans}"), &[Knob::Timeo, Knob::Retrans]);
-        entries.push(Entry::new(&table::HOSTED_ENGINE_MOUNT_OPTIONS, options, knobs, "Set `{}` in hosted-engine.conf"));
+        entries.push(Entry::new(
+            &table::HOSTED_ENGINE_MOUNT_OPTIONS,
+            options,
+            knobs,
+            "Set `{}` in hosted-engine.conf, and keep the other options of that line",
+        ));
     }
     entries
 }
 
 /// Says which wait for the storage is dangerous.
-pub(super) fn caution(trial: &Trial) -> &'static str {
+pub(super) fn caution(statement: &Statement, trial: &Trial) -> &'static str {
     match trial.advised.1 {
+        Wait::Nfs(_) if !statement.is_ovirt() => table::SOFT_RISK,
         Wait::Nfs(_) => {
             "Do not mount NFS with the option `hard`. In a long outage, I/O would hang, and the watchdog could reset \
              hosts."

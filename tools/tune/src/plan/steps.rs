@@ -7,6 +7,7 @@ use crate::proof::Proof;
 use crate::scenario::Trial;
 use crate::statement::Statement;
 use explain::procedures::NEW_TIMEOUT;
+use explain::settings::VDSM_FILE;
 use scenarios::{Product, ProfileName};
 
 /// The timeouts of oVirt that no setting of a plan changes.
@@ -55,19 +56,27 @@ pub(super) fn steps(statement: &Statement, trial: &Trial, changes_io_timeout: bo
 
 const MULTIPATH: &str = "put multipath's values into a file in /etc/multipath/conf.d, and reload multipathd";
 
-const EACH_LOCKSPACE: &str = "each lockspace (a shared area of leases): run `sanlock client rem_lockspace -s \
-    LOCKSPACE` for each line `s LOCKSPACE` that `sanlock client status` prints";
+/// A host that leaves a lockspace kills the processes that have leases there.
+const NO_LEASE_LEFT: &str = "If `sanlock client status` prints a line that begins with `r`, a process still has a \
+    lease: find out why before you go on.";
+
+/// Without the quotes, the shell drops the backslash of the `\:` in the paths of oVirt's NFS domains.
+const LEAVE: &str = "`sanlock client rem_lockspace -s 'LOCKSPACE'`";
 
 fn of_ovirt(statement: &Statement, changes_io_timeout: bool, watchdog: Option<String>) -> Vec<String> {
-    let mut steps = vec!["Shut down all VMs, and put all storage domains and hosts into maintenance.".to_owned()];
-    steps.push(if statement.is_on_nfs() {
-        "Edit each domain, and set its Timeout and Retransmissions.".to_owned()
-    } else {
-        format!("On every host, {MULTIPATH}.")
-    });
+    let mut steps = vec!["Shut down all VMs, and put all storage domains into maintenance.".to_owned()];
+    if statement.is_on_nfs() {
+        steps.push(
+            "Edit each domain, and set its Timeout and Retransmissions. That needs a host that is up.".to_owned(),
+        );
+    }
+    steps.push("Put all hosts into maintenance.".to_owned());
+    if !statement.is_on_nfs() {
+        steps.push(format!("On every host, {MULTIPATH}."));
+    }
     steps.extend(watchdog);
     if changes_io_timeout {
-        steps.push("On every host, edit vdsm.conf, and restart vdsmd.".to_owned());
+        steps.push(format!("On every host, edit {VDSM_FILE}, and restart vdsmd."));
     }
     steps.push(format!("{CHECK} Then activate the hosts and domains."));
     steps.push("Start the VMs.".to_owned());
@@ -76,19 +85,26 @@ fn of_ovirt(statement: &Statement, changes_io_timeout: bool, watchdog: Option<St
 
 fn of_hosted_engine(statement: &Statement, watchdog: Option<String>) -> Vec<String> {
     let (fields, files) = if statement.is_on_nfs() {
-        (", and set their Timeout and Retransmissions", "vdsm.conf and hosted-engine.conf")
+        (", and set their Timeout and Retransmissions", "hosted-engine.conf")
     } else {
-        ("", "vdsm.conf and /etc/multipath/conf.d")
+        ("", "/etc/multipath/conf.d")
     };
     let mut steps = vec![
         format!(
             "Shut down all VMs but the hosted engine. Put all storage domains but its own into maintenance{fields}."
         ),
-        "Run `hosted-engine --set-maintenance --mode=global`, and then `hosted-engine --vm-shutdown`.".to_owned(),
-        format!("On all hosts, stop ovirt-ha-agent, ovirt-ha-broker and vdsmd, and leave {EACH_LOCKSPACE}."),
+        "On the host that runs the hosted engine, run `hosted-engine --set-maintenance --mode=global`, and then \
+         `hosted-engine --vm-shutdown`, which returns at once. Repeat `hosted-engine --vm-status` until it shows that \
+         the VM is down on all hosts."
+            .to_owned(),
+        format!("On all hosts, stop ovirt-ha-agent, ovirt-ha-broker and vdsmd. {NO_LEASE_LEFT}"),
+        format!(
+            "On all hosts, leave each lockspace (a shared area of leases): run {LEAVE}, with the quotes, for each line \
+             `s LOCKSPACE` of that status."
+        ),
     ];
     steps.extend(watchdog);
-    steps.push(format!("Only when all hosts have left, edit {files} on each, and reboot them."));
+    steps.push(format!("Only when all hosts have left, edit {VDSM_FILE} and {files} on each, and reboot them."));
     steps.push(format!(
         "{CHECK} Then run `hosted-engine --set-maintenance --mode=none`, activate the domains, and start the VMs."
     ));
@@ -106,8 +122,10 @@ fn of_libvirt(statement: &Statement, changes_io_timeout: bool, watchdog: Option<
         "On all hosts, shut down the VMs, and stop libvirt's daemon with its sockets: any client would start it again, \
          and it would join with the old value."
             .to_owned(),
-        "On all hosts, leave libvirt's lockspace (its shared area of leases) with `sanlock client rem_lockspace -s \
-         LOCKSPACE`. Copy LOCKSPACE from its line `s LOCKSPACE` in `sanlock client status`.".to_owned(),
+        format!(
+            "{NO_LEASE_LEFT} On all hosts, leave libvirt's lockspace (its shared area of leases) with {LEAVE}. Copy \
+             LOCKSPACE from its line `s LOCKSPACE` in that status, and keep the quotes."
+        ),
         storage,
     ];
     steps.extend(watchdog);
@@ -150,6 +168,14 @@ impl Limit {
 pub(super) fn limits(statement: &Statement, trial: &Trial, proof: &Proof) -> Vec<Limit> {
     let ((advised, wait), seen) = (trial.advised, trial.seen());
     let mut limits = Vec::new();
+    if statement.is_on_nfs() {
+        if !statement.is_ovirt() {
+            limits.push(Limit::new(
+                "With `hard`, I/O hangs in a long outage. In the simulation, the watchdog then resets the host.",
+            ));
+        }
+        limits.push(Limit::new("Even with `soft`, NFS 4 fails no I/O while the server keeps its connection."));
+    }
     if trial.is_exposed_to_newcomers() {
         limits.push(limit_of_newcomers(proof));
     }
@@ -173,6 +199,10 @@ pub(super) fn limits(statement: &Statement, trial: &Trial, proof: &Proof) -> Vec
         limits.extend(limits_of_agents(statement, seen));
     }
     if statement.is_ovirt() && advised.io_timeout != USUAL_IO_TIMEOUT {
+        limits.push(Limit::new(
+            "Give a new host the file in vdsm.conf.d before you add it. Do not use vdsm.conf itself, which oVirt's \
+             Reinstall replaces.",
+        ));
         limits.push(Limit::new(OVIRT_UNTESTED));
     }
     if let Some(minutes) = trial.domain_failure_minutes().filter(|_| statement.is_ovirt()) {
