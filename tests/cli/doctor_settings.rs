@@ -240,3 +240,23 @@ fn each_setting_is_explained() {
     }
     check(&leaselab(&["explain", "vdsm-io-timeout", "--verbose"]), 0, &["The source for this is"]);
 }
+
+#[test]
+fn shared_lvm_needs_no_lock_manager_unless_vdsm_starts_the_vms() {
+    check(&sample("--etc lvm-host"), 0, &["lvmlockd protects", "!restart libvirtd"]);
+    let qemu = ("qemu.conf", "user = \"root\"\n");
+    let managed = [qemu, ("lvm.conf", "use_lvmlockd = 1\n"), ("vdsm.conf", "[vars]\n")];
+    check(&with_files("lock-manager", &managed, "--etc ."), 1, &["restart libvirtd"]);
+    let unlocked = [qemu, ("lvm.conf", "use_lvmlockd = 0\nhost_id = 7\n")];
+    check(&with_files("lock-manager", &unlocked, "--etc ."), 1, &["give each VM a <lease>"]);
+}
+
+#[test]
+fn a_watchdog_of_one_second_is_neither_armed_nor_accepted() {
+    let said = ["without a watchdog", "first set watchdog_fire_timeout = 60 on all hosts", "!after 0 s", "!-g 0"];
+    check(&sample("--etc watchdog-off"), 1, &said);
+    check(&sample("--etc watchdog-one-second"), 1, &["resets a healthy host"]);
+    let running = "daemon n1\n    use_watchdog=1\n    watchdog_fire_timeout=1\n    \
+        kill_grace_seconds=40\n    version_str=3.9.5\n";
+    check(&with_files("short-watchdog", &[("status", running)], "status"), 1, &["resets a healthy host", "!-g 0"]);
+}

@@ -432,6 +432,14 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         },
     },
     Advice {
+        words: "restart their wdmd and sanlock while no host is in a lockspace",
+        evidence: "a watchdog timeout below 10 s",
+        source: "sanlock reads sanlock.conf only when it starts",
+        input: |folder, evidence| {
+            etc(folder, "sanlock/sanlock.conf", &format!("watchdog_fire_timeout = {}\n", if evidence { 9 } else { 10 }))
+        },
+    },
+    Advice {
         words: "use_watchdog = 0, and restart sanlock",
         evidence: "the watchdog is turned off",
         source: "the scenario no-watchdog",

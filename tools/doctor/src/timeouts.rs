@@ -1,6 +1,20 @@
-//! The rule about the timeouts of one daemon that holds for its configuration and for its status alike.
+//! The rules about the timeouts of one daemon that hold for its configuration and for its status alike.
 
 use crate::findings::Finding;
+use tune::advice::WATCHDOG_MIN;
+
+/// Reports a watchdog timeout, in seconds, with which a healthy host can be reset.
+pub(crate) fn check_watchdog(place: &str, watchdog: u64) -> Option<Finding> {
+    let what = format!(
+        "watchdog_fire_timeout is {watchdog} s. Below {WATCHDOG_MIN} s, a short delay of sanlock's watchdog daemon \
+         (wdmd) resets a healthy host"
+    );
+    let advice = "set watchdog_fire_timeout = 60 on all hosts, and restart their wdmd and sanlock while no host is \
+        in a lockspace";
+    (1..u64::from(WATCHDOG_MIN))
+        .contains(&watchdog)
+        .then(|| Finding::wrong("watchdog-too-short", place, what).advise(advice))
+}
 
 /// Reports a daemon that may send SIGKILL only after the watchdog has reset the host. `grace` is the time from SIGTERM
 /// to SIGKILL, and `watchdog` the time from the last ping to the reset, both in seconds.

@@ -157,7 +157,7 @@ impl Libvirt {
     /// `managed`: whether vdsm starts the virtual machines. vdsm gives a lease to each machine that needs one. The
     /// settings include findings: a file that libvirt refuses, a lock manager other than sanlock, and those of
     /// [`Libvirt::check_plugin`].
-    pub(super) fn read(folder: &mut Folder, managed: bool) -> (Vec<File>, Option<Libvirt>) {
+    pub(super) fn read(folder: &mut Folder, managed: bool, has_lvmlockd: bool) -> (Vec<File>, Option<Libvirt>) {
         let qemu = folder.open(&["libvirt/qemu.conf", "qemu.conf"]);
         let plugin = folder.open(&["libvirt/qemu-sanlock.conf", "qemu-sanlock.conf"]);
         let mut libvirt = Libvirt::default();
@@ -170,10 +170,7 @@ impl Libvirt {
             uses_sanlock = manager.is_some_and(|entry| entry.value == "sanlock");
             if !uses_sanlock {
                 let place = manager.map_or_else(|| name_of(&file.path), |entry| file.line(entry.line));
-                libvirt.found.push(
-                    Finding::wrong("no-lock-manager", place, "libvirt does not use sanlock: no lease protects a VM")
-                        .advise("set lock_manager = \"sanlock\" and restart libvirtd"),
-                );
+                libvirt.found.push(no_lock_manager(place, managed, has_lvmlockd));
             }
         }
         if let Some(file) = plugin.as_ref().filter(|_| uses_sanlock)
@@ -222,6 +219,22 @@ impl Libvirt {
             );
         }
     }
+}
+
+/// Says that libvirt takes no leases. `managed`: whether vdsm starts the machines, and has set the plugin up.
+fn no_lock_manager(place: String, managed: bool, has_lvmlockd: bool) -> Finding {
+    const REFUSAL: &str = "with lock_manager alone, libvirt refuses each VM that has a writable disk and no <lease>";
+    if has_lvmlockd && !managed {
+        let what = "libvirt does not use sanlock. lvmlockd protects the volumes of shared groups that are active in \
+            exclusive mode, and no lease protects any other disk";
+        return Finding::note("no-lock-manager", place, what)
+            .advise(format!("if all disks of VMs are such volumes, leave it so: {REFUSAL}"));
+    }
+    let mut advice = "set lock_manager = \"sanlock\" and restart libvirtd".to_owned();
+    if !managed {
+        advice = format!("first give each VM a <lease>, or set up auto_disk_leases: {REFUSAL}. Then {advice}");
+    }
+    Finding::wrong("no-lock-manager", place, "libvirt does not use sanlock: no lease protects a VM").advise(advice)
 }
 
 /// Says that libvirt ignores an io_timeout, and where it belongs. `managed`: whether vdsm joins the lockspaces.

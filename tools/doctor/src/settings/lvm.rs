@@ -12,6 +12,8 @@ use regex::Regex;
 /// The settings of lvmlockd that concern leases.
 #[derive(Debug, Default)]
 pub(super) struct Lvm {
+    /// Whether LVM's files have `use_lvmlockd` on.
+    pub(super) is_on: bool,
     /// The io_timeout with which lvmlockd joins the lockspaces of volume groups. `None`: sanlock chooses it.
     pub(super) io_timeout: Option<Stated>,
     /// The host id in all volume groups. `None`: no file states a valid one.
@@ -42,7 +44,7 @@ impl Lvm {
             seconds: atoi(&value).unsigned_abs(),
             place,
         });
-        let mut lvm = Lvm { io_timeout, ..Lvm::default() };
+        let mut lvm = Lvm { is_on, io_timeout, ..Lvm::default() };
         if let Some(Line { value, place }) = host_id {
             lvm.host_id = u64::try_from(atoi(&value)).ok().filter(|id| (1..=2_000).contains(id));
             if lvm.host_id.is_none() {

@@ -215,10 +215,10 @@ impl Configuration {
         let vdsm_files = self.register_files("vdsm", read);
         let (read, sanlock) = Sanlock::read(folder);
         let sanlock_files = self.register_files("sanlock", read);
-        let (read, libvirt) = Libvirt::read(folder, vdsm.is_some());
-        let libvirt_files = self.register_files("libvirt", read);
         let (read, lvm) = Lvm::read(folder);
         let lvm_files = self.register_files("lvmlockd", read);
+        let (read, libvirt) = Libvirt::read(folder, vdsm.is_some(), lvm.as_ref().is_some_and(|lvm| lvm.is_on));
+        let libvirt_files = self.register_files("libvirt", read);
         (Programs { vdsm, sanlock, libvirt, lvm }, [sanlock_files, vdsm_files, libvirt_files, lvm_files].concat())
     }
 

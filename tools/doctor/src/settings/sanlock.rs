@@ -239,7 +239,22 @@ impl Sanlock {
         self.seconds("watchdog_fire_timeout").unwrap_or(60.0)
     }
 
-    /// Returns the findings about these settings: bad lines, no watchdog, no wdmd, too long a wait before SIGKILL, and
+    /// Reports timeouts that do harm if the watchdog is on. A watchdog that is too short comes first, because the wait
+    /// before SIGKILL must not be fitted to it.
+    fn check_timeouts(&self) -> Option<Finding> {
+        let watchdog = self.watchdog() as u64;
+        if let Some(setting) = self.last_setting("watchdog_fire_timeout")
+            && let Some(finding) = timeouts::check_watchdog(&setting.place, watchdog)
+        {
+            return Some(finding);
+        }
+        // sanlock ignores a value above 60. Without a value, it chooses one that fits the watchdog.
+        let mut graces = self.settings.iter().rev().filter(|setting| setting.name == "kill_grace_seconds");
+        let grace = graces.find(|setting| (0..=60).contains(&atoi(&setting.value)))?;
+        timeouts::check_grace(&grace.place, atoi(&grace.value) as u64, watchdog)
+    }
+
+    /// Returns the findings about these settings: bad lines, no watchdog, no wdmd, harmful timeouts, and
     /// settings that sanlock 3.8.5 ignores.
     pub(super) fn findings(self) -> Vec<Finding> {
         let mut found = self.found.clone();
@@ -254,6 +269,13 @@ impl Sanlock {
             );
             let advice = "let wdmd run, with the module softdog if there is no watchdog device; then take away \
                 \"-w 0\" or use_watchdog = 0, and restart sanlock while the host is in maintenance";
+            let advice = match self.check_timeouts().and_then(|finding| finding.advice) {
+                Some(first) => format!(
+                    "with the present timeouts, a watchdog could cause needless resets. So first {first}. After that, \
+                     {advice}"
+                ),
+                None => advice.to_owned(),
+            };
             found.push(
                 Finding::wrong("no-watchdog", setting.place.clone(), what)
                     .advise(advice)
@@ -271,10 +293,8 @@ impl Sanlock {
             };
             found.push(finding.advise(*advice));
         }
-        // sanlock ignores a value above 60. Without a value, it chooses one that fits the watchdog.
-        let mut graces = self.settings.iter().rev().filter(|setting| setting.name == "kill_grace_seconds");
-        if let Some(setting) = graces.find(|setting| (0..=60).contains(&atoi(&setting.value))) {
-            found.extend(timeouts::check_grace(&setting.place, atoi(&setting.value) as u64, self.watchdog() as u64));
+        if watchdog_off.is_none() {
+            found.extend(self.check_timeouts());
         }
         for (name, usual) in [("io_timeout", 10), ("watchdog_fire_timeout", 60), ("kill_grace_seconds", 40)] {
             let is_read_by_all = |setting: &DaemonSetting| setting.is_option && name == "kill_grace_seconds";

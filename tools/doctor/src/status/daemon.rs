@@ -29,8 +29,8 @@ pub(crate) fn watchdog(daemon: &Keys) -> Option<u64> {
     number(daemon, "watchdog_fire_timeout").or(release(daemon).filter(|release| *release <= (3, 8)).map(|_| 60))
 }
 
-/// Reports a daemon without a watchdog, one that kills too late, and one that is newer than this program. Adds a note
-/// that a restart of the daemon is dangerous. `place` names the daemon.
+/// Reports a daemon without a usable watchdog, one that kills too late, and one that is newer than this program.
+/// Adds a note that a restart of the daemon is dangerous. `place` names the daemon.
 pub(super) fn check_settings(place: &str, status: &Status) -> Vec<Finding> {
     let (daemon, mut found) = (&status.daemon, Vec::new());
     if number(daemon, "use_watchdog") == Some(0) {
@@ -42,6 +42,8 @@ pub(super) fn check_settings(place: &str, status: &Status) -> Vec<Finding> {
                 )
                 .shown_by("leaselab simulate no-watchdog --profile sanlock_3_8_5"),
         );
+    } else if let Some(finding) = watchdog(daemon).and_then(|seconds| timeouts::check_watchdog(place, seconds)) {
+        found.push(finding);
     } else if let Some((grace, watchdog)) = number(daemon, "kill_grace_seconds").zip(watchdog(daemon)) {
         found.extend(timeouts::check_grace(place, grace, watchdog));
     }
