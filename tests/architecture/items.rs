@@ -14,7 +14,7 @@ const CRATES: [&str; 5] = ["lease-core", "sim-disk", "model", "scenarios", "repo
 /// The crates whose items count only where `scenarios` exports them, with their folders.
 const PARTS: [(&str, &str); 2] = [("scenario_file", "scenarios/file/src"), ("scenario_run", "scenarios/run/src")];
 const LIST: &str = "tests/architecture/items.txt";
-const RENEW: &str = "UPDATE_EXPECT=1 cargo test --workspace --test architecture public_items";
+const RENEW: &str = "UPDATE_EXPECT=1 cargo test --test architecture public_items";
 
 fn line(item: &PublicItem) -> String {
     let note = match (item.is_exhaustive, item.is_hidden) {

@@ -177,7 +177,7 @@ fn drawn_incidents_get_one_advice() {
 }
 
 #[test]
-#[ignore = "minutes: cargo test --workspace --test cli two_hundred -- --ignored --nocapture"]
+#[ignore = "minutes: cargo test --test cli two_hundred -- --ignored --nocapture"]
 fn two_hundred_incidents_get_one_advice() {
     check_incidents("advice-all", 200);
 }

@@ -50,7 +50,7 @@ fn the_generated_parts_are_up_to_date() {
                 std::fs::write(&file, [before, &generated, after].concat()).expect("it can be written");
                 continue;
             }
-            let again = "UPDATE_EXPECT=1 cargo test --workspace --features mutants generated_parts";
+            let again = "UPDATE_EXPECT=1 cargo test --features mutants generated_parts";
             assert!(for_this_build(kept) == for_this_build(&generated), "docs/{name}: {part} is stale; renew: {again}");
         }
     }

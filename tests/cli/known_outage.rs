@@ -52,7 +52,7 @@ fn the_advice_survives_and_one_second_less_does_not() {
 }
 
 #[test]
-#[ignore = "minutes: cargo test --workspace --test cli each_length -- --ignored"]
+#[ignore = "minutes: cargo test --test cli each_length -- --ignored"]
 fn each_length_from_20_to_300_seconds_gets_exact_advice() {
     (20..=300).for_each(check_advice);
 }

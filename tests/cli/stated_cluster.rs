@@ -335,7 +335,7 @@ fn trial(product: Product, storage: Transport, profile: ProfileName, seconds: f6
 
 /// The environment variable `CLUSTERS` chooses those whose options contain it.
 #[test]
-#[ignore = "minutes: cargo test --workspace --test cli each_cluster -- --ignored --nocapture"]
+#[ignore = "minutes: cargo test --test cli each_cluster -- --ignored --nocapture"]
 #[expect(clippy::disallowed_methods, reason = "a test has no arguments")]
 fn each_cluster_gets_a_green_gate_or_is_told_that_no_setting_is_safe() {
     let (folder, wanted) = (folder("stated-all"), std::env::var("CLUSTERS").unwrap_or_default());

@@ -16,7 +16,7 @@ const EXCEPTIONS: [(&str, &str); 11] = [
     ("gate --sanlock src/", "needs sanlock's source; .ci/run gates the installed sanlock"),
     ("doctor --tls", "needs a server"),
     ("list --markdown", "tests/cli/documents.rs compares these pages"),
-    ("mutants --campaigns", "takes minutes; .ci/run --long runs one campaign"),
+    ("mutants --campaigns", "takes minutes; .ci/run runs one campaign"),
     ("simulate swarm --seeds 0..100000", "needs a scheduler"),
     ("simulate swarm --budget 1h", "needs a scheduler"),
     ("merge part-*/", "needs the artifacts of a workflow"),
