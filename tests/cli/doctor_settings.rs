@@ -260,3 +260,31 @@ fn a_watchdog_of_one_second_is_neither_armed_nor_accepted() {
         kill_grace_seconds=40\n    version_str=3.9.5\n";
     check(&with_files("short-watchdog", &[("status", running)], "status"), 1, &["resets a healthy host", "!-g 0"]);
 }
+
+#[test]
+fn a_grace_that_another_finding_covers_stays_in_the_json() {
+    let running = "daemon n1\n    use_watchdog=1\n    watchdog_fire_timeout=5\n    kill_grace_seconds=40\n";
+    let conf = |text| with_files("covered-grace", &[("sanlock.conf", text)], "--etc . --json");
+    for (output, cover) in [
+        (sample("--etc watchdog-off --json"), "no-watchdog"),
+        (conf("use_watchdog = 0\nkill_grace_seconds = 60\n"), "no-watchdog"),
+        (conf("watchdog_fire_timeout = 5\nkill_grace_seconds = 40\n"), "watchdog-too-short"),
+        (with_files("covered-grace", &[("status", running)], "status --json"), "watchdog-too-short"),
+    ] {
+        let report: serde_json::Value = serde_json::from_slice(&output.stdout).expect("it is JSON");
+        let findings = report["findings"].as_array().expect("it is a list");
+        let of_kind = |kind: &str| findings.iter().find(|finding| finding["kind"] == kind).expect(kind);
+        let note = of_kind("kill-grace-too-long");
+        assert!(note["json_only"] == true && note["weight"] == "note" && note["part_of"] == cover, "{note}");
+        assert_eq!(note["advice"], of_kind(cover)["advice"]);
+    }
+}
+
+#[test]
+fn the_grace_must_fit_the_advised_watchdog() {
+    for armed in [0, 1] {
+        let conf = format!("use_watchdog = {armed}\nwatchdog_fire_timeout = 1\nkill_grace_seconds = 60\n");
+        let output = with_files("advised-grace", &[("sanlock.conf", &conf)], "--etc .");
+        check(&output, 1, &["watchdog_fire_timeout = 60 on all hosts", "option -g 40", "!-g 0"]);
+    }
+}

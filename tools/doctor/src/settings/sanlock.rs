@@ -239,19 +239,15 @@ impl Sanlock {
         self.seconds("watchdog_fire_timeout").unwrap_or(60.0)
     }
 
-    /// Reports timeouts that do harm if the watchdog is on. A watchdog that is too short comes first, because the wait
-    /// before SIGKILL must not be fitted to it.
-    fn check_timeouts(&self) -> Option<Finding> {
-        let watchdog = self.watchdog() as u64;
-        if let Some(setting) = self.last_setting("watchdog_fire_timeout")
-            && let Some(finding) = timeouts::check_watchdog(&setting.place, watchdog)
-        {
-            return Some(finding);
-        }
+    /// Reports timeouts that do harm if the watchdog is on.
+    fn check_timeouts(&self) -> Vec<Finding> {
+        // The default timeout has no place, and causes no finding.
+        let place = self.last_setting("watchdog_fire_timeout").map_or("", |setting| &setting.place);
         // sanlock ignores a value above 60. Without a value, it chooses one that fits the watchdog.
         let mut graces = self.settings.iter().rev().filter(|setting| setting.name == "kill_grace_seconds");
-        let grace = graces.find(|setting| (0..=60).contains(&atoi(&setting.value)))?;
-        timeouts::check_grace(&grace.place, atoi(&grace.value) as u64, watchdog)
+        let grace = graces.find(|setting| (0..=60).contains(&atoi(&setting.value)));
+        let grace = grace.map(|setting| (setting.place.as_str(), atoi(&setting.value) as u64));
+        timeouts::check((place, self.watchdog() as u64), grace)
     }
 
     /// Returns the findings about these settings: bad lines, no watchdog, no wdmd, harmful timeouts, and
@@ -269,18 +265,23 @@ impl Sanlock {
             );
             let advice = "let wdmd run, with the module softdog if there is no watchdog device; then take away \
                 \"-w 0\" or use_watchdog = 0, and restart sanlock while the host is in maintenance";
-            let advice = match self.check_timeouts().and_then(|finding| finding.advice) {
-                Some(first) => format!(
+            let harmful = self.check_timeouts();
+            let first =
+                harmful.iter().filter(|finding| !finding.json_only).filter_map(|finding| finding.advice.as_deref());
+            let advice = match first.collect::<Vec<_>>().join(". Also ").as_str() {
+                "" => advice.to_owned(),
+                first => format!(
                     "with the present timeouts, a watchdog could cause needless resets. So first {first}. After that, \
                      {advice}"
                 ),
-                None => advice.to_owned(),
             };
-            found.push(
-                Finding::wrong("no-watchdog", setting.place.clone(), what)
-                    .advise(advice)
-                    .shown_by("leaselab simulate no-watchdog --profile sanlock_3_8_5"),
-            );
+            let off = Finding::wrong("no-watchdog", setting.place.clone(), what)
+                .advise(advice)
+                .shown_by("leaselab simulate no-watchdog --profile sanlock_3_8_5");
+            let late = harmful.into_iter().find(|finding| finding.kind == timeouts::GRACE_TOO_LONG);
+            let note = late.map(|late| timeouts::as_part_of(late, &off));
+            found.push(off);
+            found.extend(note);
         }
         if let Some((place, what, advice)) = &self.no_wdmd {
             let finding = match watchdog_off {

@@ -42,10 +42,9 @@ pub(super) fn check_settings(place: &str, status: &Status) -> Vec<Finding> {
                 )
                 .shown_by("leaselab simulate no-watchdog --profile sanlock_3_8_5"),
         );
-    } else if let Some(finding) = watchdog(daemon).and_then(|seconds| timeouts::check_watchdog(place, seconds)) {
-        found.push(finding);
-    } else if let Some((grace, watchdog)) = number(daemon, "kill_grace_seconds").zip(watchdog(daemon)) {
-        found.extend(timeouts::check_grace(place, grace, watchdog));
+    } else if let Some(seconds) = watchdog(daemon) {
+        let grace = number(daemon, "kill_grace_seconds").map(|grace| (place, grace));
+        found.extend(timeouts::check((place, seconds), grace));
     }
     let Some(version) = daemon.get("version_str") else { return found };
     if release(daemon).is_none_or(|release| release > NEWEST) {
