@@ -249,7 +249,15 @@ fn the_watchdog_is_set_and_verified_while_all_hosts_are_out() {
         let required = "`watchdog_fire_timeout = 70` in sanlock.conf (required)";
         assert_order(
             &advice(&folder, &options),
-            &[required, leave, "restart wdmd and sanlock", "`watchdog_fire_timeout=70`", join],
+            &[
+                required,
+                leave,
+                "restart wdmd and sanlock",
+                "`watchdog_fire_timeout=70`",
+                "Otherwise stop",
+                "/etc/multipath/conf.d",
+                join,
+            ],
         );
     }
 }
@@ -259,6 +267,7 @@ fn the_check_of_a_plan_fails_if_the_watchdog_was_not_raised() {
     let folder = folder("stated-check");
     let text = advice(&folder, "--length 180s --product ovirt --storage nfs --release 5.1.1 --watchdog 70");
     check(&text, &["`sanlock client status -D > status` and `leaselab doctor --etc /etc status`"], &[]);
+    assert_order(&text, &["Edit each domain", "Otherwise stop", "its old Timeout and Retransmissions"]);
     for (seconds, exit) in [(60, 1), (70, 0)] {
         let status =
             format!("daemon n1\n    use_watchdog=1\n    watchdog_fire_timeout={seconds}\n    version_str=5.1.1\n");
@@ -317,10 +326,50 @@ fn a_soft_mount_is_advised_only_with_its_risk() {
     let text = advice(&folder, "--length 100s --product libvirt --storage nfs");
     check(&text, &risk, &["Do not mount"]);
     assert_order(&text, &["fails in the end (recommended)", "begins with `r`", "'LOCKSPACE'", "NFS 4 fails no I/O"]);
+    assert_order(&text, &[risk[1], "shut down the VMs", "Only if the conditions for `soft` hold, unmount"]);
     std::fs::write(folder.join("sanlock.conf"), "use_watchdog = 1\n").expect("it can be written");
     std::fs::write(folder.join("fstab"), "filer:/a /a nfs hard 0 0\n").expect("it can be written");
     for command in ["tune --length 100s", "explain nfs-soft-or-hard", "doctor --etc ."] {
         check(&run(&folder, command, 0), &risk, &[]);
+    }
+}
+
+#[test]
+fn a_shorter_watchdog_requires_a_shorter_queue() {
+    let folder = folder("stated-shorter-watchdog");
+    let options = "--length 30s --product ovirt --storage iscsi --watchdog 30 --release 5.1.1 --scenario o.toml";
+    let old = "io_timeout=10,no_path_retry=16,watchdog=60";
+    let has = ["`no_path_retry 14` under overrides (required)", "`no_path_retry 16` today", "instead of 141 s", old];
+    check(&advice(&folder, options), &has, &[]);
+    assert!(!is_red(&folder.join("o.toml"), old, 2));
+}
+
+#[test]
+fn a_longer_watchdog_does_not_count_for_today() {
+    let folder = folder("stated-longer-watchdog");
+    let text = advice(&folder, "--length 180s --watchdog 120 --report p.html");
+    check(&text, &["instead of 141 s", "60 s today, and 120 s after"], &[]);
+    check(&read(&folder.join("p.html")), &["the figure is 141"], &["the figure is 201"]);
+    let text = stdout(&leaselab("tune --length 30s --watchdog 120 --no-path-retry 25"));
+    check(&text, &["no_path_retry 25 can reset hosts until"], &[]);
+}
+
+#[test]
+fn an_assumed_release_gets_the_condition_about_joins() {
+    let folder = folder("stated-assumed-join");
+    for (cluster, is_named) in [("libvirt", true), ("libvirt --release 3.8.5", false), ("lvm", false)] {
+        let text = advice(&folder, &format!("--length 100s --storage iscsi --product {cluster}"));
+        assert_eq!(text.contains("If you have sanlock 5.1.1, a host that joins during an outage"), is_named, "{text}");
+    }
+}
+
+#[test]
+fn the_json_says_whether_the_watchdog_needs_a_later_release() {
+    for (release, watchdog, expected) in [("3.8.5", 120, true), ("3.8.5", 60, false), ("5.1.1", 120, false)] {
+        let folder = folder("stated-later-release");
+        let options = format!("--release {release} --watchdog {watchdog} --json t.json");
+        advice(&folder, &format!("--length 30s --product ovirt --storage iscsi {options}"));
+        assert_eq!(json(&folder.join("t.json"))["cluster"]["needs_later_release"], expected, "{options}");
     }
 }
 

@@ -24,7 +24,7 @@ pub(super) fn parsed(text: &str) -> Result<Scenario, String> {
 
 /// Whether a scenario can have today's io_timeout.
 fn can_run_today(trial: &Trial) -> bool {
-    (3.0..=255.0).contains(&trial.today.0.io_timeout)
+    (3.0..=255.0).contains(&trial.today.0.io_timeout) && (2.0..=600.0).contains(&trial.today.0.watchdog)
 }
 
 /// Returns the end of the answer: how to get a scenario or how to run it, and with `--verbose` a `what-if`.
@@ -88,8 +88,9 @@ fn what_if(trial: &Trial, answer: &Answer, outages: &Outages) -> Option<(String,
         _ if own.queues_for() < trial.seconds && trial.today != trial.advised => outage(trial.seconds),
         _ => return None,
     };
-    let has_usual_watchdog = advised == Setting::new(advised.io_timeout);
-    let watchdog = if has_usual_watchdog { String::new() } else { format!(",watchdog={}", today.watchdog) };
+    // The choices name a watchdog that changes, and the scenarios have the usual one.
+    let is_settled = today.watchdog != advised.watchdog || advised == Setting::new(advised.io_timeout);
+    let watchdog = if is_settled { String::new() } else { format!(",watchdog={}", today.watchdog) };
     let [today, advised] = trial.choices();
     Some((failure, format!("leaselab what-if {scenario} --set {today}{watchdog} --set {advised}{watchdog}")))
 }

@@ -63,6 +63,7 @@ impl Study<'_> {
         let watchdog_to_set = arguments.watchdog.map(u32::from).filter(|stated| [shortest, longest] != [*stated; 2]);
         let calculated = answer::answer(&outages, current(&measurements, arguments), watchdog.into(), arguments.accept);
         let mut answer = Answer { statement, reconnect, watchdog_to_set, ..calculated };
+        answer.set_watchdog_today(shortest, &outages);
         if has_other_causes || measurements.collection.files.iter().any(Extent::may_hide_failures) {
             answer.limit_to(&outages);
         }

@@ -119,13 +119,19 @@ fn todays_timeouts(study: &Study<'_>) -> Vec<String> {
     } else if stated {
         notes.push(format!("The hosts have io_timeout {seconds} today."));
     }
+    let (today, advised) = (study.answer.watchdog_today, study.answer.chosen_row().setting.watchdog);
     match logged_watchdogs(study) {
         Some((shortest, longest)) if shortest != longest => notes.push(format!(
             "Hosts have different watchdog timeouts, from {shortest} to {longest} s: while they do, two hosts can own \
              one lease. The figures are for {shortest} s."
         )),
+        _ if today != advised => {
+            notes.push(format!(
+                "The watchdog timeout is taken to be {today} s today, and {advised} s after the change."
+            ));
+        }
         _ if is_watchdog_known(study) => {
-            notes.push(format!("The watchdog timeout is {} s.", study.answer.current_row().setting.watchdog));
+            notes.push(format!("The watchdog timeout is {today} s."));
         }
         _ => {}
     }

@@ -31,6 +31,9 @@ pub const YEAR: f64 = 31_557_600.0;
 /// them. Times are in seconds.
 pub const VDSM: [(u32, u32, u32); 4] = [(10, 16, 50), (15, 24, 75), (20, 32, 100), (25, 40, 125)];
 
+/// What a reason calls the outages if the files were fully understood.
+const ALL_SEEN: &str = "all that was seen";
+
 /// What is known about the outages of the storage.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Outages {
@@ -364,6 +367,9 @@ pub struct Answer {
     /// logs.
     #[serde(skip)]
     pub watchdog_to_set: Option<u32>,
+    /// The watchdog timeout before the change, in seconds. All rows have the one after it.
+    #[serde(skip)]
+    pub watchdog_today: f64,
     /// The user's cluster. `None`: it was not stated.
     #[serde(skip)]
     pub statement: Option<Statement>,
@@ -380,6 +386,22 @@ impl Answer {
     /// confidence interval. Otherwise it only survives the outages seen, or there is none.
     pub fn is_proven(&self) -> bool {
         self.recommended.is_some() && self.chosen_row().kills.is_some_and(|kills| kills.high <= self.accepted)
+    }
+
+    /// States the watchdog timeout before the change, in seconds, and rewords the reason for it.
+    pub fn set_watchdog_today(&mut self, seconds: u32, outages: &Outages) {
+        self.watchdog_today = seconds.into();
+        self.why = reason(self, outages, ALL_SEEN);
+    }
+
+    /// Returns the timeouts before the change.
+    pub(crate) fn today(&self) -> Setting {
+        Setting { watchdog: self.watchdog_today, ..self.current_row().setting }
+    }
+
+    /// Returns the effects of those timeouts.
+    pub(crate) fn todays_row(&self, outages: &Outages) -> Row {
+        Row::of(self.today(), outages, &with_silent_ends(outages.logged(), self.current.seconds))
     }
 
     /// Rewords the reason so that it speaks only of these outages. Call this if the files show other failures, too, or
@@ -471,11 +493,12 @@ pub fn answer(outages: &Outages, current: Current, watchdog: f64, accepted: f64)
         settings: recommended.map(|io_timeout| Settings::of(&setting(io_timeout))),
         is_for_lvm: false,
         watchdog_to_set: None,
+        watchdog_today: watchdog,
         statement: None,
         reconnect: 0.0,
         plan: None,
     };
-    answer.why = reason(&answer, outages, "all that was seen");
+    answer.why = reason(&answer, outages, ALL_SEEN);
     answer
 }
 

@@ -131,7 +131,8 @@ pub(crate) fn watchdog_step(seconds: u32) -> String {
     format!(
         "Only when `sanlock client status` lists no lockspace on any host, set `{}` in /etc/sanlock/sanlock.conf on \
          each, and restart wdmd and sanlock. Go on only if `sanlock client status -D` shows \
-         `watchdog_fire_timeout={seconds}` on every host.",
+         `watchdog_fire_timeout={seconds}` on every host. Otherwise stop, and put all old values back before any \
+         host joins: the new ones fit only that timeout.",
         table::WATCHDOG_TIMEOUT.line(seconds)
     )
 }

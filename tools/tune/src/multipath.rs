@@ -101,13 +101,18 @@ pub struct Danger {
 impl Danger {
     /// Checks the user's value against the current and the recommended io_timeout. `None`: it fits both.
     pub fn of(answer: &Answer, own: Retries) -> Option<Danger> {
-        let (today, chosen) = (answer.current_row().setting, answer.chosen_row().setting);
+        let chosen = answer.chosen_row().setting;
+        // The hosts may already have a shorter watchdog, but a longer one counts only when it is verified.
+        let today = Setting { watchdog: answer.watchdog_today.min(chosen.watchdog), ..answer.today() };
         let (old, new) = (today.io_timeout, chosen.io_timeout);
         let fitting = |setting: &Setting| Settings::of(setting).no_path_retry;
         let (headline, setting) = match (own.fits(&today), own.fits(&chosen)) {
             (true, true) => return None,
             (true, false) => {
                 (format!("Lower no_path_retry to {} before you set io_timeout {new}", fitting(&chosen)), chosen)
+            }
+            (false, true) if today.watchdog < chosen.watchdog => {
+                (format!("no_path_retry {own} can reset hosts until they have the new timeouts"), today)
             }
             (false, true) => (format!("no_path_retry {own} can reset hosts until io_timeout is {new}"), today),
             (false, false) => {

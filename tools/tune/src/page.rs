@@ -153,9 +153,11 @@ impl Page<'_> {
     /// same setting. `figure` takes the number from a row, and `text` continues the sentence that it begins. `None`:
     /// `figure` does not know the number.
     fn before_and_after(&self, figure: impl Fn(&Row) -> Option<String>, unit: &str, text: &str) -> Option<Html> {
-        let (today, chosen) = (self.answer.current_row(), self.answer.chosen_row());
-        let before = if today == chosen {
+        let (today, chosen) = (&self.answer.todays_row(self.outages), self.answer.chosen_row());
+        let before = if today.setting == chosen.setting {
             String::new()
+        } else if today.setting.watchdog != chosen.setting.watchdog {
+            format!(" With today's timeouts, the figure is {} {unit}.", figure(today)?)
         } else {
             format!(" With io_timeout {}, the figure is {} {unit}.", today.setting.io_timeout, figure(today)?)
         };

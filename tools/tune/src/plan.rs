@@ -207,7 +207,8 @@ impl Plan {
             }
             text.push('\n');
         }
-        let mut cautions = vec![self.caution.to_owned()];
+        let is_in_steps = has_steps && self.steps.iter().any(|step| step.contains(self.caution));
+        let mut cautions = if is_in_steps { Vec::new() } else { vec![self.caution.to_owned()] };
         for limit in &self.limits {
             if detail == Detail::Verbose || !limit.is_minor {
                 cautions.push(limit.text.clone());
@@ -282,6 +283,7 @@ impl Plan {
             "release": site.release(),
             "reconnect_seconds": self.statement.reconnect_seconds(),
             "is_safe": self.is_safe(),
+            "needs_later_release": self.needs_later_release,
             "settings": self.entries.iter().map(Entry::as_json).collect::<Vec<_>>(),
             "steps": self.steps,
             "would_help": self.remedies,

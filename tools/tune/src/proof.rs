@@ -3,7 +3,7 @@
 //! The amount of work depends only on the trial, so each computer gives the same answer.
 
 use crate::scenario::Trial;
-use crate::wait::Knob;
+use crate::wait::{Knob, Wait};
 use scenarios::{Case, RunReport, RunRequest, Scenario, Settings, Tested, Verdict};
 use serde::Serialize;
 
@@ -92,12 +92,15 @@ impl Proof {
 }
 
 /// Returns the settings whose old value alone makes a run of the gate's scenario fail, as `gate --set` runs it. Also
-/// returns a `no_path_retry` that ends within the outage, because the runs do not count failed writes to a volume.
+/// returns a `no_path_retry` that ends within the outage, because the runs do not count failed writes to a volume,
+/// and one that can reset hosts, because so few runs miss a rare reset.
 fn necessary(trial: &Trial, scenario: &Scenario) -> Vec<Knob> {
     let advised = trial.choices_of(trial.advised);
+    let ends_early = trial.today.1.seconds() < trial.seen().min(trial.advised.1.seconds());
+    let can_reset = matches!(trial.today.1, Wait::Multipath(retries) if !retries.fits(&trial.advised.0));
     let mut necessary = Vec::new();
     for (knob, old) in trial.choices_of(trial.today).into_iter().filter(|old| !advised.contains(old)) {
-        if knob == Knob::Retries && trial.today.1.seconds() < trial.seen().min(trial.advised.1.seconds()) {
+        if knob == Knob::Retries && (ends_early || can_reset) {
             necessary.push(knob);
             continue;
         }

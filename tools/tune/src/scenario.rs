@@ -44,7 +44,7 @@ impl Trial {
     /// `no_path_retry`; without it, today's is taken to fit. `None`: there is no recommendation.
     pub fn of(answer: &Answer, outages: &Outages, own: Option<Retries>) -> Option<Trial> {
         answer.recommended?;
-        let (today, advised, statement) = (answer.current_row().setting, answer.chosen_row().setting, answer.statement);
+        let (today, advised, statement) = (answer.today(), answer.chosen_row().setting, answer.statement);
         let usual = statement.map_or(Wait::of_multipath(&today), |stated| stated.usual_wait(&today));
         let known = outages.advice(answer.current.seconds).and_then(|advice| advice.survived?.most());
         let seen = known.unwrap_or(f64::INFINITY).ceil().min(advised.survives());
@@ -100,7 +100,14 @@ impl Trial {
         if both[0].iter().any(|choice| choice.0 == Knob::Soft && both[1].contains(choice)) {
             both.iter_mut().for_each(|choices| choices.retain(|(knob, _)| *knob != Knob::Soft));
         }
-        both.map(|choices| choices.into_iter().map(|(_, text)| text).collect::<Vec<_>>().join(","))
+        let [today, advised] =
+            both.map(|choices| choices.into_iter().map(|(_, text)| text).collect::<Vec<_>>().join(","));
+        let (old, new) = (self.today.0.watchdog, self.advised.0.watchdog);
+        if old == new {
+            [today, advised]
+        } else {
+            [format!("{today},watchdog={old}"), format!("{advised},watchdog={new}")]
+        }
     }
 
     /// Returns the text of the file for the gate. It has the outage, and later one that outlasts the leases of the last
@@ -276,7 +283,8 @@ impl Trial {
 
     /// Returns the longer of today's and the recommended timeouts. The times of a scenario fit both.
     fn slower(&self) -> Setting {
-        if self.today.0.io_timeout < self.advised.0.io_timeout { self.advised.0 } else { self.today.0 }
+        let (today, advised) = (self.today.0, self.advised.0);
+        Setting { io_timeout: today.io_timeout.max(advised.io_timeout), watchdog: today.watchdog.max(advised.watchdog) }
     }
 
     /// Returns the time between two renewals, in whole seconds.

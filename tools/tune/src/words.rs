@@ -77,7 +77,7 @@ pub fn harm(answer: &Answer, outages: &Outages, own: Option<Retries>) -> Option<
             let effect = if stated > today.setting.lost_after() { does } else { can };
             return Some(format!("With io_timeout {current}, an outage of {stated} s {effect}"));
         }
-        let usual = answer.statement.map(|statement| statement.usual_wait(&today.setting));
+        let usual = answer.statement.map(|statement| statement.usual_wait(&answer.today()));
         if let Some(endless) = usual.filter(|wait| wait.seconds().is_infinite()) {
             return Some(format!("With {}, a long outage can reset hosts", endless.words()));
         }
@@ -178,7 +178,7 @@ pub(crate) fn reason(answer: &Answer, outages: &Outages, everything: &str) -> St
         }
         _ => survives_the_logs(answer, io_timeout, outages, everything),
     };
-    format!("{finding} {}", price(&answer.current_row().setting, &answer.chosen_row().setting))
+    format!("{finding} {}", price(&answer.today(), &answer.chosen_row().setting))
 }
 
 fn reason_for_none(answer: &Answer, outages: &Outages) -> String {

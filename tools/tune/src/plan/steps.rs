@@ -7,7 +7,7 @@ use crate::proof::Proof;
 use crate::scenario::Trial;
 use crate::statement::Statement;
 use explain::procedures::NEW_TIMEOUT;
-use explain::settings::VDSM_FILE;
+use explain::settings::{SOFT_RISK, VDSM_FILE};
 use scenarios::{Product, ProfileName};
 
 /// The timeouts of oVirt that no setting of a plan changes.
@@ -32,7 +32,11 @@ pub(super) fn steps(statement: &Statement, trial: &Trial, changes_io_timeout: bo
     if !needs_change {
         return vec![format!("Nothing needs to change for this outage. {CHECK}")];
     }
-    let watchdog = trial.watchdog_to_set.map(watchdog_step);
+    let mut watchdog = trial.watchdog_to_set.map(watchdog_step);
+    if let Some(step) = watchdog.as_mut().filter(|_| statement.is_ovirt() && statement.is_on_nfs()) {
+        // The domains are edited earlier, while a host and the engine are up.
+        step.push_str(" In that case, activate no domain until it has its old Timeout and Retransmissions again.");
+    }
     if !changes_io_timeout && watchdog.is_none() && !statement.is_on_nfs() {
         return vec![format!("On every host, {MULTIPATH}."), CHECK.to_owned()];
     }
@@ -71,10 +75,10 @@ fn of_ovirt(statement: &Statement, changes_io_timeout: bool, watchdog: Option<St
         );
     }
     steps.push("Put all hosts into maintenance.".to_owned());
+    steps.extend(watchdog);
     if !statement.is_on_nfs() {
         steps.push(format!("On every host, {MULTIPATH}."));
     }
-    steps.extend(watchdog);
     if changes_io_timeout {
         steps.push(format!("On every host, edit {VDSM_FILE}, and restart vdsmd."));
     }
@@ -114,7 +118,9 @@ fn of_hosted_engine(statement: &Statement, watchdog: Option<String>) -> Vec<Stri
 fn of_libvirt(statement: &Statement, changes_io_timeout: bool, watchdog: Option<String>) -> Vec<String> {
     let edit = if changes_io_timeout { "When all hosts have left, set the io_timeout as listed above. " } else { "" };
     let storage = if statement.is_on_nfs() {
-        "Unmount the export on every host, and mount it with the new options.".to_owned()
+        "Only if the conditions for `soft` hold, unmount the export on every host, and mount it with the new options. \
+         Otherwise leave the mount as it is."
+            .to_owned()
     } else {
         format!("On every host, {MULTIPATH}.")
     };
@@ -126,10 +132,13 @@ fn of_libvirt(statement: &Statement, changes_io_timeout: bool, watchdog: Option<
             "{NO_LEASE_LEFT} On all hosts, leave libvirt's lockspace (its shared area of leases) with {LEAVE}. Copy \
              LOCKSPACE from its line `s LOCKSPACE` in that status, and keep the quotes."
         ),
-        storage,
     ];
+    if statement.is_on_nfs() {
+        steps.insert(0, format!("Check the conditions for `soft`. {SOFT_RISK}"));
+    }
     steps.extend(watchdog);
     steps.extend([
+        storage,
         format!("{edit}Start libvirt, or your own script that joins the lockspace."),
         "Check `io_timeout=` in `sanlock client status -D`, and start the VMs.".to_owned(),
     ]);
@@ -137,14 +146,12 @@ fn of_libvirt(statement: &Statement, changes_io_timeout: bool, watchdog: Option<
 }
 
 fn of_lvm(watchdog: Option<String>) -> Vec<String> {
-    let mut steps = vec![
-        format!(
-            "On all hosts, follow the steps that `leaselab explain {}` prints, until they tell you to wait.",
-            NEW_TIMEOUT.name
-        ),
-        format!("On every host, {MULTIPATH}."),
-    ];
+    let mut steps = vec![format!(
+        "On all hosts, follow the steps that `leaselab explain {}` prints, until they tell you to wait.",
+        NEW_TIMEOUT.name
+    )];
     steps.extend(watchdog);
+    steps.push(format!("On every host, {MULTIPATH}."));
     steps.push("When all hosts have come that far, take the rest of those steps.".to_owned());
     steps.push("Activate the volumes.".to_owned());
     steps
@@ -178,6 +185,11 @@ pub(super) fn limits(statement: &Statement, trial: &Trial, proof: &Proof) -> Vec
     }
     if trial.is_exposed_to_newcomers() {
         limits.push(limit_of_newcomers(proof));
+    } else if statement.is_release_assumed && statement.site.product != Product::Lvm {
+        limits.push(Limit::new(
+            "If you have sanlock 5.1.1, a host that joins during an outage can become the second owner of a lease, so \
+             after each join or boot, start no VM there until `sanlock client host_status` lists it on all hosts.",
+        ));
     }
     if wait.seconds() < seen {
         let seconds = wait.seconds();
