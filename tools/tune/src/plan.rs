@@ -207,7 +207,8 @@ impl Plan {
             }
             text.push('\n');
         }
-        let is_in_steps = has_steps && self.steps.iter().any(|step| step.contains(self.caution));
+        // The steps for a mount of the user's own begin with its caution.
+        let is_in_steps = has_steps && self.needs_change && self.statement.is_on_nfs() && !self.statement.is_ovirt();
         let mut cautions = if is_in_steps { Vec::new() } else { vec![self.caution.to_owned()] };
         for limit in &self.limits {
             if detail == Detail::Verbose || !limit.is_minor {
