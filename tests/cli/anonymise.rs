@@ -114,6 +114,14 @@ beyond = true
 "##;
 
 #[test]
+fn a_stated_cluster_and_its_limits_stay_valid() {
+    let folder = folder("site-anonymised");
+    let file = crate::support::root().join("tests/released/stored/stories/hard-mount.toml");
+    leaselab_in(&folder, &["simulate", file.to_str().unwrap(), "--seed", "0", "--trace", "it.trace", "-q"]);
+    crate::support::run(&folder, "report it.trace --anonymise", 0);
+}
+
+#[test]
 fn no_name_remains_in_any_output() {
     let folder = folder("jane-anonymised");
     std::fs::write(folder.join("jane17 shop.toml"), SCENARIO).expect("it can be written");

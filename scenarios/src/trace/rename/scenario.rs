@@ -165,6 +165,8 @@ impl Rewriter<'_> {
     fn renamed_text(&self, section: &str, key: &str, offset: u64, text: &str) -> String {
         let names = &self.names;
         let known = match (section, key) {
+            // Its `storage` is a kind of storage, and no name.
+            ("site", _) => return text.to_owned(),
             ("host", "name") => &names.host_names,
             ("lockspace", "name") | (_, "lockspace") => &names.lockspaces,
             ("resource", "name") | (_, "resource" | "lease") => &names.resources,
@@ -172,7 +174,7 @@ impl Rewriter<'_> {
             ("vm", "name") | (_, "vm") => &names.vms,
             ("volume_group", "name") | (_, "group") => &names.groups,
             ("volume", "name") | (_, "volume") => &names.volumes,
-            (_, "label" | "host" | "hosts" | "of" | "to" | "on" | "standby") => &names.labels,
+            (_, "label" | "host" | "hosts" | "of" | "to" | "on" | "standby" | "kills_allowed_on") => &names.labels,
             // An event gives a new name to a resource, or to a host.
             (_, "name") => {
                 let known = names.resources.get(text).or_else(|| names.host_names.get(text));
