@@ -1,6 +1,6 @@
 //! Measures how many different states per second the searches visit, and how much memory a state takes.
 //!
-//! `cargo bench -p model --features bench`. Criterion counts different states as elements. Only our own search knows its
+//! `cargo bench -p model`. Criterion counts different states as elements. Only our own search knows its
 //! memory per state. The benchmark prints that number before it measures a state space.
 
 mod naive;
